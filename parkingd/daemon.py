@@ -25,6 +25,7 @@ from typing import TYPE_CHECKING, Final
 from parkingd.adapters.clock import read_now
 from parkingd.adapters.control.control import ControlServer
 from parkingd.adapters.control.direct import DirectAnswers
+from parkingd.adapters.descriptors import are_descriptors_scarce
 from parkingd.adapters.discovery.addresses import own_network
 from parkingd.adapters.discovery.search import Search
 from parkingd.adapters.invitation import ADDRESSES_MAX, Invitation
@@ -61,7 +62,13 @@ from parkingd.execution import MANAGER_HANDLE, OWN_HANDLE, EffectExecutor, Show
 from parkingd.protocol.api.commands import Command, Leave, ReadStatus
 from parkingd.protocol.base.members import MemberState
 from parkingd.protocol.effects import StoredState
-from parkingd.protocol.facts import ConnectionFailed, Fact, LinkFailure, OwnAddressChanged
+from parkingd.protocol.facts import (
+    ConnectionFailed,
+    DescriptorsScarce,
+    Fact,
+    LinkFailure,
+    OwnAddressChanged,
+)
 from parkingd.protocol.node import Node
 from parkingd.protocol.wire.codec import decode_untrusted, encode
 from parkingd.protocol.wire.messages import Address, Delta, Message, Refused, Route, Sender
@@ -388,9 +395,14 @@ class Daemon:
                 self._lock.keep_fresh()
 
     async def _follow_network(self) -> None:
-        """Notice when this machine gets, loses or changes an address or a network adapter."""
+        """Notice when this machine gets, loses or changes an address or a network adapter, and
+        when the descriptors for connections run out."""
+        is_scarce = False
         while True:
             await asyncio.sleep(NETWORK_LOOK_S)
+            if are_descriptors_scarce() != is_scarce:
+                is_scarce = not is_scarce
+                self._observe(DescriptorsScarce(is_scarce))
             before = self._network
             self._network = own_network(self._config.host, before)
             if self._network.addresses != before.addresses:

@@ -18,7 +18,6 @@ import contextlib
 import errno
 import logging
 import os
-import resource
 import sqlite3
 from collections.abc import Awaitable, Callable, Iterator
 from pathlib import Path
@@ -28,6 +27,7 @@ import zmq
 
 from parkingd.adapters.clock import read_now
 from parkingd.adapters.control.control import ControlServer
+from parkingd.adapters.descriptors import take_descriptors
 from parkingd.adapters.rundir import ControlLock
 from parkingd.adapters.sdnotify import SOCKET_VARIABLE, ServiceManager
 from parkingd.config import Config
@@ -73,10 +73,6 @@ PASSING_SQLITE: Final = frozenset(
     )
 )
 
-DESCRIPTORS: Final = 65_536
-"""Half or double changes nothing below tens of thousands of connections. Many systems allow 1,024
-at first and far more to a program that asks."""
-
 FSTAB: Final = Path("/etc/fstab")
 
 _log = logging.getLogger("parkingd")
@@ -99,15 +95,6 @@ async def run_when_possible(config: Config, run: Callable[[], Awaitable[int]]) -
             _log.warning("waiting", extra={"values": {"reason": reason, "hint": hint}})
         if await _is_stopped_meanwhile(config, reason, hint):
             return 0
-
-
-def take_descriptors() -> None:
-    """Let this process open as many files and connections as the system allows."""
-    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
-    wanted = DESCRIPTORS if hard == resource.RLIM_INFINITY else min(hard, DESCRIPTORS)
-    if soft != resource.RLIM_INFINITY and soft < wanted:
-        with contextlib.suppress(ValueError, OSError):  # Some systems have a limit below this one.
-            resource.setrlimit(resource.RLIMIT_NOFILE, (wanted, hard))
 
 
 def may_pass(error: BaseException | None, passing: frozenset[int] = PASSING) -> bool:

@@ -104,6 +104,13 @@ class DiscoveryReady:
 
 
 @dataclass(frozen=True, slots=True)
+class DescriptorsScarce:
+    """The process can open few further files and connections, or enough again."""
+
+    is_scarce: bool
+
+
+@dataclass(frozen=True, slots=True)
 class OwnAddressChanged:
     """Other nodes can dial this one at another address from now on."""
 
@@ -164,6 +171,7 @@ Fact: TypeAlias = (
     | LookUp
     | DiscoveryReady
     | OwnAddressChanged
+    | DescriptorsScarce
     | Consulted
     | Unanswered
 )

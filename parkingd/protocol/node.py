@@ -37,6 +37,7 @@ from parkingd.protocol.facts import (
     Candidate,
     ConnectionFailed,
     Consulted,
+    DescriptorsScarce,
     DiscoveryReady,
     Fact,
     LinkFailure,
@@ -78,6 +79,11 @@ from parkingd.protocol.wiring import wire
 
 HOUSEKEEPING_MS: Final = 1_000
 """Collection, trimming and forgetting: each is cheap when there is nothing to do."""
+
+FEW_DESCRIPTORS: Final = (
+    "too few file descriptors are left, so new clients and members have to wait: end programs that "
+    "stay connected, or raise the limit (`ulimit -n`, or LimitNOFILE under systemd)"
+)
 
 
 class Node:
@@ -358,7 +364,7 @@ class Node:
                 self._reactions.ask_for_snapshot(now)
                 if own_seq and not shared.replica.is_join_known:
                     self._replication.pull_all()
-            case StorageFailed() | StorageRecovered() | StorageSlow():
+            case StorageFailed() | StorageRecovered() | StorageSlow() | DescriptorsScarce():
                 self._observe_trouble(fact, now)
             case ConnectionFailed():
                 self._observe_failure(fact, now)
@@ -392,9 +398,9 @@ class Node:
             self._founding.met_other_admission(fact.address)
 
     def _observe_trouble(
-        self, fact: StorageFailed | StorageRecovered | StorageSlow, now: Now
+        self, fact: StorageFailed | StorageRecovered | StorageSlow | DescriptorsScarce, now: Now
     ) -> None:
-        """The disk fails, is slow, or works again."""
+        """The disk fails or is slow, descriptors run out, or such trouble is over."""
         shared = self._shared
         match fact:
             case StorageFailed(reason=reason):
@@ -409,6 +415,12 @@ class Node:
                 shared.outbox.notice(Level.WARNING, "storage_recovered")
             case StorageSlow(commit_ms=commit_ms):
                 shared.disk_is_slow(commit_ms)
+            case DescriptorsScarce(is_scarce=True):
+                shared.warnings["descriptors"] = FEW_DESCRIPTORS
+                shared.outbox.notice(Level.WARNING, "few_descriptors", reason=FEW_DESCRIPTORS)
+            case DescriptorsScarce():
+                shared.warnings.pop("descriptors", None)
+                shared.outbox.notice(Level.INFO, "few_descriptors_ended")
 
     # --- the lot is told to others -------------------------------------------------------
 

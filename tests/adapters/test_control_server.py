@@ -15,7 +15,7 @@ import zmq
 
 from parkingd.adapters.client import ControlClient, Trouble
 from parkingd.adapters.clock import boot_ms
-from parkingd.adapters.control import control
+from parkingd.adapters.control import control, listener, zmtp
 from parkingd.adapters.control.control import ControlServer
 from parkingd.adapters.control.control_wire import (
     REQUEST_BYTES_MAX,
@@ -453,7 +453,7 @@ def test_the_node_is_told_when_a_client_asked_for_the_first_time(
 
 
 def test_what_the_kernel_kept_during_a_standstill_counts_as_late_for_a_moment() -> None:
-    """libzmq may hand it over after the socket has looked empty once."""
+    """A new client sends it after the socket has looked empty once."""
     lateness = Lateness(0)
     lateness.looked(10_000)
     lateness.found_empty(10_000)
@@ -472,3 +472,19 @@ def test_a_socket_file_that_somebody_has_deleted_is_made_again(server: RunningSe
         assert stat.S_IMODE(server.path.stat().st_mode) == 0o600
         assert lot_is_answered(server)
     assert server.server.counters["bound_again"] == 2
+
+
+def test_a_client_that_never_speaks_is_disconnected(server, monkeypatch):
+    monkeypatch.setattr(listener, "HANDSHAKE_S", 0.01)
+    with socket.socket(socket.AF_UNIX) as bare, bare.makefile("rb") as heard:
+        bare.settimeout(10)
+        bare.connect(str(server.path))
+        assert heard.read() == zmtp.GREETING
+
+
+def test_a_request_counts_whose_client_has_hung_up_at_once(server, connect):
+    client = connect(server)
+    for id_ in range(900):
+        client.send(request(id_, "lot"))
+    client.close(linger=5_000)
+    eventually(lambda: len(server.node.seen) == 900)

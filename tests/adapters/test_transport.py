@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import resource
 import socket
 import subprocess
 import sys
@@ -15,13 +14,11 @@ from parkingd.adapters.transport import dealers
 from parkingd.adapters.transport import transport as transport_module
 from parkingd.adapters.transport.monitor import LinkState
 from parkingd.adapters.transport.sockets import (
-    FILES_WANTED,
     new_context,
     new_dealer,
     new_pub,
     new_router,
     new_sub,
-    raise_file_limit,
 )
 from parkingd.errors import ConfigError
 from parkingd.protocol.facts import LinkFailure
@@ -562,17 +559,6 @@ def test_what_is_no_address_is_refused_and_counted() -> None:
     play(act)
 
 
-def test_the_limit_of_open_files_is_raised_where_that_is_allowed() -> None:
-    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
-    resource.setrlimit(resource.RLIMIT_NOFILE, (512, hard))
-    try:
-        limit = raise_file_limit()
-        assert limit == resource.getrlimit(resource.RLIMIT_NOFILE)[0]
-        assert limit == (FILES_WANTED if hard < 0 else min(FILES_WANTED, hard))
-    finally:
-        resource.setrlimit(resource.RLIMIT_NOFILE, (soft, hard))
-
-
 def test_zmtp_heartbeats_are_on_router_and_dealer_and_never_on_a_sub() -> None:
     with new_context() as context:
         for socket_, heartbeat_ms in (
@@ -587,7 +573,7 @@ def test_zmtp_heartbeats_are_on_router_and_dealer_and_never_on_a_sub() -> None:
                 assert socket_.getsockopt(zmq.LINGER) == 0
                 assert socket_.getsockopt(zmq.MECHANISM) == zmq.CURVE
         with new_dealer(context, KEYS) as dealer:
-            assert dealer.getsockopt(zmq.RECONNECT_IVL) == -1
+            assert dealer.getsockopt(zmq.RECONNECT_IVL) >= 3_600_000
             assert dealer.getsockopt(zmq.IMMEDIATE) == 1
         with new_sub(context, KEYS) as sub:
             assert sub.getsockopt(zmq.RCVHWM) == 0

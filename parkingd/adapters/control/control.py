@@ -1,14 +1,12 @@
-"""The control socket's server: one ROUTER on ``ipc://``, in the daemon's loop.
+"""The control socket's server: requests in and answers out, in the daemon's loop.
 
 A frame is decoded and parsed, and becomes a call of ``on_command`` (for the node) or ``on_direct``
 (for the daemon) with a new handle. The called part answers with `reply` or `reply_document` under
 that handle, in one page or several, at once or later. A request whose client may have given up is
 refused instead, see `lateness`.
 
-The socket is a plain one behind ``add_reader``. Its descriptor is edge-triggered: a send may
-swallow the signal that a request has come in, so EVENTS is read again after every send. Each turn
-of the loop does a bounded part of the work, so that a flood delays the node by milliseconds at
-most.
+Each turn of the loop does a bounded part of the work, so that a flood delays the node by
+milliseconds at most. `listener` has the connections.
 
 A request costs a third of its price when it comes with others. So after a turn that brought a
 crowd the server rests for a moment before it reads again, and answers of one moment go to their
@@ -29,8 +27,6 @@ returned.
 from __future__ import annotations
 
 import asyncio
-import contextlib
-import os
 import time
 from collections import Counter, deque
 from collections.abc import Callable, Iterable, Mapping
@@ -38,11 +34,8 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any, Final
 
-import zmq
-
 from parkingd.adapters.clock import boot_ms
 from parkingd.adapters.control.control_wire import (
-    REQUEST_BYTES_MAX,
     BadRequest,
     Reply,
     Request,
@@ -50,6 +43,7 @@ from parkingd.adapters.control.control_wire import (
     encode_reply,
 )
 from parkingd.adapters.control.lateness import LOOK_MS, Lateness, asked_ms
+from parkingd.adapters.control.listener import Client, Listener
 from parkingd.adapters.documents.documents import to_wire
 from parkingd.errors import ConfigError, UsageError, WireError
 from parkingd.protocol.api.command_parsing import DIRECT_VERBS, Direct, parse_command, parse_direct
@@ -84,23 +78,8 @@ PAGES_MAX: Final = 512
 PAGES_WAIT_S_MAX: Final = 30.0
 """A client takes its next page within this time, however far away its deadline is."""
 
-SEND_FRAMES_MAX: Final = 32
-"""Frames in the socket per client: the answers of one commit go out in one turn. A client that does
-not read may hold as many pages in memory, of 100 KiB each."""
-
-RECEIVE_FRAMES_MAX: Final = 64
-
-HANDSHAKE_MS: Final = 2_000
-"""A client that connects and says nothing is disconnected after this time."""
-
 FORGET_AFTER_S: Final = 1.0
 """An answer that is later than this has no reader: the client has given up at its deadline."""
-
-# Plain numbers: to combine those of the module zmq takes longer than to read a frame.
-_NOW: Final = int(zmq.DONTWAIT)
-_NOW_WITH_MORE: Final = int(zmq.DONTWAIT | zmq.SNDMORE)
-_POLLIN: Final = int(zmq.POLLIN)
-_MORE: Final = int(zmq.RCVMORE)
 
 _TOO_LATE: Final = Failure(
     ErrorCode.TIMED_OUT,
@@ -111,7 +90,7 @@ _TOO_LATE: Final = Failure(
 
 @dataclass(slots=True)
 class _InFlight:
-    client: bytes
+    client: Client
     id: int
     handle: int
     deadline_s: float
@@ -153,13 +132,12 @@ class ControlServer:
         answer before they return; ``deadline_ms`` is relative. ``on_taken`` is called after the
         requests of a turn. ``node`` is the name in every answer."""
         self._loop = loop
-        self._path = path
         self._on_command = on_command
         self._on_direct = on_direct
         self._on_taken = on_taken
         self._node = node
         self._in_flight: dict[int, _InFlight] = {}
-        self._queues: dict[bytes, _Queue] = {}
+        self._queues: dict[Client, _Queue] = {}
         self._pages = 0
         self._next_handle = 1
         self._pump_planned = False
@@ -168,48 +146,16 @@ class ControlServer:
         self._lateness = Lateness(boot_ms())
         self.counters: Counter[str] = Counter()
         """The number of ``requests``, and of refusals and losses by reason."""
-        self._context = zmq.Context()
-        self._socket = self._context.socket(zmq.ROUTER)
-        self._configure()
         try:
-            self._bind()
-        except (zmq.ZMQError, OSError) as error:
-            self._context.destroy(linger=0)
+            self._listener = Listener(path, self.counters)
+        except OSError as error:
             raise ConfigError(
-                f"cannot bind the control socket {self._path}: {error.strerror}",
+                f"cannot bind the control socket {path}: {error.strerror or error}",
                 "name another directory with --runtime-dir",
             ) from error
-        self._fd = int(self._socket.getsockopt(zmq.FD))
+        self._fd = self._listener.fileno()
         loop.add_reader(self._fd, self._pump)
         self._next_look = loop.call_soon(self._look)
-
-    def _configure(self) -> None:
-        options = (
-            (zmq.LINGER, 0),
-            (zmq.MAXMSGSIZE, REQUEST_BYTES_MAX),
-            (zmq.SNDHWM, SEND_FRAMES_MAX),
-            (zmq.RCVHWM, RECEIVE_FRAMES_MAX),
-            (zmq.ROUTER_MANDATORY, 1),
-            (zmq.HANDSHAKE_IVL, HANDSHAKE_MS),
-        )
-        for option, value in options:
-            self._socket.setsockopt(option, value)
-
-    def _bind(self) -> None:
-        umask = os.umask(0o177)
-        try:
-            self._socket.bind(f"ipc://{self._path}")
-            self._path.chmod(0o600)
-        finally:
-            os.umask(umask)
-
-    def _bind_again(self) -> None:
-        """Make the socket file anew when somebody has deleted it, as cleaners of temporary folders
-        do. The listener of the deleted file stays: libzmq would delete the new file with it."""
-        with contextlib.suppress(zmq.ZMQError, OSError):
-            if not self._path.exists():
-                self._bind()
-                self.counters["bound_again"] += 1
 
     @property
     def in_flight(self) -> int:
@@ -227,14 +173,13 @@ class ControlServer:
 
     def reply_all(self, answers: Iterable[tuple[int, Outcome, bool]]) -> None:
         """Answer many requests at once, each as `reply` does."""
-        together: dict[bytes, list[_Page]] = {}
+        together: dict[Client, list[_Page]] = {}
         for handle, outcome, last in answers:
             page = self._page(handle, *to_wire(outcome), last)
             if page is not None:
                 together.setdefault(page.request.client, []).append(page)
         for client, pages in together.items():
             self._answer(client, pages)
-        self._look_for_requests()
 
     def reply_document(
         self, handle: int, kind: str, body: Mapping[str, Any], last: bool = True
@@ -243,14 +188,6 @@ class ControlServer:
         page = self._page(handle, kind, body, last)
         if page is not None:
             self._answer(page.request.client, [page])
-        self._look_for_requests()
-
-    def _look_for_requests(self) -> None:
-        """A send may have swallowed the signal that a request has come in."""
-        if self._pump_planned or self._resting is not None:
-            return
-        if int(self._socket.getsockopt(zmq.EVENTS)) & _POLLIN:
-            self._plan_pump()
 
     def _page(self, handle: int, kind: str, body: Mapping[str, Any], last: bool) -> _Page | None:
         """A page for the client that asked under this handle; None if it does not wait any more."""
@@ -262,7 +199,7 @@ class ControlServer:
             del self._in_flight[handle]
         return _Page(request, kind, body, last)
 
-    def _answer(self, client: bytes, pages: Iterable[_Page]) -> None:
+    def _answer(self, client: Client, pages: Iterable[_Page]) -> None:
         """Send these pages to their client. Those of long answers wait in a queue, as do all for a
         client that has not taken its last ones."""
         together: list[_Page] = []
@@ -281,7 +218,7 @@ class ControlServer:
                 together, frames, size = [], [], 0
         self._send_together(client, together, frames)
 
-    def _send_together(self, client: bytes, pages: list[_Page], frames: list[bytes]) -> None:
+    def _send_together(self, client: Client, pages: list[_Page], frames: list[bytes]) -> None:
         """Send these pages, which are encoded, or let them wait for room in the socket."""
         if pages and not self._send(client, *frames):
             self._enqueue(pages[0], frames[0])
@@ -290,16 +227,13 @@ class ControlServer:
 
     def close(self, linger_ms: int = 200) -> None:
         """Send the last answers, for at most this long; the path is free when this returns."""
-        if self._socket.closed:
+        if self._listener.is_closed:
             return
         self._loop.remove_reader(self._fd)
         self._next_look.cancel()
         if self._resting is not None:
             self._resting.cancel()
-        # The I/O thread unlinks the path while it closes the listener. Ending the whole context
-        # waits for that: a successor that binds the path must not lose it to us.
-        self._context.destroy(linger=linger_ms)
-        self._path.unlink(missing_ok=True)
+        self._listener.close(linger_ms / 1_000)
 
     def _plan_pump(self) -> None:
         if not self._pump_planned:
@@ -312,18 +246,20 @@ class ControlServer:
 
     def _pump(self) -> None:
         """Take requests and hand out pages, a bounded number of each."""
-        if self._socket.closed or self._resting is not None:
+        if self._listener.is_closed or self._resting is not None:
             return
-        self._lateness.looked(boot_ms())
-        # This also notices clients that have read: a send alone looks at most once a millisecond.
-        self._socket.getsockopt(zmq.EVENTS)
-        more_pages = self._hand_out()
+        now_ms = boot_ms()
+        self._lateness.looked(now_ms)
+        is_all_read = self._listener.exchange()
+        more_pages = bool(self._queues) and self._hand_out()
         before = self.counters["requests"]
         more_requests = self._take_requests()
         taken = self.counters["requests"] - before
+        if is_all_read and not more_requests:
+            self._lateness.found_empty(now_ms)
         if more_pages or more_requests:
             self._plan_pump()
-        elif taken >= CROWD_MIN and not self._socket.closed:
+        elif taken >= CROWD_MIN and not self._listener.is_closed:
             self._rest(taken * REST_S)
         if taken:
             self._on_taken()
@@ -342,33 +278,19 @@ class ControlServer:
         """As many as one turn allows; True if more may be waiting."""
         until_s = self._loop.time() + TURN_S
         for _ in range(FRAMES_PER_TURN):
-            try:
-                client, frame = self._receive()
-            except zmq.Again:
-                self._lateness.found_empty(boot_ms())
+            asked = self._listener.take()
+            if asked is None:
                 return False
-            if frame is not None:
+            client, frame = asked
+            if frame is None:
+                self.counters["parts"] += 1
+            else:
                 self._take(client, frame)
-            if self._socket.closed:
-                return False
             if self._loop.time() >= until_s:
                 break
         return True
 
-    def _receive(self) -> tuple[bytes, bytes | None]:
-        """A client and its frame; None for a message that has not exactly one. Raises Again."""
-        socket = self._socket
-        client, frame = socket.recv(_NOW), None
-        parts = 0
-        while parts == 0 or socket.get(_MORE):
-            part = socket.recv(_NOW)
-            parts += 1
-            frame = part if parts == 1 else None
-        if frame is None:
-            self.counters["parts"] += 1
-        return client, frame
-
-    def _take(self, client: bytes, frame: bytes) -> None:
+    def _take(self, client: Client, frame: bytes) -> None:
         self.counters["requests"] += 1
         try:
             request = decode_request_untrusted(frame)
@@ -395,7 +317,7 @@ class ControlServer:
         except UsageError as error:
             self._refuse(client, request.id, Failure(ErrorCode.USAGE, str(error), error.hint))
 
-    def _dispatch(self, client: bytes, request: Request, left_ms: int) -> None:
+    def _dispatch(self, client: Client, request: Request, left_ms: int) -> None:
         if request.verb in DIRECT_VERBS:
             direct = parse_direct(request.verb, request.args)
             self._on_direct(self._admit(client, request.id, left_ms), direct)
@@ -405,14 +327,14 @@ class ControlServer:
                 command = replace(command, asked_ms=asked_ms(request, boot_ms()))
             self._on_command(self._admit(client, request.id, left_ms), command, left_ms)
 
-    def _admit(self, client: bytes, id_: int, left_ms: int) -> int:
+    def _admit(self, client: Client, id_: int, left_ms: int) -> int:
         handle = self._next_handle
         self._next_handle += 1
         deadline_s = self._loop.time() + left_ms / 1_000
         self._in_flight[handle] = _InFlight(client, id_, handle, deadline_s)
         return handle
 
-    def _refuse(self, client: bytes, id_: int, failure: Failure) -> None:
+    def _refuse(self, client: Client, id_: int, failure: Failure) -> None:
         """Answer without a handle. Never queued: a flood of nonsense must not make pages wait."""
         self.counters[failure.code] += 1
         kind, body = to_wire(failure)
@@ -423,25 +345,13 @@ class ControlServer:
         at_ms = int(time.time() * 1_000)
         return encode_reply(Reply(id_, last, kind, self._node, at_ms, dict(body)))
 
-    def _send(self, client: bytes, *frames: bytes) -> bool:
+    def _send(self, client: Client, *frames: bytes) -> bool:
         """Send these frames as one message. False when the socket has no room for this client; a
-        client that is gone is forgotten.
-
-        A method that sends outside `_pump` has to `_look_for_requests` afterwards.
-        """
-        send = self._socket.send
-        try:
-            send(client, _NOW_WITH_MORE)
-            for frame in frames[:-1]:
-                send(frame, _NOW_WITH_MORE)
-            send(frames[-1], _NOW)
-        except zmq.Again:
-            return False
-        except zmq.ZMQError as error:
-            if error.errno != zmq.EHOSTUNREACH:
-                raise
+        client that is gone is forgotten."""
+        has_room = self._listener.send(client, frames)
+        if client.is_gone:
             self._drop(client, "gone")
-        return True
+        return has_room
 
     def _enqueue(self, page: _Page, frame: bytes | None) -> None:
         client = page.request.client
@@ -471,7 +381,7 @@ class ControlServer:
                 self._queues[client] = self._queues.pop(client)
         return bool(ready)
 
-    def _hand_out_first(self, client: bytes, queue: _Queue) -> bool:
+    def _hand_out_first(self, client: Client, queue: _Queue) -> bool:
         """True if the client took its first page and has more."""
         page = queue.pages[0]
         if queue.frame is None:
@@ -486,7 +396,7 @@ class ControlServer:
             del self._queues[client]
         return bool(queue.pages)
 
-    def _drop(self, client: bytes, reason: str) -> None:
+    def _drop(self, client: Client, reason: str) -> None:
         """Forget everything that this client asked for."""
         self.counters[reason] += 1
         queue = self._queues.pop(client, None)
@@ -498,7 +408,7 @@ class ControlServer:
     def _look(self) -> None:
         """Look after the socket and what waits for it, again and again."""
         self._next_look = self._loop.call_later(LOOK_MS / 1_000, self._look)
-        self._bind_again()
+        self._listener.keep_house()
         self._forget_overdue()
         if not self._pump_planned:  # Else this turn would take requests for the third time.
             self._pump()

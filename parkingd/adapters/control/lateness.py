@@ -30,8 +30,8 @@ STANDSTILL_MS: Final = 1_000
 the socket counts as none."""
 
 SETTLE_MS: Final = 500
-"""After a standstill libzmq's own thread needs a moment to hand over what the kernel has kept for
-it. Until then a socket that looks empty may not be."""
+"""A client that has connected during a standstill sends its request only after the handshake. Until
+then a socket that looks empty may not be."""
 
 
 def asked_ms(request: Request, now_ms: int) -> int:

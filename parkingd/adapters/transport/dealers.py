@@ -18,10 +18,11 @@ from typing import Final
 
 import zmq
 
+from parkingd.adapters.descriptors import EXHAUSTED
 from parkingd.adapters.transport.counters import Counters
 from parkingd.adapters.transport.curve import KeyPair
 from parkingd.adapters.transport.drain import Drain
-from parkingd.adapters.transport.monitor import CONNECTION_EVENTS, Connection, LinkEvent, Monitor
+from parkingd.adapters.transport.monitor import LINK_EVENTS, Connection, LinkEvent, Monitor
 from parkingd.adapters.transport.sockets import (
     Context,
     Socket,
@@ -80,10 +81,11 @@ class Dealers:
         link = self._links.get(address)
         if link is None:
             self._close_idle(IDLE_LINKS_MAX - 1)
-            if len(self._links) >= LINKS_MAX:
+            link = self._open(address) if len(self._links) < LINKS_MAX else None
+            if link is None:
                 self._counters.dropped["links"] += 1
                 return False
-            link = self._links[address] = self._open(address)
+            self._links[address] = link
         else:
             self._links.move_to_end(address)
             self._close_idle(IDLE_LINKS_MAX)
@@ -103,7 +105,9 @@ class Dealers:
     def __len__(self) -> int:
         return len(self._links)
 
-    def _open(self, address: Address) -> _Link:
+    def _open(self, address: Address) -> _Link | None:
+        """A new link; None if there are no descriptors for it."""
+
         def hear(frame: bytes) -> None:
             self._on_frame(address, frame)
 
@@ -115,8 +119,19 @@ class Dealers:
         def refuse(reason: str) -> None:
             self._refuse(reason, str(address))
 
-        socket = new_dealer(self._context, self._keys)
-        return _Link(self._loop, self._context, socket, address, self._counters, refuse, hear, step)
+        socket = None
+        try:
+            socket = new_dealer(self._context, self._keys)
+            return _Link(
+                self._loop, self._context, socket, address, self._counters, refuse, hear, step
+            )
+        except zmq.ZMQError as error:
+            if error.errno not in EXHAUSTED:
+                raise
+            if socket is not None:
+                socket.disable_monitor()
+                socket.close()
+            return None
 
     def _close_idle(self, most: int) -> None:
         """Close links that nobody has used for a while, if there are more than ``most``."""
@@ -162,7 +177,7 @@ class _Link:
         self._step = step
         self._connection = Connection()
         self._waiting: deque[tuple[float, bytes]] = deque()
-        self._monitor = Monitor(loop, context, socket, CONNECTION_EVENTS, self._event)
+        self._monitor = Monitor(loop, context, socket, LINK_EVENTS, self._event)
         self._drain = Drain(loop, socket, 1, self._take)
         socket.connect(endpoint_of(address))
 

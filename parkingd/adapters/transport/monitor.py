@@ -4,6 +4,7 @@ The events of one outgoing connection come in a fixed order. What they mean was 
 4.3.5, for every kind of peer:
 
     CLOSED                                   no process took the connection (refused, or timed out)
+    CONNECT_RETRIED alone                    there was no descriptor for the connection
     CONNECTED, HANDSHAKE_SUCCEEDED           a node of ours
     CONNECTED, HANDSHAKE_FAILED_AUTH         knows our public key, but its doorkeeper says no
     CONNECTED, HANDSHAKE_FAILED_PROTOCOL     ZeroMQ, but not encrypted as ours is
@@ -44,12 +45,13 @@ CONNECTION_EVENTS: Final = int(
     | zmq.EVENT_HANDSHAKE_FAILED_PROTOCOL
     | zmq.EVENT_HANDSHAKE_FAILED_AUTH
 )
+LINK_EVENTS: Final = CONNECTION_EVENTS | int(zmq.EVENT_CONNECT_RETRIED)
 LISTENER_EVENTS: Final = int(
     zmq.EVENT_HANDSHAKE_FAILED_NO_DETAIL
     | zmq.EVENT_HANDSHAKE_FAILED_PROTOCOL
     | zmq.EVENT_HANDSHAKE_FAILED_AUTH
-    | zmq.EVENT_ACCEPT_FAILED
 )
+"""Not ACCEPT_FAILED: without descriptors libzmq reports it faster than the loop can read."""
 PROTOCOL_ERROR_CRYPTOGRAPHIC: Final = 0x11000001
 """ZMQ_PROTOCOL_ERROR_ZMTP_CRYPTOGRAPHIC: the keys do not fit."""
 PROTOCOL_ERROR_MECHANISM: Final = 0x11000002
@@ -111,7 +113,7 @@ class Connection:
         if code == zmq.EVENT_CONNECTED:
             self.up, self._connected, self._judged = False, True, False
             return None
-        if code == zmq.EVENT_CLOSED:
+        if code in (zmq.EVENT_CLOSED, zmq.EVENT_CONNECT_RETRIED):
             return None if self._connected else LinkEvent.UNREACHED
         if code == zmq.EVENT_DISCONNECTED:
             if not self._connected:
@@ -133,8 +135,6 @@ def refusal_reason(code: int, value: int) -> str:
     ``auth``: another cookie. ``plain``: not encrypted. ``silent``: said nothing in time.
     ``handshake``: broke the rules. ``unfinished``: hung up, as port scans and probes do.
     """
-    if code == zmq.EVENT_ACCEPT_FAILED:
-        return "accept"
     match _judge_handshake(code, value):
         case LinkEvent.UNAUTHORISED:
             return "auth"

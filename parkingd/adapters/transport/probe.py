@@ -41,7 +41,11 @@ class Answer(Enum):
 async def ask(loop: asyncio.AbstractEventLoop, address: Address) -> Answer:
     """Connect and read the greeting; done within two seconds."""
     family = socket.AF_INET6 if ":" in address.host else socket.AF_INET
-    with socket.socket(family, socket.SOCK_STREAM) as connection:
+    try:
+        connection = socket.socket(family, socket.SOCK_STREAM)
+    except OSError:  # No descriptor is left, or this machine has no IPv6.
+        return Answer.UNREACHABLE
+    with connection:
         connection.setblocking(False)
         try:
             async with asyncio.timeout(ANSWER_TIMEOUT_S):

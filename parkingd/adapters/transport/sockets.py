@@ -25,7 +25,6 @@ from __future__ import annotations
 
 import functools
 import ipaddress
-import resource
 from typing import Final, TypeAlias
 
 import zmq
@@ -43,9 +42,6 @@ FRAME_BYTES_SLACK: Final = 1024
 SOCKETS_MAX: Final = 4_096
 """libzmq's default of 1,023 is reached by 340 DEALERs: each has two sockets for its monitor."""
 
-FILES_WANTED: Final = 8_192
-"""200 peers take 1,000 descriptors. Many strangers that connect at the same time take more."""
-
 CONNECT_TIMEOUT_MS: Final = 1_000
 HANDSHAKE_TIMEOUT_MS: Final = 2_000
 """The longest silence in a handshake. Our own ZAP handler answers from the loop, which may be busy
@@ -54,7 +50,9 @@ for a while."""
 RECONNECT_MS: Final = 100
 """libzmq doubles this up to `RECONNECT_MS_MAX`, and adds a random part of the same size."""
 RECONNECT_MS_MAX: Final = 1_000
-RECONNECT_NEVER: Final = -1
+RECONNECT_NEVER: Final = 24 * 3_600_000
+"""A link is closed long before. With -1, libzmq's own word for "never", libzmq lists the network
+adapters when a connection ends, and aborts the process if there is no descriptor for that."""
 
 HEARTBEAT_MS: Final = 1_000
 HEARTBEAT_TIMEOUT_MS: Final = 3_000
@@ -81,16 +79,6 @@ def new_context() -> Context:
     context: Context = zmq.Context()
     context.set(zmq.MAX_SOCKETS, SOCKETS_MAX)
     return context
-
-
-def raise_file_limit() -> int:
-    """Lift the soft limit of open files towards `FILES_WANTED`; the limit that holds now."""
-    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
-    wanted = FILES_WANTED if hard == resource.RLIM_INFINITY else min(FILES_WANTED, hard)
-    if soft == resource.RLIM_INFINITY or soft >= wanted:
-        return soft
-    resource.setrlimit(resource.RLIMIT_NOFILE, (wanted, hard))
-    return wanted
 
 
 def new_router(context: Context, keys: KeyPair, cluster: str) -> Socket:

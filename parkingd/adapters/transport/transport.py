@@ -21,6 +21,7 @@ from typing import Final
 
 import zmq
 
+from parkingd.adapters.descriptors import take_descriptors
 from parkingd.adapters.transport.counters import Counters
 from parkingd.adapters.transport.curve import KeyPair
 from parkingd.adapters.transport.dealers import Dealers
@@ -41,7 +42,6 @@ from parkingd.adapters.transport.sockets import (
     new_context,
     new_pub,
     new_router,
-    raise_file_limit,
 )
 from parkingd.adapters.transport.subscriptions import Subscriptions
 from parkingd.adapters.transport.zap import Doorkeeper
@@ -87,7 +87,7 @@ class Transport:
         self._bound = False
         self._probes: dict[Address, LinkEvent] = {}
         self._probing: set[asyncio.Task[None]] = set()
-        raise_file_limit()
+        take_descriptors()
         context = self._context = new_context()
         self._doorkeeper = Doorkeeper(loop, context, keys, cluster)
         self._dealers = Dealers(

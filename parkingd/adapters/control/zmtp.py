@@ -1,0 +1,106 @@
+"""The bytes of one connection to the control socket: ZMTP 3.1 (RFC 37) with the mechanism NULL.
+
+Each side sends a greeting of 64 bytes, then the command READY, then frames. A frame is one byte of
+flags, a length of one or eight bytes, and a body. This module plays the ROUTER, and has no socket.
+
+Invariant: `Conversation.hear` returns or raises WireError, whatever the bytes, and keeps at most
+one unfinished frame of `REQUEST_BYTES_MAX`.
+"""
+
+from __future__ import annotations
+
+import struct
+from collections import deque
+from collections.abc import Sequence
+from typing import Final
+
+from parkingd.adapters.control.control_wire import REQUEST_BYTES_MAX
+from parkingd.errors import WireError
+
+_MECHANISM: Final = b"NULL".ljust(20, b"\0")
+GREETING: Final = b"\xff" + bytes(7) + b"\x01\x7f" + b"\x03\x01" + _MECHANISM + bytes(32)
+
+_MORE: Final = 1
+_LONG: Final = 2
+_COMMAND: Final = 4
+_SHORT_HEAD: Final = struct.Struct(">BB")
+_LONG_HEAD: Final = struct.Struct(">BQ")
+
+_READY: Final = b"\x05READY"
+_AS_ROUTER: Final = b"\x0bSocket-Type\x00\x00\x00\x06ROUTER"
+_PING: Final = b"\x04PING"
+_PONG: Final = b"\x04PONG"
+_PING_CONTEXT: Final = slice(7, 23)
+
+
+def _framed(body: bytes, flags: int) -> bytes:
+    if len(body) < 256:
+        return _SHORT_HEAD.pack(flags, len(body)) + body
+    return _LONG_HEAD.pack(flags | _LONG, len(body)) + body
+
+
+def message(parts: Sequence[bytes]) -> bytes:
+    """The bytes of a message with these parts."""
+    last = _framed(parts[-1], 0)
+    if len(parts) == 1:
+        return last
+    return b"".join([*[_framed(part, _MORE) for part in parts[:-1]], last])
+
+
+class Conversation:
+    """What one client has said so far."""
+
+    __slots__ = ("_has_greeted", "_has_parts", "_unfinished", "is_ready", "messages")
+
+    def __init__(self) -> None:
+        self.messages: deque[bytes | None] = deque()
+        """Whole messages, for the caller to take. None: a message had more than one part."""
+        self.is_ready = False
+        """The handshake is over."""
+        self._has_greeted = False
+        self._has_parts = False
+        self._unfinished = b""
+
+    def hear(self, data: bytes) -> bytes:
+        """Take the next bytes of the client. Returns the bytes that the protocol answers itself."""
+        data = self._unfinished + data
+        at, size, answer = 0, len(data), b""
+        if not self._has_greeted:
+            if size < len(GREETING):
+                self._unfinished = data
+                return answer
+            if data[0] != 0xFF or not data[9] & 1 or data[10] < 3 or data[12:32] != _MECHANISM:
+                raise WireError("handshake")
+            self._has_greeted, at = True, len(GREETING)
+        while at + _SHORT_HEAD.size <= size:
+            flags, length, start = data[at], data[at + 1], at + _SHORT_HEAD.size
+            if flags & _LONG:
+                start = at + _LONG_HEAD.size
+                if start > size:
+                    break
+                _, length = _LONG_HEAD.unpack_from(data, at)
+                if length > REQUEST_BYTES_MAX:
+                    raise WireError("too_long")
+            if start + length > size:
+                break
+            at = start + length
+            if flags & _COMMAND or not self.is_ready:
+                answer += self._obey(flags, data[start:at])
+            elif flags & _MORE:
+                self._has_parts = True
+            else:
+                self.messages.append(None if self._has_parts else data[start:at])
+                self._has_parts = False
+        self._unfinished = data[at:]
+        return answer
+
+    def _obey(self, flags: int, command: bytes) -> bytes:
+        """The answer to a command. READY comes after the client's own: a client that has seen it
+        counts on being heard."""
+        if self.is_ready:
+            is_ping = command.startswith(_PING)
+            return _framed(_PONG + command[_PING_CONTEXT], _COMMAND) if is_ping else b""
+        if not (flags & _COMMAND and command.startswith(_READY)):
+            raise WireError("handshake")
+        self.is_ready = True
+        return _framed(_READY + _AS_ROUTER, _COMMAND)
