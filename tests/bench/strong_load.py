@@ -14,10 +14,10 @@ from types import TracebackType
 from typing import Final
 
 from parkingd.adapters.client import Trouble
-from tests.bench.cars import Row, ask, cars
+from tests.bench.cars import Row, ask, batches, cars, record
 from tests.bench.figures import BenchError, Figure
 from tests.bench.gates import GATES, arrival
-from tests.bench.processes import Node
+from tests.bench.processes import Node, equal_roots
 from tests.bench.strong_site import MODES, both_modes
 from tests.bench.traffic import PAUSE_S, REQUEST_S
 
@@ -102,8 +102,25 @@ def _arrivals(runs: int) -> list[Figure]:
     ]  # fmt: skip
 
 
+def _imports(runs: int, count: int) -> list[Figure]:
+    took_s: dict[str, list[float]] = defaultdict(list)
+
+    def bring(mode: str, nodes: list[Node], run: int) -> None:
+        requests = batches(cars(run), count)
+        begun_s = time.monotonic()
+        record([nodes[0].connect()], requests)
+        took_s[mode].append(time.monotonic() - begun_s)
+        equal_roots([node.connect() for node in nodes])
+
+    _in_both(runs, bring)
+    return [
+        Figure("strongload", f"{count:,} cars imported, {mode}", "s", tuple(took_s[mode]), must=10)
+        for mode in MODES
+    ]
+
+
 def measure_load(runs: int, *, quick: bool) -> list[Figure]:
-    """Arrivals, and how many cars come in a second while there is room."""
+    """Arrivals, a long list, and how many cars come in a second while there is room."""
     lasts_s = THROUGHPUT_QUICK_S if quick else THROUGHPUT_S
     rates: dict[str, list[float]] = defaultdict(list)
 
@@ -112,7 +129,7 @@ def measure_load(runs: int, *, quick: bool) -> list[Figure]:
             time.sleep(lasts_s)
             rates[mode].append(len(load.answers) / lasts_s)
 
-    figures = _arrivals(runs)
+    figures = _arrivals(runs) + _imports(runs, CARS_MAX // 10 if quick else CARS_MAX)
     _in_both(runs, drive, "--spaces", str(CARS_MAX))
     return figures + [
         Figure("strongload", f"cars admitted by three nodes, {CLIENTS} clients, {mode}", "1/s",

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 from tests.daemon.harness import Daemon, agree, until
 from tests.net.lab import (
@@ -20,6 +21,7 @@ from tests.net.lab import (
     whole,
 )
 from tests.net.meanwhile import Watch
+from tests.strong.clients import rush
 
 CONTESTED = f"contested: gates {', '.join(map(str, range(1, GATES + 1)))} had two owners"
 PARTITION_S = 15.0
@@ -140,3 +142,27 @@ def test_a_flapping_link_loses_no_car_and_settles_when_it_stops(trio: NetLab) ->
         assert plates <= set(daemon.plates())
         assert daemon.read("lot")["conflicts"] == 0
     shared_out(trio.all(), GATES)
+
+
+def test_with_fair_shares_a_partition_overbooks_by_one_car_an_owner_at_most(lab):
+    lab.boot_all(*TRIO, flags=("--gates", GATES, "--spaces", 100))
+    gary, diane, joe = lab.all()
+    gary.read("set", "apart", "share")
+    shared_out(lab.all(), GATES)
+    agree(lab.all())
+    lab.cut(["gary"], ["diane", "joe"])
+    with ThreadPoolExecutor() as pool:
+        sides = [
+            pool.submit(rush, daemons, [f"{side}{number}" for number in range(200)], clients=8)
+            for side, daemons in (("ONE", [gary]), ("TWO", [diane, joe]))
+        ]
+        last(PARTITION_S)
+    came = [[it.plate for it in side.result() if it.answer["reason"] == "ok"] for side in sides]
+    assert "kept for gary" in diane.ctl("enter", "LATE1", 1).out
+    lab.network.mend()
+    whole(lab.all())
+    print(f"cars that came in on each side: {list(map(len, came))}")
+    assert gary.plates() == sorted(came[0] + came[1])
+    assert len(came[0]) >= 25, "each side uses its share"
+    assert len(came[1]) >= 50
+    assert len(gary.plates()) <= 103

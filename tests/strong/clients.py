@@ -37,7 +37,7 @@ def persist(
 ) -> tuple[dict[str, Any], int]:
     """The answer, and how many questions it took; the first goes to the daemon ``first``."""
     if verb in ("enter", "exit"):
-        args = args | {"request": uuid4().bytes}
+        args = {"request": uuid4().bytes} | args
     started_s = time.monotonic()
     for count in range(10_000):
         daemon = daemons[(first + count) % len(daemons)]

@@ -1,4 +1,4 @@
-"""Members of etcd on loopback: started, frozen, killed, and started again with their data."""
+"""Members of etcd on loopback, or on machines of their own: started, frozen and killed."""
 
 from __future__ import annotations
 
@@ -7,13 +7,13 @@ import json
 import signal
 import socket
 import subprocess
-import urllib.error
 import urllib.request
 from base64 import b64encode
 from pathlib import Path
 from typing import Any
 
 from tests.daemon.harness import until
+from tests.net.network import Machine, run
 
 _living: set[subprocess.Popen[bytes]] = set()
 
@@ -33,6 +33,9 @@ def free_port() -> int:
 class EtcdMember:
     """One process of etcd."""
 
+    prefix: tuple[str, ...] = ()
+    peer_host = "127.0.0.1"
+
     def __init__(self, root: Path, name: str, more: tuple[str, ...] = ()) -> None:
         self.root = root
         self.name = name
@@ -47,11 +50,12 @@ class EtcdMember:
 
     @property
     def peer_url(self) -> str:
-        return f"http://127.0.0.1:{self.peer_port}"
+        return f"http://{self.peer_host}:{self.peer_port}"
 
     def start(self, everybody: list[EtcdMember]) -> None:
         cluster = ",".join(f"{each.name}={each.peer_url}" for each in everybody)
         words = [
+            *self.prefix,
             *("etcd", "--name", self.name, "--data-dir", str(self.root / self.name)),
             *("--listen-client-urls", self.url, "--advertise-client-urls", self.url),
             *("--listen-peer-urls", self.peer_url, "--initial-advertise-peer-urls", self.peer_url),
@@ -73,9 +77,35 @@ class EtcdMember:
         with urllib.request.urlopen(request, timeout=5) as answer:
             return dict(json.load(answer))
 
+    def answers(self) -> bool:
+        """Whether it hears a majority."""
+        try:
+            self.post("/v3/kv/range", {"key": b64encode(b"?").decode()})
+        except OSError:
+            return False
+        return True
+
     def is_leader(self) -> bool:
-        said = self.post("/v3/maintenance/status", {})
-        return said["leader"] == said["header"]["member_id"]
+        try:
+            said = self.post("/v3/maintenance/status", {})
+        except OSError:
+            return False
+        return said.get("leader") == said["header"]["member_id"]
+
+
+class BoxedMember(EtcdMember):
+    """A member on a machine of its own. Only programs of that machine can be its clients."""
+
+    def __init__(self, root: Path, name: str, machine: Machine) -> None:
+        super().__init__(root, name)
+        self.prefix, self.peer_host = machine.prefix, str(machine.address)
+
+    def post(self, path: str, body: dict[str, Any]) -> dict[str, Any]:
+        curl = ("curl", "-sSf", "--noproxy", "*", "--max-time", "1", "--data", json.dumps(body))
+        try:
+            return dict(json.loads(run(*self.prefix, *curl, f"{self.url}{path}")))
+        except RuntimeError as error:
+            raise OSError(str(error)) from error
 
 
 class EtcdCluster:
@@ -98,15 +128,7 @@ class EtcdCluster:
         for member in self.members:
             if member.process is None or member.process.poll() is not None:
                 member.start(self.members)
-        until(self.answers, "etcd answers")
-
-    def answers(self) -> bool:
-        key = b64encode(b"?").decode()
-        try:
-            self.members[0].post("/v3/kv/range", {"key": key})
-        except (urllib.error.URLError, OSError):
-            return False
-        return True
+        until(self.members[0].answers, "etcd answers")
 
     @property
     def flags(self) -> tuple[str, ...]:
@@ -114,7 +136,7 @@ class EtcdCluster:
         return tuple(word for each in self.members for word in ("--etcd", each.url))
 
     def leader(self) -> EtcdMember:
-        return next(each for each in self.members if each.is_leader())
+        return until(lambda: [each for each in self.members if each.is_leader()], "a leader")[0]
 
     def delete(self, prefix: str) -> None:
         """Every key that begins so."""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import shutil
 import signal
 import subprocess
 import urllib.error
@@ -10,6 +11,7 @@ from pathlib import Path
 
 from parkingd.adapters.client import Trouble
 from tests.daemon.harness import Cluster, Daemon, until
+from tests.net.lab import frozen
 from tests.strong.clients import persist
 from tests.strong.engine import EtcdCluster, EtcdMember
 from tests.strong.test_rush import start, start_all
@@ -149,6 +151,38 @@ def test_a_new_engine_takes_up_the_log_after_the_old_one_is_lost(
             assert daemon.read("enter", f"KA1{number}", 1)["decision"] == "admitted"
         daemons.append(start(cluster, "mary", successor))  # The events are on the others' disks.
         assert [len(daemon.plates()) for daemon in daemons] == [12] * 4
+
+
+def test_an_engine_that_was_put_back_from_a_backup_is_not_used(cluster, one, tmp_path):
+    (member,) = one.members
+    data, backup = member.root / member.name, tmp_path / "backup"
+    larry = start(cluster, "larry", one)
+    larry.read("enter", "KA1", 1)
+    with frozen(member):
+        shutil.copytree(data, backup)
+    persist([larry], 0, "enter", {"plate": "KA2", "gate": 1})
+    member.send(signal.SIGKILL)
+    shutil.rmtree(data)
+    backup.rename(data)
+    one.start()
+    until(lambda: "engine_lost" in warnings(larry), "larry notices")
+    assert larry.ctl("enter", "KA3", 1).error["code"] == "engine_lost"
+    assert larry.read("status")["lot"]["inside"] == 2
+
+
+def test_the_engine_of_another_car_park_is_not_used(cluster, one, tmp_path):
+    larry = start(cluster, "larry", one)
+    larry.read("enter", "KA1", 1)
+    larry.stop()
+    with EtcdCluster(tmp_path / "other") as other:
+        stranger = start(cluster, "stranger", other, apart=True)
+        for plate in ("B1", "M22"):
+            stranger.read("enter", plate, 1)
+        larry = start(cluster, "larry", other, lot=False)
+        assert larry.ctl("enter", "KA2", 1).error["code"] == "engine_lost"
+        assert stranger.plates() == ["B1", "M22"]
+        larry.stop()
+    assert start(cluster, "larry", one).plates() == ["KA1"]
 
 
 def is_full(etcd: EtcdCluster) -> bool:

@@ -11,6 +11,7 @@ from collections.abc import Callable
 import pytest
 
 from tests.daemon.harness import Cluster, Daemon
+from tests.net.lab import frozen, last
 from tests.strong.clients import persist
 from tests.strong.engine import EtcdCluster
 from tests.strong.linear import Told, first_wrong
@@ -31,13 +32,15 @@ def leader_killed(cluster: Cluster, daemons: list[Daemon], etcd: EtcdCluster) ->
     etcd.start()
 
 
+def leader_frozen(cluster: Cluster, daemons: list[Daemon], etcd: EtcdCluster) -> None:
+    with frozen(etcd.leader()):
+        last(4)
+
+
 def majority_frozen(cluster: Cluster, daemons: list[Daemon], etcd: EtcdCluster) -> None:
-    frozen = [etcd.leader(), next(each for each in etcd.members if not each.is_leader())]
-    for member in frozen:
-        member.send(signal.SIGSTOP)
-    time.sleep(4)
-    for member in frozen:
-        member.send(signal.SIGCONT)
+    leader = etcd.leader()
+    with frozen(leader), frozen(next(each for each in etcd.members if each is not leader)):
+        last(4)
 
 
 def daemons_killed_and_frozen(cluster: Cluster, daemons: list[Daemon], etcd: EtcdCluster) -> None:
@@ -100,12 +103,17 @@ def told_of(verb: str, plate: str, answer: dict[str, object], asked: int) -> Tol
 
 
 @pytest.mark.parametrize(
-    "trouble", [leader_killed, majority_frozen, daemons_killed_and_frozen, disk_lost]
+    "trouble", [leader_killed, leader_frozen, majority_frozen, daemons_killed_and_frozen, disk_lost]
 )
 def test_what_clients_are_told_has_one_order(
     cluster: Cluster, three: EtcdCluster, trouble: Trouble
 ) -> None:
     daemons = start_all(cluster, three)
+    check_history(daemons, lambda: trouble(cluster, daemons, three))
+
+
+def check_history(daemons: list[Daemon], trouble: Callable[[], None]) -> None:
+    """Let the clients ask before, during and after this trouble, and judge their answers."""
     for words in (("spaces", SPACES), ("reread-seconds", 0), ("policy", "strict")):
         daemons[0].read("set", *words)
     is_over = threading.Event()
@@ -113,7 +121,7 @@ def test_what_clients_are_told_has_one_order(
     def disturb() -> None:
         time.sleep(1.5)
         try:
-            trouble(cluster, daemons, three)
+            trouble()
             time.sleep(2)
         finally:
             is_over.set()

@@ -1,0 +1,98 @@
+"""Three machines with a member of etcd and a daemon each, and a cable that is cut."""
+
+from __future__ import annotations
+
+import time
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
+from uuid import uuid4
+
+import pytest
+
+from parkingd.adapters.client import Trouble
+from tests.daemon.harness import until
+from tests.net.lab import PATIENCE_S, NetLab, last, shared_out, taken_over, whole
+from tests.net.network import refusal
+from tests.strong.clients import persist, rush
+from tests.strong.engine import BoxedMember, EtcdCluster
+from tests.strong.test_histories import check_history
+from tests.strong.test_rush import NAMES, SPACES, admitted
+
+GATES = 4
+PARTITION_S = 15
+
+
+@pytest.fixture
+def boxes(tmp_path):
+    if why := refusal():
+        pytest.skip(why)
+    with NetLab(tmp_path) as lab:
+        etcd = EtcdCluster(tmp_path / "etcd", 0)
+        etcd.members = [BoxedMember(tmp_path / "etcd", name, lab.machine(name)) for name in NAMES]
+        with etcd:
+            for member in etcd.members:
+                lab.boot(member.name, "--admission", "strong", "--etcd", member.url)
+            lab.until_together()
+            shared_out(lab.all(), GATES)
+            yield lab, etcd
+
+
+def cut_off(lab, etcd, role):
+    """Pull the cable of the machine whose member of etcd has this role. Returns its daemon."""
+    leader = etcd.leader().name
+    name = leader if role == "leader" else lab.others(leader)[0].name
+    lab.cut([name], set(NAMES) - {name})
+    return lab.nodes[name]
+
+
+@pytest.mark.parametrize("role", ["leader", "follower"])
+def test_what_clients_are_told_has_one_order_while_a_machine_is_cut_off(boxes, role):
+    lab, etcd = boxes
+
+    def trouble():
+        cut_off(lab, etcd, role)
+        last(6)
+        lab.network.mend()
+
+    check_history(lab.all(), trouble)
+
+
+def test_a_partition_under_200_arrivals_on_each_side_ends_with_exactly_100_cars(boxes):
+    lab, etcd = boxes
+    lone = cut_off(lab, etcd, "leader")
+    cut_s = time.monotonic()
+    others = lab.others(lone.name)
+    cars = [{"plate": f"ONE{n}", "gate": 1, "request": uuid4().bytes} for n in range(200)]
+
+    def ask_alone():
+        with closing(lone.client(5)) as client:
+            return [client.call("enter", car) for car in cars]
+
+    with ThreadPoolExecutor() as pool:
+        pool.submit(last, PARTITION_S)
+        alone = pool.submit(ask_alone)
+        together = pool.submit(rush, others, [f"TWO{n}" for n in range(200)], clients=8)
+        taken_over(others, lone.name, GATES)
+        print(f"other nodes serve its gates {time.monotonic() - cut_s:.1f} s after the cut")
+    told = together.result()
+    print(f"the longest wait on the side of the majority: {max(t.took_s for t in told):.1f} s")
+    assert {it.code if isinstance(it, Trouble) else str(it) for it in alone.result()} == {
+        "no_majority"
+    }
+    lab.network.mend()
+    mended_s = time.monotonic()
+    member = etcd.members[NAMES.index(lone.name)]
+    until(member.answers, "its member of etcd is back", PATIENCE_S)
+    print(f"etcd answers there {time.monotonic() - mended_s:.1f} s after the cable is mended")
+    until(lambda: lone.ctl("lot").status == 0, "the machine is back", PATIENCE_S)
+    print(f"the machine answers {time.monotonic() - mended_s:.1f} s after the cable is mended")
+    whole(lab.all())
+    assert len(admitted(told)) == SPACES
+    for place in range(len(NAMES)):
+        listed, _ = persist(lab.all(), place, "vehicles", {})
+        assert sorted(item["plate"] for item in listed["items"]) == admitted(told)
+
+    persist(lab.all(), 0, "exit", {"plate": admitted(told)[0], "gate": 1})
+    for place in range(len(NAMES)):  # The first car that was refused asks again, everywhere.
+        assert persist(lab.all(), place, "enter", cars[0])[0]["decision"] == "admitted"
+    assert persist(lab.all(), 0, "lot", {})[0]["inside"] == SPACES
