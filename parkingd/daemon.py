@@ -22,7 +22,7 @@ import time
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Final
 
-from parkingd.adapters.clock import read_now
+from parkingd.adapters.clock import boot_ms, read_now
 from parkingd.adapters.control.control import ControlServer
 from parkingd.adapters.control.direct import DirectAnswers
 from parkingd.adapters.descriptors import are_descriptors_scarce
@@ -59,7 +59,7 @@ from parkingd.config import Config
 from parkingd.ending import Ending
 from parkingd.errors import ConfigError, StorageError, WireError
 from parkingd.execution import MANAGER_HANDLE, OWN_HANDLE, EffectExecutor, Show
-from parkingd.protocol.api.commands import Command, Leave, ReadStatus
+from parkingd.protocol.api.commands import Command, Leave, ReadStatus, Track
 from parkingd.protocol.base.members import MemberState
 from parkingd.protocol.effects import StoredState
 from parkingd.protocol.facts import (
@@ -128,6 +128,8 @@ class Daemon:
         self._announce_found = announce_found
         self._search = Search(self._observe)
         self._pump_planned = False
+        self._tracks: list[tuple[int, Track, int]] = []
+        """The latest requests of this turn of the control socket: the node takes them together."""
         self._gathering: asyncio.TimerHandle | None = None
         """Takes the effects of events that other nodes have recorded."""
         self._timer: asyncio.TimerHandle | None = None
@@ -245,9 +247,9 @@ class Daemon:
         self._control = ControlServer(
             self._loop,
             self._config.control_path,
-            self._submit,
+            self._on_request,
             lambda handle, verb: self._direct.ask(handle, verb),
-            on_taken=self._pump,
+            on_taken=self._on_taken,
             node=self._config.name,
         )
         undo.callback(self._control.close)
@@ -488,6 +490,22 @@ class Daemon:
     def _on_command(self, handle: int, command: Command, deadline_ms: int) -> None:
         self._submit(handle, command, deadline_ms)
         self._plan_pump()
+
+    def _on_request(self, handle: int, command: Command, deadline_ms: int) -> None:
+        if type(command) is Track:
+            self._tracks.append((handle, command, boot_ms() + deadline_ms))
+        else:
+            self._submit_tracks()
+            self._submit(handle, command, deadline_ms)
+
+    def _on_taken(self) -> None:
+        self._submit_tracks()
+        self._pump()
+
+    def _submit_tracks(self) -> None:
+        if self._tracks:
+            tracks, self._tracks = self._tracks, []
+            self._node.submit_tracks(tracks, read_now())
 
     def _add_counters(self) -> None:
         """Add the counters of the sockets to those of the node, so that the status shows both."""

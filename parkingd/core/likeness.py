@@ -40,12 +40,19 @@ def fold(plates: Sequence[str]) -> list[str]:
     0.1 microseconds a plate."""
     if not plates:
         return []
-    return "\n".join(plates).encode().translate(_FOLDED_BYTES).decode().split("\n")
+    return folded("\n".join(plates)).split("\n")
+
+
+def folded(plate: str) -> str:
+    """The folded form of one plate."""
+    return plate.encode().translate(_FOLDED_BYTES).decode()
 
 
 def share_half(form: str, other: str) -> bool:
     """Whether two folded forms begin or end alike. All that are alike do: one character that
     differs leaves one half as it was."""
+    if form[:1] != other[:1] and form[-1:] != other[-1:]:
+        return len(form) < 2 or len(other) < 2
     shorter = min(len(form), len(other))
     half = shorter // 2
     return form[:half] == other[:half] or form[half - shorter :] == other[half - shorter :]
@@ -69,7 +76,7 @@ def unlikeness(one: str, other: str) -> int | None:
     longer, shorter = (one, other) if len(one) > len(other) else (other, one)
     if len(longer) - len(shorter) > 1:
         return None
-    (wanted,) = fold((shorter,))
+    wanted = folded(shorter)
     rests = _without_one(longer)
     costs = [
         EDIT_COST + _differences(rest, shorter)

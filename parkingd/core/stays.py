@@ -525,6 +525,7 @@ class Stays:
             or request in self._removed
             or plate in self._spellings
             or plate.startswith(ERASED)
+            or (self.erased and self.place_of(plate) != plate)
         )
 
     # --- requests ------------------------------------------------------------------------

@@ -1,7 +1,7 @@
 """The node: a deterministic machine with six verbs, the only thing that adapters know.
 
     receive(sender, message, now)              a decoded, validated message from a peer
-    submit(handle, command, deadline_ms, now)  a request from the control socket
+    submit(handle, command, deadline_ms, now)  a request from the control socket; or `submit_tracks`
     observe(fact, now)                         the disk, discovery and links report
     tick(now)                                  time passed
     next_deadline()                            when `tick` wants to be called, monotonic ms
@@ -14,6 +14,7 @@ and in the simulator.
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from random import Random
 from typing import Final, assert_never
 
@@ -26,6 +27,7 @@ from parkingd.protocol.api.commands import (
     ReadCandidates,
     ReadMembers,
     ReadStatus,
+    Track,
     WaitFor,
 )
 from parkingd.protocol.base.members import LEFT, Member
@@ -346,6 +348,13 @@ class Node:
             case _:
                 self._intake.on_request(handle, command, deadline_ms, now)
 
+    def submit_tracks(self, requests: Sequence[tuple[int, Track, int]], now: Now) -> None:
+        """`submit` for (handle, request, deadline) of one car or of many, which then share most of
+        the work. A request whose deadline has passed does nothing."""
+        self._begin(now)
+        self._schedule.wake()
+        self._intake.on_tracks(requests, now)
+
     # --- observe -------------------------------------------------------------------------
 
     def observe(self, fact: Fact, now: Now) -> None:
@@ -357,7 +366,7 @@ class Node:
             case Persisted(token=token, own_seq=own_seq):
                 shared.replica.persisted(token, own_seq)
                 shared.outbox.occurrences += shared.journal.persisted(token)
-                self._replication.publish_durable()
+                self._replication.publish_durable(now)
                 shared.replies.release()
                 self._entering.has_news = True
                 self._snapshots.server.serve_waiting()

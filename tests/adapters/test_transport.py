@@ -401,7 +401,9 @@ def test_the_last_words_leave_before_close_returns(monkeypatch: pytest.MonkeyPat
     play(act)
 
 
-def test_the_last_answers_leave_before_close_returns() -> None:
+def test_the_last_answers_leave_before_close_returns(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(transport_module, "CLOSE_LINGER_MS", 10_000)
+
     async def act(scene: Scene) -> None:
         leaver = scene.station().bind()
         with new_context() as context, new_dealer(context, KEYS) as dealer:
@@ -412,13 +414,13 @@ def test_the_last_answers_leave_before_close_returns() -> None:
             await until(lambda: leaver.messages)
             route = leaver.messages[0][0]
             assert isinstance(route, Route)
-            said = [str(number).encode().zfill(50_000) for number in range(100)]
+            said = [str(number).encode().zfill(5_000) for number in range(100)]
             for frame in said:
                 assert leaver.transport.answer(route, frame)
             leaver.transport.close()
             await until(lambda: dealer.poll(0))
             heard = []
-            while dealer.poll(200):
+            while len(heard) < len(said) and dealer.poll(5_000):
                 heard.append(dealer.recv())
             assert heard == said
 

@@ -12,6 +12,8 @@ from parkingd.core.state import LotState
 from parkingd.protocol.api.commands import (
     Correct,
     ForgetPlate,
+    ImportRow,
+    ImportRows,
     ReadConflicts,
     ReadUnmatched,
     ReadVehicles,
@@ -25,6 +27,7 @@ from parkingd.protocol.api.outcomes import (
     ErrorCode,
     Exit,
     Failure,
+    ImportResult,
 )
 from tests.unit.scripted import WALL_MS, Box, Stage
 
@@ -263,3 +266,14 @@ def test_a_member_of_version_0_1_0_has_to_be_upgraded_first(
     a.exit("KA314", LEFT)
     assert a.ask(ForgetPlate("KA314"), Failure).code == ErrorCode.OLD_MEMBER
     assert a.ask(ForgetPlate("?"), Failure).code == ErrorCode.INVALID_PLATE
+
+
+def test_a_list_does_not_take_a_plate_that_was_once_forgotten_for_a_new_car(stage, pair):
+    a, _ = pair
+    a.track("KA314", CAME)
+    a.exit("KA314", LEFT)
+    forget(a)
+    stage.pass_ms(20_000)
+    stay = a.track("KA314", AGAIN)
+    result = a.ask(ImportRows((ImportRow(1, "KA314", 1, None, b"i" * 16),)), ImportResult)
+    assert (result.skipped, a.shown("KA314")) == (1, {stay})

@@ -27,17 +27,15 @@ returned.
 from __future__ import annotations
 
 import asyncio
-import time
 from collections import Counter, deque
 from collections.abc import Callable, Iterable, Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, Final
 
-from parkingd.adapters.clock import boot_ms
+from parkingd.adapters.clock import boot_ms, wall_ms
 from parkingd.adapters.control.control_wire import (
     BadRequest,
-    Reply,
     Request,
     decode_request_untrusted,
     encode_reply,
@@ -47,14 +45,14 @@ from parkingd.adapters.control.listener import Client, Listener
 from parkingd.adapters.documents.documents import to_wire
 from parkingd.errors import ConfigError, UsageError, WireError
 from parkingd.protocol.api.command_parsing import DIRECT_VERBS, Direct, parse_command, parse_direct
-from parkingd.protocol.api.commands import Command, RecordExit, Track
-from parkingd.protocol.api.outcomes import ErrorCode, Failure, Outcome
+from parkingd.protocol.api.commands import Command
+from parkingd.protocol.api.outcomes import TOO_LATE, ErrorCode, Failure, Outcome
 
 IN_FLIGHT_MAX: Final = 1_024
 """Requests that wait for an answer, over all clients."""
 
 FRAMES_PER_TURN: Final = 128
-TURN_S: Final = 0.01
+TURN_MS: Final = 10
 """Requests taken in one turn of the loop: some 6 ms for small requests; imports take longer."""
 
 CROWD_MIN: Final = 4
@@ -80,12 +78,6 @@ PAGES_WAIT_S_MAX: Final = 30.0
 
 FORGET_AFTER_S: Final = 1.0
 """An answer that is later than this has no reader: the client has given up at its deadline."""
-
-_TOO_LATE: Final = Failure(
-    ErrorCode.TIMED_OUT,
-    "the request was read after its time-out: nothing was done",
-    "repeat it under the same request id",
-)
 
 
 @dataclass(slots=True)
@@ -276,8 +268,10 @@ class ControlServer:
 
     def _take_requests(self) -> bool:
         """As many as one turn allows; True if more may be waiting."""
-        until_s = self._loop.time() + TURN_S
+        until_ms = boot_ms() + TURN_MS
         for _ in range(FRAMES_PER_TURN):
+            if (now_ms := boot_ms()) >= until_ms:
+                break
             asked = self._listener.take()
             if asked is None:
                 return False
@@ -285,12 +279,10 @@ class ControlServer:
             if frame is None:
                 self.counters["parts"] += 1
             else:
-                self._take(client, frame)
-            if self._loop.time() >= until_s:
-                break
+                self._take(client, frame, now_ms)
         return True
 
-    def _take(self, client: Client, frame: bytes) -> None:
+    def _take(self, client: Client, frame: bytes, now_ms: int) -> None:
         self.counters["requests"] += 1
         try:
             request = decode_request_untrusted(frame)
@@ -308,23 +300,21 @@ class ControlServer:
             )
             self._refuse(client, request.id, failure)
             return
-        left_ms = self._lateness.time_left_ms(request, boot_ms())
+        left_ms = self._lateness.time_left_ms(request, now_ms)
         if left_ms <= 0:
-            self._refuse(client, request.id, _TOO_LATE)
+            self._refuse(client, request.id, TOO_LATE)
             return
         try:
-            self._dispatch(client, request, left_ms)
+            self._dispatch(client, request, left_ms, now_ms)
         except UsageError as error:
             self._refuse(client, request.id, Failure(ErrorCode.USAGE, str(error), error.hint))
 
-    def _dispatch(self, client: Client, request: Request, left_ms: int) -> None:
+    def _dispatch(self, client: Client, request: Request, left_ms: int, now_ms: int) -> None:
         if request.verb in DIRECT_VERBS:
             direct = parse_direct(request.verb, request.args)
             self._on_direct(self._admit(client, request.id, left_ms), direct)
         else:
-            command = parse_command(request.verb, request.args)
-            if isinstance(command, Track | RecordExit) and command.time_ms is None:
-                command = replace(command, asked_ms=asked_ms(request, boot_ms()))
+            command = parse_command(request.verb, request.args, asked_ms(request, now_ms))
             self._on_command(self._admit(client, request.id, left_ms), command, left_ms)
 
     def _admit(self, client: Client, id_: int, left_ms: int) -> int:
@@ -342,8 +332,7 @@ class ControlServer:
             self.counters["unread"] += 1
 
     def _encode(self, id_: int, kind: str, body: Mapping[str, Any], last: bool = True) -> bytes:
-        at_ms = int(time.time() * 1_000)
-        return encode_reply(Reply(id_, last, kind, self._node, at_ms, dict(body)))
+        return encode_reply((id_, last, kind, self._node, wall_ms(), dict(body)))
 
     def _send(self, client: Client, *frames: bytes) -> bool:
         """Send these frames as one message. False when the socket has no room for this client; a

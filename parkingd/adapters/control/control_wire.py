@@ -17,7 +17,7 @@ milliseconds.
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from typing import Any, Final, NamedTuple, NoReturn, cast
 
 import msgpack  # type: ignore[import-untyped]
@@ -36,6 +36,12 @@ ID_MAX: Final = 2**63 - 1
 VERB_LENGTH_MAX: Final = 32
 DEADLINE_MS_MAX: Final = 24 * 3600 * 1000
 """A day: ``wait`` is the only one that may take long."""
+
+_pack_reply: Final[Callable[[object], bytes]] = msgpack.Packer().pack
+"""To make a packer takes as long as to pack an answer. Only the daemon's loop uses this one."""
+
+_REPLY_KEYS: Final = ("id", "last", "kind", "node", "at", "body")
+_REPLY_TYPES: Final = (int, bool, str, str, int, dict)
 
 
 class Request(NamedTuple):
@@ -113,19 +119,20 @@ def decode_request_untrusted(frame: bytes) -> Request | BadRequest:
     return Request(id_, verb, args, deadline_ms, until_ms, first_ms)
 
 
-def encode_reply(reply: Reply) -> bytes:
-    """The frame."""
+def encode_reply(reply: tuple[int, bool, str, str, int, dict[str, Any]]) -> bytes:
+    """The frame of a `Reply`, or of its fields."""
+    id_, last, kind, node, at_ms, body = reply
     fields = {
         "v": CONTROL_VERSION,
-        "id": reply.id,
-        "last": reply.last,
-        "kind": reply.kind,
-        "node": reply.node,
-        "at": reply.at_ms,
-        "body": reply.body,
+        "id": id_,
+        "last": last,
+        "kind": kind,
+        "node": node,
+        "at": at_ms,
+        "body": body,
     }
     try:
-        return cast(bytes, msgpack.packb(fields))
+        return _pack_reply(fields)
     except UnicodeEncodeError:
         # A path or a system's message with bytes that are no text: the rest is still worth saying.
         return cast(bytes, msgpack.packb(fields, unicode_errors="replace"))
@@ -134,18 +141,10 @@ def encode_reply(reply: Reply) -> bytes:
 def decode_reply(frame: bytes | memoryview) -> Reply:
     """Raises WireError for anything that is not a reply."""
     fields = _unpack_map(frame, REPLY_BYTES_MAX)
-    match fields:
-        case {
-            "id": int(id_),
-            "last": bool(last),
-            "kind": str(kind),
-            "node": str(node),
-            "at": int(at_ms),
-            "body": dict(body),
-        }:
-            return Reply(id_, last, kind, node, at_ms, body)
-        case _:
-            raise WireError("reply", "a field is missing or has another type")
+    reply = tuple.__new__(Reply, map(fields.get, _REPLY_KEYS))
+    if tuple(map(type, reply)) != _REPLY_TYPES:
+        raise WireError("reply", "a field is missing or has another type")
+    return reply
 
 
 def _unpack_map(frame: bytes | memoryview, bytes_max: int) -> Mapping[object, object]:

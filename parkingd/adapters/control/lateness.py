@@ -36,9 +36,9 @@ then a socket that looks empty may not be."""
 
 def asked_ms(request: Request, now_ms: int) -> int:
     """When the client asked this for the first time, by `clock.boot_ms`."""
-    if request.first_ms is None:
+    if request.first_ms is None or request.first_ms >= now_ms:
         return now_ms
-    return min(now_ms, max(request.first_ms, now_ms - AGE_MS_MAX))
+    return max(request.first_ms, now_ms - AGE_MS_MAX)
 
 
 class Lateness:

@@ -28,6 +28,7 @@ WALL_MS_MAX: Final = 253_402_300_799_999
 """The end of the year 9999; later times have no RFC 3339 form."""
 
 
+@lru_cache(maxsize=4)
 def rfc3339(wall_ms: int) -> str:
     """``2026-08-01T12:00:00.000Z``. Times before 1970 and after 9999 are shown as the nearest."""
     wall_ms = min(max(wall_ms, 0), WALL_MS_MAX)

@@ -60,6 +60,8 @@ OutcomeT = TypeVar("OutcomeT", bound=Outcome)
 def to_wire(outcome: Outcome) -> tuple[str, Document]:
     """The kind and the body of a reply. An answer that is sent in pages has ``rows`` instead of
     ``items``."""
+    if type(outcome) is Entry:  # nine of ten answers
+        return "Entry", _entry(outcome)
     match outcome:
         case VehicleList(rows=rows, warnings=warnings, texts=texts):
             body = {"rows": rows, "warnings": warnings}

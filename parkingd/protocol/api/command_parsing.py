@@ -12,6 +12,7 @@ return keeps every bound of `limits`. Plates are only bounded here: what a plate
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
+from dataclasses import replace
 from typing import Final, NamedTuple
 
 from parkingd.core.gates import SCORE_MAX, FencingToken
@@ -207,14 +208,27 @@ def parse_direct(verb: str, args: Mapping[object, object]) -> Direct:
     return direct
 
 
-def parse_command(verb: str, args: Mapping[object, object]) -> Command:
-    """The command of this verb. Raises UsageError."""
+_READINGS: Final[Mapping[str, type[Track | RecordExit]]] = {"track": Track, "exit": RecordExit}
+
+
+def parse_command(verb: str, args: Mapping[object, object], asked_ms: int | None = None) -> Command:
+    """The command of this verb. ``asked_ms``: see `Track`. Raises UsageError."""
+    if len(args) == 3 and verb in _READINGS:  # What a camera sends, in a third of the time.
+        plate, gate, request = args.get("plate"), args.get("gate"), args.get("request")
+        if (
+            (type(plate) is str and len(plate) <= RAW_LENGTH_MAX)
+            and (type(gate) is int and 1 <= gate <= GATE_NUMBER_MAX)
+            and (type(request) is bytes and len(request) == REQUEST_ID_BYTES)
+        ):
+            return _READINGS[verb](plate, gate, request, None, asked_ms)
     parser = _PARSERS.get(verb)
     if parser is None:
         raise _unknown_verb(verb)
     given = _Arguments(verb, args)
     command = parser(given)
     given.end()
+    if isinstance(command, Track | RecordExit) and command.time_ms is None:
+        return replace(command, asked_ms=asked_ms)
     return command
 
 

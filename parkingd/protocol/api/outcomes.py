@@ -9,7 +9,7 @@ hold them as hex and RFC 3339.
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import NamedTuple, TypeAlias
+from typing import Final, NamedTuple, TypeAlias
 
 from parkingd.core.gates import FencingToken
 from parkingd.core.groups import GroupRow
@@ -464,4 +464,10 @@ Outcome: TypeAlias = (
     | LogPage
     | Left
     | Failure
+)
+
+TOO_LATE: Final = Failure(
+    ErrorCode.TIMED_OUT,
+    "the request was read after its time-out: nothing was done",
+    "repeat it under the same request id",
 )

@@ -6,6 +6,8 @@ an entry from before the last exit of its car brings no car back, and an exit en
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+
 from parkingd.core.events import (
     MATCHED_CONFLICT,
     MATCHED_EXACT,
@@ -16,6 +18,7 @@ from parkingd.core.events import (
 )
 from parkingd.core.hybrid import COUNTER_BITS
 from parkingd.core.ids import HYBRID_MAX, Dot, HybridTime
+from parkingd.core.plates import UNREAD_WORDS, normalise_plate
 from parkingd.core.records import Stay, dot_of, is_of_removal, time_of
 from parkingd.core.stays import Stays, stay_cause, stay_since_ms
 from parkingd.protocol.base.known_plates import other_keys
@@ -60,6 +63,47 @@ def mint_entry(
     if requests:
         replica.mint(Removal(plate, None, (), requests), physical_ms)
     return event
+
+
+class NewCars:
+    """Entries of cars of which nothing is known here. They are gathered, and recorded at once."""
+
+    def __init__(self, replica: Replica, physical_ms: int) -> None:
+        self._replica = replica
+        self._physical_ms = physical_ms
+        self._gates = replica.state.small.gates
+        self._entries: dict[str, Enter] = {}
+        self._requests: set[bytes | None] = set()
+        self._times: list[HybridTime | None] = []
+
+    def key_of(self, text: str, gate: int, request: bytes) -> str | None:
+        """The key of this plate if its car and its request are new, and the gate exists."""
+        plate = normalise_plate(text) if text.isascii() else None
+        if (
+            plate is None
+            or not 1 <= gate <= self._gates
+            or plate in self._entries
+            or request in self._requests
+            or plate in UNREAD_WORDS
+            or not self._replica.state.stays.is_unknown(plate, request)
+        ):
+            return None
+        return plate
+
+    def add(self, body: Enter, at: HybridTime | None) -> None:
+        """Gather the entry of such a car. ``at``: when it came; None: now."""
+        self._entries[body.plate] = body
+        self._requests.add(body.cause)
+        self._times.append(at)
+
+    def record(self) -> Iterable[tuple[Enter, Event]]:
+        """Record what was gathered. Returns each entry with its event."""
+        if not self._entries:
+            return ()
+        bodies = list(self._entries.values())
+        events = self._replica.mint_entries(bodies, self._times, self._physical_ms)
+        self._entries, self._requests, self._times = {}, set(), []
+        return zip(bodies, events, strict=True)
 
 
 def mint_exit(

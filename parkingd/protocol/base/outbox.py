@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from dataclasses import replace
 from functools import partial
 from typing import Final
@@ -135,6 +135,16 @@ class Replies:
     def answer(self, handle: int, outcome: Outcome, *, is_read: bool = False) -> None:
         """Reply as soon as the disk has the events on which the answer depends."""
         self.when_durable(outcome, partial(self._outbox.reply, handle), is_read=is_read)
+
+    def answer_all(self, answers: Iterable[tuple[int, Outcome]]) -> None:
+        """Answer many writes, each as `answer` does."""
+        replica = self._replica
+        if self.acts is not None or replica.is_settled or replica.failing:
+            for handle, outcome in answers:
+                self.answer(handle, outcome)
+            return
+        token, reply = replica.covering_token, self._outbox.reply
+        self._held += [(token, partial(reply, handle), it, False) for handle, it in answers]
 
     def when_durable(
         self, outcome: Outcome, deliver: Callable[[Outcome], None], *, is_read: bool = False

@@ -71,7 +71,7 @@ from parkingd.protocol.wire.plain_entries import PlainEntries, new_entries
 
 _ENTRIES: Final = (Enter, Correction)
 
-MANY_EVENTS: Final = 8
+MANY_EVENTS: Final = 4
 """From so many events on it is worth while to look whether all of them are plain entries."""
 
 
@@ -264,29 +264,30 @@ class Replica:
 
     def mint_entries(
         self, bodies: Sequence[Enter], times: Sequence[HybridTime | None], physical: int
-    ) -> None:
+    ) -> list[Event]:
         """Make own events of many cars that come in and are not known here, nor are their requests.
         Each is made as `mint` does, or `mint_at` where its time is given."""
-        done = 0
-        while done < len(bodies):
+        events: list[Event] = []
+        while (done := len(events)) < len(bodies):
             count = len(bodies) - done
             if self.drafts is None and not self.state.stays.erased:
                 count = min(count, self.state.entries_to_threshold())
             else:
                 count = 0
             if count:
-                self._make_entries(
+                events += self._make_entries(
                     bodies[done : done + count], times[done : done + count], physical
                 )
-                done += count
             else:  # This entry may take the lot across a limit, and has to be remembered.
                 body, time = bodies[done], times[done]
-                self.mint(body, physical) if time is None else self.mint_at(body, time)
-                done += 1
+                events.append(
+                    self.mint(body, physical) if time is None else self.mint_at(body, time)
+                )
+        return events
 
     def _make_entries(
         self, bodies: Sequence[Enter], times: Sequence[HybridTime | None], physical: int
-    ) -> None:
+    ) -> list[Event]:
         clock = self.state.clock
         if None in times:
             clock.limit(physical)
@@ -295,6 +296,7 @@ class Replica:
         self._take_in(entries, pack_entries(entries.events))
         self.own_seq += len(bodies)
         self._minted += entries.events
+        return entries.events
 
     def apply_run(self, run: Run) -> list[Event]:
         """Apply what is new of a peer's run; returns those events.

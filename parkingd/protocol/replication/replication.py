@@ -28,6 +28,7 @@ from parkingd.protocol.base.members import Member
 from parkingd.protocol.base.node_context import NodeContext, from_wire, to_wire
 from parkingd.protocol.effects import Level
 from parkingd.protocol.limits import RUN_BYTES_MAX
+from parkingd.protocol.replication.push_pace import PushPace
 from parkingd.protocol.wire.messages import (
     ContextWire,
     Delta,
@@ -111,6 +112,7 @@ class Replication:
         """True while a snapshot is joined: no other events are applied meanwhile."""
         self.full_exchanges = 0
         self._published = shared.replica.durable_seq
+        self._pace = PushPace()
         self._gaps: dict[ReplicaId, Gap] = {}
         self._pulls: dict[int, tuple[str, int]] = {}
         self._short_log: ShortLog | None = None
@@ -125,8 +127,12 @@ class Replication:
 
     # --- push ----------------------------------------------------------------------------
 
-    def publish_durable(self) -> None:
-        """Publish own events that have reached the disk since the last time."""
+    def publish_durable(self, now: Now) -> None:
+        """Publish own events that have reached the disk since the last time: see `PushPace`."""
+        if self._shared.replica.durable_seq > self._published and self._pace.is_due(now.mono_ms):
+            self._publish()
+
+    def _publish(self) -> None:
         replica = self._shared.replica
         if replica.durable_seq > self._published:
             for run in replica.own_runs(self._published + 1, replica.durable_seq):
@@ -420,6 +426,9 @@ class Replication:
     def tick(self, now: Now) -> None:
         """Ask for missing events, and begin the exchanges that are due."""
         shared, settings = self._shared, self._shared.settings
+        if self._pace.due_ms is not None:  # Before a heartbeat or a goodbye names these events.
+            self._pace.release(now.mono_ms)
+            self._publish()
         if self._pulls:
             timeout = now.mono_ms - settings.request_timeout_ms
             for nonce in [n for n, (_, asked_ms) in self._pulls.items() if asked_ms < timeout]:
@@ -457,11 +466,13 @@ class Replication:
     def next_deadline(self, now_ms: int) -> int | None:
         """When `tick` has something to do that cannot wait for the next heartbeat."""
         if self.is_paused or self._shared.lot is None:
-            return None
+            return self._pace.due_ms
         if self._soon or self._next_sync_ms is None:
             return now_ms
         is_joined = self.full_exchanges and self._shared.replica.is_join_known
-        due_ms = None if is_joined else self._next_sync_ms
+        due_ms = self._pace.due_ms
+        if not is_joined:
+            due_ms = self._next_sync_ms if due_ms is None else min(due_ms, self._next_sync_ms)
         if self._gaps:
             first_ms = min(gap.due_ms for gap in self._gaps.values())
             due_ms = first_ms if due_ms is None else min(due_ms, first_ms)

@@ -7,7 +7,7 @@ page by page, one page a turn of the loop, so that none of them holds up the hea
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from functools import partial
 from typing import Final, TypeAlias, assert_never
@@ -56,6 +56,7 @@ from parkingd.protocol.api.commands import (
     Where,
 )
 from parkingd.protocol.api.outcomes import (
+    TOO_LATE,
     ConflictList,
     Failure,
     GateList,
@@ -74,6 +75,7 @@ from parkingd.protocol.lifecycle.own_level import are_levels_awaited
 from parkingd.protocol.replication.forgetting import Forgetting
 from parkingd.protocol.replication.roots import Roots
 from parkingd.protocol.replication.snapshots import Snapshots
+from parkingd.protocol.requests.crowds import track_crowd
 from parkingd.protocol.requests.erasing import forget_plate
 from parkingd.protocol.requests.gate_rows import GateRows
 from parkingd.protocol.requests.late_exits import LateExits
@@ -158,6 +160,7 @@ class Intake:
     ) -> None:
         self._shared = shared
         self._recording = Recording(shared, rereads, recounting)
+        self._rereads = rereads
         self._settings = LotSettings(shared)
         self._listing = PlateListing(shared)
         self._agreement = agreement
@@ -187,6 +190,27 @@ class Intake:
             self._shared.outbox.reply(handle, failure)
         else:
             self.waiting.append((handle, command, deadline_ms))
+
+    def on_tracks(self, requests: Sequence[tuple[int, Track, int]], now: Now) -> None:
+        """Take (handle, request, deadline) of many cars, each as `on_request` does."""
+        shared = self._shared
+        handles, crowd, deadlines_ms = zip(*requests, strict=True)
+        if (
+            len(crowd) > 1
+            and not shared.is_strong
+            and now.mono_ms < min(deadlines_ms)
+            and self._refusal() is None
+            and self._may_know_requests()
+            and self._can_perform(crowd[0], now)
+        ):
+            answers = track_crowd(shared, self._recording, self._rereads, crowd, now)
+            shared.replies.answer_all(zip(handles, answers, strict=True))
+            return
+        for handle, command, deadline_ms in requests:
+            if now.mono_ms < deadline_ms:
+                self.on_request(handle, command, deadline_ms, now)
+            else:  # The process stood still while it gathered the requests.
+                shared.outbox.reply(handle, TOO_LATE)
 
     def _agree(self, handle: int, command: Agreed, deadline_ms: int, now: Now) -> None:
         """Perform the request on a state that a majority confirms."""

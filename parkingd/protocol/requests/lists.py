@@ -13,16 +13,15 @@ from typing import Final
 from parkingd.core.events import FLAG_IMPORTED, Enter
 from parkingd.core.hybrid import AHEAD_MS_MAX, COUNTER_BITS
 from parkingd.core.ids import HybridTime, Now
-from parkingd.core.plates import UNREAD_WORDS, normalise_plate, unreadable_key
+from parkingd.core.plates import UNREAD_WORDS, unreadable_key
 from parkingd.core.records import time_of
 from parkingd.core.stays import VERB_EXIT, VERB_IMPORT, is_of_list
 from parkingd.protocol.api.commands import ImportRow, ImportRows
 from parkingd.protocol.api.outcomes import Failure, ImportResult, RowFailure
-from parkingd.protocol.base.entries import mint_entry, mint_exit, time_told
+from parkingd.protocol.base.entries import NewCars, mint_entry, mint_exit, time_told
 from parkingd.protocol.base.known_plates import key_of
 from parkingd.protocol.base.node_context import NodeContext
 from parkingd.protocol.base.repeats import repeated
-from parkingd.protocol.base.replica import Replica
 from parkingd.protocol.replication.exit_marks import exits_known_since_ms
 
 NOT_A_PLATE: Final = "not a plate: 1 to 16 letters or digits, separators do not count"
@@ -34,54 +33,21 @@ WARNING_TOO_OLD: Final = "too_old"
 _NEVER_MS: Final = 1 << 62
 
 
-class _NewCars:
-    """Entries of cars of which nothing is known here, as nearly all rows of a first import are.
-    They are gathered, and recorded at once."""
-
-    def __init__(
-        self, replica: Replica, known_since_ms: int, physical_ms: int, doubtful_ms: int
-    ) -> None:
-        self._replica = replica
-        self._gates = replica.state.small.gates
-        self._since_ms, self._physical_ms = known_since_ms, physical_ms
-        self._latest_ms = min(physical_ms + AHEAD_MS_MAX, doubtful_ms - 1)
-        self._entries: dict[str, Enter] = {}
-        self._requests: set[bytes] = set()
-        self._times: list[HybridTime | None] = []
-
-    def take(self, row: ImportRow) -> bool:
-        """Take this row if it is such an entry."""
-        _, text, gate, since_ms, request, left_ms = row
-        plate = normalise_plate(text) if text.isascii() else None
-        if (
-            plate is None
-            or left_ms is not None
-            or not 1 <= gate <= self._gates
-            or plate in self._entries
-            or request in self._requests
-            or plate in UNREAD_WORDS
-            or not self._replica.state.stays.is_unknown(plate, request)
-        ):
-            return False
-        if since_ms is not None and not self._since_ms <= since_ms <= self._latest_ms:
-            return False
-        at = time_told(since_ms, self._physical_ms)
-        raw = text if text != plate else None
-        shown_ms = since_ms if at is None else None
-        body = Enter(plate, gate, request, (), raw, shown_ms, FLAG_IMPORTED)
-        self._entries[plate] = body
-        self._requests.add(request)
-        self._times.append(at)
-        return True
-
-    def record(self) -> None:
-        """Record what was taken."""
-        if self._entries:
-            bodies = list(self._entries.values())
-            self._replica.mint_entries(bodies, self._times, self._physical_ms)
-            self._entries.clear()
-            self._requests.clear()
-            self._times = []
+def _gather(new: NewCars, row: ImportRow, usual_ms: range, physical_ms: int) -> bool:
+    """Gather this row if it is the entry of a new car at a usual time, as nearly all rows of a
+    first import are."""
+    _, text, gate, since_ms, request, left_ms = row
+    if left_ms is not None or not (since_ms is None or usual_ms.start <= since_ms < usual_ms.stop):
+        return False
+    plate = new.key_of(text, gate, request)
+    if plate is None:
+        return False
+    at = time_told(since_ms, physical_ms)
+    raw = text if text != plate else None
+    new.add(
+        Enter(plate, gate, request, (), raw, since_ms if at is None else None, FLAG_IMPORTED), at
+    )
+    return True
 
 
 class Lists:
@@ -101,10 +67,11 @@ class Lists:
         physical_ms = self._shared.physical_ms(now)
         is_guess = self._shared.clock.is_guess(now)
         self._doubtful_ms = self._shared.dating.dated_since_ms if is_guess else _NEVER_MS
-        new = _NewCars(self._shared.replica, known_since_ms, physical_ms, self._doubtful_ms)
+        new = NewCars(self._shared.replica, physical_ms)
+        usual_ms = range(known_since_ms, min(physical_ms + AHEAD_MS_MAX + 1, self._doubtful_ms))
         warnings: tuple[str, ...] = ()
         for row in command.rows:
-            if new.take(row):
+            if _gather(new, row, usual_ms, physical_ms):
                 accepted += 1
                 continue
             new.record()  # What follows is judged by all rows before it.

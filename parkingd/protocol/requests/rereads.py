@@ -15,7 +15,7 @@ member recorded between the two is right before it, and ends or begins nothing t
 
 from __future__ import annotations
 
-from collections import deque
+from collections import defaultdict, deque
 from collections.abc import Callable
 from hashlib import blake2b
 from itertools import islice
@@ -23,7 +23,7 @@ from typing import Final
 
 from parkingd.core.events import FLAG_REDATED, FLAG_REREAD, Enter, Event, Exit, Removal
 from parkingd.core.ids import REQUEST_ID_BYTES, Dot, HybridTime, Now
-from parkingd.core.likeness import fold, share_half, unlikeness
+from parkingd.core.likeness import folded, share_half, unlikeness
 from parkingd.core.plates import is_unreadable
 from parkingd.core.records import STAY_FIELDS, Mark, Stay, dot_of, time_of
 from parkingd.core.redating import entry_anew, exit_anew
@@ -81,17 +81,29 @@ class Rereads:
         self._last: dict[tuple[str, int, bool], int] = {}
         """(plate, gate, whether the car came) -> monotonic milliseconds of the last reading; the
         oldest first."""
-        self._came: dict[int, deque[tuple[str, str]]] = {}
+        self._came: dict[int, deque[tuple[str, str]]] = defaultdict(lambda: deque(maxlen=IN_A_ROW))
         """Gate -> the plates that came there last, each with its folded form, the newest at the
         end."""
 
     def note(self, plate: str, gate: int, now: Now, *, came: bool) -> None:
         """This car is read at this moment."""
-        self._last.pop((plate, gate, came), None)
-        self._last[plate, gate, came] = now.mono_ms
         if came:
-            (form,) = fold((plate,))
-            self._came.setdefault(gate, deque(maxlen=IN_A_ROW)).append((plate, form))
+            self._came[gate].append((plate, folded(plate)))
+        self._note((plate, gate, came), now)
+
+    def note_unlike(self, plate: str, gate: int, now: Now) -> bool:
+        """As `note` for a car that comes, unless `alike` may find a car for it: then False."""
+        form, before = folded(plate), self._came[gate]
+        for other, known in before:
+            if share_half(form, known) and unlikeness(plate, other):
+                return False
+        before.append((plate, form))
+        self._note((plate, gate, True), now)
+        return True
+
+    def _note(self, reading: tuple[str, int, bool], now: Now) -> None:
+        self._last.pop(reading, None)
+        self._last[reading] = now.mono_ms
         if len(self._last) > 2 * READINGS_MAX:
             # Many at once: to find the first entry of a dict takes as long as it has lost entries.
             for oldest in list(islice(self._last, READINGS_MAX)):
@@ -185,7 +197,7 @@ class Rereads:
 
     def alike(self, plate: str, gate: int, now: Now) -> tuple[str, ...]:
         """Cars that are inside, and that this gate read just before under a plate like this one."""
-        (form,) = fold((plate,))
+        form = folded(plate)
         alike = {
             other: None
             for other, known in self._came.get(gate, ())

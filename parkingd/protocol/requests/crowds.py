@@ -1,0 +1,47 @@
+"""Many `track` requests of one moment: cars of which nothing is known here are recorded together.
+
+Such a car closes no stay, is no second reading and gets no warning, so `recording` has nothing to
+decide about it. Every other request goes there, in its place in the order. Events and answers are
+the same as if each request had come alone.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from parkingd.core.events import Enter
+from parkingd.core.ids import Now
+from parkingd.protocol.api.commands import Track
+from parkingd.protocol.api.outcomes import Entry, Outcome
+from parkingd.protocol.base.entries import NewCars
+from parkingd.protocol.base.node_context import NodeContext
+from parkingd.protocol.requests.recording import LATE_MS, Recording
+from parkingd.protocol.requests.rereads import Rereads
+
+
+def track_crowd(
+    shared: NodeContext, recording: Recording, rereads: Rereads, crowd: Sequence[Track], now: Now
+) -> list[Outcome]:
+    """Decide and mint. Returns the answers, which the caller gives when the events are on disk."""
+    new = NewCars(shared.replica, shared.physical_ms(now))
+    lately_ms = now.mono_ms - LATE_MS
+    answers: list[Outcome] = []
+    for command in crowd:
+        text, gate, request = command.plate, command.gate, command.request
+        is_now = command.time_ms is None and (
+            command.asked_ms is None or command.asked_ms >= lately_ms
+        )
+        plate = new.key_of(text, gate, request) if is_now and request is not None else None
+        if plate is not None and rereads.note_unlike(plate, gate, now):
+            new.add(Enter(plate, gate, request, (), text if text != plate else None), None)
+        else:
+            answers += _recorded(new)
+            answers.append(recording.perform(command, now))
+    return answers + _recorded(new)
+
+
+def _recorded(new: NewCars) -> list[Outcome]:
+    return [
+        Entry(body.plate, body.gate, (origin, seq), time >> 16)
+        for body, (origin, seq, time, _) in new.record()
+    ]

@@ -1,0 +1,135 @@
+"""Entries that come in crowds are recorded together, and those of a stream published together."""
+
+from __future__ import annotations
+
+from random import Random
+
+import pytest
+
+from parkingd.protocol.api.commands import ForgetPlate, Leave, RecordExit, Track
+from parkingd.protocol.api.outcomes import TOO_LATE, Entry
+from parkingd.protocol.base.journal import cars_more
+from parkingd.protocol.base.replica import Replica
+from parkingd.protocol.facts import StorageFailed
+from parkingd.protocol.replication.push_pace import GATHER_MS, STREAM_DELTAS, STREAM_MS
+from parkingd.protocol.wire.messages import Delta, Goodbye, Want
+from tests.unit.scripted import Stage
+
+ODD = ("KA 314", "ka-314", "KA3I4", "KA31", "\u041a\u0410314", "", "?", "UNKNOWN", "B1", "B", "Ö1")
+
+
+def draw(dice, now):
+    """Mostly a new car; else any of the things that make a request unusual."""
+
+    def seldom(usual, *others):
+        return dice.choice(others) if dice.random() < 0.1 else usual
+
+    return Track(
+        seldom(dice.randbytes(4).hex(), *ODD),
+        seldom(dice.randint(1, 2), 9),
+        seldom(dice.randbytes(16), None, b"1" * 16, b"2" * 16),
+        seldom(None, now.wall_ms - 60_000),
+        seldom(now.mono_ms, None, now.mono_ms - 5_000, now.mono_ms - 5_001),
+    )
+
+
+def play(seed, *, together):
+    dice, stage = Random(seed), Stage()
+    a, b = stage.found("a", "b", spaces=60)
+    for turn in range(1, 9):
+        now = a.now
+        crowd = [(1_000 * turn + n, draw(dice, now), now.mono_ms + 99) for n in range(25)]
+        if together:
+            a.node.submit_tracks(crowd, now)
+        else:
+            for request in crowd:
+                a.node.submit(*request, now)
+        a.take()
+        b.submit(RecordExit(dice.choice(ODD), 1, None))
+        if turn == 5:
+            b.submit(ForgetPlate("KA314"))
+        stage.pass_ms(dice.choice((1, 500, 11_000)))
+    assert a.node.state.root() == b.node.state.root()
+    assert sum(map(cars_more, b.told)) == b.node.state.inside
+    return a.replies, a.batches, a.told, a.node.state.root()
+
+
+@pytest.mark.parametrize("seed", range(12))
+def test_a_crowd_has_the_events_and_answers_of_its_requests_one_by_one(seed, monkeypatch):
+    sizes, mint = [], Replica.mint_entries
+    monkeypatch.setattr(
+        Replica, "mint_entries", lambda *args: sizes.append(len(args[1])) or mint(*args)
+    )
+    assert play(seed, together=True) == play(seed, together=False)
+    assert max(sizes) > 3
+
+
+def crowd_at(box, *waits_ms):
+    crowd = [
+        (100 + n, Track(chr(65 + n) * 5, 1, bytes([n]) * 16), box.now.mono_ms + wait_ms)
+        for n, wait_ms in enumerate(waits_ms)
+    ]
+    box.node.submit_tracks(crowd, box.now)
+    box.take()
+
+
+def test_nobody_hears_of_a_crowd_before_it_is_on_the_disk(pair):
+    a, b = pair
+    a.commits = False
+    crowd_at(a, 50, 50)
+    assert (a.answer(100), a.answer(101), b.node.state.inside) == (None, None, 0)
+    a.persist()
+    assert (a.answer(100).plate, a.answer(101).plate, b.node.state.inside) == ("AAAAA", "BBBBB", 2)
+
+
+def test_a_request_of_a_crowd_does_nothing_after_its_deadline(pair):
+    a, _ = pair
+    crowd_at(a, 0, 50)
+    assert a.answer(100) == TOO_LATE
+    assert isinstance(a.answer(101), Entry)
+    assert a.node.state.inside == 1
+
+
+def test_a_node_with_a_failing_disk_refuses_a_crowd(pair):
+    a, _ = pair
+    a.observe(StorageFailed("full"))
+    crowd_at(a, 50, 50)
+    assert {a.answer(100).code, a.answer(101).code} == {"storage_failed"}
+    assert a.node.state.inside == 0
+
+
+def stream(box, count, pause_ms=1):
+    """Returns the number of deltas that these cars took."""
+    before = len(box.has_sent(Delta))
+    for _ in range(count):
+        box.track(f"CAR{box.node.own_seq}")
+        box.stage.pass_ms(pause_ms)
+    return len(box.has_sent(Delta)) - before
+
+
+def test_the_entries_of_a_stream_are_published_together_and_soon(stage, pair):
+    a, b = pair
+    assert stream(a, STREAM_DELTAS) == STREAM_DELTAS
+    assert stream(a, 305) < 40
+    stage.pass_ms(GATHER_MS)
+    assert b.node.state.inside == STREAM_DELTAS + 305
+    assert not b.has_sent(Want)
+    stage.pass_ms(STREAM_MS + 1)
+    assert stream(a, 1, pause_ms=0) == 1
+
+
+def test_a_node_that_has_waited_in_vain_publishes_at_once_again(pair):
+    a, _ = pair
+    stream(a, STREAM_DELTAS, pause_ms=0)
+    a.tick()
+    assert stream(a, 2, pause_ms=GATHER_MS) == 2
+    assert stream(a, 5, pause_ms=0) == 5
+
+
+def test_entries_that_wait_are_published_before_the_goodbye(stage, pair):
+    a, b = pair
+    assert stream(a, STREAM_DELTAS + 5, pause_ms=0) == STREAM_DELTAS
+    a.submit(Leave())
+    stage.pass_ms(1_000)
+    assert a.has_sent(Goodbye)
+    assert b.node.state.inside == STREAM_DELTAS + 5
