@@ -22,7 +22,7 @@ import time
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Final
 
-from parkingd.adapters.clock import boot_ms, read_now
+from parkingd.adapters.clock import read_now
 from parkingd.adapters.control.control import ControlServer
 from parkingd.adapters.control.direct import DirectAnswers
 from parkingd.adapters.descriptors import are_descriptors_scarce
@@ -56,10 +56,12 @@ from parkingd.assembly import (
     spoken_cluster,
 )
 from parkingd.config import Config
+from parkingd.core.ids import Now
 from parkingd.ending import Ending
 from parkingd.errors import ConfigError, StorageError, WireError
 from parkingd.execution import MANAGER_HANDLE, OWN_HANDLE, EffectExecutor, Show
 from parkingd.protocol.api.commands import Command, Leave, ReadStatus, Track
+from parkingd.protocol.api.outcomes import TOO_LATE
 from parkingd.protocol.base.members import MemberState
 from parkingd.protocol.effects import StoredState
 from parkingd.protocol.facts import (
@@ -488,15 +490,20 @@ class Daemon:
         self._pump()
 
     def _on_command(self, handle: int, command: Command, deadline_ms: int) -> None:
-        self._submit(handle, command, deadline_ms)
+        now = read_now()
+        self._submit(handle, command, now.mono_ms + deadline_ms, now)
         self._plan_pump()
 
-    def _on_request(self, handle: int, command: Command, deadline_ms: int) -> None:
+    def _on_request(self, handle: int, command: Command, until_ms: int) -> None:
         if type(command) is Track:
-            self._tracks.append((handle, command, boot_ms() + deadline_ms))
-        else:
-            self._submit_tracks()
-            self._submit(handle, command, deadline_ms)
+            self._tracks.append((handle, command, until_ms))
+            return
+        self._submit_tracks()
+        now = read_now()
+        if now.mono_ms < until_ms:
+            self._submit(handle, command, until_ms, now)
+        else:  # The process has stood still since it read the request.
+            self._control.reply(handle, TOO_LATE)
 
     def _on_taken(self) -> None:
         self._submit_tracks()
@@ -516,14 +523,13 @@ class Daemon:
         for key, count in self._control.counters.items():
             counters[f"control_{key}"] = count
 
-    def _submit(self, handle: int, command: Command, deadline_ms: int) -> None:
+    def _submit(self, handle: int, command: Command, until_ms: int, now: Now) -> None:
         """Ask the node. The caller sees to it that the effects are taken soon."""
-        now = read_now()
         if isinstance(command, ReadStatus):
             self._add_counters()
         elif isinstance(command, Leave):
             self._manager.stopping()
-        self._node.submit(handle, command, now.mono_ms + deadline_ms, now)
+        self._node.submit(handle, command, until_ms, now)
 
     # --- effects -------------------------------------------------------------------------
 

@@ -151,7 +151,7 @@ def _answering(
             server = ControlServer(
                 loop,
                 config.control_path,
-                lambda handle, _command, _deadline_ms: server.reply(handle, failure),
+                lambda handle, _command, _until_ms: server.reply(handle, failure),
                 lambda handle, _verb: server.reply(handle, failure),
                 node=config.name,
             )

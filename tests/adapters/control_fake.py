@@ -302,7 +302,7 @@ class RunningServer:
         self._loop.close()
         self._lock.release()
 
-    def _on_command(self, handle: int, command: Command, deadline_ms: int) -> None:
+    def _on_command(self, handle: int, command: Command, until_ms: int) -> None:
         outcomes = list(self.node(command))
         for outcome in outcomes[:-1]:
             self.server.reply(handle, outcome, last=False)

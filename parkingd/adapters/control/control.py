@@ -120,9 +120,9 @@ class ControlServer:
         node: str,
         on_taken: Callable[[], None] = lambda: None,
     ) -> None:
-        """``on_command(handle, command, deadline_ms)`` and ``on_direct(handle, verb)`` may
-        answer before they return; ``deadline_ms`` is relative. ``on_taken`` is called after the
-        requests of a turn. ``node`` is the name in every answer."""
+        """``on_command(handle, command, until_ms)`` and ``on_direct(handle, verb)`` may answer
+        before they return; the client waits ``until_ms`` of `clock.boot_ms`. ``on_taken`` is called
+        after the requests of a turn. ``node`` is the name in every answer."""
         self._loop = loop
         self._on_command = on_command
         self._on_direct = on_direct
@@ -315,7 +315,7 @@ class ControlServer:
             self._on_direct(self._admit(client, request.id, left_ms), direct)
         else:
             command = parse_command(request.verb, request.args, asked_ms(request, now_ms))
-            self._on_command(self._admit(client, request.id, left_ms), command, left_ms)
+            self._on_command(self._admit(client, request.id, left_ms), command, now_ms + left_ms)
 
     def _admit(self, client: Client, id_: int, left_ms: int) -> int:
         handle = self._next_handle
