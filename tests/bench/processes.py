@@ -67,9 +67,9 @@ class Node:
         """Of the daemon itself."""
         return self.process.pid
 
-    def connect(self) -> ControlClient:
+    def connect(self, wait_s: float = START_S) -> ControlClient:
         """A new connection; closed with the node."""
-        until_s = time.monotonic() + START_S
+        until_s = time.monotonic() + wait_s
         while True:
             client = ControlClient.connect(self.socket, START_S)
             if not isinstance(client, Trouble):

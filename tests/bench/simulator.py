@@ -45,5 +45,5 @@ def measure(runs: int, *, quick: bool) -> list[Figure]:
         note += f"; seeds that failed at {NODES} nodes: {failed}"
     what = f"simulated cluster-hours per CPU-minute, {NODES} nodes"
     return [
-        Figure("simulator", what, "h/min", tuple(speeds), must=5, higher_is_better=True, note=note)
+        Figure("simulator", what, "h/min", tuple(speeds), must=10, higher_is_better=True, note=note)
     ]
