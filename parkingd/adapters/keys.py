@@ -178,7 +178,7 @@ def derive_keys(cookie_text: str, cluster: str) -> KeyPair:
             maxmem=SCRYPT_MEMORY_MAX,
             dklen=SECRET_BYTES,
         )
-    except ValueError as error:
+    except (ValueError, AttributeError) as error:  # Python 3.15 leaves the function out.
         raise ConfigError(
             f"OpenSSL on this machine refuses scrypt, which makes the keys of the cluster: {error}",
             "it does so in FIPS mode: start parkingd with an OPENSSL_CONF that does not ask for it",

@@ -132,6 +132,7 @@ def read_until(terminal: int, wanted: str) -> None:
             shown += os.read(terminal, 65_536).decode(errors="replace")
 
 
+@pytest.mark.filterwarnings("ignore:.*use of forkpty")  # The child becomes zsh at once.
 def test_zsh_completes_what_is_typed(zsh: int) -> None:
     for line, word in TYPED.items():
         os.write(zsh, f"\x15{line}\t".encode())
