@@ -24,7 +24,7 @@ from itertools import count
 from typing import Final
 
 from parkingd.core.agreed import AGREED, EMPTY
-from parkingd.core.events import Enter, Exit, Removal
+from parkingd.core.events import FLAG_REDATED, Enter, Exit, Removal
 from parkingd.core.ids import ReplicaId
 from parkingd.core.state import LotState
 from parkingd.protocol.api.commands import AskToEnter, Command, ReadLot, RecordExit, Where
@@ -49,6 +49,8 @@ ANSWER_MS = 500
 """The adapter gives up after this time."""
 COMMIT_MS, SLOW_COMMIT_MS = 12, 600
 """What a node has applied is on its disk so much later, on average, and at times at the latest."""
+SKEWS_MS = (0, 0, 3_600_000, -3_600_000)
+"""By how much a clock may be wrong, in every third seed."""
 REPEATS_MAX = 6
 UNDECIDED = ("no_owner", "not_ready", "draining")
 
@@ -265,7 +267,8 @@ class World(Stage):
             body = unpack_event_untrusted(AGREED, place, packed).body
             request = body.cause if isinstance(body, Enter) else None
             request = body.request if isinstance(body, Exit | Removal) else request
-            if request is not None:
+            is_redated = isinstance(body, Exit) and body.flags & FLAG_REDATED
+            if request is not None and not is_redated:
                 effects.setdefault(request, []).append(place)
         for asked in self.asked:
             places = effects.get(asked.request, [])
@@ -275,8 +278,9 @@ class World(Stage):
     def is_right(self, asked: Asked, places: list[int]) -> bool:
         moments = self.moments[asked.after : asked.upto + 1]
         match asked.told:
-            case Decision(decision="admitted"):
-                return places != [] and asked.after < places[0] <= asked.upto
+            case Decision(decision="admitted", plate=plate):
+                is_timely = places != [] and asked.after < places[0] <= asked.upto
+                return is_timely and plate in self.moments[places[0]][0]
             case Decision(reason="full"):
                 return not places and any(len(inside) >= spaces for inside, spaces in moments)
             case Decision(reason="already_inside", plate=plate):
@@ -360,6 +364,8 @@ def built(seed: int) -> World:
             name=name, cluster="scripted", admission=STRONG, spaces=SPACES, port=7744, pub_port=7745
         )
         world.boxes[name] = AskingBox(world, name, ReplicaId(place), settings)
+        if seed % 3 == 2:
+            world.boxes[name].skew_ms = world.dice.choice(SKEWS_MS)
     return world
 
 

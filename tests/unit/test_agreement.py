@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 import pytest
 
 from parkingd.protocol.api.commands import (
@@ -201,6 +203,34 @@ def test_a_car_that_leaves_without_a_majority_is_recorded_later() -> None:
     assert not b.ask(Where("KA1"), Vehicle).inside
     assert b.ask(Where("KA2"), Vehicle).inside
     assert inside(a) == 1
+
+
+@pytest.mark.parametrize("skew_ms", [3_600_000, -3_600_000])
+@pytest.mark.parametrize("restarts", [False, True])
+def test_a_wrong_clock_does_not_date_an_exit_that_is_recorded_later(skew_ms, restarts) -> None:
+    """The machine starts without its cable, so nothing tells it that its clock is wrong."""
+    stage, (a, b, _) = found()
+    enter(a, "KA2")
+    stage.cut("a")
+    a.stop()
+    stage.pass_ms(60_000)
+    enter(b, "KA1")
+    a.skew_ms, a.hears_engine = skew_ms, False
+    a.settings = replace(a.settings, boot="second")
+    a.start(knows=["b", "c"])
+    silence(stage, a, ms=12_000)
+    for plate in ("KA1", "KA2"):
+        assert a.ask(RecordExit(plate, 2, None), Exit).matched == "later"
+    silence(stage, a)
+    b.exit("KA2", gate=3)
+    assert enter(b, "KA2").decision == "admitted"  # It has come back past another node.
+    if restarts:
+        a.start(knows=["b", "c"])
+    a.hears_engine = True  # Before any member is heard.
+    stage.pass_ms(2_500)
+    stage.heal()
+    stage.pass_ms(20_000)
+    assert [b.ask(Where(plate), Vehicle).inside for plate in ("KA1", "KA2")] == [False, True]
 
 
 def test_a_car_is_answered_when_a_majority_has_it_and_not_the_disk_of_the_node() -> None:

@@ -119,6 +119,11 @@ class WallClock:
             return False
         return behind_ms <= RECORD_AHEAD_MS_MAX or now.wall_ms < EARLIEST_MS
 
+    @property
+    def was_agreed(self) -> bool:
+        """Whether clocks have agreed about the time in this run."""
+        return self._agreed_ms is not None
+
     def is_own_wrong(self, now: Now) -> bool:
         """Whether the own clock is not believed."""
         return abs(now.wall_ms - now.mono_ms - self.offset_ms(now)) > self._spread_ms_max

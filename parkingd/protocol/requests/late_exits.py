@@ -4,16 +4,21 @@ A barrier at the way out opens whatever the engine does. So this node keeps such
 disk, with the time at which it happened, and has it recorded as soon as a majority answers. An exit
 that is told afterwards ends no stay that began after it: a car that has come back meanwhile stays
 inside.
+
+A machine that starts without its cable may have a wrong wall clock. So the monotonic clock dates
+such an exit for as long as the machine runs, and the node waits a little for a member to confirm
+the time.
 """
 
 from __future__ import annotations
 
+from hashlib import blake2b
 from typing import Final
 
 from parkingd.core.agreed import AGREED
 from parkingd.core.events import Event
 from parkingd.core.events import Exit as ExitEvent
-from parkingd.core.ids import Now
+from parkingd.core.ids import REQUEST_ID_BYTES, Now
 from parkingd.core.plates import UNREAD_WORDS, unreadable_key
 from parkingd.protocol.agreement.agreement import Agreement
 from parkingd.protocol.agreement.requests import Request
@@ -34,6 +39,9 @@ EXITS_MAX: Final = 10_000
 """So many exits may wait at one node: a busy day. More are refused."""
 PATIENCE_MS: Final = 60_000
 """How long one attempt may wait for its round. After that there is another one."""
+CLOCK_WAIT_MS: Final = 10_000
+"""How long exits wait for a member to confirm the time, once a majority answers. Half: the members
+may not have been greeted again. Double: the spaces of these cars stay taken for longer."""
 
 
 class LateExits:
@@ -44,12 +52,17 @@ class LateExits:
         self._agreement = agreement
         self._recording = recording
         self._kept: dict[bytes, bytes] = {}
-        """Request id -> the exit, packed as an event."""
+        """Request id -> the exit, packed as an event. Unless the client told the time, ``since``
+        has the monotonic milliseconds, and ``causes`` the run of the machine."""
         for packed in unframed(shared.replica.late_exits):
             body = unpack_event_untrusted(AGREED, 1, packed).body
             assert isinstance(body, ExitEvent)
             self._kept[body.request or b""] = packed
         self._asked: set[bytes] = set()
+        boot = shared.settings.boot or str(shared.incarnation)
+        self._boot = blake2b(boot.encode(), digest_size=REQUEST_ID_BYTES).digest()
+        self._possible_ms: int | None = None
+        """Since when the exits that wait could have been recorded, monotonic milliseconds."""
 
     @property
     def count(self) -> int:
@@ -69,6 +82,8 @@ class LateExits:
         at_ms = command.time_ms or self._shared.physical_ms(now)
         gate = command.gate if command.gate <= GATES_MAX else 0
         body = ExitEvent(plate, gate, request, raw=command.plate)
+        if command.time_ms is None:
+            body = body._replace(causes=(self._boot,), since=now.mono_ms)
         self._kept[request] = pack_event(Event(AGREED, 1, at_ms << 16, body))
         self._save()
         dot = (self._shared.replica_id, 0)
@@ -76,7 +91,14 @@ class LateExits:
 
     def tick(self, now: Now) -> None:
         """Have the exits recorded, as soon as a majority is there."""
-        if self._agreement.refusal() is not None or not self._shared.has_lot:
+        shared = self._shared
+        if not self._kept or self._agreement.refusal() is not None or not shared.has_lot:
+            self._possible_ms = None
+            return
+        if self._possible_ms is None:
+            self._possible_ms = now.mono_ms
+        is_unsure = shared.replica.address_book and not shared.clock.was_agreed
+        if is_unsure and now.mono_ms - self._possible_ms < CLOCK_WAIT_MS:
             return
         for request, packed in self._kept.items():
             if request not in self._asked:
@@ -89,7 +111,7 @@ class LateExits:
         assert isinstance(body, ExitEvent)
 
         def decide(now: Now) -> None:
-            left_ms = min(event.time >> 16, self._shared.physical_ms(now))
+            left_ms = self._left_ms(event.time >> 16, body, now)
             plate = body.raw or body.plate
             self._recording.perform(RecordExit(plate, body.gate, request, left_ms), now)
             self._shared.replies.when_decided(done)
@@ -103,6 +125,15 @@ class LateExits:
             self._asked.discard(request)
 
         self._agreement.ask(Request(decide, again, now.mono_ms + PATIENCE_MS), now)
+
+    def _left_ms(self, kept_ms: int, body: ExitEvent, now: Now) -> int:
+        """When the car left, by the wall time that is believed now."""
+        now_ms = self._shared.physical_ms(now)
+        if body.since is not None and body.causes == (self._boot,):
+            left_ms = max(0, now_ms - (now.mono_ms - body.since))
+            if abs(left_ms - kept_ms) > self._shared.settings.clock_spread_ms_max:
+                return left_ms
+        return min(kept_ms, now_ms)
 
     def _save(self) -> None:
         self._shared.replica.late_exits = framed(self._kept.values())
