@@ -60,17 +60,28 @@ def first_wrong(history: Iterable[Told], spaces: int) -> Told | None:
     steps = [(told.asked, 0, place) for place, told in enumerate(requests)]
     steps += [(t.told, 1, place) for place, t in enumerate(requests) if t.answer is not None]
     twins = _twins(requests)
+    unanswered = frozenset(place for place, told in enumerate(requests) if told.answer is None)
     pending: set[int] = set()
     moments: set[Moment] = {(frozenset(), frozenset())}
     for _, is_answer, place in sorted(steps):
         if not is_answer:
             pending.add(place)
             continue
-        moments = set(_with(place, moments, pending, requests, twins, spaces))
+        moments = _sparing(_with(place, moments, pending, requests, twins, spaces), unanswered)
         pending.remove(place)
         if not moments:
             return requests[place]
     return None
+
+
+def _sparing(moments: Iterable[Moment], unanswered: frozenset[int]) -> set[Moment]:
+    """Without the moments that equal another, but have used up more requests without an answer."""
+    least: dict[Moment, list[frozenset[int]]] = {}
+    for inside, done in sorted(moments, key=lambda moment: len(moment[1])):
+        others = least.setdefault((inside, done - unanswered), [])
+        if not any(other <= done for other in others):
+            others.append(done)
+    return {(inside, done) for (inside, _), kept in least.items() for done in kept}
 
 
 def _twins(requests: list[Told]) -> dict[int, int]:
@@ -101,6 +112,8 @@ def _with(
     seen, waiting = set(moments), list(moments)
     while waiting:
         inside, done = waiting.pop()
+        # A request that changes nothing loses nothing by having its moment as soon as it can.
+        done |= {it for it in pending - done if after(inside, requests[it], spaces) == inside}
         if place in done:
             yield inside, done - {place}
             continue
