@@ -36,5 +36,6 @@ ONCE_FAILED: Final[dict[int, str]] = {
     93000493: "a request that waited was carried out after a pause, when nobody waited any more",
     740000129: "two pairs met crosswise, and neither death that both waited for was confirmed",
     770000393: "an owner that nobody there had met asked and asked, and was taken for nobody",
+    812250840: "a car was recorded anew by a second wrong clock, and its node was restarted",
 }
 """Seed -> what it showed, by number."""

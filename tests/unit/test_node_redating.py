@@ -339,3 +339,18 @@ def test_lines_of_the_journal_from_1970_get_their_right_times_before_old_lines_g
     assert line.at_ms + moved.by_ms == wall_ms(stage) - 70_000
     forgets = [batch.journal_before is not None for batch in a.batches]
     assert forgets.index(True) > [bool(move) for move in moves].index(True)
+
+
+def test_what_a_second_wrong_clock_has_dated_anew_is_mended_after_a_restart() -> None:
+    stage = Stage()
+    _, b = wrong_from_boot(stage, HOUR_MS, boot="first")
+    came_ms = wall_ms(stage)
+    b.track("KB1")
+    stage.pass_ms(20_000)
+    b.skew_ms = TEN_YEARS_MS
+    stage.pass_ms(20_000)
+    assert since_ms(b, "KB1") == came_ms + TEN_YEARS_MS
+    b.skew_ms = 0
+    b.start(knows=["a"])
+    stage.pass_ms(10_000)
+    assert since_ms(b, "KB1") == came_ms

@@ -62,7 +62,6 @@ class Dating:
         """Ascending; the last one is the present."""
         self.moved: set[Period] = set()
         """Periods of which the lines in the journal have got their right times."""
-        self._load(replica.dating)
         self._noted_ms = 0
         """The time of the last `note`, monotonic milliseconds."""
         self._taken_over: dict[Dot, Dot] = {}
@@ -70,26 +69,32 @@ class Dating:
         self.asked: set[Dot] = set()
         """Events that have the time at which a client first asked, by the clock of their period,
         and which may have happened before it."""
+        self._anew: list[tuple[ReplicaId, int, int]] = []
+        """(replica, first, last) of the events that were recorded anew: see `is_anew`."""
+        self._load(replica.dating)
 
     def _load(self, packed: bytes) -> None:
         """Go on where an earlier process of this run of the machine has ended."""
         try:
-            boot, recorded_ms, began_ms, rows = json.loads(packed or b"null")
+            boot, recorded_ms, began_ms, rows, anew, asked = json.loads(packed or b"null")
             periods = [
                 Period(int(replica), int(first), int(offset_ms), int(line), int(since_ms), sure)
                 for replica, first, offset_ms, line, since_ms, sure, _ in rows
             ]
+            spans = [(int(replica), int(first), int(last)) for replica, first, last in anew]
+            dots = {(int(replica), int(seq)) for replica, seq in asked}
         except (ValueError, TypeError, IndexError):
             return
         if boot and boot == self._boot and periods:
             self.recorded_ms, self.began_ms = int(recorded_ms), int(began_ms)
-            self.periods = periods
+            self.periods, self._anew, self.asked = periods, spans, dots
             self.moved = {it for it, row in zip(periods, rows, strict=True) if row[-1]}
 
     def save(self) -> None:
         """Put the periods on the disk, with the next batch."""
         rows = [(*period, period in self.moved) for period in self.periods]
-        saved = self._boot, self.recorded_ms, self.began_ms, rows
+        asked = sorted(self.asked)[-PERIODS_MAX:]
+        saved = self._boot, self.recorded_ms, self.began_ms, rows, self._anew, asked
         self._replica.dating = json.dumps(saved).encode()
 
     def note(self, now: Now, wall_ms: int, line: int) -> None:
@@ -128,6 +133,20 @@ class Dating:
         question."""
         if not self.periods[-1].is_sure:
             self.asked.add(dot)
+            self.save()
+
+    def note_anew(self, dot: Dot) -> None:
+        """This event has recorded an earlier event anew. The caller has to `save`."""
+        replica, seq = dot
+        follows = self._anew and self._anew[-1][::2] == (replica, seq - 1)
+        first = self._anew.pop()[1] if follows else seq
+        self._anew.append((replica, first, seq))
+        del self._anew[:-PERIODS_MAX]
+
+    def is_anew(self, dot: Dot) -> bool:
+        """Whether this event was recorded anew: then the clock of its period has dated it, although
+        it happened before that period."""
+        return any(dot[0] == of and first <= dot[1] <= last for of, first, last in self._anew)
 
     def take_over(self, corrected: Dot, covers: Iterable[Dot]) -> None:
         """Another node has corrected an entry, and the new stay has the time of that entry."""

@@ -73,6 +73,8 @@ class Redating:
         while self._waiting and count < SLICE_MAX:
             record, period = self._waiting.popleft()
             count += self._record_anew(record, period, offset_ms - period.offset_ms)
+        if count:
+            shared.dating.save()
         return count
 
     def _find(self, offset_ms: int) -> None:
@@ -110,7 +112,7 @@ class Redating:
                 continue
             is_earlier = time_of(record) >> 16 < period.since_ms + period.offset_ms
             is_by_clock = any(dot_of(record) in dots for dots in (self._moved, told, asked))
-            if is_earlier and not is_by_clock:
+            if is_earlier and not (is_by_clock or shared.dating.is_anew(dot_of(record))):
                 continue  # A list or a person told its time, and not this clock.
             if period in wrong:
                 found.append((record, period))
@@ -175,4 +177,6 @@ class Redating:
             self._shared.dating.has_waited((event.origin, event.seq))
         if told_ms is not None:
             told[event.origin, event.seq] = told_ms
+        else:
+            self._shared.dating.note_anew((event.origin, event.seq))
         return True
