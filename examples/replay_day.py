@@ -43,6 +43,11 @@ BACK_AT: Final = 15
 GLANCE_S: Final = 1.0
 """So long each node gets every hour, when its cameras make mistakes, to put its count right."""
 
+UNREAD: Final = "NO_PLATE"
+PASSING_S: Final = 0.03
+"""No other car follows a car without a readable plate for so long. Only the time tells two such
+cars from two readings of one, and in this replay the cars of minutes come in the same moment."""
+
 CONFUSED: Final = {
     letter: group for group in ("0ODQ", "1I", "2Z", "5S", "8B", "6G") for letter in group
 }
@@ -114,7 +119,7 @@ class Cameras:
 
     def _text(self, plate: str) -> str:
         if self._happens(self._unread):
-            return "NO_PLATE"
+            return UNREAD
         if not self._happens(self._misread):
             return plate
         place = self._rng.choice([at for at, letter in enumerate(plate) if letter.isalnum()])
@@ -168,7 +173,13 @@ class Replay:
         if hour.end == 0:
             self._open(step)
             return
-        readings = self._cameras.read(step.movements)
+        readings: list[Movement] = []
+        for movement in step.movements:
+            readings += self._cameras.read([movement])
+            if readings[-1].plate == UNREAD:
+                self._nodes.record(readings)
+                readings = []
+                time.sleep(PASSING_S)
         if hour.end > KILLED_AT and not self._is_killed and _concerns(VICTIM, readings):
             self._is_killed = True
             self._nodes.record(readings, victim=VICTIM)

@@ -15,7 +15,7 @@ pairs that are alike (symmetric deletion: W. Garbe, SymSpell, 2012).
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from operator import ne
 from typing import Final, TypeAlias
 
@@ -84,6 +84,20 @@ def unlikeness(one: str, other: str) -> int | None:
         if form == wanted
     ]
     return min(costs, default=None)
+
+
+def two_apart(wanted: Sequence[str], plates: Sequence[str]) -> Iterator[tuple[str, str]]:
+    """Each wanted plate with each of the plates in which two characters really differ, as when a
+    car was misread at its entry and again at its exit. A third of such a plate is as it was."""
+    index: dict[tuple[int, int, str], list[tuple[str, str]]] = {}
+    for plate, form in zip(wanted, fold(wanted), strict=True):
+        for third in range(3):
+            index.setdefault((len(form), third, form[third::3]), []).append((plate, form))
+    for other, form in zip(plates, fold(plates), strict=True) if index else ():
+        near = {
+            it for third in range(3) for it in index.get((len(form), third, form[third::3]), ())
+        }
+        yield from ((plate, other) for plate, known in near if _differences(form, known) == 2)
 
 
 def index_of(wanted: Iterable[str]) -> Index:

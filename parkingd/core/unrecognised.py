@@ -6,10 +6,11 @@ cars inside is put right at once: each replica keeps, in a register of its own, 
 has put the count right (`SmallState.recount`).
 
 What speaks for a car that has left, best first: a car inside whose plate is like the one that was
-read; a car that had come without a readable plate, and that no other exit was taken for. Without
-any of them the car had never been counted. An exit without a readable plate is that of some car,
-whichever it was. What speaks for a car that was gone, when it comes back or when a person removes
-it from the list, is an exit that nobody has settled.
+read; the only car inside whose long plate differs in two characters; a car that had come without a
+readable plate, and that no other exit was taken for. Without any of them the car had never been
+counted. An exit without a readable plate is that of some car, whichever it was. What speaks for a
+car that was gone, when it comes back or when a person removes it from the list, is an exit that
+nobody has settled.
 
 Each piece of evidence counts once: what was made of it is remembered like the effect of a request,
 under an id that is made from the request of the evidence.
@@ -46,6 +47,8 @@ has read two cars. Double: of two cars that leave through an open gate, one may 
 
 SHORT: Final = 6
 """In a plate with fewer letters and digits, one that differs is too much for a misreading."""
+LONG: Final = 7
+"""In a plate with fewer letters and digits, two that differ are too much for two misreadings."""
 
 
 class Mark(NamedTuple):
@@ -80,10 +83,11 @@ def open_exits(stays: Stays) -> Iterator[tuple[bytes, RequestEffect]]:
 
 
 def who_left(
-    stays: Stays, request: bytes, alike: Sequence[str], reread_ms: int
+    stays: Stays, request: bytes, alike: Sequence[str], apart: Sequence[str], reread_ms: int
 ) -> tuple[Mark, ...]:
     """Whether one car fewer is inside since the exit of this request; then what to remember. Empty:
-    the exit changes nothing. ``alike``: the plates inside that are like it, best first."""
+    the exit changes nothing. ``alike``: the plates inside that are like it, best first. ``apart``:
+    those that differ in two characters."""
     effect = stays.requests.get(request)
     counted = counted_request(request)
     if effect is None or counted in stays.requests:
@@ -103,10 +107,24 @@ def who_left(
     if found is not None and (again is None or found[0] <= again):
         _, other, is_back = found
         return () if is_back else (Mark(counted, other),)
-    unread = None if again is not None else min(_unread_entries(stays, time), default=None)
+    if again is not None:
+        return ()
+    came = [it for it in apart if any(may_have_been(stay, time) for stay in stays.visible(it))]
+    if len(came) == 1 and came[0] not in _taken(stays):
+        return (Mark(counted, came[0]),)
+    unread = min(_unread_entries(stays, time), default=None)
     if unread is None:
         return ()
     return Mark(counted, unread[1]), Mark(_left_request(unread[1]), unread[1])
+
+
+def _taken(stays: Stays) -> dict[str, bytes]:
+    """Plate on the list -> the request of the open exit that was counted for its car."""
+    return {
+        stays.requests[counted_request(request)][2]: request
+        for request, _ in open_exits(stays)
+        if counted_request(request) in stays.requests
+    }
 
 
 def _alike_inside(
@@ -115,11 +133,7 @@ def _alike_inside(
     """The car inside that is most like the one that was read: how unlike the two are, its plate,
     and whether it has come back since. None: there is none, or other exits were taken for them."""
     time, _, plate, *_ = exit_
-    taken = {
-        stays.requests[counted_request(other)][2]
-        for other, _ in open_exits(stays)
-        if counted_request(other) in stays.requests
-    }
+    taken = _taken(stays)
     back: tuple[int, str, bool] | None = None
     for other in alike:
         cost = unlikeness(plate, other)
@@ -192,6 +206,9 @@ def who_had_left(
             return 1, (Mark(explaining_request(twin), plate),)
     if is_unreadable(plate):
         return int(_left_request(plate) in stays.requests), ()
+    counted = _taken(stays).get(plate)
+    if counted is not None and may_have_been(gone[0], stays.requests[counted][0]):
+        return 1, (Mark(explaining_request(counted), plate),)
     found = likely_exit(stays.requests, tuple(gone), before)
     if found is None:
         return 0, ()

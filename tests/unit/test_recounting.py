@@ -214,3 +214,26 @@ def test_an_empty_list_is_an_empty_car_park(stage: Stage, pair: tuple[Box, Box])
     assert counts(stage, *pair) == (0, 0)
     a.track("KAPI314")
     assert counts(stage, *pair) == (1, 1)
+
+
+def test_a_car_that_is_misread_at_its_entry_and_at_its_exit_counts_once(stage, pair):
+    a, b = pair
+    come(stage, a, "GPEF223", "OLXY77")
+    b.exit("GPXR223")
+    assert counts(stage, *pair) == (1, 2)
+    b.exit("GPEF774", gate=2)
+    b.exit("GPEF277", gate=3)
+    assert counts(stage, *pair) == (1, 2)
+    a.ask(Remove("GPEF223", None, None), Change)
+    assert counts(stage, *pair) == (1, 1)
+
+
+@pytest.mark.parametrize(
+    ("inside", "read"), [(("OLXY77", "B1"), "OLXY34"), (("GPEF223", "GPAA223"), "GPXR223")]
+)
+def test_two_other_characters_say_nothing_of_a_short_plate_or_of_two_cars(
+    stage, pair, inside, read
+):
+    come(stage, pair[0], *inside)
+    pair[1].exit(read)
+    assert counts(stage, *pair) == (2, 2)

@@ -19,12 +19,13 @@ from typing import Final
 from parkingd.core.events import Removal, Setting
 from parkingd.core.hybrid import physical_ms
 from parkingd.core.ids import HybridTime, Now
-from parkingd.core.likeness import index_of, search
-from parkingd.core.plates import is_unreadable
+from parkingd.core.likeness import index_of, search, two_apart
+from parkingd.core.plates import bare, is_unreadable
 from parkingd.core.records import Stay
 from parkingd.core.registers import recount_key
 from parkingd.core.stays import Stays, stay_since_ms
 from parkingd.core.unrecognised import (
+    LONG,
     Mark,
     has_counted,
     is_twin,
@@ -50,7 +51,7 @@ CASES_MAX: Final = 10_000
 """So many cases may wait. More come from a camera that reads nothing, and are not counted."""
 
 PLATES_AT_ONCE: Final = 10_000
-"""So many plates inside are searched in one turn of the loop: 20 ms."""
+"""So many plates inside are searched in one turn of the loop: some 30 ms."""
 
 LEVEL_OF_RECOUNTS: Final = 2
 """Members of this level count alike."""
@@ -89,6 +90,7 @@ class Search:
         self._found: dict[str, list[tuple[int, str]]] = {
             plate: [] for plate in self._plates.values() if not is_unreadable(plate)
         }
+        self._apart: dict[str, list[str]] = {it: [] for it in self._found if len(bare(it)) >= LONG}
         self._index = index_of(self._found)
         self._plates_inside = stays.entry_plates() if self._found else []
         self._searched = 0
@@ -99,6 +101,8 @@ class Search:
         self._searched += len(part)
         for plate, cost, other in search(self._index, part):
             self._found[plate].append((cost, other))
+        for plate, other in two_apart(list(self._apart), part):
+            self._apart[plate].append(other)
         return self._searched >= len(self._plates_inside)
 
     def alike(self, case: Case) -> tuple[str, ...]:
@@ -106,6 +110,10 @@ class Search:
         first."""
         found = self._found.get(self._plates.get(case, ""), ())
         return tuple(other for _, other in sorted(found))
+
+    def apart(self, case: Case) -> Sequence[str]:
+        """The plates inside that differ from that plate in two characters."""
+        return self._apart.get(self._plates.get(case, ""), ())
 
 
 class Recounting:
@@ -197,7 +205,7 @@ class Recounting:
         search, self._search = self._search, None
         # A car that came again says which exit was its own. So nobody else is looked for.
         for case in sorted(search.cases, key=lambda case: case.exit is not None):
-            decide = partial(self._decide, case, search.alike(case))
+            decide = partial(self._decide, case, search.alike(case), search.apart(case))
             if shared.is_strong:
                 again = partial(self._again, case)
                 self._agreement.ask(Request(decide, again, now.mono_ms + ANSWER_MS), now)
@@ -213,7 +221,7 @@ class Recounting:
             if effect[3] == own:
                 self.left(request, now)
 
-    def _decide(self, case: Case, alike: Sequence[str], now: Now) -> None:
+    def _decide(self, case: Case, alike: Sequence[str], apart: Sequence[str], now: Now) -> None:
         self._shared.replies.when_decided(lambda: None)  # The case is closed, whatever comes of it.
         state = self._shared.replica.state
         stays = state.stays
@@ -221,7 +229,7 @@ class Recounting:
         marks: tuple[Mark, ...] = ()
         if case.exit is not None:
             if state.inside:
-                marks = who_left(stays, case.exit, alike, state.small.reread_ms)
+                marks = who_left(stays, case.exit, alike, apart, state.small.reread_ms)
             change = -1 if marks else 0
         elif case.gone:
             self._look_at_gone(case, now)
