@@ -460,7 +460,7 @@ def settings_of_the_older_lot_kept() -> Iterator[None]:
         yield
 
 
-@plant_in("addresses")
+@plant_in("blackout")
 def addresses_of_members_forgotten() -> Iterator[None]:
     """A node that starts again knows where others are only if somebody tells it."""
 

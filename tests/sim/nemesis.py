@@ -62,6 +62,8 @@ class Nemesis:
             half = max(1, options.nodes // 2)
             cut = self._links.cut((1 << half) - 1)
             cluster.at(options.apart_ms, self._links.mend, cut)
+        if options.blackout_ms:
+            cluster.at(options.blackout_ms, self._black_out)
         if options.deviant_ms:
             deviant = cluster.machines[-1]
             deviant.clock.skew_ms -= options.deviant_ms
@@ -163,6 +165,13 @@ class Nemesis:
 
     def _start(self, machine: Machine) -> None:
         self.cluster.start(machine)
+
+    def _black_out(self) -> None:
+        cluster = self.cluster
+        for machine in cluster.running():
+            cluster.kill(machine, keep=not machine.settings.ephemeral, torn=False, off=True)
+            down_ms = 1_000 * machine.index or 50_000
+            cluster.at(cluster.time_ms + down_ms, self._start, machine)
 
     def _crash(self, dice: random.Random) -> None:
         machine = self._one(dice)

@@ -159,6 +159,8 @@ class Options:
     """By machine: the machines whose addresses each of its starts is told at once."""
     told_later_ms: int = 0
     """Mean time until a start is told of another machine. 0: never."""
+    blackout_ms: int = 0
+    """When all machines lose power. The first machine comes back long after the others."""
     hang_every_ms: int = 0
     """A disk hangs for 5 to 60 s."""
     start_full_every_ms: int = 0

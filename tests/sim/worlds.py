@@ -167,6 +167,16 @@ def addresses(options: Options, dice: random.Random) -> Options:
 
 
 @world
+def blackout(options: Options, dice: random.Random) -> Options:
+    """all lose power, and the one machine whose address the others are told comes back last"""
+    told = tuple((0,) if index else () for index in range(options.nodes))
+    options = replace(options, told=told, told_later_ms=0, restart_every_ms=0)
+    return replace(
+        options, blackout_ms=dice.randrange(30_000, 60_000), loss=0, partition_every_ms=0
+    )
+
+
+@world
 def misreadings(options: Options, dice: random.Random) -> Options:
     """plates are misread and corrected, and cars recorded that never came and removed"""
     return replace(

@@ -7,6 +7,7 @@ import pytest
 from parkingd.protocol.api.commands import RecordExit, Track
 from parkingd.protocol.api.outcomes import Entry, Exit
 from parkingd.protocol.replication import exit_marks
+from parkingd.protocol.settings import DAY_MS
 from parkingd.protocol.wire.messages import Delta, PullReply
 from tests.unit.scripted import Box, Stage
 
@@ -108,3 +109,29 @@ def test_when_there_are_too_many_marks_the_oldest_go_whichever_node_made_them(
     stage.pass_ms(3_000)
     for box in (a, b):
         assert sorted(box.node.state.stays.plates()) == ["KA2", "KB2"]
+
+
+def run_with_a_clock_years_ahead(stage, hours):
+    """A lane that is alone starts four times, records a car, and runs for so long."""
+    (a,) = stage.found("a")
+    a.exit("KA1", REQUEST)
+    a.skew_ms = 3_650 * DAY_MS
+    for number in range(4):
+        a.start()
+        stage.pass_ms(15_000)
+        a.track(f"NEW{number}")
+        stage.mono_ms += hours * 3_600_000
+        stage.pass_ms(70_000)
+    return a
+
+
+def test_a_wrong_clock_does_not_confirm_itself_by_what_it_recorded_before_a_restart(stage):
+    a = run_with_a_clock_years_ahead(stage, hours=0)
+    assert a.node.state.stays.marks_of("KA1")
+    assert a.node.state.stays.request_effect(REQUEST)
+    assert max(batch.journal_before or 0 for batch in a.batches) < a.lines()[0].at_ms
+
+
+def test_a_lane_that_is_off_each_night_trusts_its_clock_after_a_day_of_running(stage):
+    a = run_with_a_clock_years_ahead(stage, hours=9)
+    assert not a.node.state.stays.marks_of("KA1")

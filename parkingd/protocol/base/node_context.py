@@ -14,6 +14,7 @@ from parkingd.protocol.base.journal import Journal
 from parkingd.protocol.base.members import Member, Members
 from parkingd.protocol.base.outbox import Outbox, Replies
 from parkingd.protocol.base.replica import Replica
+from parkingd.protocol.base.trusted_time import TrustedTime
 from parkingd.protocol.base.wall_clock import WallClock
 from parkingd.protocol.effects import Level
 from parkingd.protocol.settings import ADMISSION_MODES, STRONG, NodeSettings
@@ -42,7 +43,8 @@ class NodeContext:
         self.members = Members()
         self.dating = Dating(replica, settings.boot)
         recorded_ms, began_ms = self.dating.recorded_ms, self.dating.began_ms
-        self.clock = WallClock(settings, self.members, recorded_ms, began_ms)
+        trusted = TrustedTime(replica, recorded_ms)
+        self.clock = WallClock(settings, self.members, trusted, recorded_ms, began_ms)
         self.outbox = Outbox()
         self.journal = Journal(replica, settings.name, journal_seq, self.physical_ms)
         self.replies = Replies(replica, self.outbox)

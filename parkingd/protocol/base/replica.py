@@ -46,6 +46,7 @@ from parkingd.protocol.base.saved_values import (
     META_LATE_EXITS,
     META_LOT,
     META_SMALL,
+    META_TRUSTED_TIME,
     PackedLot,
     load_meta,
     pack_early,
@@ -112,6 +113,8 @@ class Replica:
         self.dating = self._dating_saved = stored.meta.get(META_DATING, b"")
         """Under which wall time events were recorded, packed by `base.dating`. It is saved together
         with such events."""
+        self.trusted_time = self._trusted_time_saved = stored.meta.get(META_TRUSTED_TIME, b"")
+        """How late it is at least, packed by `base.trusted_time`."""
         self.told: dict[Dot, int] = {}
         """Event that was recorded as of now -> the wall milliseconds that it is meant to have, and
         that lay in the future here."""
@@ -625,6 +628,9 @@ class Replica:
         if self.dating != self._dating_saved:
             self._dating_saved = self.dating
             meta.append((META_DATING, self.dating))
+        if self.trusted_time != self._trusted_time_saved:
+            self._trusted_time_saved = self.trusted_time
+            meta.append((META_TRUSTED_TIME, self.trusted_time))
         if self._head != self._head_saved:
             self._head_saved = self._head
             meta.append((META_AGREED, str(self._head).encode()))

@@ -15,6 +15,7 @@ from typing import Final
 from parkingd.core.ids import Now
 from parkingd.core.wall_clocks import EARLIEST_MS, Clock, believed
 from parkingd.protocol.base.members import Members
+from parkingd.protocol.base.trusted_time import TrustedTime
 from parkingd.protocol.settings import DAY_MS, NodeSettings
 
 STEADY_MS: Final = DAY_MS
@@ -38,6 +39,7 @@ class WallClock:
         self,
         settings: NodeSettings,
         members: Members,
+        trusted: TrustedTime,
         recorded_ms: int,
         recorded_at_ms: int | None = None,
     ) -> None:
@@ -48,6 +50,7 @@ class WallClock:
         self._spread_ms_max = settings.clock_spread_ms_max
         self._heartbeat_ms = settings.heartbeat_ms
         self._members = members
+        self._trusted = trusted
         self._base: tuple[int, int] | None = None
         """(own monotonic, wall) milliseconds of a moment whose time was confirmed."""
         self._recorded_ms, self._recorded_at_ms = recorded_ms, recorded_at_ms
@@ -148,7 +151,7 @@ class WallClock:
             self._agreed_ms = own_ms
         believed_ms = self.believed_ms(now)
         if self._base is None:
-            self._base = now.mono_ms, self._recorded_ms or EARLIEST_MS
+            self._base = now.mono_ms, self._trusted.at_start_ms or EARLIEST_MS
             if self.is_agreed and not self._recorded_ms:
                 self._base = now.mono_ms, believed_ms
         if is_sure or self._is_lasting(now, believed_ms - now.mono_ms):
@@ -160,6 +163,7 @@ class WallClock:
             shown_ms = [now.mono_ms + m.clock_offset_ms for m in self._members.alive()]
             confirmed_ms = min([confirmed_ms, *(ms for ms in shown_ms if ms >= EARLIEST_MS)])
             self._base = now.mono_ms, confirmed_ms
+        self._trusted.follow(now.mono_ms, believed_ms, confirmed_ms)
         return confirmed_ms
 
     def _is_lasting(self, now: Now, offset_ms: int) -> bool:

@@ -1,0 +1,59 @@
+"""How late it is at least, by the record on the disk. Nothing is forgotten by a later time before
+that time is confirmed.
+
+The latest time in the record cannot say it alone: a clock that is years ahead writes its time
+there, and would confirm itself at the next start. So the disk also keeps a *trusted* time. It
+follows the believed time, but makes no great leap until that is confirmed, or has lasted for a day
+of running.
+"""
+
+from __future__ import annotations
+
+import struct
+from typing import Final
+
+from parkingd.protocol.base.replica import Replica
+from parkingd.protocol.settings import DAY_MS
+
+LEAP_MS_MAX: Final = 7 * DAY_MS
+"""Half: a machine that was off for a long weekend keeps old lines a day longer. Double: a wrong
+clock may take half of the journal."""
+
+DOUBT_MS: Final = DAY_MS
+"""All runs count together, so a machine that is alone and off each night trusts its clock again."""
+
+STEP_MS: Final = 60_000
+"""The trusted time is written at most this often."""
+
+_SAVED: Final = struct.Struct(">QQ")
+
+
+class TrustedTime:
+    """One per node. Its value goes to the disk with the next batch."""
+
+    def __init__(self, replica: Replica, recorded_ms: int) -> None:
+        """``recorded_ms``: the latest time in the record; 0: there is none."""
+        self._replica = replica
+        self._trusted_ms, self._doubted_ms = recorded_ms, 0
+        if len(replica.trusted_time) == _SAVED.size:
+            self._trusted_ms, self._doubted_ms = _SAVED.unpack(replica.trusted_time)
+        self._looked_ms: int | None = None
+        is_leap = recorded_ms > self._trusted_ms + LEAP_MS_MAX
+        self.at_start_ms: int = self._trusted_ms if is_leap else recorded_ms
+        """Wall milliseconds; 0: the record says nothing."""
+        self._save()
+
+    def follow(self, mono_ms: int, believed_ms: int, confirmed_ms: int) -> None:
+        """To be called about once a second."""
+        if self._looked_ms is not None and mono_ms - self._looked_ms < STEP_MS:
+            return
+        self._doubted_ms += 0 if self._looked_ms is None else mono_ms - self._looked_ms
+        self._looked_ms = mono_ms
+        is_near = believed_ms <= max(self._trusted_ms, confirmed_ms) + LEAP_MS_MAX
+        if is_near or not self._trusted_ms or self._doubted_ms >= DOUBT_MS:
+            self._trusted_ms, self._doubted_ms = believed_ms, 0
+        self._save()
+
+    def _save(self) -> None:
+        if self._trusted_ms:
+            self._replica.trusted_time = _SAVED.pack(self._trusted_ms, self._doubted_ms)
