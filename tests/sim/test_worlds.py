@@ -61,3 +61,15 @@ def test_a_fault_that_only_a_world_shows_is_caught(plant: str) -> None:
     """Nearly every seed catches each of these; `.ci/run` plants all faults, in more seeds."""
     tasks = [command.Task(seed, plant, faults.SHOWN_IN[plant]) for seed in range(10)]
     assert any(task.play().code == UNSAFE for task in tasks)
+
+
+@pytest.mark.parametrize(
+    ("world", "seed"),
+    [
+        pytest.param("blackout", 9119, id="a late entry of a wrong clock is corrected elsewhere"),
+        pytest.param("lots", 9120, id="two records have the join of a new machine in common"),
+    ],
+)
+def test_a_seed_that_once_failed_in_a_world_passes(world, seed):
+    result = command.Task(seed, None, (world,)).play()
+    assert result.code == 0, result.text

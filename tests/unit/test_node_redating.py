@@ -354,3 +354,14 @@ def test_what_a_second_wrong_clock_has_dated_anew_is_mended_after_a_restart() ->
     b.start(knows=["a"])
     stage.pass_ms(10_000)
     assert since_ms(b, "KB1") == came_ms
+
+
+def test_a_late_entry_of_a_wrong_clock_gets_its_right_time_under_its_corrected_plate() -> None:
+    stage = Stage()
+    _, b = wrong_from_boot(stage, HOUR_MS)
+    b.submit(Track("KB1", 1, b"r" * 16, None, b.now.mono_ms - 300_000))
+    came_ms = since_ms(b, "KB1") - HOUR_MS
+    b.submit(Correct("KB1", "KB7", None))
+    b.skew_ms = 0
+    stage.pass_ms(10_000)
+    assert since_ms(b, "KB7") == came_ms

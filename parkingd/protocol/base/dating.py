@@ -65,7 +65,7 @@ class Dating:
         self._noted_ms = 0
         """The time of the last `note`, monotonic milliseconds."""
         self._taken_over: dict[Dot, Dot] = {}
-        """Stay that another node has corrected -> entry of this node whose time the stay has."""
+        """Stay that was corrected -> entry of this node whose time the stay has."""
         self.asked: set[Dot] = set()
         """Events that have the time at which a client first asked, by the clock of their period,
         and which may have happened before it."""
@@ -149,11 +149,13 @@ class Dating:
         return any(dot[0] == of and first <= dot[1] <= last for of, first, last in self._anew)
 
     def take_over(self, corrected: Dot, covers: Iterable[Dot]) -> None:
-        """Another node has corrected an entry, and the new stay has the time of that entry."""
+        """A node has corrected an entry, and the new stay has the time of that entry."""
         for origin, seq in covers:
             known = [it for it in self.periods if it.replica == origin and it.first <= seq]
             if known and not known[-1].is_sure:
                 self._taken_over[corrected] = origin, seq
+                if (origin, seq) in self.asked or self.is_anew((origin, seq)):
+                    self.asked.add(corrected)  # It is older than its period, as that entry was.
 
     def made_here(self, records: Iterable[Record]) -> list[Stay | Mark]:
         """The stays and marks among these records for which `of` may find a period."""

@@ -87,7 +87,9 @@ class Apart:
         for origin in new:
             events = CausalContext({origin: theirs.highest(origin)})
             self.strangers.setdefault(origin, Stranger(sender.name, events))
-        if hello.founded and origins and not any(map(self.context.highest, origins)):
+        # A new machine may have told both records of its join, which is its first event.
+        common = (min(self.context.highest(it), theirs.highest(it)) for it in origins)
+        if hello.founded and origins and max(common) <= 1:
             self.has_met, self.since_ms = True, now.mono_ms
 
     def wish_of(self, it: Held, behind: Weight) -> Wish:

@@ -167,7 +167,8 @@ class Redating:
 
         if len(record) == STAY_FIELDS:
             since_ms = record[6][1] if record[6] is not None else None
-            since_by_ms = moved_since_ms(since_ms)
+            is_by_entry = told_ms is None and is_corrected(record) and since_ms == record[2] >> 16
+            since_by_ms = moved_ms if is_by_entry else moved_since_ms(since_ms)
             event = replica.mint_at(entry_anew(record, since_by_ms), time)
         else:
             since_by_ms = moved_since_ms(record[8])

@@ -281,6 +281,7 @@ class Recording:
         if shared.common_level() >= LEVEL_OF_CORRECTED_STAYS:
             body = body._replace(made=shared.physical_ms(now))
             event = shared.replica.mint_at(body, time_of(stay))
+            shared.dating.take_over((event.origin, event.seq), (dot_of(stay),))
         else:
             event = shared.replica.mint(body, shared.physical_ms(now))
         left_later = stays.latest_mark_time(new) >> 16 > stay_since_ms(stay)
