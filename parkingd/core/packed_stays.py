@@ -83,6 +83,15 @@ class PackedStays:
         gate = (high & 63) << 4 | low >> 4  # Plain numbers: a whole lot is unpacked at once.
         return seq, self._origins[high >> 6], time, plate, gate, cause, _EXTRAS[low & 15]
 
+    def unpack_all(self, plates: Sequence[str], packed: Sequence[bytes]) -> list[Stay]:
+        """Many stays, each as `unpack` makes it."""
+        origins, extras = self._origins, _EXTRAS
+        fields = _fields.iter_unpack(b"".join(packed))
+        return [
+            (seq, origins[hi >> 6], time, plate, (hi & 63) << 4 | lo >> 4, cause, extras[lo & 15])
+            for plate, (time, cause, seq, hi, lo) in zip(plates, fields, strict=True)
+        ]
+
     def remove(self, cause: bytes, plate: str) -> None:
         """It is not packed any more."""
         number = hash(cause) % TEXTS

@@ -305,6 +305,14 @@ class Stays:
             return self.visible(plate)
         return (self._packed.unpack(plate, packed),)
 
+    def seen_packed(self, plates: Sequence[str]) -> list[Stay] | None:
+        """The one stay of each plate, if all of them are packed and no stay is hidden. Such a stay
+        has neither a text nor a beginning of its own."""
+        entries = list(map(self._entries.get, plates))
+        if self.visible_count != self.stay_count or set(map(type, entries)) != {bytes}:
+            return None
+        return self._packed.unpack_all(plates, cast("list[bytes]", entries))
+
     def stays_of(self, plate: str) -> tuple[Stay, ...]:
         """All stays kept of this plate, also those that a mark hides."""
         return _listed(self._entry(self.place_of(plate)))

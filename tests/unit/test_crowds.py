@@ -6,7 +6,7 @@ from random import Random
 
 import pytest
 
-from parkingd.protocol.api.commands import ForgetPlate, Leave, RecordExit, Track
+from parkingd.protocol.api.commands import ForgetPlate, Leave, ReadVehicles, RecordExit, Track
 from parkingd.protocol.api.outcomes import TOO_LATE, Entry
 from parkingd.protocol.base.journal import cars_more
 from parkingd.protocol.base.replica import Replica
@@ -80,6 +80,19 @@ def test_nobody_hears_of_a_crowd_before_it_is_on_the_disk(pair):
     assert (a.answer(100), a.answer(101), b.node.state.inside) == (None, None, 0)
     a.persist()
     assert (a.answer(100).plate, a.answer(101).plate, b.node.state.inside) == ("AAAAA", "BBBBB", 2)
+
+
+def test_the_cars_of_a_crowd_are_listed_alike_whether_they_are_packed_or_not(stage, pair):
+    a, _ = pair
+    crowd_at(a, 50, 50)
+    assert a.node.state.stays.seen_packed(["AAAAA", "BBBBB"])
+    packed = a.submit(ReadVehicles())
+    assert a.shown("AAAAA")
+    assert not a.node.state.stays.seen_packed(["AAAAA", "BBBBB"])
+    unpacked = a.submit(ReadVehicles())
+    stage.pass_ms(10)
+    assert len(a.answer(packed).rows) == 2
+    assert a.answer(packed) == a.answer(unpacked)
 
 
 def test_a_request_of_a_crowd_does_nothing_after_its_deadline(pair):

@@ -195,9 +195,16 @@ class Reports:
         The name of each replica is looked up once, because there may be a hundred thousand plates.
         """
         state = self._shared.replica.state
-        visible = state.stays.seen
         names: dict[ReplicaId, str] = {}
         rows: list[VehicleRow] = []
+        if packed := state.stays.seen_packed(plates):
+            names = {origin: state.small.name_of(origin) for origin in {it[1] for it in packed}}
+            rows = [
+                (plate, time >> 16, gate, names[origin], origin, seq, False)
+                for seq, origin, time, plate, gate, _, _ in packed
+            ]
+            return tuple(rows), ()
+        visible = state.stays.seen
         texts: list[PlateText] = []
         for plate in plates:
             shown = visible(plate)
