@@ -49,3 +49,15 @@ def pytest_collection(session: pytest.Session) -> Iterator[None]:
     with Path(__file__).open() as file:
         fcntl.flock(file, fcntl.LOCK_EX if is_first else fcntl.LOCK_SH)
         return (yield)
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_makereport(item):
+    """A test that fails shows the last lines that its daemons and servers have logged."""
+    report = yield
+    folder = (getattr(item, "funcargs", None) or {}).get("tmp_path")
+    if report.failed and folder is not None:
+        for log in sorted([*folder.glob("*.log"), *folder.glob("etcd/*.log")]):
+            lines = log.read_text(errors="replace").splitlines()[-6:]
+            report.sections.append((log.name, "\n".join(line[:300] for line in lines)))
+    return report

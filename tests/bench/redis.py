@@ -16,6 +16,7 @@ from types import TracebackType
 from typing import Final
 
 from tests.bench.figures import BenchError
+from tests.ports import free_port
 
 PROGRAM: Final = "redis-server"
 REPLICAS: Final = 2
@@ -91,11 +92,11 @@ class Peer:
         self.processes: list[subprocess.Popen[bytes]] = []
         """The server that is written to, then its replicas."""
         self.connection: Connection | None = None
-        port = _free_port()
+        port = free_port()
         for path in self._sockets:
             data = path.with_suffix("")
             data.mkdir()
-            own = port if path is self._sockets[0] else _free_port()
+            own = port if path is self._sockets[0] else free_port()
             settings = SETTINGS | {"port": str(own), "unixsocket": str(path), "dir": str(data)}
             if own != port:
                 settings["replicaof"] = f"127.0.0.1 {port}"
@@ -160,11 +161,3 @@ def _is_settled(path: Path, *, is_replica: bool) -> bool:
         connection.close()
     is_linked = found.get("master_link_status") == "up" if is_replica else True
     return is_linked and found.get("aof_rewrite_in_progress") == "0" == found.get("loading")
-
-
-def _free_port() -> int:
-    """A port of loopback that no process uses now."""
-    with socket.socket() as trial:
-        trial.bind(("127.0.0.1", 0))
-        port: int = trial.getsockname()[1]
-        return port

@@ -8,7 +8,6 @@ from __future__ import annotations
 import json
 import random
 import signal
-import socket
 import subprocess
 import time
 import urllib.error
@@ -23,6 +22,7 @@ from typing import Any, Final
 from parkingd.adapters.client import ControlClient
 from tests.bench.cars import GATES, ask
 from tests.bench.processes import Lot, Node, in_sync
+from tests.ports import free_port
 
 NAMES: Final = ("lane-1", "lane-2", "lane-3")
 VICTIM: Final = "lane-2"
@@ -53,8 +53,7 @@ class Prometheus:
 
     def __init__(self, folder: Path, nodes: dict[str, str]) -> None:
         """``nodes``: name -> address of the ops port."""
-        with socket.create_server(("127.0.0.1", 0)) as free:
-            self._address = f"127.0.0.1:{free.getsockname()[1]}"
+        self._address = f"127.0.0.1:{free_port()}"
         targets = [TARGET.format(name=name, address=address) for name, address in nodes.items()]
         config = folder / "prometheus.yaml"
         config.write_text(CONFIG.format(scrape_s=SCRAPE_S, targets="\n".join(targets)))

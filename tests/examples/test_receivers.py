@@ -21,6 +21,7 @@ from parkingd.adapters.clock import wall_ms
 from parkingd.adapters.documents.document_values import rfc3339
 from tests.adapters.journal_fake import event, journal_daemon
 from tests.daemon.harness import Cluster, Daemon, until
+from tests.ports import free_port
 
 EXAMPLES = Path(__file__).parents[2] / "examples"
 PATIENCE_S = 30.0
@@ -189,12 +190,6 @@ def test_the_bridge_publishes_every_event_on_a_broker(gary: Daemon) -> None:
     topics, payloads = zip(*(line.split(" ", 1) for line in lines), strict=True)
     assert topics == ("parkingd/gary/admitted", "parkingd/gary/exited")
     assert {json.loads(payload)["plate"] for payload in payloads} == {"KAPI314"}
-
-
-def free_port() -> int:
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return int(probe.getsockname()[1])
 
 
 def accepts(port: int) -> bool:

@@ -5,7 +5,6 @@ from __future__ import annotations
 import atexit
 import json
 import signal
-import socket
 import subprocess
 import urllib.request
 from base64 import b64encode
@@ -14,6 +13,10 @@ from typing import Any
 
 from tests.daemon.harness import until
 from tests.net.network import Machine, run
+from tests.ports import free_port
+
+ELECTION_S = 40.0
+"""On a busy machine etcd may need several elections, and it repeats a lost read after 7 s."""
 
 _living: set[subprocess.Popen[bytes]] = set()
 
@@ -22,12 +25,6 @@ _living: set[subprocess.Popen[bytes]] = set()
 def _end_all() -> None:
     for process in _living:
         process.kill()
-
-
-def free_port() -> int:
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return int(probe.getsockname()[1])
 
 
 class EtcdMember:
@@ -124,11 +121,12 @@ class EtcdCluster:
             member.send(signal.SIGKILL)
 
     def start(self) -> None:
-        """Start those that do not run, and wait until a majority answers."""
+        """Start the members that do not run, and wait until every member answers."""
         for member in self.members:
             if member.process is None or member.process.poll() is not None:
                 member.start(self.members)
-        until(self.members[0].answers, "etcd answers")
+        for member in self.members:
+            until(member.answers, f"{member.name} answers", ELECTION_S)
 
     @property
     def flags(self) -> tuple[str, ...]:

@@ -8,12 +8,16 @@ from uuid import uuid4
 
 from parkingd.adapters.client import Trouble
 from tests.daemon.harness import Cluster, Daemon, until
-from tests.strong.engine import EtcdCluster
+from tests.strong.engine import ELECTION_S, EtcdCluster
 from tests.strong.test_rush import NAMES, start
 
 
 def code(daemon: Daemon, *words: str | int) -> str:
     return str(daemon.ctl(*words).error["code"])
+
+
+def until_heard(daemon: Daemon) -> None:
+    until(lambda: daemon.ctl("lot").status == 0, f"{daemon.name} hears a majority", ELECTION_S)
 
 
 def test_a_minority_says_nothing_of_cars_and_lets_them_out(
@@ -26,6 +30,7 @@ def test_a_minority_says_nothing_of_cars_and_lets_them_out(
     )
     for daemon in (larry, gary, harry):
         until(daemon.is_ready, "ready")
+        until_heard(daemon)
     for plate in ("KA1", "KA2"):
         assert larry.read("enter", plate, 1)["decision"] == "admitted"
     until(lambda: larry.read("status")["gates"]["owned"], "larry serves a gate")
@@ -39,7 +44,8 @@ def test_a_minority_says_nothing_of_cars_and_lets_them_out(
         assert (said["matched"], said["warnings"]) == ("later", ["recorded_later"])
     assert larry.read("status")["majority"]["exits_waiting"] == 2
     until(lambda: "larry" not in {g["owner"] for g in gary.read("gates")["items"]}, "gates move")
-    until(lambda: gary.ctl("where", "KA1").status == 0, "gary hears the others, and shows KA1")
+    until_heard(gary)
+    assert gary.plates() == ["KA1", "KA2"]
     time.sleep(0.1)
     assert gary.read("exit", "KA2", 2)["matched"] == "exact"
     assert gary.read("enter", "KA2", 2)["decision"] == "admitted"  # It has come back.
@@ -49,7 +55,7 @@ def test_a_minority_says_nothing_of_cars_and_lets_them_out(
     for member in three.members[:2]:
         member.send(signal.SIGCONT)
     for daemon in (larry, gary, harry):
-        until(lambda d=daemon: d.ctl("lot").status == 0, "a majority is heard")
+        until_heard(daemon)
     until(lambda: larry.read("status")["majority"]["exits_waiting"] == 0, "exits are recorded")
     for daemon in (larry, gary, harry):
         assert daemon.plates() == ["KA2"]

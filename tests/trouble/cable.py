@@ -12,47 +12,22 @@ answered.
 from __future__ import annotations
 
 import asyncio
-import random
-import socket
 import threading
 from collections.abc import Coroutine
 from types import TracebackType
 from typing import Any
 
+from tests.ports import free_port
+
 FIRST_HOST, SECOND_HOST, CABLE_HOST = "127.0.0.2", "127.0.0.3", "127.0.0.1"
-PORTS = range(20_000, 32_000, 2)
-"""Below the range from which the kernel hands out ports to others."""
 BLOCK_BYTES = 65_536
-
-
-def free_pair() -> int:
-    """A port that is free with its neighbour, at all three addresses."""
-    for port in random.sample(PORTS, 100):
-        if all(
-            is_free(host, one)
-            for host in (FIRST_HOST, SECOND_HOST, CABLE_HOST)
-            for one in (port, port + 1)
-        ):
-            return port
-    raise AssertionError("no free ports")
-
-
-def is_free(host: str, port: int) -> bool:
-    """Whether somebody could listen there now."""
-    try:
-        socket.create_server((host, port)).close()
-    except OSError:
-        return False
-    return True
 
 
 class Cable:
     """Runs in a thread of its own until it is closed."""
 
     def __init__(self) -> None:
-        self.first_port, self.second_port = free_pair(), free_pair()
-        while self.second_port == self.first_port:
-            self.second_port = free_pair()
+        self.first_port, self.second_port = free_port(2), free_port(2)
         self._whole = True
         self._writers: set[asyncio.StreamWriter] = set()
         self._servers: list[asyncio.Server] = []

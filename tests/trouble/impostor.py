@@ -6,7 +6,6 @@ whatever the test gives it.
 
 from __future__ import annotations
 
-import random
 import time
 from collections.abc import Callable
 from types import TracebackType
@@ -18,7 +17,7 @@ from parkingd.adapters.keys import derive_keys
 from parkingd.adapters.transport.curve import KeyPair
 from parkingd.protocol.wire.codec import Decoded, decode_untrusted, encode
 from parkingd.protocol.wire.messages import Hello, Message
-from tests.trouble.cable import PORTS
+from tests.ports import free_port
 
 NAME = "mallory"
 REPLICA = 0x6B03_DE85_0000_0001
@@ -46,17 +45,11 @@ class Impostor:
         self._context.destroy(linger=0)
 
     def _bound_pair(self) -> tuple[zmq.Socket[bytes], zmq.Socket[bytes], int]:
-        for port in random.sample(PORTS, 100):
-            router, pub = self._server(zmq.ROUTER), self._server(zmq.PUB)
-            try:
-                router.bind(f"tcp://127.0.0.1:{port}")
-                pub.bind(f"tcp://127.0.0.1:{port + 1}")
-            except zmq.ZMQError:
-                router.close()
-                pub.close()
-                continue
-            return router, pub, port
-        raise AssertionError("no free ports")
+        port = free_port(2)
+        router, pub = self._server(zmq.ROUTER), self._server(zmq.PUB)
+        router.bind(f"tcp://127.0.0.1:{port}")
+        pub.bind(f"tcp://127.0.0.1:{port + 1}")
+        return router, pub, port
 
     def _server(self, kind: int) -> zmq.Socket[bytes]:
         socket = self._context.socket(kind)

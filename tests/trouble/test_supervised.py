@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 
 from tests.daemon.harness import COMMAND, PATIENCE_S, Cluster, Daemon, until
+from tests.ports import free_port
 
 WATCHDOG_USEC = 1_000_000
 
@@ -109,9 +110,7 @@ def start_too_early(
 def test_a_start_that_waits_for_an_address_lets_its_other_ports_go(
     cluster: Cluster, heard: HeartbeatNews
 ) -> None:
-    with socket.create_server(("127.0.0.1", 0)) as free:
-        port = free.getsockname()[1]
-    gary = start_too_early(cluster, heard, "--ops", port)
+    gary = start_too_early(cluster, heard, "--ops", free_port())
     gary.told("ops_listening", 3)
     assert "192.0.2.99:9745" in gary.told("waiting")[0]["reason"]
     gary.stop()
