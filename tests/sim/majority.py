@@ -33,6 +33,7 @@ from parkingd.protocol.api.outcomes import Exit as ExitTold
 from parkingd.protocol.base.replica import head_after
 from parkingd.protocol.effects import Consult
 from parkingd.protocol.facts import Unanswered
+from parkingd.protocol.requests.late_exits import CLOCK_WAIT_MS
 from parkingd.protocol.settings import STRONG, NodeSettings
 from parkingd.protocol.wire.codec import unpack_event_untrusted
 from tests.unit.scripted import Box, Stage
@@ -330,6 +331,8 @@ class AskingBox(Box):
         self.world.after(WAIT_MS + 200, give_up)
 
     def take(self) -> None:
+        if self.runs and self.node.is_calm:
+            return  # A heartbeat has said nothing new.
         super().take()
         if not self.runs:
             return
@@ -396,6 +399,8 @@ def play(seed: int) -> World:
     world.run(world.trouble_ms)
     world.calm()
     world.run(CALM_MS // 2)
+    if any(box.node._intake.late_exits.count for box in world.boxes.values()):
+        world.run(CLOCK_WAIT_MS)  # If no two clocks agree, exits wait for this long.
     world.client()
     world.run(CALM_MS // 2)
     for box in world.boxes.values():

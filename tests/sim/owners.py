@@ -138,6 +138,9 @@ class Owners:
             if not node._leaving.is_leaving:
                 self._check_move(machine, claim, known)
             return
+        if before is not None and before.owner != machine.name:
+            # The node may have lost the gate and claimed it again within one turn.
+            self._since_ms[machine.index, claim.gate] = self._cluster.time_ms
         is_handed_over = before is not None and before.phase == PHASE_RELEASED
         is_handed_over = is_handed_over and machine.name in (before.target, before.owner)
         if not is_handed_over:

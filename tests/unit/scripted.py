@@ -15,6 +15,7 @@ from __future__ import annotations
 import random
 from collections.abc import Iterable
 from dataclasses import dataclass, replace
+from functools import lru_cache
 from typing import TypeVar
 
 from parkingd.core.ids import Dot, Now, ReplicaId
@@ -71,7 +72,13 @@ class Letter:
 
     @property
     def message(self) -> Message:
-        return codec.decode_untrusted(self.frame, cluster=CLUSTER).message
+        return decoded(self.frame)
+
+
+@lru_cache(maxsize=1)
+def decoded(frame: bytes) -> Message:
+    """A frame that is published is opened once for all its readers."""
+    return codec.decode_untrusted(frame, cluster=CLUSTER).message
 
 
 class Box:
@@ -216,9 +223,7 @@ class Box:
         for origin, seq in dots:
             packed = self.stage.packed(origin, seq)
             delta = Delta((Run(origin, seq, (packed,)),))
-            frame = source.encode(delta)
-            decoded = codec.decode_untrusted(frame, cluster=CLUSTER).message
-            self.receive(source.sender(None), decoded)
+            self.receive(source.sender(None), decoded(source.encode(delta)))
 
     # --- what a verb asked for -----------------------------------------------------------
 
@@ -402,12 +407,12 @@ class Stage:
         self.deaf.clear()
 
     def _reaches(self, source: Box, target: Box) -> bool:
-        is_cut = frozenset((source.name, target.name)) in self.cuts
+        is_cut = self.cuts and frozenset((source.name, target.name)) in self.cuts
         return not is_cut and (source.name, target.name) not in self.deaf
 
     def flow(self) -> None:
         """Deliver everything, and what that brings about, if the stage flows."""
-        if self._is_flowing:
+        if self._is_flowing or not (self.letters or self.knocks):
             return
         self._is_flowing = True
         while self.flows:
