@@ -529,7 +529,7 @@ class Node:
             if not self._shared.dating.has_jumped(now):
                 # What has a wrong time still is not as old as it looks.
                 clock = self._shared.clock
-                self._shared.replica.housekeep(clock.confirmed_ms(now), clock.believed_ms(now))
+                self._shared.replica.housekeep(clock.ageing_ms(now), clock.believed_ms(now))
                 self._exit_marks.tick(now)
             self._forgetting.tick(now)
             self._own_level.tick(now)

@@ -135,3 +135,21 @@ def test_a_wrong_clock_does_not_confirm_itself_by_what_it_recorded_before_a_rest
 def test_a_lane_that_is_off_each_night_trusts_its_clock_after_a_day_of_running(stage):
     a = run_with_a_clock_years_ahead(stage, hours=9)
     assert not a.node.state.stays.marks_of("KA1")
+
+
+@pytest.mark.parametrize("restarts", [False, True])
+def test_new_disks_whose_clocks_are_years_ahead_keep_the_marks_that_they_take_over(stage, restarts):
+    (a,) = stage.found("a")
+    a.exit("KA1", REQUEST)
+    new = [stage.box("b", 2), stage.box("c", 3)]
+    stage.cut("a")
+    for box in new * (1 + restarts):
+        box.skew_ms = 3_650 * DAY_MS
+        box.start(knows=sorted({"a", "b", "c"} - {box.name}))
+        stage.pass_ms(20_000)
+        box.track(f"NEW{box.process}{box.name.upper()}")
+    stage.heal()
+    stage.pass_ms(70_000)
+    for box in new:
+        assert box.node.state.stays.marks_of("KA1")
+        assert box.node.state.stays.request_effect(REQUEST)

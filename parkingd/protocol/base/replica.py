@@ -423,11 +423,11 @@ class Replica:
     def _hear_own_disk(self) -> None:
         self.state.roster.heard(self.id, self.durable_vector)
 
-    def housekeep(self, confirmed_ms: int, believed_ms: int) -> None:
+    def housekeep(self, ageing_ms: int, believed_ms: int) -> None:
         """Forget old requests, trim the log. For the two times see `WallClock`."""
         state = self.state
         state.stays.pack()
-        before_ms = max(0, confirmed_ms - REQUEST_MEMORY_MS)
+        before_ms = max(0, ageing_ms - REQUEST_MEMORY_MS)
         state.stays.forget_requests(before_ms << 16, latest_of(believed_ms))
         if state.small.founding() is None:
             return  # This node is joining: its join may be only here, whatever the roster says.

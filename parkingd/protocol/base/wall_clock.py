@@ -84,8 +84,10 @@ class WallClock:
         self.is_agreed = bool(alive)
         if not alive:
             return self._alone_ms(now, own_ms)
-        offsets = [member.clock_offset_ms for member in alive]
-        if own_ms - spread_ms <= min(offsets) and max(offsets) <= own_ms + spread_ms:
+        for member in alive:
+            if not -spread_ms <= member.clock_offset_ms - own_ms <= spread_ms:
+                break
+        else:
             self._agreed_ms = own_ms  # The usual case.
             return own_ms
         offset_ms, self.is_agreed = believed(
@@ -138,6 +140,10 @@ class WallClock:
 
     # --- what may be forgotten -----------------------------------------------------------
 
+    def ageing_ms(self, now: Now) -> int:
+        """Wall milliseconds by which something may be forgotten for its age."""
+        return self._trusted.limit(self.confirmed_ms(now))
+
     def confirmed_ms(self, now: Now) -> int:
         """Wall milliseconds that the members, the record or the monotonic clock agree with.
 
@@ -155,6 +161,7 @@ class WallClock:
             if self.is_agreed and not self._recorded_ms:
                 self._base = now.mono_ms, believed_ms
         if is_sure or self._is_lasting(now, believed_ms - now.mono_ms):
+            self._trusted.end_probation()
             self._base = now.mono_ms, believed_ms
         since_ms, base_ms = self._base
         confirmed_ms = min(believed_ms, base_ms + now.mono_ms - since_ms)

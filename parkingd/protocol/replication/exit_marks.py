@@ -71,11 +71,13 @@ class ExitMarks:
         """Thin the marks of yesterday, and drop those that have done their work; returns how many
         were dropped. To be called each second."""
         shared = self._shared
-        self._thin(now)
         state = shared.replica.state
+        if not state.stays.mark_count:
+            return 0
+        ageing_ms = shared.clock.ageing_ms(now)
+        self._thin(ageing_ms - THIN_MS, now)
         excess = state.stays.mark_count - MARKS_MAX
-        confirmed_ms = shared.clock.confirmed_ms(now)
-        before_ms = confirmed_ms - MARKS_MS
+        before_ms = ageing_ms - MARKS_MS
         if excess > 0:
             marks = state.stays.oldest_marks(HYBRID_MAX, min(excess, SLICE_MAX))
         else:
@@ -98,9 +100,8 @@ class ExitMarks:
         hidden = self._shared.replica.state.stays.hidden_by(mark)
         return not hidden or self._close(hidden, before_ms - (marked_at(mark) >> 16), now)
 
-    def _thin(self, now: Now) -> None:
+    def _thin(self, before_ms: int, now: Now) -> None:
         state = self._shared.replica.state
-        before_ms = self._shared.clock.confirmed_ms(now) - THIN_MS
         due = [each for each in state.context.replicas() if self._is_due(each, before_ms)]
         if not due:
             return  # The usual case: every thick mark is of today.

@@ -61,7 +61,7 @@ class Lookout:
         if now.mono_ms >= self._next_forgetting_ms and not self._shared.dating.has_jumped(now):
             self._next_forgetting_ms = now.mono_ms + FORGET_MS
             shared = self._shared
-            oldest_ms = shared.clock.confirmed_ms(now) - shared.settings.journal_ms
+            oldest_ms = shared.clock.ageing_ms(now) - shared.settings.journal_ms
             shared.journal.forget(max(0, oldest_ms))
 
     def _look_at_warnings(self, rows: tuple[GateRow, ...], now: Now) -> None:

@@ -375,7 +375,7 @@ class Reports:
         """Exit marks that would be gone if a member had seen them."""
         shared = self._shared
         state = shared.replica.state
-        overdue_ms = shared.clock.confirmed_ms(now) - MARKS_MS - OVERDUE_MS
+        overdue_ms = shared.clock.ageing_ms(now) - MARKS_MS - OVERDUE_MS
         if overdue_ms <= 0 or not state.stays.oldest_marks(overdue_ms << 16, 1):
             return
         roster = state.roster.members(state.context.vector, state.small.released)
