@@ -141,6 +141,7 @@ def test_a_lane_that_is_off_each_night_trusts_its_clock_after_a_day_of_running(s
 def test_new_disks_whose_clocks_are_years_ahead_keep_the_marks_that_they_take_over(stage, restarts):
     (a,) = stage.found("a")
     a.exit("KA1", REQUEST)
+    a.start()  # From here on the exit keeps its time, whatever other clocks say.
     new = [stage.box("b", 2), stage.box("c", 3)]
     stage.cut("a")
     for box in new * (1 + restarts):
