@@ -318,6 +318,8 @@ def test_a_list_that_cannot_be_read_rightly_is_refused_as_a_whole(text: str, cau
         ("A,NaN\n", "gate is missing"),
         ("A,1,46249.73\n", "a number that a spreadsheet has made of the time"),
         ("\x1b[32mA7\x1b[0m,1\n", "characters that no letter is"),
+        ("<b>KA7</b>,1\n", "has HTML in it"),
+        ('"KA&nbsp;7",1\n', "has HTML in it"),
         ('"KA-PI 314\nof a guest of ours",1\n', "'KA-PI 314 of a guest of ours' is not a plate"),
     ],
 )

@@ -19,6 +19,8 @@ _USUAL: Final = re.compile(r"[A-Za-z0-9]+(?:[ -][A-Za-z0-9]+)*")
 """Nearly all plates are like this, and are plates unless they are too long."""
 _CONTROL: Final = re.compile(r"[\x00-\x1f\x7f-\x9f]")
 """A terminal's colours, for example: their letters and digits would become part of the plate."""
+_MARKUP: Final = re.compile(r"</?[A-Za-z][^<>]*>|&(?:[A-Za-z]+|#x?[0-9A-Fa-f]+);")
+"""A tag or an entity of HTML: its letters would become part of the plate, too."""
 NO_VALUES: Final = ("nan", "na", "null", "none", "inf", "infinity")
 """Programs and spreadsheets write these where a value is missing; and an error begins with #."""
 
@@ -58,6 +60,8 @@ def read_plate(cell: str, region: str, others: str, text: TextSource | None) -> 
             f"{plate!r} has letters of an unknown code page: add --encoding, such as cp1251"
         )
     is_usual = len(whole) <= PLATE_LENGTH_MAX and _USUAL.fullmatch(whole)
+    if not is_usual and _MARKUP.search(whole):
+        return BadPlate(f"{whole!r} has HTML in it: save the list as plain text")
     if not is_usual and normalise_plate(whole) is None:
         return _no_plate(plate)
     return whole
