@@ -59,6 +59,19 @@ def until(condition: Callable[[], ValueT], what: str, timeout_s: float = PATIENC
     return value
 
 
+def with_clock_ahead(seconds: int) -> tuple[str, ...]:
+    """The command of a daemon whose wall clock is ahead by so much, or behind."""
+    program = f"""
+import sys, time
+real, real_ns = time.time, time.time_ns
+time.time = lambda: real() + {seconds}
+time.time_ns = lambda: real_ns() + {seconds} * 10**9
+from parkingd.cli.parkingd import main
+sys.exit(main())
+"""
+    return sys.executable, "-c", program
+
+
 class Answer(NamedTuple):
     """What one run of parkingd-ctl said."""
 

@@ -14,7 +14,7 @@ import fcntl
 import json
 import os
 import sqlite3
-import sys
+import time
 from contextlib import closing
 from datetime import datetime
 from pathlib import Path
@@ -23,21 +23,11 @@ from typing import Any
 import pytest
 
 from parkingd.adapters.storage.data_dir import FS_IOC_GETVERSION
-from tests.daemon.harness import Cluster, Daemon, agree
+from tests.daemon.harness import Cluster, Daemon, agree, with_clock_ahead
 
 GOLDEN = Path(__file__).parents[1] / "golden/0.1.0"
 SAID: dict[str, list[Any]] = json.loads((GOLDEN / "answers.json").read_text())
 STOPPED_S = datetime.fromisoformat(SAID["log"][-1]["time"]).timestamp()
-
-FIVE_MINUTES_LATER = f"""
-import sys, time
-real, real_ns = time.time, time.time_ns
-back_s = int(real() - {STOPPED_S} - 300)
-time.time = lambda: real() - back_s
-time.time_ns = lambda: real_ns() - back_s * 10**9
-from parkingd.cli.parkingd import main
-sys.exit(main())
-"""
 
 
 def fingerprint(identity: Path) -> str:
@@ -68,7 +58,7 @@ def put_back(node: str, path: Path) -> None:
 
 def start(cluster: Cluster, name: str, *flags: str | Path) -> Daemon:
     """A daemon whose clock is five minutes after the time at which gary stopped."""
-    return cluster.start(name, *flags, command=(sys.executable, "-c", FIVE_MINUTES_LATER))
+    return cluster.start(name, *flags, command=with_clock_ahead(int(STOPPED_S + 300 - time.time())))
 
 
 @pytest.fixture

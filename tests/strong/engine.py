@@ -56,7 +56,7 @@ class EtcdMember:
             *("etcd", "--name", self.name, "--data-dir", str(self.root / self.name)),
             *("--listen-client-urls", self.url, "--advertise-client-urls", self.url),
             *("--listen-peer-urls", self.peer_url, "--initial-advertise-peer-urls", self.peer_url),
-            *("--initial-cluster", cluster, *self.more),
+            *("--initial-cluster", cluster, "--pre-vote", *self.more),
         ]
         with (self.root / f"{self.name}.log").open("ab") as log:
             self.process = subprocess.Popen(words, stdout=log, stderr=log)

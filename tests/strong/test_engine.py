@@ -153,6 +153,16 @@ def test_a_new_engine_takes_up_the_log_after_the_old_one_is_lost(
         assert [len(daemon.plates()) for daemon in daemons] == [12] * 4
 
 
+def test_nodes_get_from_each_other_what_the_engine_has_deleted(cluster, one):
+    larry, gary = start(cluster, "larry", one), start(cluster, "gary", one)
+    gary.stop()
+    for plate in ("B1", "M22"):
+        persist([larry], 0, "enter", {"plate": plate, "gate": 1})
+    one.delete("/parkingd/default/log/")
+    for name in ("gary", "harry"):
+        assert start(cluster, name, one).plates() == ["B1", "M22"]
+
+
 def test_an_engine_that_was_put_back_from_a_backup_is_not_used(cluster, one, tmp_path):
     (member,) = one.members
     data, backup = member.root / member.name, tmp_path / "backup"

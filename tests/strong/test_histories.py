@@ -2,18 +2,22 @@
 
 from __future__ import annotations
 
+import os
 import random
 import signal
 import threading
 import time
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+from uuid import uuid4
 
 import pytest
 
-from tests.daemon.harness import Cluster, Daemon
+from tests.daemon.harness import Cluster, Daemon, with_clock_ahead
 from tests.net.lab import frozen, last
 from tests.strong.clients import persist
 from tests.strong.engine import EtcdCluster
+from tests.strong.far_away import far_away
 from tests.strong.linear import Told, first_wrong
 from tests.strong.test_rush import NAMES, start, start_all
 
@@ -22,6 +26,8 @@ SPACES = 5
 PLATES = [f"KA{number}" for number in range(9)]
 ANSWER_S = 2.0
 """Shorter than the trouble, so that clients give up and repeat their requests elsewhere."""
+CALM_S = float(os.environ.get("HISTORY_CALM_S", "2"))
+"""For so long the clients ask before the trouble, and after it."""
 
 Trouble = Callable[[Cluster, list[Daemon], EtcdCluster], None]
 
@@ -48,7 +54,7 @@ def daemons_killed_and_frozen(cluster: Cluster, daemons: list[Daemon], etcd: Etc
     daemons[0].end()
     daemons[1].process.send_signal(signal.SIGSTOP)
     daemons[0] = start(cluster, NAMES[0], etcd, answers=False)
-    time.sleep(3)
+    time.sleep(5)
     daemons[1].process.send_signal(signal.SIGCONT)
 
 
@@ -112,6 +118,40 @@ def test_what_clients_are_told_has_one_order(
     check_history(daemons, lambda: trouble(cluster, daemons, three))
 
 
+def test_what_clients_are_told_has_one_order_while_clocks_are_an_hour_apart(cluster, one):
+    daemons = [
+        start(cluster, name, one, command=with_clock_ahead(seconds))
+        for name, seconds in zip(NAMES, (0, 3_600, -3_600), strict=True)
+    ]
+    daemons[0].until_status(lambda status: "clock" in str(status["warnings"]), "warning")
+    check_history(daemons, lambda: None)
+
+
+def test_a_node_that_is_60_ms_from_the_engine_gets_its_turn_beside_two_busy_nodes(cluster, one):
+    near = [start(cluster, name, one) for name in NAMES[:2]]
+    near[0].read("set", "spaces", 1_000_000)
+    is_over = threading.Event()
+
+    def keep_busy(place):
+        while not is_over.is_set():
+            persist(near, place, "track", {"plate": uuid4().hex[:12], "gate": 1})
+
+    with far_away(one.members[0], 0.06) as url, ThreadPoolExecutor() as pool:
+        far = cluster.start(NAMES[2], "--admission", "strong", "--etcd", url)
+        busy = [pool.submit(keep_busy, place) for place in range(4)]
+        try:
+            began_s = time.monotonic()
+            for number in range(10):
+                far.read("track", f"FAR{number}X{number}", 2)
+            print(f"{(time.monotonic() - began_s) / 10:.2f} s for each car at the far node")
+        finally:
+            is_over.set()
+        for each in busy:
+            each.result()
+        assert sum(plate.startswith("FAR") for plate in near[0].plates()) == 10
+        assert far.plates() == near[0].plates()
+
+
 def check_history(daemons: list[Daemon], trouble: Callable[[], None]) -> None:
     """Let the clients ask before, during and after this trouble, and judge their answers."""
     for words in (("spaces", SPACES), ("reread-seconds", 0), ("policy", "strict")):
@@ -119,10 +159,10 @@ def check_history(daemons: list[Daemon], trouble: Callable[[], None]) -> None:
     is_over = threading.Event()
 
     def disturb() -> None:
-        time.sleep(1.5)
+        time.sleep(CALM_S)
         try:
             trouble()
-            time.sleep(2)
+            time.sleep(CALM_S)
         finally:
             is_over.set()
 

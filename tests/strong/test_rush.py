@@ -17,7 +17,7 @@ SPACES = 100
 CARS = [f"KA{number:04}" for number in range(600)]
 
 
-def start(cluster: Cluster, name: str, etcd: EtcdCluster, **more: bool) -> Daemon:
+def start(cluster: Cluster, name: str, etcd: EtcdCluster, **more) -> Daemon:
     return cluster.start(name, "--admission", "strong", *etcd.flags, **more)
 
 
