@@ -47,6 +47,7 @@ Measure = Callable[..., list[Figure]]
 ROWS: Final[dict[str, Measure]] = {
     "latency": latency.measure,
     "stream": stream.measure,
+    "regulars": stream.measure_regulars,
     "import": importing.measure,
     "ctlimport": list_import.measure,
     "join": joining.measure,

@@ -9,12 +9,13 @@ from __future__ import annotations
 
 import time
 from collections.abc import Iterator
+from itertools import islice
 from statistics import median
 from typing import Final, NamedTuple
 
 from parkingd.adapters.client import ControlClient, Trouble
 from tests.bench import redis
-from tests.bench.cars import Row, begin_wait, cars, end_wait
+from tests.bench.cars import Row, ask, batches, begin_wait, cars, end_wait, record
 from tests.bench.figures import BenchError, Figure
 from tests.bench.processes import Lot, Node, processor_s
 
@@ -23,6 +24,8 @@ STREAM_S: Final = 4.0
 STREAM_QUICK_S: Final = 1.0
 WARM_UP_S: Final = 0.3
 ANSWER_S: Final = 30.0
+REGULARS: Final = 20_000
+REGULARS_QUICK: Final = 2_000
 
 MUST_RATE: Final = {1: 0.5, 128: 0.25}
 MUST_CPU_MS: Final = {1: 0.4, 128: 0.08}
@@ -63,6 +66,27 @@ def measure(runs: int, *, quick: bool) -> list[Figure]:
     return [figure for depth in DEPTHS for figure in _figures(depth, ours[depth], theirs[depth])]
 
 
+def measure_regulars(runs: int, *, quick: bool) -> list[Figure]:
+    """The deepest stream in a lot with a past: its cars left an hour ago, and one plate is erased."""
+    count = REGULARS_QUICK if quick else REGULARS
+    samples = []
+    for run in range(runs):
+        with Lot() as lot:
+            nodes = lot.start_all("ann", "bob", "cid")
+            clients = [node.connect() for node in nodes]
+            left_ms = time.time_ns() // 1_000_000 - 3_600_000
+            visits = ((*row[:3], left_ms - 60_000, row[4][::-1], left_ms) for row in cars(run))
+            record(clients[:1], batches(visits, count))
+            ask(clients[0], "forget_plate", {"plate": "GONE1"})
+            time.sleep(count / 4_000)  # The nodes erase the plate in their logs, and trim them.
+            samples.append(Entries(nodes, islice(cars(run), count)).run(max(DEPTHS), ANSWER_S))
+    kinds = (("entries", "/s"), ("CPU at the node", "ms"), ("CPU at each other node", "ms"))
+    return [
+        Figure("regulars", f"cars that come back, {max(DEPTHS)} in flight: {what}", unit, values)
+        for (what, unit), values in zip(kinds, zip(*samples, strict=True), strict=True)
+    ]
+
+
 class Entries:
     """Cars that come in at one node of parkingd."""
 
@@ -73,7 +97,7 @@ class Entries:
         self._inside = 0
 
     def run(self, depth: int, stream_s: float) -> Sample:
-        """Keep so many requests in flight for so long."""
+        """Keep so many requests in flight for so long, or until all cars have come."""
         before = [processor_s(node.pid) for node in self._nodes]
         begun_s = time.monotonic()
         for _ in range(depth):
@@ -83,8 +107,7 @@ class Entries:
             reply = self._client.receive(time.monotonic() + ANSWER_S)
             if isinstance(reply, Trouble):
                 raise BenchError(f"track: {reply.code}: {reply.reason}")
-            if time.monotonic() - begun_s < stream_s:
-                self._ask()
+            if time.monotonic() - begun_s < stream_s and self._ask():
                 count += 1
             else:
                 under_way -= 1
@@ -97,9 +120,14 @@ class Entries:
         ]
         return _sample(count, took_s, used)
 
-    def _ask(self) -> None:
-        _, plate, gate, _, request = next(self._rows)
+    def _ask(self) -> bool:
+        """False: no car is left."""
+        row = next(self._rows, None)
+        if row is None:
+            return False
+        _, plate, gate, _, request = row
         self._client.send("track", {"plate": plate, "gate": gate, "request": request}, ANSWER_S)
+        return True
 
 
 class PeerEntries:
