@@ -8,6 +8,7 @@ into the hash as if they were erased (see `core.erased`), so that erasing one ch
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from hashlib import blake2b
 from typing import Final, NamedTuple
 
@@ -31,10 +32,12 @@ class Head(NamedTuple):
     digest: str
     """32 hex digits: a hash of all these events; empty for the empty log."""
 
-    def then(self, packed: bytes) -> Head:
-        """The end of the log after one more event."""
-        hashed = blake2b(bytes.fromhex(self.digest) + packed, digest_size=DIGEST_BYTES)
-        return Head(self.position + 1, hashed.hexdigest())
+    def then(self, events: Sequence[bytes]) -> Head:
+        """The end of the log after these further events, which are packed."""
+        digest = bytes.fromhex(self.digest)
+        for packed in events:
+            digest = blake2b(digest + packed, digest_size=DIGEST_BYTES).digest()
+        return Head(self.position + len(events), digest.hex())
 
     def __str__(self) -> str:
         return f"{self.position} {self.digest}"

@@ -11,7 +11,7 @@ moment up to which the plate is replaced: what a car does later is recorded unde
 
 from __future__ import annotations
 
-from base64 import b32decode, b32encode
+from base64 import b32decode
 from collections.abc import Iterable, Iterator, Mapping
 from functools import lru_cache
 from hashlib import blake2b
@@ -38,7 +38,10 @@ HASH_BYTES: Final = 6
 HASH_LETTERS: Final = 10
 """6 bytes in base 32."""
 
-_BASE32: Final = frozenset("ABCDEFGHIJKLMNOPQRSTUVWXYZ234567")
+_LETTERS: Final = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567"
+_BASE32: Final = frozenset(_LETTERS)
+_PAIRS: Final = [first + second for first in _LETTERS for second in _LETTERS]
+"""Ten bits in base 32. `base64.b32encode` takes longer than all else that a key needs."""
 _REGISTER: Final = "e"
 """The first letter of the register that says that a plate is erased; the hash follows."""
 
@@ -63,14 +66,16 @@ ALL_PLATES: Final = _Always()
 """An event is the same with this, whether its plate has been erased or not."""
 
 
+@lru_cache(maxsize=4_096)
 def erased_key(plate: str) -> str:
     """What takes the place of this plate. An erased key takes its own place."""
-    return plate if is_erased(plate) else _erased_key(plate)
-
-
-@lru_cache(maxsize=4_096)
-def _erased_key(plate: str) -> str:
-    return ERASED + b32encode(_digest(plate)).decode()[:HASH_LETTERS]
+    if is_erased(plate):
+        return plate
+    bits = int.from_bytes(_digest(plate)) << 2
+    return (
+        f"{ERASED}{_PAIRS[bits >> 40]}{_PAIRS[bits >> 30 & 1023]}{_PAIRS[bits >> 20 & 1023]}"
+        f"{_PAIRS[bits >> 10 & 1023]}{_PAIRS[bits & 1023]}"
+    )
 
 
 _new_hash: Final = blake2b(digest_size=HASH_BYTES, person=b"erased plate").copy
@@ -132,10 +137,13 @@ def named(plate: str, time: HybridTime, until: Until) -> str:
 
 def erased_event(event: Event, until: Until) -> Event:
     """The event without erased plates; the very same if it has none."""
-    body, time = event.body, event.time
+    origin, seq, time, body = event
+    if type(body) is Enter:  # Nine of ten events, in half the time.
+        plate, gate, cause, covers, _, since, flags, _ = body
+        if (key := named(plate, time, until)) == plate:
+            return event
+        return Event(origin, seq, time, Enter(key, gate, cause, covers, None, since, flags))
     match body:
-        case Enter(plate=plate) if (key := named(plate, time, until)) != plate:
-            return event._replace(body=body._replace(plate=key, raw=None, later=()))
         case Exit(plate=plate) if (key := named(plate, time, until)) != plate:
             return event._replace(body=body._replace(plate=key, raw=None))
         case Removal(plate=plate) if (key := named(plate, time, until)) != plate:

@@ -378,9 +378,14 @@ class Stays:
 
     def latest_mark_time(self, plate: str) -> HybridTime:
         """The time of the latest exit mark of this plate; -1 where there is no mark."""
-        entry = self._marks.get(self.place_of(plate))
+        return self._left_at(self.place_of(plate))
+
+    def _left_at(self, place: str) -> HybridTime:
+        entry = self._marks.get(place)
         if entry is None:
             return -1
+        if isinstance(entry[0], int):
+            return entry[2]
         return max([mark[2] for mark in _listed(entry)])
 
     def all_visible(self) -> Iterator[Stay]:
@@ -520,12 +525,12 @@ class Stays:
         }
         return tuple(causes)
 
-    def is_unknown(self, plate: str, request: bytes) -> bool:
-        """Whether there is no record of this plate, nor of another key of the same text, and this
-        request has done nothing."""
+    def is_outside(self, plate: str, request: bytes, time: HybridTime) -> bool:
+        """Whether all that is known of this plate are exits before this time, nothing is known of
+        another key of the same text, and this request has done nothing."""
         return not (
             plate in self._entries
-            or plate in self._marks
+            or (plate in self._marks and self._left_at(plate) >= time)
             or request in self._by_cause
             or self._packed.plate_of(request) is not None
             or request in self.requests
@@ -533,7 +538,7 @@ class Stays:
             or request in self._removed
             or plate in self._spellings
             or plate.startswith(ERASED)
-            or (self.erased and self.place_of(plate) != plate)
+            or (self.erased and erased_key(plate) in self.erased)
         )
 
     # --- requests ------------------------------------------------------------------------
@@ -639,7 +644,7 @@ class Stays:
         entries = self._entries
         if (
             plate not in entries
-            and plate not in self._marks
+            and (plate not in self._marks or self._left_at(plate) < time - self._ambiguous)
             and not self.stays_of_cause(cause)
             and cause not in self._closed
             and cause not in self._removed
@@ -658,20 +663,21 @@ class Stays:
         self._note_ambiguity(stay, self.marks_of(plate))
 
     def add_stays(self, stays: Sequence[Stay], *, save: bool = True) -> None:
-        """Insert many stays, each as `add_stay` does. Most cars have no other record."""
+        """Insert many stays, each as `add_stay` does. Most cars have no other stay, and no exit
+        that could hide this stay."""
         entries, marks, by_cause = self._entries, self._marks, self._by_cause
         closed, removed = self._closed, self._removed
         unsaved: list[Record] = self.unsaved.records if save else []
         put = self._packed.put
-        has_erased = bool(self.erased)
+        erased = self.erased
         digests: list[bytes] = []
         for stay in stays:
             seq, origin, time, plate, gate, cause, _ = stay
             if (
-                has_erased
+                (erased and erased_key(plate) in erased)
                 or cause is None
                 or plate in entries
-                or plate in marks
+                or (plate in marks and self._left_at(plate) >= time - self._ambiguous)
                 or cause in by_cause
                 or cause in closed
                 or cause in removed
@@ -680,7 +686,6 @@ class Stays:
                 or (packed := put(stay, text := plate.encode())) is None
             ):
                 self.add_stay(stay, save=save)
-                has_erased = bool(self.erased)
                 continue
             entries[plate] = packed
             unsaved.append(stay)

@@ -67,7 +67,7 @@ def measure(runs: int, *, quick: bool) -> list[Figure]:
 
 
 def measure_regulars(runs: int, *, quick: bool) -> list[Figure]:
-    """The deepest stream in a lot with a past: its cars left an hour ago, and one plate is erased."""
+    """The deepest stream in a lot with a past: its cars left an hour ago; one plate is erased."""
     count = REGULARS_QUICK if quick else REGULARS
     samples = []
     for run in range(runs):

@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+from base64 import b32encode
+from hashlib import blake2b
 from random import Random
 
 import pytest
 
+from parkingd.core.erased import erased_key
 from parkingd.protocol.api.commands import ForgetPlate, Leave, ReadVehicles, RecordExit, Track
 from parkingd.protocol.api.outcomes import TOO_LATE, Entry
 from parkingd.protocol.base.journal import cars_more
@@ -18,14 +21,17 @@ from tests.unit.scripted import Stage
 ODD = ("KA 314", "ka-314", "KA3I4", "KA31", "\u041a\u0410314", "", "?", "UNKNOWN", "B1", "B", "Ö1")
 
 
+REGULARS = [Random(number).randbytes(4).hex() for number in range(30)]
+
+
 def draw(dice, now):
-    """Mostly a new car; else any of the things that make a request unusual."""
+    """Mostly a new car or a regular; else any of the things that make a request unusual."""
 
     def seldom(usual, *others):
         return dice.choice(others) if dice.random() < 0.1 else usual
 
     return Track(
-        seldom(dice.randbytes(4).hex(), *ODD),
+        seldom(dice.choice((dice.randbytes(4).hex(), dice.choice(REGULARS))), *ODD),
         seldom(dice.randint(1, 2), 9),
         seldom(dice.randbytes(16), None, b"1" * 16, b"2" * 16),
         seldom(None, now.wall_ms - 60_000),
@@ -45,13 +51,16 @@ def play(seed, *, together):
             for request in crowd:
                 a.node.submit(*request, now)
         a.take()
-        b.submit(RecordExit(dice.choice(ODD), 1, None))
+        for plate in (dice.choice(ODD), *dice.sample(REGULARS, 20)):
+            b.submit(RecordExit(plate, 1, None))
         if turn == 5:
             b.submit(ForgetPlate("KA314"))
-        stage.pass_ms(dice.choice((1, 500, 11_000)))
+            b.submit(ForgetPlate(plate))
+        stage.pass_ms(dice.choice((0, 1, 500, 11_000)))
+    stage.pass_ms(GATHER_MS)
     assert a.node.state.root() == b.node.state.root()
     assert sum(map(cars_more, b.told)) == b.node.state.inside
-    return a.replies, a.batches, a.told, a.node.state.root()
+    return a.replies, a.batches, a.told, a.node.state.root(), a.node.state.stays.anomalies
 
 
 @pytest.mark.parametrize("seed", range(12))
@@ -62,6 +71,25 @@ def test_a_crowd_has_the_events_and_answers_of_its_requests_one_by_one(seed, mon
     )
     assert play(seed, together=True) == play(seed, together=False)
     assert max(sizes) > 3
+
+
+def test_cars_that_come_back_are_packed_at_once_also_after_an_erasure(stage, pair):
+    a, b = pair
+    plates = [letter * 5 for letter in "ABCD"]
+    for plate in plates:
+        a.exit(plate)
+    a.submit(ForgetPlate("GONE1"))
+    stage.pass_ms(60_000)
+    crowd_at(a, 50, 50, 50, 50)
+    for box in (a, b):
+        assert box.node.state.stays.erased
+        assert box.node.state.stays.seen_packed(plates)
+
+
+def test_an_erased_key_is_the_hash_of_its_plate_in_base_32():
+    for plate in (*REGULARS, *ODD):
+        digest = blake2b(plate.encode(), digest_size=6, person=b"erased plate").digest()
+        assert erased_key(plate) == "ERASED" + b32encode(digest).decode()[:10]
 
 
 def crowd_at(box, *waits_ms):

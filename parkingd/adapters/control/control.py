@@ -60,6 +60,8 @@ CROWD_MIN: Final = 4
 REST_S: Final = 0.0001
 """After a crowd the server rests so long for each of its requests. Half: smaller crowds, and more
 processor time for each entry. Double: clients wait for the clock, and not for the processor."""
+CROWD_RESTED_MAX: Final = 30
+"""A larger crowd makes the rest no longer: else the rests alone limit a fast machine."""
 
 TOGETHER_BYTES_MAX: Final = 65_536
 """Answers that travel together have at most so many bytes, or one more answer."""
@@ -252,7 +254,7 @@ class ControlServer:
         if more_pages or more_requests:
             self._plan_pump()
         elif taken >= CROWD_MIN and not self._listener.is_closed:
-            self._rest(taken * REST_S)
+            self._rest(min(taken, CROWD_RESTED_MAX) * REST_S)
         if taken:
             self._on_taken()
 

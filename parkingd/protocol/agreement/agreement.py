@@ -186,9 +186,7 @@ class Agreement:
         if drafts:
             assert head is not None
             events = tuple([pack_event(event) for event in drafts])
-            new_head = head
-            for event in drafts:
-                new_head = head_after(new_head, event)
+            new_head = head_after(head, *drafts)
             run = LogRun(str(head), str(new_head), position + 1, events)
             new_end = f"{new_head} {lot}"
             self._last_run = run.head
@@ -219,10 +217,11 @@ class Agreement:
                 request.decide(now)
                 new = drafts[count:]
                 is_full = is_full or (count > 0 and is_alone(new))
-                if new and (is_full or taken & subjects(new)):
+                about = subjects(new)
+                if new and (is_full or taken & about):
                     del drafts[count:]
                 elif new or acts:
-                    taken |= subjects(new)
+                    taken |= about
                     decided[request] = Decided(acts, bool(new))
         finally:
             replica.drafts = replies.acts = None

@@ -578,11 +578,19 @@ def _condition(value: object) -> Condition:
 
 def _import_rows(given: _Arguments) -> Command:
     rows = _list(given.take("rows"), IMPORT_ROWS_MAX, "import_rows: rows")
-    return ImportRows(tuple(_import_row(row) for row in rows))
+    return ImportRows(tuple(map(_import_row, rows)))
 
 
 def _import_row(row: object) -> ImportRow:
     match row:
+        case [line, plate, gate, since_ms, request] if (  # A valid entry, in half the time.
+            (type(line) is int and 1 <= line <= LINE_MAX)
+            and (type(plate) is str and len(plate) <= RAW_LENGTH_MAX)
+            and (type(gate) is int and 1 <= gate <= GATE_NUMBER_MAX)
+            and (since_ms is None or (type(since_ms) is int and 0 <= since_ms <= SINCE_MS_MAX))
+            and (type(request) is bytes and len(request) == REQUEST_ID_BYTES)
+        ):
+            return tuple.__new__(ImportRow, (line, plate, gate, since_ms, request, None))
         case [line, plate, gate, since_ms, request, *left] if len(left) <= 1:
             return ImportRow(
                 _number(line, 1, LINE_MAX, "import_rows: line"),

@@ -66,7 +66,7 @@ def mint_entry(
 
 
 class NewCars:
-    """Entries of cars of which nothing is known here. They are gathered, and recorded at once."""
+    """Entries of cars that are new here or have left. They are gathered, and recorded at once."""
 
     def __init__(self, replica: Replica, physical_ms: int) -> None:
         self._replica = replica
@@ -76,8 +76,12 @@ class NewCars:
         self._requests: set[bytes | None] = set()
         self._times: list[HybridTime | None] = []
 
-    def key_of(self, text: str, gate: int, request: bytes) -> str | None:
-        """The key of this plate if its car and its request are new, and the gate exists."""
+    def key_of(
+        self, text: str, gate: int, request: bytes, at: HybridTime | None = None
+    ) -> str | None:
+        """The key of this plate if its car is outside, its request is new, and the gate exists.
+        ``at``: when the car came; None: now."""
+        time = self._physical_ms << COUNTER_BITS if at is None else at
         plate = normalise_plate(text) if text.isascii() else None
         if (
             plate is None
@@ -85,7 +89,7 @@ class NewCars:
             or plate in self._entries
             or request in self._requests
             or plate in UNREAD_WORDS
-            or not self._replica.state.stays.is_unknown(plate, request)
+            or not self._replica.state.stays.is_outside(plate, request, time)
         ):
             return None
         return plate

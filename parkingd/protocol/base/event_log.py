@@ -96,15 +96,19 @@ class _Origin:
         number = seq >> BLOCK_BITS
         if seq in self.loose or number in self.blocks:
             return False
-        self.count += 1
         self.loose[seq] = packed
-        held = self.loose_counts[number] = self.loose_counts.get(number, 0) + 1
+        self._count_loose(number, 1)
+        return True
+
+    def _count_loose(self, number: int, more: int) -> None:
+        """So many more events of this stretch are loose. A complete stretch becomes a block."""
+        self.count += more
+        held = self.loose_counts[number] = self.loose_counts.get(number, 0) + more
         if held == BLOCK_EVENTS:
             first = number << BLOCK_BITS
-            taken = [self.loose.pop(each) for each in range(first, first + BLOCK_EVENTS)]
+            taken = list(map(self.loose.pop, range(first, first + BLOCK_EVENTS)))
             self.blocks[number] = _Block(taken)
             del self.loose_counts[number]
-        return True
 
     def add_all(self, first: int, packed: Sequence[bytes]) -> None:
         """Keep consecutive events. A complete stretch is a block at once."""
@@ -113,10 +117,14 @@ class _Origin:
             seq = first + place
             number = seq >> BLOCK_BITS
             part = packed[place : place + BLOCK_EVENTS - seq % BLOCK_EVENTS]
+            seqs = range(seq, seq + len(part))
             is_kept = number in self.blocks or number in self.loose_counts
             if len(part) == BLOCK_EVENTS and not is_kept:
                 self.blocks[number] = _Block(part)
                 self.count += BLOCK_EVENTS
+            elif number not in self.blocks and self.loose.keys().isdisjoint(seqs):
+                self.loose.update(zip(seqs, part, strict=True))
+                self._count_loose(number, len(part))
             else:
                 for offset, event in enumerate(part):
                     self.add(seq + offset, event)

@@ -233,7 +233,8 @@ class Journal:
             if at_ms > latest_ms:
                 at_ms = wall_ms
             if has_erased:
-                plate, detail = _known(plate), tuple(it for it in detail if _known(it[1]) == it[1])
+                plate = _known(plate)
+                detail = detail and tuple(it for it in detail if _known(it[1]) == it[1])
             number += 1
             what = (number, at_ms, type_, plate, gate, name, origin, seq, reason, request, detail)
             add(new(Occurrence, what))

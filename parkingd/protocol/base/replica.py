@@ -19,7 +19,7 @@ from typing import Final
 
 from parkingd.core.agreed import AGREED, EMPTY, Head, head_of
 from parkingd.core.causal import CausalContext
-from parkingd.core.erased import ALL_PLATES, erased_event
+from parkingd.core.erased import ALL_PLATES, erased_event, erased_key
 from parkingd.core.events import Body, Correction, Enter, Event, Setting, Unknown
 from parkingd.core.hybrid import latest_of, physical_ms
 from parkingd.core.ids import Dot, HybridTime, ReplicaId, Vector
@@ -76,9 +76,9 @@ MANY_EVENTS: Final = 4
 """From so many events on it is worth while to look whether all of them are plain entries."""
 
 
-def head_after(head: Head, event: Event) -> Head:
-    """The end of the agreed log with one more event."""
-    return head.then(pack_event(erased_event(event, ALL_PLATES)))
+def head_after(head: Head, *events: Event) -> Head:
+    """The end of the agreed log with these further events."""
+    return head.then([pack_event(erased_event(event, ALL_PLATES)) for event in events])
 
 
 class Replica:
@@ -268,15 +268,16 @@ class Replica:
     def mint_entries(
         self, bodies: Sequence[Enter], times: Sequence[HybridTime | None], physical: int
     ) -> list[Event]:
-        """Make own events of many cars that come in and are not known here, nor are their requests.
-        Each is made as `mint` does, or `mint_at` where its time is given."""
+        """Make own events of many cars that come in, and of which `Stays.is_outside` holds. Each is
+        made as `mint` does, or `mint_at` where its time is given."""
+        if self.drafts is not None:
+            first = self.agreed_position + len(self.drafts) + 1
+            drafts = new_entries(AGREED, first, self._times_of(times, physical), bodies).events
+            self.drafts += drafts
+            return drafts
         events: list[Event] = []
         while (done := len(events)) < len(bodies):
-            count = len(bodies) - done
-            if self.drafts is None and not self.state.stays.erased:
-                count = min(count, self.state.entries_to_threshold())
-            else:
-                count = 0
+            count = min(len(bodies) - done, self.state.entries_to_threshold())
             if count:
                 events += self._make_entries(
                     bodies[done : done + count], times[done : done + count], physical
@@ -291,15 +292,18 @@ class Replica:
     def _make_entries(
         self, bodies: Sequence[Enter], times: Sequence[HybridTime | None], physical: int
     ) -> list[Event]:
-        clock = self.state.clock
-        if None in times:
-            clock.limit(physical)
-        told = [clock.mint(physical) if time is None else time for time in times]
-        entries = new_entries(self.id, self.own_seq + 1, told, bodies)
+        entries = new_entries(self.id, self.own_seq + 1, self._times_of(times, physical), bodies)
         self._take_in(entries, pack_entries(entries.events))
         self.own_seq += len(bodies)
         self._minted += entries.events
         return entries.events
+
+    def _times_of(self, times: Sequence[HybridTime | None], physical: int) -> list[HybridTime]:
+        """These times, with a new time of now for each None."""
+        clock = self.state.clock
+        if None in times:
+            clock.limit(physical)
+        return [clock.mint(physical) if time is None else time for time in times]
 
     def apply_run(self, run: Run) -> list[Event]:
         """Apply what is new of a peer's run; returns those events.
@@ -337,13 +341,19 @@ class Replica:
         """Apply a run at once if all its events are plain entries that are new here. None: apply
         it event by event."""
         origin, first, packed = run
-        context, is_own = self.state.context, origin in (self.id, AGREED)
-        if is_own or first != context.highest(origin) + 1 or self.state.stays.erased:
+        context, erased = self.state.context, self.state.stays.erased
+        if origin == self.id or first != context.highest(origin) + 1:
+            return None
+        if origin == AGREED and first != self.agreed_position + 1:
             return None
         entries = unpack_entries_untrusted(origin, first, packed)
         if entries is None:
             return None
+        if erased and any(erased_key(stay[3]) in erased for stay in entries.stays):
+            return None
         self._take_in(entries, packed)
+        if origin == AGREED and self._head.position == first - 1:
+            self._head = head_after(self._head, *entries.events)
         return entries.events
 
     def _take_in(self, entries: PlainEntries, packed: Sequence[bytes]) -> None:

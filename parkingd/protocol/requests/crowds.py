@@ -1,4 +1,4 @@
-"""Many `track` requests of one moment: cars of which nothing is known here are recorded together.
+"""Many `track` requests of one moment: cars that are plainly outside are recorded together.
 
 Such a car closes no stay, is no second reading and gets no warning, so `recording` has nothing to
 decide about it. Every other request goes there, in its place in the order. Events and answers are

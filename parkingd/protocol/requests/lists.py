@@ -34,15 +34,15 @@ _NEVER_MS: Final = 1 << 62
 
 
 def _gather(new: NewCars, row: ImportRow, usual_ms: range, physical_ms: int) -> bool:
-    """Gather this row if it is the entry of a new car at a usual time, as nearly all rows of a
-    first import are."""
+    """Gather this row if it is the entry of a car that is outside, at a usual time, as nearly all
+    rows of a first import are."""
     _, text, gate, since_ms, request, left_ms = row
     if left_ms is not None or not (since_ms is None or usual_ms.start <= since_ms < usual_ms.stop):
         return False
-    plate = new.key_of(text, gate, request)
+    at = time_told(since_ms, physical_ms)
+    plate = new.key_of(text, gate, request, at)
     if plate is None:
         return False
-    at = time_told(since_ms, physical_ms)
     raw = text if text != plate else None
     new.add(
         Enter(plate, gate, request, (), raw, since_ms if at is None else None, FLAG_IMPORTED), at
