@@ -325,6 +325,18 @@ def test_a_list_with_several_rows_of_a_car_is_recorded_row_by_row() -> None:
     assert inside(b) == 300
 
 
+def test_cars_that_are_agreed_in_bulk_leave_the_head_that_they_leave_one_by_one(monkeypatch):
+    stage, (a, b, c) = found(spaces=600)
+    stage.cut("c")
+    rows = [ImportRow(n, f"ka-{n}", 1, None, n.to_bytes(16, "big")) for n in range(50)]
+    a.ask(ImportRows(tuple(rows)), ImportResult)
+    assert b.node.state.inside == 50
+    monkeypatch.setattr("parkingd.protocol.base.replica.MANY_EVENTS", 1_000)
+    assert (c.node.state.inside, inside(c)) == (0, 50)
+    (head,) = {box.node._shared.replica.agreed_head for box in (a, b, c)}
+    assert head is not None
+
+
 def test_settings_are_agreed_too() -> None:
     _, (a, b, _) = found()
     a.track("KA1")
