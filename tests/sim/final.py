@@ -214,6 +214,11 @@ class Judge:
                 raise Violation("P3", f"{name} shows {car.plate}, which has left", car.plate)
             return
         if last.request not in causes:
+            # A barrier stayed shut for an admitted car, and the car was read again soon after.
+            was_held_up = len(car.events) > 1 and not car.events[-2].happened
+            shown = {(stay[1], stay[0]) for stay in node.state.stays.visible(car.plate)}
+            if was_held_up and shown.intersection(dots):
+                return
             raise Violation("P3", f"{name} does not show {car.plate}, which is inside", car.plate)
         if self.cluster.options.boot_errors_ms:
             self._check_since(name, node, car.plate, last)
