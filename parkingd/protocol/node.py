@@ -470,6 +470,7 @@ class Node:
         if self._snapshots.receiving is not None or self._snapshots.server.serving:
             self._snapshots.tick(now)
         self._replication.tick(now)
+        self._readiness.tick(now)
         if shared.replica.pending:
             self._record_pending(now)
         if not self._snapshots.is_joining:

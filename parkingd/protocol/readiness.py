@@ -2,23 +2,48 @@
 
 from __future__ import annotations
 
+from typing import Final
+
 from parkingd.core.ids import Now
 from parkingd.protocol.parts import Parts
 
+PATIENCE_MS: Final = 3_000
+"""For so long a node with a record waits for its first full exchange. Then it works as it would
+alone: the disk of its only member may fail, or large messages may get lost. Half: slow machines
+claim gates by an old record after a power cut. Double: a waiting request is refused first."""
+
 
 class Readiness:
-    """Answers from the state of all parts; keeps only whether discovery has ended a round."""
+    """Answers from the state of all parts, and from how long this node has waited."""
 
     def __init__(self, parts: Parts) -> None:
         self._parts = parts
         self.is_discovered = False
         """Every source of addresses has ended its first round."""
+        self._waiting_ms: int | None = None
+        """Since when this node waits for a full exchange with the members that it hears."""
+        self._is_exchange_overdue = False
+        self._is_needed = False
+        """The exchange was overdue while no member could serve a gate."""
+
+    def tick(self, now: Now) -> None:
+        """Notice that the first full exchange takes longer than `PATIENCE_MS`."""
+        parts = self._parts
+        shared = parts.shared
+        is_done = parts.replication.full_exchanges and shared.replica.is_join_known
+        if is_done or not (shared.has_lot and shared.peers_in_lot()):
+            self._waiting_ms, self._is_exchange_overdue = None, False
+        elif self._waiting_ms is None:
+            self._waiting_ms = now.mono_ms
+        elif now.mono_ms - self._waiting_ms >= PATIENCE_MS:
+            self._is_exchange_overdue = True
+            self._is_needed |= all(member.gates is None for member in shared.peers_in_lot())
 
     def is_synced(self) -> bool:
         """Whether nothing is known to be missing after one full exchange since the start, or after
         discovery if this node is alone.
 
-        Full: each node had what the other had, and our join was on the member's disk.
+        Full: each node had what the other had, and our join was on the member's disk or overdue.
         """
         return self._has_caught_up() and self._parts.replication.is_complete
 
@@ -28,8 +53,8 @@ class Readiness:
         shared = parts.shared
         if not shared.has_lot or parts.snapshots.is_receiving or shared.replica.pending:
             return False
-        exchanged = parts.replication.full_exchanges and shared.replica.is_join_known
-        if shared.peers_in_lot() and not exchanged:
+        is_joined = shared.replica.is_join_known or self._is_exchange_overdue
+        if shared.peers_in_lot() and not (parts.replication.full_exchanges and is_joined):
             return False
         return self.is_discovered
 
@@ -63,7 +88,7 @@ class Readiness:
         parts = self._parts
         if parts.snapshots.is_joining or not parts.own_id.is_sure:
             return False
-        return parts.founding.may_mint(now)
+        return parts.founding.may_mint(now) or (self._is_exchange_overdue and parts.shared.has_lot)
 
     def may_know_requests(self) -> bool:
         """Whether this node may know what the others have recorded. After a long pause it cannot
@@ -83,5 +108,6 @@ class Readiness:
         parts = self._parts
         if not self.may_mint(now):
             return False
-        has_asked = parts.replication.full_exchanges > 0 or parts.founding.founded_here
-        return has_asked or (parts.founding.has_waited(now) and not parts.shared.peers_in_lot())
+        if parts.replication.full_exchanges or parts.founding.founded_here or self._is_needed:
+            return True
+        return parts.founding.has_waited(now) and not parts.shared.peers_in_lot()

@@ -123,6 +123,7 @@ def play(seeds: Sequence[int], arguments: argparse.Namespace) -> list[Result]:
             tasks = (Task(seed, arguments.plant, arguments.world) for seed in seeds)
             for result in pool.imap_unordered(Task.play, tasks, chunksize=1):
                 results.append(result)
+                _tell(result)
                 if _is_over(result, arguments):
                     pool.terminate()
                     break
@@ -132,15 +133,12 @@ def play(seeds: Sequence[int], arguments: argparse.Namespace) -> list[Result]:
             results.append(Task(seed, arguments.plant, arguments.world).play(trace))
             if trace is not None:
                 print("\n".join(str(line) for line in trace.lines))
+            if not single:
+                _tell(results[-1])
             if _is_over(results[-1], arguments):
                 break
     for result in results:
         figures.update(dict(result.figures))
-        if result.code and not single:
-            line = result.text.splitlines()[-1]
-            print(f"seed {result.seed}: {result.code} {line}")
-            if result.seed in ONCE_FAILED:
-                print(f"  it once showed: {ONCE_FAILED[result.seed]}")
     node_s = sum(result.virtual_ms * result.nodes for result in results) / 1000
     wall_s, cpu_s = time.monotonic() - began, time.process_time() - cpu
     failed = sum(1 for result in results if result.code)
@@ -151,6 +149,14 @@ def play(seeds: Sequence[int], arguments: argparse.Namespace) -> list[Result]:
     if single:
         print(f"digest {results[0].digest}, healed after {results[0].healed_after_ms} ms")
     return results
+
+
+def _tell(result: Result) -> None:
+    """Name a seed that has failed, while the other seeds are still being played."""
+    if result.code:
+        print(f"seed {result.seed}: {result.code} {result.text.splitlines()[-1]}", flush=True)
+        if result.seed in ONCE_FAILED:
+            print(f"  it once showed: {ONCE_FAILED[result.seed]}")
 
 
 def _is_over(result: Result, arguments: argparse.Namespace) -> bool:

@@ -64,9 +64,14 @@ class BootClocks:
 
     def unmended(self) -> str | None:
         """Why records may still have wrong times; None: every node had the time to mend them."""
-        if self._wrong or self._cluster.time_ms < self._right_ms + MEND_MS:
+        if not self._are_long_right():
             return "clocks were put right a moment ago"
+        if self._errors and self._cluster.time_ms < FAULTS_MS + MEND_MS:
+            return "a node may have started, or met the other clocks, a moment ago"
         return None
+
+    def _are_long_right(self) -> bool:
+        return not self._wrong and self._cluster.time_ms >= self._right_ms + MEND_MS
 
     def recorded(self, machine: Machine, event: Event) -> None:
         """A node has recorded an entry or an exit, or has corrected a plate. A corrected stay keeps
@@ -94,7 +99,7 @@ class BootClocks:
         if goes_on and not is_told:
             return
         misdated = self._misdated.pop(machine.index, {})
-        had_time = cluster.time_ms >= machine.awake_ms + MEND_MS and self.unmended() is None
+        had_time = cluster.time_ms >= machine.awake_ms + MEND_MS and self._are_long_right()
         if not had_time or machine.is_hampered(cluster.time_ms):
             self.doubted.update(misdated.values())
             self._never_mended.update(misdated)

@@ -35,6 +35,8 @@ ONCE_FAILED: Final[dict[int, str]] = {
     92001654: "a gate was given to one that left, and another had claimed it in no view with these",
     93000493: "a request that waited was carried out after a pause, when nobody waited any more",
     250782657: "a car was admitted, held up by its barrier, and read again by a slower clock",
+    612250134: "a node was judged two seconds after its start, before it had mended its times",
+    612250491: "a node that had worked alone recorded nothing while its member lacked its join",
     740000129: "two pairs met crosswise, and neither death that both waited for was confirmed",
     770000393: "an owner that nobody there had met asked and asked, and was taken for nobody",
     812250840: "a car was recorded anew by a second wrong clock, and its node was restarted",

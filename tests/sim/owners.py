@@ -358,10 +358,9 @@ class Owners:
                 continue
             self.looked += 1
             self._acquaintances.met(view.members)
-            is_mute = self._is_mute(view)
             for gate in range(1, view.gates + 1):
                 owners = [index for index in self._owners(gate) if index in view.members]
-                if len(owners) == 1 or (is_mute and not owners):
+                if len(owners) == 1:
                     continue
                 if owners or not self._is_owner_heard(view, gate):
                     odd[view, gate] = self._still_odd(view, gate, owners)
@@ -402,26 +401,6 @@ class Owners:
                 if known is not None and has_asked(known, now):
                     return True
         return False
-
-    def _is_mute(self, view: NodeContext) -> bool:
-        """Nobody in it may mint: each has come to a lot of others, none of whom has told it that
-        its join is on a disk, and who could tell is not there."""
-        machines = [self._cluster.machines[index] for index in view.members]
-        return all(self._is_unknown(machine, machines) for machine in machines)
-
-    def _is_unknown(self, machine: Machine, there: list[Machine]) -> bool:
-        node = machine.node
-        if node is None or node._shared.replica.is_join_known or node._founding.founded_here:
-            return False
-        record, vector = node.state.small, node.state.context.vector
-        roster = node.state.roster.members(vector, record.released)
-        if all(record.name_of(replica) == machine.name for replica in roster):
-            return False
-        others = (m.node for m in there if m is not machine)
-        return not any(
-            other is not None and other.state.context.contains(machine.replica, 1)
-            for other in others
-        )
 
     def left(self, machine: Machine) -> None:
         """It has left in good order: in a calm view nothing is left without an owner.

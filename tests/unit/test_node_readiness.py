@@ -1,0 +1,73 @@
+"""Beside a member in trouble a restarted node works as it would work alone."""
+
+from __future__ import annotations
+
+import pytest
+
+from parkingd.protocol.api.commands import AskToEnter, Track
+from parkingd.protocol.api.outcomes import Decision, Entry
+from parkingd.protocol.facts import StorageFailed
+from parkingd.protocol.readiness import PATIENCE_MS
+from parkingd.protocol.wire.messages import PullReply
+from tests.unit.scripted import Box, Stage
+
+
+def admits(box: Box, plate: str) -> bool:
+    handle = box.submit(AskToEnter(plate, 1, plate.encode().ljust(16)))
+    box.stage.pass_ms(500)
+    answer = box.answer(handle)
+    return isinstance(answer, Decision) and answer.decision == "admitted"
+
+
+def test_a_restarted_node_works_beside_a_member_whose_disk_fails() -> None:
+    stage = Stage()
+    a, b, c = stage.found("a", "b", "c", gates=1)
+    c.stop()
+    b.commits = False
+    b.observe(StorageFailed("disk full"))
+    a.start(knows=["b"])
+    stage.pass_ms(3_000 + PATIENCE_MS)
+    assert a.heard("replica_renewed")
+    assert {a.track("KB1")} == a.shown("KB1")
+    assert admits(a, "KB2")
+    assert a.node.is_ready()
+
+
+def test_a_node_that_worked_alone_goes_on_when_no_exchange_with_a_member_ends() -> None:
+    """Seed 612250491."""
+    stage = Stage()
+    a, _ = stage.found("a", "b", gates=1)
+    stage.cut("a")
+    a.start(knows=["b"])
+    stage.pass_ms(5_000)
+    a.track("KB1")
+    stage.holds = (PullReply,)
+    stage.heal()
+    while not a.node.members:
+        stage.pass_ms(100)
+    handle = a.submit(Track("KB2", 1, None), 4_000)
+    stage.pass_ms(4_000)
+    assert isinstance(a.answer(handle), Entry)
+
+
+@pytest.mark.parametrize("names", ["ab", "abc"])
+def test_restarted_nodes_serve_the_gates_when_none_of_their_exchanges_ends(names: str) -> None:
+    stage = Stage()
+    boxes = stage.found(*names, gates=1)
+    stage.holds = (PullReply,)
+    for box in boxes:
+        box.stop()
+    for box in boxes:
+        box.start(knows=names.replace(box.name, ""))
+    stage.pass_ms(3_000 + PATIENCE_MS)
+    assert sum(len(box.node._gates.served()) for box in boxes) == 1
+    assert all(admits(box, f"KB{box.name.upper()}") for box in boxes)
+
+
+def test_a_node_without_an_exchange_leaves_the_gates_to_a_member_that_can_serve() -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=2)
+    stage.holds = (PullReply,)
+    a.start(knows=["b"])
+    stage.pass_ms(20_000)
+    assert (a.node._gates.served(), b.node._gates.served()) == ([], [1, 2])
