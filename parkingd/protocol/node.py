@@ -231,7 +231,7 @@ class Node:
             self._peering.heard_from(member, sender.link.host, now)
         match message:
             case Heartbeat():
-                self._heartbeat(member, message, now)
+                self._heartbeat(member, sender.replica, message, now)
             case Goodbye():
                 if member.state is not LEFT:
                     self._shared.journal.note_member("member_left", member, now)
@@ -277,8 +277,8 @@ class Node:
             case _:
                 assert_never(message)
 
-    def _heartbeat(self, member: Member, beat: Heartbeat, now: Now) -> None:
-        if beat.beat <= member.beat:
+    def _heartbeat(self, member: Member, replica: ReplicaId, beat: Heartbeat, now: Now) -> None:
+        if beat.beat <= member.beat or replica != member.replica:
             return  # Late or repeated: it says nothing new.
         member.beat, member.head, member.leaving = beat.beat, beat.head, beat.leaving
         member.gates = beat.gates

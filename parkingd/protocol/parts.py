@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from parkingd.protocol.admission.entering import Entering
 from parkingd.protocol.admission.kept_spaces import KeptSpaces
+from parkingd.protocol.admission.local import LocalAdmission
 from parkingd.protocol.agreement.agreement import Agreement
 from parkingd.protocol.base.node_context import NodeContext
 from parkingd.protocol.gates.claims import Claims
@@ -54,6 +55,7 @@ class Parts:
     own_level: OwnLevel
     pulse: Pulse
     agreement: Agreement
+    local_admission: LocalAdmission
     kept_spaces: KeptSpaces
     entering: Entering
     reports: Reports

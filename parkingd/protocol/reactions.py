@@ -145,6 +145,7 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
         """This node mints under a new id: greet every member, which knows the old one."""
         parts = self._parts
         parts.replication.replica_renewed()
+        parts.local_admission.replica_renewed()
         for member in parts.shared.members.alive():
             parts.peering.greet(member.address, now)
 

@@ -73,7 +73,7 @@ def wire(shared: NodeContext, now: Now) -> tuple[Parts, Reactions, Readiness]:
         lambda: readiness.may_lack_events() or not parts.replication.is_complete,
     )
     local = LocalAdmission(shared, parts.replication.pull, parts.gates.claimants)
-    parts.kept_spaces = local.kept
+    parts.local_admission, parts.kept_spaces = local, local.kept
     modes: dict[str, AdmissionMode] = {LOCAL: local, STRONG: StrongAdmission(shared)}
     parts.entering = Entering(
         shared, parts.gates, modes, readiness.may_mint, parts.agreement, parts.recounting

@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Final
 
 from parkingd.protocol.api.commands import Command, ForgetMember, Leave, SetGates, Track
 from parkingd.protocol.effects import Reply
+from parkingd.protocol.wire.messages import Sender, let_go
 from tests.sim.disk import Image
 from tests.sim.links import Links
 from tests.sim.options import FAULTS_MS
@@ -90,6 +91,7 @@ class Nemesis:
             ("start_full", options.start_full_every_ms, self._disks.start_full),
             ("set_back", options.set_back_every_ms, self._disks.set_back),
             ("clone", options.clone_every_ms, self._disks.clone),
+            ("new_id", options.new_id_every_ms, self._refuse_id),
         ):
             if every_ms:
                 self._chain(name, every_ms, act, self._dice(name))
@@ -317,6 +319,12 @@ class Nemesis:
     def _deviate(self, machine: Machine, by_ms: int) -> None:
         machine.clock.skew_ms += by_ms
         self.cluster.say(machine, "clock", f"jumps by {by_ms} ms")
+
+    def _refuse_id(self, dice: random.Random) -> None:
+        """A node is told that its id was let go, as a member of version 0.1.0 tells it."""
+        machine = dice.choice(self.cluster.machines)
+        if machine.node is not None:
+            self.cluster.deliver(machine, Sender("old", 1, 1, None), let_go(machine.replica, ()))
 
     def _jump(self, dice: random.Random) -> None:
         self._deviate(self.cluster.machines[-1], dice.randrange(-600_000, 600_000))

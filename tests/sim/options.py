@@ -161,6 +161,8 @@ class Options:
     """Mean time until a start is told of another machine. 0: never."""
     blackout_ms: int = 0
     """When all machines lose power. The first machine comes back long after the others."""
+    new_id_every_ms: int = 0
+    """A running node has to give up its replica id."""
     hang_every_ms: int = 0
     """A disk hangs for 5 to 60 s."""
     start_full_every_ms: int = 0

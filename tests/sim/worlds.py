@@ -25,6 +25,7 @@ PASSED: Final[frozenset[str]] = frozenset(
         "listings",
         "lists",
         "misreadings",
+        "new-ids",
         "readings",
         "shares",
         "turns",
@@ -246,3 +247,9 @@ def crowds(options: Options, dice: random.Random) -> Options:
         members_a_beat=dice.choice((0.2, 0.4, 1.0)),
         watchers=dice.choice((1, 1, 2)),
     )
+
+
+@world
+def new_ids(options: Options, dice: random.Random) -> Options:
+    """running nodes take new replica ids while they serve gates"""
+    return replace(options, new_id_every_ms=dice.randrange(4_000, 40_000))

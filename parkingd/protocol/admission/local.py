@@ -92,6 +92,13 @@ class LocalAdmission:
         """A car was admitted by the own event ``seq``."""
         self._unheard.append(seq)
 
+    def replica_renewed(self) -> None:
+        """The seqs of this node begin anew. A member that holds the first of them counts as having
+        heard of the admissions before it."""
+        self._unheard = deque([1] * len(self._unheard))
+        for member in self._shared.members.all():
+            member.holds_own_seq, member.says_held = 0, (0, member.says_held[1])
+
     def _other_owners(self, now: Now) -> list[Member]:
         settings = self._shared.settings
         is_late = (

@@ -12,7 +12,7 @@ from typing import Final, NamedTuple
 
 from parkingd.core.events import Claim
 from parkingd.core.gates import PHASE_OWNED, FencingToken, fence_of
-from parkingd.core.ids import Now
+from parkingd.core.ids import Dot, Now
 from parkingd.core.lot import SmallState
 from parkingd.protocol.base.members import ALIVE, GONE, SUSPECT, Member
 from parkingd.protocol.base.node_context import NodeContext
@@ -62,8 +62,8 @@ class Claims:
         not recorded."""
         self._heard: dict[str, tuple[tuple[tuple[int, int], ...] | None, bool]] = {}
         """What each member's last heartbeat said of its gates, and whether it is leaving."""
-        self._owned: tuple[object, list[tuple[int, Claim]]] = (None, [])
-        """A cache: the claims that this node holds, as (seq, claim), and the state for which the
+        self._owned: tuple[object, list[tuple[Dot, Claim]]] = (None, [])
+        """A cache: the claims that this node holds, as (dot, claim), and the state for which the
         list was made."""
         self._changes = 0
         """How often a greatest claim has changed, or an unseen claim was forgotten."""
@@ -91,8 +91,8 @@ class Claims:
         shared = self._shared
         return claim.owner == shared.settings.name and claim.incarnation == shared.incarnation
 
-    def held(self) -> list[tuple[int, Claim]]:
-        """(seq, claim) of the gates that this node owns, by gate. Gates with a greater claim that
+    def held(self) -> list[tuple[Dot, Claim]]:
+        """(dot, claim) of the gates that this node owns, by gate. Gates with a greater claim that
         has not arrived yet are left out."""
         record = self._shared.replica.state.small
         key = (record, record.gates, record.claims_changed)
@@ -102,9 +102,9 @@ class Claims:
             self._owned = (key, owned)
         if not self.unseen:
             return owned
-        return [(seq, claim) for seq, claim in owned if claim.gate not in self.unseen]
+        return [(dot, claim) for dot, claim in owned if claim.gate not in self.unseen]
 
-    def _owned_of(self, record: SmallState) -> list[tuple[int, Claim]]:
+    def _owned_of(self, record: SmallState) -> list[tuple[Dot, Claim]]:
         owned = []
         for gate in self.gates():
             event = record.claim_event(gate)
@@ -112,7 +112,7 @@ class Claims:
                 continue
             assert isinstance(event.body, Claim)
             if event.body.phase == PHASE_OWNED and self.is_own(event.body):
-                owned.append((event.seq, event.body))
+                owned.append(((event.origin, event.seq), event.body))
         return owned
 
     def up(self) -> Iterator[Member]:

@@ -171,8 +171,14 @@ class Gates:
         held = self._claims.held()
         if not held or self._is_barred():
             return () if self.is_leaving or self.can_serve(now) else None
-        durable_seq = self._shared.replica.durable_seq
-        return tuple([(claim.gate, claim.epoch) for seq, claim in held if seq <= durable_seq])
+        own, durable_seq = self._shared.replica.id, self._shared.replica.durable_seq
+        return tuple(
+            [
+                (claim.gate, claim.epoch)
+                for (origin, seq), claim in held
+                if seq <= durable_seq or origin != own  # The disk has all events of an earlier id.
+            ]
+        )
 
     # --- what arrives --------------------------------------------------------------------
 

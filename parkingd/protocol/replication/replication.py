@@ -406,7 +406,7 @@ class Replication:
         only then ``theirs`` names all events that the member has made itself."""
         member = self._shared.members.get(sender.name)
         if member is not None and root is not None:
-            held, head = theirs.upto(self._shared.replica_id), theirs.upto(sender.replica)
+            held, head = theirs.upto(self._shared.replica_id), theirs.upto(member.replica)
             member.says_held = (held, head)
 
     def _heard_context(

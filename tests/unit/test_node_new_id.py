@@ -1,0 +1,62 @@
+"""A running node takes a new replica id: no number of its old id counts for the new id."""
+
+from __future__ import annotations
+
+import pytest
+
+from parkingd.protocol.wire.messages import Delta, Heartbeat, Pull, PullReply, let_go
+from tests.unit.scripted import Box, Stage
+from tests.unit.test_admission import ask_in, decision, enter, fill, gate_of
+
+
+def renew(box: Box, by: Box) -> None:
+    before = box.replica
+    box.receive(by.sender(by.address), let_go(before, ()))
+    box.stage.pass_ms(100)
+    assert box.replica != before
+
+
+def test_heartbeats_name_the_gates_that_were_claimed_under_the_old_id() -> None:
+    """Seed 711185."""
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=8)
+    named = a.has_sent(Heartbeat)[-1].gates
+    renew(a, b)
+    stage.pass_ms(1_000)
+    assert len(named) == 4
+    assert a.has_sent(Heartbeat)[-1].gates == named
+
+
+@pytest.mark.parametrize("kind", [Heartbeat, Pull])
+def test_the_head_in_a_late_message_is_not_taken_for_a_head_of_the_new_id(kind) -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=1)
+    fill(a, 20)
+    stage.holds = (kind,)
+    while not stage.waiting(kind, b):
+        stage.pass_ms(10)
+    late = stage.waiting(kind, b)[0]
+    renew(a, b)
+    stage.deliver(late)
+    (member,) = b.node.members
+    assert member.replica == a.replica
+    assert member.last_told <= (a.replica, a.node.own_seq)
+
+
+def test_what_a_member_confirmed_of_the_old_id_confirms_no_new_admission() -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b", spaces=30)
+    fill(a, 27)
+    stage.pass_ms(5_000)
+    gate = gate_of(a)
+    assert enter(a, "K0", gate).reason == "ok"
+    renew(a, b)
+    stage.pass_ms(1_000)
+    stage.holds = (Delta, Pull, PullReply)
+    assert enter(b, "K1", gate_of(b)).reason == "ok"
+    assert enter(a, "K2", gate).reason == "ok"
+    handle = ask_in(a, "K3", gate)
+    stage.pass_ms(100)
+    stage.release()
+    stage.pass_ms(30)
+    assert decision(a, handle).reason == "full"
