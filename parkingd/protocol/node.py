@@ -498,6 +498,7 @@ class Node:
         self._look_for_strangers(now)
         if self._own_id.tick(now, has_waited=self._founding.has_waited(now)):
             self._founding.tick(now, is_receiving=self._snapshots.is_receiving)
+            self._own_level.tick(now)
             self._reactions.on_replica_renewed(now)
 
     def _look_for_strangers(self, now: Now) -> None:

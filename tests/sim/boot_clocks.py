@@ -39,6 +39,8 @@ class BootClocks:
         """When the last clock was put right."""
         self._misdated: dict[int, dict[Dot, str]] = {}
         """By machine: the plates of which its process has recorded something at a wrong time."""
+        self._mends: dict[int, list[tuple[Dot, Dot, str]]] = {}
+        """By machine: (event of its process, misdated record that the event covers, plate)."""
         self.doubted: set[str] = set()
         """Plates of which a node recorded something at a wrong time that nobody mends."""
         self._never_mended: set[Dot] = set()
@@ -77,12 +79,13 @@ class BootClocks:
         """A node has recorded an entry or an exit, or has corrected a plate. A corrected stay keeps
         the time of the entry, so it can be mended by the node that had recorded the entry."""
         owner, covers = machine.index, covers_of(event)
-        for index, misdated in self._misdated.items():
-            if len([dot for dot in covers if misdated.pop(dot, None)]) and isinstance(
-                event.body, Correction
-            ):
-                owner = index
         dot, plate = (event.origin, event.seq), event.body.plate  # type: ignore[union-attr]
+        for index, misdated in self._misdated.items():
+            mends = [(dot, old, misdated.pop(old)) for old in covers if old in misdated]
+            if index == machine.index:
+                self._mends.setdefault(index, []).extend(mends)
+            if mends and isinstance(event.body, Correction):
+                owner = index
         off_ms = (event.time >> 16) - EPOCH_MS - self._cluster.time_ms
         if isinstance(event.body, Correction) and not self._never_mended.isdisjoint(covers):
             self.doubted.add(plate)
@@ -95,6 +98,9 @@ class BootClocks:
         it does not know which times a list or a correction had told."""
         cluster = self._cluster
         options = cluster.options
+        for mend, old, plate in self._mends.pop(machine.index, ()):
+            if mend not in cluster.checkers.history.events:  # It has never reached the disk.
+                self._misdated.setdefault(machine.index, {})[old] = plate
         is_told = options.lists_every_ms or options.imports or options.misread or options.turned
         if goes_on and not is_told:
             return

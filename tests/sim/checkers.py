@@ -67,6 +67,8 @@ class Checkers:
         self._cluster = cluster
         self.history = History(codec.unpack_event_untrusted)
         self.acknowledged: list[Acknowledged] = []
+        self._free_above: dict[tuple[int, ReplicaId], int] = {}
+        """(machine, replica) of a disk that was set back -> the last seq that any node has."""
         self._committed: dict[ReplicaId, int] = {}
         self.set_back: set[int] = set()
         """Machines that have an earlier disk, and have not started since."""
@@ -93,6 +95,8 @@ class Checkers:
             if batch.wipe:
                 self._forget(machine)
             for run in batch.runs:
+                if self._free_above and run.origin == machine.replica:
+                    self._give_again(machine)
                 self._see_run(machine, run, to_disk=True)
         for each in outgoing:
             if isinstance(each, Publish):
@@ -335,6 +339,7 @@ class Checkers:
         if machine.index in self.set_back:
             self.set_back.remove(machine.index)
             self._was_set_back(machine, node)
+        self.meetings.started(node)
         self.after_verb(machine, node)
         for one in self.acknowledged:
             if one.machine == machine.index and one.disk_age == machine.disk_age:
@@ -346,20 +351,24 @@ class Checkers:
         self.owners.closed(machine)
         self.deaths.closed(machine)
         self.meetings.died(machine)
-        # A disk may have been set back since: what it once committed has happened all the same.
-        committed = max(machine.durable_seq, self._committed.get(machine.replica, 0))
-        self._committed[machine.replica] = committed
+        committed = self._note_committed(machine)
         if any(other.replica == machine.replica for other in self._cluster.running()):
             return  # A clone: what the other one mints under this id exists.
         self.history.take_back(machine.replica, committed)
 
     def _was_set_back(self, machine: Machine, node: Node) -> None:
-        """What only the later disk had has never happened, as far as anybody can find out, and its
-        numbers may be given again."""
+        """The numbers that only the later disk had may be given again."""
         others = [each for each in self._cluster.machines if each is not machine]
         heads = [each.head_of(machine.replica) for each in others]
-        self._committed[machine.replica] = max(node.own_seq, *heads)
-        self.history.take_back(machine.replica, self._committed[machine.replica])
+        self._free_above[machine.index, machine.replica] = max(node.own_seq, *heads)
+
+    def _give_again(self, machine: Machine) -> None:
+        """A node whose disk was set back mints under its old id: the events that had these numbers
+        have never happened, as far as anybody can find out."""
+        above = self._free_above.pop((machine.index, machine.replica), None)
+        if above is not None:
+            self._committed[machine.replica] = above
+            self.history.take_back(machine.replica, above)
 
     def _forget(self, machine: Machine) -> None:
         """All that the node holds is looked at again."""
@@ -368,7 +377,13 @@ class Checkers:
 
     def renewed(self, machine: Machine) -> None:
         """A running node gives its replica id up: all that it recorded under it is on its disk."""
-        self._committed[machine.replica] = machine.durable_seq
+        self._note_committed(machine)
+
+    def _note_committed(self, machine: Machine) -> int:
+        """A disk may have been set back: what it once committed has happened all the same."""
+        committed = max(machine.durable_seq, self._committed.get(machine.replica, 0))
+        self._committed[machine.replica] = committed
+        return committed
 
     def _must_hold(self, machine: Machine, node: Node, one: Acknowledged) -> None:
         if node.state.context.contains(*one.dot):

@@ -213,7 +213,7 @@ class Judge:
             if causes:
                 raise Violation("P3", f"{name} shows {car.plate}, which has left", car.plate)
             return
-        if last.request not in causes:
+        if last.request not in causes and last.again not in causes:
             # A barrier stayed shut for an admitted car, and the car was read again soon after.
             was_held_up = len(car.events) > 1 and not car.events[-2].happened
             shown = {(stay[1], stay[0]) for stay in node.state.stays.visible(car.plate)}

@@ -4,7 +4,7 @@ Each group of the world `lots` founds its record with other settings. Docs/proto
 hold afterwards; here only the plain case is judged: one record knows more nodes than the other, and
 is not much the smaller one in events. Nobody types or configures these settings. A node that ends
 forgets that it has met another record: when all nodes of a record have ended since, nothing is
-judged.
+judged. Nor is it when a node starts with a part of the other record, and weighs that as its own.
 """
 
 from __future__ import annotations
@@ -56,6 +56,17 @@ class Meetings:
     def died(self, machine: Machine) -> None:
         """A process ends."""
         self._defended_by -= {machine.index}
+
+    def started(self, node: Node) -> None:
+        """A process begins."""
+        if not self._defended_by:
+            return
+        cluster, state = self._cluster, node.state
+        names = {join.name for join in state.small.names.values()}
+        groups = {cluster.options.lots[m.index] for m in cluster.machines if m.name in names}
+        foundings = cluster.checkers.history.founded.values()
+        if len(groups) > sum(state.context.contains(*each[:2]) for each in foundings) > 0:
+            self._defended_by = frozenset()
 
     def _record(self, group: int) -> Weight | None:
         """The record of this group; None when it has none yet, or was two records not long ago."""

@@ -68,6 +68,9 @@ def test_a_fault_that_only_a_world_shows_is_caught(plant: str) -> None:
     [
         pytest.param("blackout", 9119, id="a late entry of a wrong clock is corrected elsewhere"),
         pytest.param("lots", 9120, id="two records have the join of a new machine in common"),
+        pytest.param("lots", 720032, id="a node has overheard an event of the other record"),
+        pytest.param("lots", 721101, id="a node has overheard events before the first hello"),
+        pytest.param("copies", 720166, id="a disk is full before it has the level of a new id"),
     ],
 )
 def test_a_seed_that_once_failed_in_a_world_passes(world, seed):

@@ -67,6 +67,8 @@ class GateEvent:
     happened: bool = True
     """False: a car asked to be let in, and no barrier opened for it; there may be a record."""
     acknowledged: list[Acknowledged] = field(default_factory=list)
+    again: bytes | None = None
+    """The request of a second reading. A node that was restarted between the two may record it."""
     is_given_up: bool = False
     """It asked to be let in, and no attempt had an answer that names a record; a record may still
     come."""
@@ -314,12 +316,12 @@ class Workload:
 
         def done(asking: Asking) -> None:
             event.acknowledged = asking.acknowledged
-            self._read_again(asking)
+            self._read_again(asking, event)
             self.come_and_go(car, following)
 
         return done
 
-    def _read_again(self, asking: Asking) -> None:
+    def _read_again(self, asking: Asking, event: GateEvent) -> None:
         """The camera of the same node reads the car once more, and nobody waits for the answer."""
         command, machine, cluster = asking.command, asking.by, self.cluster
         if machine is None or not isinstance(command, Track | RecordExit):
@@ -327,6 +329,7 @@ class Workload:
         if not cluster.options.read_again or self.dice.random() >= cluster.options.read_again:
             return
         again = replace(command, request=self._request())
+        event.again = again.request
 
         def read() -> None:
             if machine.node is not None:

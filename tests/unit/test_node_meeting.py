@@ -103,3 +103,21 @@ def test_a_partition_is_no_meeting() -> None:
     for box in (*lanes, joiner):
         assert settings(box)[0] == 380
         assert "in the record that came" not in warnings(box)
+
+
+def test_a_car_park_keeps_its_settings_against_a_spare_that_has_overheard_one_event() -> None:
+    stage = Stage()
+    lanes = car_park(stage)
+    box = spare(stage, "spare", 90, SetSpaces(50, None))
+    for number in range(40):
+        box.track(f"DESK{number}")
+    stage.heal()
+    stage.cut_one_way(box, *lanes)
+    lanes[0].observe(Candidate(box.address, "static", box.name))
+    stage.pass_ms(100)
+    heard = lanes[0].track("KB1")
+    assert box.shown("KB1") == {heard}
+    box.start()
+    connect(stage)
+    stage.pass_ms(10_000)
+    assert {settings(each)[0] for each in (*lanes, box)} == {400}

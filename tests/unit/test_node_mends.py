@@ -8,6 +8,7 @@ import pytest
 
 from parkingd.protocol.api.commands import Remove
 from parkingd.protocol.api.outcomes import Change
+from parkingd.protocol.base.node_context import from_wire, to_wire
 from parkingd.protocol.replication import exit_marks
 from parkingd.protocol.wire.codec import pack_record
 from parkingd.protocol.wire.messages import (
@@ -154,6 +155,16 @@ def test_a_copy_of_the_header_is_ignored_and_another_header_ends_the_transfer() 
     stage.pass_ms(5_000)
     assert c.node.counters["snapshots_joined"] == 1
     assert c.node.state.root() == a.node.state.root()
+
+
+def test_a_snapshot_with_own_events_that_this_disk_lacks_is_not_joined() -> None:
+    """The original of a cloned disk has recorded a car since the last exchange."""
+    stage, a, c = a_joiner()
+    first = header(stage).message
+    context = from_wire(first.context)
+    context.add_span(c.replica, 1, c.node.own_seq + 1)
+    c.receive(a.sender(a.address), replace(first, context=to_wire(context)))
+    assert c.node.counters["snapshots_dropped"] == 1
 
 
 # --- version 0.1.0 -------------------------------------------------------------------------------

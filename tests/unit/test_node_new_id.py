@@ -4,6 +4,9 @@ from __future__ import annotations
 
 import pytest
 
+from parkingd.core.levels import LEVEL, level_of
+from parkingd.protocol.api.commands import Track
+from parkingd.protocol.api.outcomes import Entry
 from parkingd.protocol.wire.messages import Delta, Heartbeat, Pull, PullReply, let_go
 from tests.unit.scripted import Box, Stage
 from tests.unit.test_admission import ask_in, decision, enter, fill, gate_of
@@ -60,3 +63,17 @@ def test_what_a_member_confirmed_of_the_old_id_confirms_no_new_admission() -> No
     stage.release()
     stage.pass_ms(30)
     assert decision(a, handle).reason == "full"
+
+
+def test_a_node_that_is_alone_records_its_level_before_its_first_car() -> None:
+    """Else members take the new id for one of version 0.1.0, if the disk fails after that car."""
+    stage = Stage()
+    a, _ = stage.found("a", "b", gates=1)
+    stage.cut("a")
+    a.start()
+    stage.pass_ms(2_600)
+    a.receive(a.sender(None), let_go(a.replica, ()))
+    handle = a.submit(Track("KB1", 1, None))
+    stage.pass_ms(10)
+    assert isinstance(a.answer(handle), Entry)
+    assert level_of(a.node.state.small, a.replica) == LEVEL

@@ -81,14 +81,15 @@ class Apart:
         """A node says which events it holds."""
         theirs = from_wire(hello.context)
         origins = [origin for origin in theirs.replicas() if theirs.highest(origin)]
-        new = [origin for origin in origins if not self.context.highest(origin)]
-        if not self.context.highest(sender.replica):
+        new = [origin for origin in origins if not self.context.upto(origin)]
+        if not self.context.upto(sender.replica):
             new.append(sender.replica)  # What it records from now on was not there before.
         for origin in new:
             events = CausalContext({origin: theirs.highest(origin)})
             self.strangers.setdefault(origin, Stranger(sender.name, events))
-        # A new machine may have told both records of its join, which is its first event.
-        common = (min(self.context.highest(it), theirs.highest(it)) for it in origins)
+        # A new machine may have told both records of its join, which is its first event. And
+        # the node that was greeted first may have overheard the latest events of the other record.
+        common = (min(self.context.upto(it), theirs.upto(it)) for it in origins)
         if hello.founded and origins and max(common) <= 1:
             self.has_met, self.since_ms = True, now.mono_ms
 
@@ -135,7 +136,7 @@ class Meeting:
         """A node says hello; to be called before any event is taken from it."""
         state = self._shared.replica.state
         if self._recent(now) is None and hello.founded and self._shared.has_lot:
-            known = state.context.highest
+            known = state.context.upto
             if any(upto and not known(origin) for origin, upto, _ in hello.context):
                 self._apart = Apart(state, self._shared.settings.name, now)
         if self._apart is not None:

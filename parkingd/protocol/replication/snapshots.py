@@ -129,6 +129,11 @@ class Snapshots:
         if header.lot != self._shared.lot:
             self._give_up("another lot", now)
             return
+        replica = self._shared.replica
+        if from_wire(header.context).highest(replica.id) > replica.own_seq:
+            # This disk is a clone, or was set back: the next exchange brings about a new id.
+            self._give_up("it has events of this replica that are not on this disk", now)
+            return
         receiving.header = header
         receiving.deadline_ms = now.mono_ms + self._shared.settings.snapshot_timeout_ms
         if self._shared.replica.is_empty and not receiving.repair:
