@@ -548,7 +548,7 @@ class Daemon:
             return  # A start that failed has clients, too, until its sockets are closed.
         effects = self._node.take_effects()
         end = effects.end
-        if end is None:
+        if end is None and effects.persist:
             # Before the store is woken: its thread would have to wait for the interpreter's lock.
             self._set_timer()
         self._executor.execute(effects)
@@ -556,6 +556,8 @@ class Daemon:
             self._store.flush()
         if end is not None:
             self._ending.finish(None if end.error is None else ConfigError(end.error, end.hint))
+        elif not effects.persist:
+            self._set_timer()  # After the answers, for which clients wait.
 
     def _pump_gathered(self) -> None:
         """Other nodes' events have gathered for long enough: write them down."""

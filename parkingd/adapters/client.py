@@ -34,9 +34,9 @@ from parkingd.adapters.control.control_wire import (
     REPLY_BYTES_MAX,
     REQUEST_BYTES_MAX,
     Reply,
-    Request,
     decode_reply,
     encode_request,
+    new_packer,
 )
 from parkingd.adapters.documents.document_values import (
     Document,
@@ -64,8 +64,6 @@ START_WAIT_S_MAX: Final = 2.0
 
 RECEIVE_FRAMES_MAX: Final = 16
 """So many pages wait in this process; more wait in the daemon."""
-
-_MORE: Final = int(zmq.RCVMORE)
 
 _monitor_event: Final = struct.Struct("=Hi")
 """The beginning of a message of libzmq's monitor: the event, and a value that belongs to it."""
@@ -109,6 +107,9 @@ class ControlClient:
         self._timeout_s = timeout_s
         self._has_lock = lock_path(path).exists()
         self._next_id = 1
+        self._pack = new_packer()
+        self._has_more = False
+        """Another answer of the same moment is in the socket."""
         self._context = zmq.Context() if context is None else context
         self._owns_context = context is None
         self._socket = self._context.socket(zmq.DEALER)
@@ -177,8 +178,8 @@ class ControlClient:
         try:
             now_ms = boot_ms()
             first_ms = now_ms if first_ms is None else first_ms
-            request = Request(id_, verb, args, deadline_ms, now_ms + deadline_ms, first_ms)
-            frame = encode_request(request)
+            request = (id_, verb, args, deadline_ms, now_ms + deadline_ms, first_ms)
+            frame = encode_request(request, self._pack)
         except UnicodeEncodeError as error:
             raise UsageError(
                 "an argument is not valid text", "type it again, in the encoding of this terminal"
@@ -204,7 +205,7 @@ class ControlClient:
 
     def _next_reply(self, until_s: float) -> Reply | Trouble:
         """The next page, which may say that something went wrong; Trouble if none has come."""
-        while not self._socket.get(_MORE):  # Else another answer of the same moment is here.
+        while not self._has_more:
             left_s = until_s - time.monotonic()
             ready = dict(self._poller.poll(max(0, int(min(left_s, WATCH_S) * 1_000))))
             if self._socket in ready:
@@ -215,8 +216,11 @@ class ControlClient:
                 return Trouble(CODE_DAEMON_STOPPED, f"{self.node} stopped while it was asked")
             if left_s <= 0 or not self.is_wanted():
                 return Trouble(CODE_TIMED_OUT, f"{self.node} did not answer in time")
+        self._has_more = False  # Also if a signal ends this call.
+        frame = self._socket.recv(copy=False)
+        self._has_more = frame.more
         try:
-            reply = decode_reply(self._socket.recv())
+            reply = decode_reply(frame.bytes)
         except WireError:
             return Trouble(
                 CODE_PROTOCOL_VERSION,

@@ -71,9 +71,10 @@ class PackedStays:
             return None
         number, sign = hash(cause) % TEXTS, cause[-SIGN_BYTES:]
         text = self._texts[number]
-        if sign in text and self.plate_of(cause) is not None:
+        # The operator `in` first tries to read the sign as a number, and takes three times as long.
+        if text.find(sign) >= 0 and self.plate_of(cause) is not None:
             return None
-        self._texts[number] = b"%b%b%b\n" % (text, sign, plate)
+        self._texts[number] = b"".join((text, sign, plate, _END))
         rest = (place << _GATE_BITS | gate) << _FLAG_BITS | flags
         return _pack(time, cause, seq, rest >> 8, rest & 255)
 
@@ -134,10 +135,15 @@ class Cut:
     def __getitem__(self, part: slice[int, int, None]) -> list[Record]:
         start, stop, _ = part.indices(len(self))
         unpack, count = self._packed.unpack, len(self._stays)
-        found: list[Record] = [
-            unpack(plate, stay) if type(stay) is bytes else cast("Stay", stay)
-            for plate, stay in zip(self._plates[start:stop], self._stays[start:stop], strict=True)
-        ]
+        plates, stays = self._plates[start:stop], self._stays[start:stop]
+        found: list[Record]
+        if set(map(type, stays)) == {bytes}:
+            found = list(self._packed.unpack_all(plates, cast("Sequence[bytes]", stays)))
+        else:
+            found = [
+                unpack(plate, stay) if type(stay) is bytes else cast("Stay", stay)
+                for plate, stay in zip(plates, stays, strict=True)
+            ]
         if stop > count:
             found += self._others[max(0, start - count) : stop - count]
         return found

@@ -14,7 +14,7 @@ from parkingd.protocol.api.outcomes import TOO_LATE, Entry
 from parkingd.protocol.base.journal import cars_more
 from parkingd.protocol.base.replica import Replica
 from parkingd.protocol.facts import StorageFailed
-from parkingd.protocol.replication.push_pace import GATHER_MS, STREAM_DELTAS, STREAM_MS
+from parkingd.protocol.replication.push_pace import GATHER_MS, STREAM_EVENTS, STREAM_MS
 from parkingd.protocol.wire.messages import Delta, Goodbye, Want
 from tests.unit.scripted import Stage
 
@@ -139,6 +139,14 @@ def test_a_node_with_a_failing_disk_refuses_a_crowd(pair):
     assert a.node.state.inside == 0
 
 
+@pytest.fixture
+def roomy(stage):
+    """Two nodes of a lot that does not fill up, so that each car is one event."""
+    boxes = stage.found("a", "b", spaces=10_000)
+    stage.pass_ms(5_000)
+    return boxes
+
+
 def stream(box, count, pause_ms=1):
     """Returns the number of deltas that these cars took."""
     before = len(box.has_sent(Delta))
@@ -148,29 +156,35 @@ def stream(box, count, pause_ms=1):
     return len(box.has_sent(Delta)) - before
 
 
-def test_the_entries_of_a_stream_are_published_together_and_soon(stage, pair):
-    a, b = pair
-    assert stream(a, STREAM_DELTAS) == STREAM_DELTAS
+def test_the_entries_of_a_stream_are_published_together_and_soon(stage, roomy):
+    a, b = roomy
+    assert stream(a, STREAM_EVENTS) == STREAM_EVENTS
     assert stream(a, 305) < 40
     stage.pass_ms(GATHER_MS)
-    assert b.node.state.inside == STREAM_DELTAS + 305
+    assert b.node.state.inside == STREAM_EVENTS + 305
     assert not b.has_sent(Want)
     stage.pass_ms(STREAM_MS + 1)
     assert stream(a, 1, pause_ms=0) == 1
 
 
-def test_a_node_that_has_waited_in_vain_publishes_at_once_again(pair):
-    a, _ = pair
-    stream(a, STREAM_DELTAS, pause_ms=0)
+def test_few_commits_of_many_entries_are_a_stream_too(roomy):
+    a, _ = roomy
+    crowd_at(a, *[50] * STREAM_EVENTS)
+    assert stream(a, 3, pause_ms=0) == 0
+
+
+def test_a_node_that_has_waited_in_vain_publishes_at_once_again(roomy):
+    a, _ = roomy
+    stream(a, STREAM_EVENTS, pause_ms=0)
     a.tick()
     assert stream(a, 2, pause_ms=GATHER_MS) == 2
     assert stream(a, 5, pause_ms=0) == 5
 
 
-def test_entries_that_wait_are_published_before_the_goodbye(stage, pair):
-    a, b = pair
-    assert stream(a, STREAM_DELTAS + 5, pause_ms=0) == STREAM_DELTAS
+def test_entries_that_wait_are_published_before_the_goodbye(stage, roomy):
+    a, b = roomy
+    assert stream(a, STREAM_EVENTS + 5, pause_ms=0) == STREAM_EVENTS
     a.submit(Leave())
     stage.pass_ms(1_000)
     assert a.has_sent(Goodbye)
-    assert b.node.state.inside == STREAM_DELTAS + 5
+    assert b.node.state.inside == STREAM_EVENTS + 5

@@ -95,7 +95,7 @@ class _InFlight:
 class _Page:
     request: _InFlight
     kind: str
-    body: Mapping[str, Any]
+    body: dict[str, Any]
     last: bool
 
 
@@ -179,11 +179,11 @@ class ControlServer:
         self, handle: int, kind: str, body: Mapping[str, Any], last: bool = True
     ) -> None:
         """Answer with a body that is already made of strings, numbers, lists and maps."""
-        page = self._page(handle, kind, body, last)
+        page = self._page(handle, kind, dict(body), last)
         if page is not None:
             self._answer(page.request.client, [page])
 
-    def _page(self, handle: int, kind: str, body: Mapping[str, Any], last: bool) -> _Page | None:
+    def _page(self, handle: int, kind: str, body: dict[str, Any], last: bool) -> _Page | None:
         """A page for the client that asked under this handle; None if it does not wait any more."""
         request = self._in_flight.get(handle)
         if request is None:
@@ -198,14 +198,14 @@ class ControlServer:
         client that has not taken its last ones."""
         together: list[_Page] = []
         frames: list[bytes] = []
-        size = 0
+        size, node, at_ms = 0, self._node, wall_ms()
         for page in pages:
             if client in self._queues or not page.last:
                 self._enqueue(page, None)
                 self._plan_pump()
                 continue
             together.append(page)
-            frames.append(self._encode(page.request.id, page.kind, page.body))
+            frames.append(encode_reply((page.request.id, True, page.kind, node, at_ms, page.body)))
             size += len(frames[-1])
             if size >= TOGETHER_BYTES_MAX:
                 self._send_together(client, together, frames)
@@ -333,8 +333,8 @@ class ControlServer:
         if not self._send(client, self._encode(id_, kind, body)):
             self.counters["unread"] += 1
 
-    def _encode(self, id_: int, kind: str, body: Mapping[str, Any], last: bool = True) -> bytes:
-        return encode_reply((id_, last, kind, self._node, wall_ms(), dict(body)))
+    def _encode(self, id_: int, kind: str, body: dict[str, Any], last: bool = True) -> bytes:
+        return encode_reply((id_, last, kind, self._node, wall_ms(), body))
 
     def _send(self, client: Client, *frames: bytes) -> bool:
         """Send these frames as one message. False when the socket has no room for this client; a

@@ -18,7 +18,7 @@ milliseconds.
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from typing import Any, Final, NamedTuple, NoReturn, cast
+from typing import Any, Final, NamedTuple, NoReturn, TypeAlias, cast
 
 import msgpack  # type: ignore[import-untyped]
 
@@ -37,8 +37,7 @@ VERB_LENGTH_MAX: Final = 32
 DEADLINE_MS_MAX: Final = 24 * 3600 * 1000
 """A day: ``wait`` is the only one that may take long."""
 
-_pack_reply: Final[Callable[[object], bytes]] = msgpack.Packer().pack
-"""To make a packer takes as long as to pack an answer. Only the daemon's loop uses this one."""
+Packer: TypeAlias = Callable[[object], bytes]
 
 _REPLY_KEYS: Final = ("id", "last", "kind", "node", "at", "body")
 _REPLY_TYPES: Final = (int, bool, str, str, int, dict)
@@ -77,20 +76,34 @@ class BadRequest(NamedTuple):
     reason: str
 
 
-def encode_request(request: Request) -> bytes:
-    """The frame; ValueError when its text is not valid Unicode, OverflowError past 64 bits."""
+def new_packer() -> Packer:
+    """To make a packer takes as long as to pack a frame. Only one thread may use it at a time."""
+    return cast(Packer, msgpack.Packer().pack)
+
+
+_pack_reply: Final = new_packer()
+"""Only the daemon's loop uses this packer."""
+
+
+def encode_request(
+    request: tuple[int, str, dict[object, object], int, int | None, int | None],
+    pack: Packer = msgpack.packb,
+) -> bytes:
+    """The frame of a `Request`, or of its fields; ValueError when its text is not valid Unicode,
+    OverflowError past 64 bits."""
+    id_, verb, args, deadline_ms, until_ms, first_ms = request
     fields = {
         "v": CONTROL_VERSION,
-        "id": request.id,
-        "verb": request.verb,
-        "args": request.args,
-        "deadline_ms": request.deadline_ms,
+        "id": id_,
+        "verb": verb,
+        "args": args,
+        "deadline_ms": deadline_ms,
     }
-    if request.until_ms is not None:
-        fields["until_ms"] = request.until_ms
-    if request.first_ms is not None:
-        fields["first_ms"] = request.first_ms
-    return cast(bytes, msgpack.packb(fields))
+    if until_ms is not None:
+        fields["until_ms"] = until_ms
+    if first_ms is not None:
+        fields["first_ms"] = first_ms
+    return pack(fields)
 
 
 def decode_request_untrusted(frame: bytes) -> Request | BadRequest:
@@ -116,7 +129,7 @@ def decode_request_untrusted(frame: bytes) -> Request | BadRequest:
         return BadRequest(id_, "usage", "until_ms is not an int")
     if first_ms is not None and type(first_ms) is not int:
         return BadRequest(id_, "usage", "first_ms is not an int")
-    return Request(id_, verb, args, deadline_ms, until_ms, first_ms)
+    return tuple.__new__(Request, (id_, verb, args, deadline_ms, until_ms, first_ms))
 
 
 def encode_reply(reply: tuple[int, bool, str, str, int, dict[str, Any]]) -> bytes:
@@ -151,7 +164,7 @@ def _unpack_map(frame: bytes | memoryview, bytes_max: int) -> Mapping[object, ob
     if len(frame) > bytes_max:
         raise WireError("too_long")
     try:
-        fields = msgpack.unpackb(frame, raw=False, ext_hook=_refuse_extension)
+        fields = msgpack.unpackb(frame, ext_hook=_refuse_extension)
     except (ValueError, TypeError, RecursionError, OverflowError, msgpack.UnpackException) as error:
         raise WireError("msgpack", type(error).__name__) from error
     if not isinstance(fields, dict):

@@ -29,6 +29,7 @@ WALL_MS_MAX: Final = 253_402_300_799_999
 
 
 @lru_cache(maxsize=4)
+@lru_cache(maxsize=1)  # The cars of one crowd have one time.
 def rfc3339(wall_ms: int) -> str:
     """``2026-08-01T12:00:00.000Z``. Times before 1970 and after 9999 are shown as the nearest."""
     wall_ms = min(max(wall_ms, 0), WALL_MS_MAX)
@@ -64,6 +65,7 @@ def vehicle_items(rows: Rows) -> list[Document]:
     minutes share, and the hex of a replica, are made once.
     """
     minutes = _Minutes()
+    seconds, rests = _ends_of_times()
     replicas = _Replicas()
     return [
         {
@@ -72,9 +74,9 @@ def vehicle_items(rows: Rows) -> list[Document]:
             "entered_at_node": node,
             "gate": gate,
             "plate": plate,
-            "since": f"{minutes[since // 60_000]}{since % 60_000 // 1000:02d}.{since % 1000:03d}Z",
+            "since": f"{minutes[ms // 60_000]}{seconds[ms // 1_000 % 60]}{rests[ms % 1_000]}",
         }
-        for plate, since, gate, node, replica, seq, conflict in _known(rows, 7)
+        for plate, ms, gate, node, replica, seq, conflict in _known(rows, 7)
     ]
 
 
@@ -154,6 +156,12 @@ def _known(rows: Rows, columns: int) -> Rows:
     if not rows or len(rows[0]) == columns:
         return rows
     return [row[:columns] for row in rows]
+
+
+@lru_cache(maxsize=1)
+def _ends_of_times() -> tuple[list[str], list[str]]:
+    """The texts of all seconds of a minute, and of all milliseconds of a second."""
+    return [f"{s:02d}" for s in range(60)], [f".{ms:03d}Z" for ms in range(1_000)]
 
 
 class _Minutes(dict[int, str]):

@@ -9,7 +9,7 @@ lines are counted too. A line that gets another time moves from one quarter to a
 The hours and days of all time zones are made of such quarters, also on the days when clocks change.
 
 SQLite counts, and hands no line over: Python's interpreter lock would be given away for each of
-them (see `database`).
+them (see `statements`).
 """
 
 from __future__ import annotations

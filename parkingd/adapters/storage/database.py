@@ -23,14 +23,7 @@ The journal alone grows with the time, not with the lot. It has an index by time
 forgotten in time, a prefix of its lines but for those that came late.
 
 Rows are gathered in memory until a thousand of a table are waiting or the transaction ends, and
-written with *one* statement. The reason is the interpreter's lock: ``executemany`` gives it away
-and asks for it back at every row, and beside a busy event loop each request waits up to 5 ms.
-Measured on two cores, 100,000 records beside a thread that never rests: 30 s by ``executemany``,
-0.5 s so (0.2 s without that thread).
-A statement has a power of two of rows, filled up by repeating the last (``INSERT OR REPLACE``),
-so that a dozen prepared statements per table serve all sizes. Blobs are handed over as `bytearray`:
-the module sqlite3 asks every value of another type than int, float, str and bytearray for what it
-wants to be stored as, and that takes five times as long as to store it.
+written with *one* statement: see `statements`.
 """
 
 from __future__ import annotations
@@ -39,11 +32,11 @@ import os
 import sqlite3
 import struct
 import time
+from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from functools import lru_cache
-from itertools import accumulate, chain, pairwise, repeat
+from itertools import accumulate, pairwise, repeat
 from pathlib import Path
-from typing import Final, NamedTuple, TypeAlias, TypeVar
+from typing import Final, NamedTuple, TypeVar
 
 from parkingd.adapters.storage.counts_table import (
     META_COUNTED,
@@ -56,7 +49,6 @@ from parkingd.adapters.storage.journal_table import (
     META_JOURNAL_SEQ,
     LineQuery,
     LineSlice,
-    LineValue,
     erase_lines,
     forget_lines,
     greatest_seq,
@@ -64,6 +56,7 @@ from parkingd.adapters.storage.journal_table import (
     move_lines,
     read_lines,
 )
+from parkingd.adapters.storage.statements import Value, insert_rows, room_for
 from parkingd.core.ids import ReplicaId
 from parkingd.errors import ConfigError
 from parkingd.protocol.effects import Occurrence, Persist
@@ -102,7 +95,6 @@ DAMAGE: Final = frozenset(
 table or column. Not among them: full, busy, I/O error, no permission, which pass or need a person.
 """
 
-_Value: TypeAlias = LineValue
 _Item = TypeVar("_Item")
 _SIGN: Final = 1 << 63
 
@@ -135,12 +127,6 @@ def _signed(replica: ReplicaId) -> int:
     return replica if replica < _SIGN else replica - 2 * _SIGN
 
 
-@lru_cache(maxsize=64)
-def _upsert_sql(table: str, columns: int, rows: int) -> str:
-    one = f"({','.join('?' * columns)})"
-    return f"INSERT OR REPLACE INTO {table} VALUES {','.join(repeat(one, rows))}"
-
-
 def pack_events(events: tuple[bytes, ...]) -> bytes:
     """The number of events, the length of each (32 bit, big endian), then the events."""
     count = len(events)
@@ -169,11 +155,11 @@ class Database:
         self._path = path
         self._inode = inode
         variables = connection.getlimit(sqlite3.SQLITE_LIMIT_VARIABLE_NUMBER)
-        self._rows_max = 1 << (min(4 * ROWS_WAITING_MAX, variables) // 4).bit_length() - 1
+        self._rows_max = 1 << (min(4 * ROWS_WAITING_MAX, variables - 1) // 4).bit_length() - 1
         self._lines_max = min(LINES_WAITING_MAX, self._rows_max // 4)
         # The net effect of what has been applied and is not yet in the open transaction.
         self._runs: dict[tuple[int, int], tuple[int, bytes]] = {}
-        self._records: dict[tuple[int, int], bytes | None] = {}
+        self._records: dict[ReplicaId, dict[int, bytes | None]] = defaultdict(dict)
         self._requests: dict[bytes, bytes | None] = {}
         self._pending_done: list[int] = []
         self._meta: dict[str, bytes] = {}
@@ -302,9 +288,9 @@ class Database:
         if batch.rewritten:
             self._rewrite(batch.rewritten)
         for origin, seq, packed in batch.records:
-            self._records[_signed(origin), seq] = packed
+            self._records[origin][seq] = packed
         for origin, seq in batch.dropped:
-            self._records[_signed(origin), seq] = None
+            self._records[origin][seq] = None
         self._requests.update(batch.requests)
         self._requests.update(zip(batch.expired, repeat(None)))
         self._pending_done += batch.pending_done
@@ -312,7 +298,7 @@ class Database:
         self._apply_lines(batch)
         if len(self._runs) >= RUNS_WAITING_MAX:
             self._write_runs()
-        if len(self._records) >= ROWS_WAITING_MAX:
+        if sum(map(len, self._records.values())) >= ROWS_WAITING_MAX:
             self._write_records()
         if len(self._requests) >= ROWS_WAITING_MAX:
             self._write_requests()
@@ -461,16 +447,13 @@ class Database:
         self._runs.clear()
 
     def _write_records(self) -> None:
-        records = self._records.items()
-        kept = [(*key, bytearray(p)) for key, p in records if p is not None]
-        self._upsert("record", kept)
-        if len(kept) < len(records):
-            dropped: dict[int, list[_Value]] = {}
-            for (origin, seq), packed in records:
-                if packed is None:
-                    dropped.setdefault(origin, []).append(seq)
-            for origin, seqs in dropped.items():
-                self._delete("record WHERE origin = ? AND seq", [origin], seqs)
+        for replica, records in self._records.items():
+            origin = _signed(replica)
+            kept = [(origin, seq, bytearray(p)) for seq, p in records.items() if p is not None]
+            self._upsert("record", kept)
+            if len(kept) < len(records):
+                dropped = [seq for seq, packed in records.items() if packed is None]
+                self._delete("record WHERE origin = ? AND seq", [origin], dropped)
         self._records.clear()
 
     def _write_requests(self) -> None:
@@ -485,29 +468,23 @@ class Database:
             insert_lines(self._connection, part)
         del self._lines[:count]
 
-    def _upsert(self, table: str, rows: Sequence[tuple[_Value, ...]]) -> None:
+    def _upsert(self, table: str, rows: Sequence[tuple[Value, ...]]) -> None:
         """Insert or replace rows, all of the width of the table."""
         for part in self._slices(rows):
-            sql = _upsert_sql(table, len(part[0]), len(part))
-            self._connection.execute(sql, list(chain.from_iterable(part)))
+            insert_rows(self._connection, table, part)
 
-    def _delete(self, where: str, fixed: list[_Value], keys: Sequence[_Value]) -> None:
+    def _delete(self, where: str, fixed: list[Value], keys: Sequence[Value]) -> None:
         """Delete the rows of these keys; ``where`` ends in the column that they are in."""
         for part in self._slices(keys):
-            self._connection.execute(
-                f"DELETE FROM {where} IN ({','.join('?' * len(part))})", [*fixed, *part]
-            )
+            room = room_for(len(part))
+            values = [*fixed, *part, *repeat(part[-1], room - len(part))]
+            self._connection.execute(f"DELETE FROM {where} IN ({','.join('?' * room)})", values)
 
     def _slices(
         self, items: Sequence[_Item], items_max: int | None = None
     ) -> Sequence[Sequence[_Item]]:
-        """Parts of a power of two of items, the last one filled up with its last item."""
+        """Parts that fit one statement each."""
         items_max, count = items_max or self._rows_max, len(items)
-        if count <= items_max and not count & (count - 1):  # One car comes in.
+        if count <= items_max:
             return (items,) if count else ()
-        parts = []
-        for start in range(0, count, items_max):
-            part = list(items[start : start + items_max])
-            size = 1 << (len(part) - 1).bit_length()
-            parts.append(part + [part[-1]] * (size - len(part)))
-        return parts
+        return [items[start : start + items_max] for start in range(0, count, items_max)]

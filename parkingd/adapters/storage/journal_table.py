@@ -10,7 +10,6 @@ import sqlite3
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from functools import lru_cache
-from itertools import chain
 from operator import itemgetter
 from typing import Final, TypeAlias
 
@@ -21,6 +20,7 @@ from parkingd.adapters.storage.counts_table import (
     forget_counts,
     take_lines,
 )
+from parkingd.adapters.storage.statements import Value, insert_columns, insert_rows
 from parkingd.core.erased import erased_among
 from parkingd.core.plates import may_be_one
 from parkingd.protocol.api.command_parsing import LineFilter
@@ -56,11 +56,11 @@ JOURNAL_SCHEMA: Final = (
 _BEYOND_ASCII: Final = "*[^\x01-\x7f]*"
 """Only a plate with such a letter can have several keys."""
 
-LineValue: TypeAlias = int | str | bytes | bytearray | None
-LineRow: TypeAlias = tuple[LineValue, ...]
+LineRow: TypeAlias = tuple[Value, ...]
 
 _alike: Final = itemgetter(2, 5, 6, 8, 10)
 """Takes from a line or a row its type, member, replica, reason and detail."""
+_SHAPE: Final = "column1, column2, ?, column3, column4, ?, ?, column5, ?, column6, ?"
 _SIGN: Final = 1 << 63
 
 
@@ -104,23 +104,15 @@ def insert_lines(connection: sqlite3.Connection, lines: Sequence[Occurrence]) ->
     The lines of an import differ in half of their columns only. What they have in common is handed
     over once: half of the time.
     """
-    values: list[LineValue]
-    is_alike = list(map(_alike, lines)).count(_alike(lines[0])) == len(lines)
-    if is_alike:
-        values = list(_alike(_row(lines[0])))
-        for seq, at_ms, _, plate, gate, _, _, event, _, request, _ in lines:
-            values += (seq, at_ms, plate, gate, event, request and bytearray(request))
-    else:
-        values = list(chain.from_iterable(map(_row, lines)))
-    connection.execute(_insert_sql(len(lines), is_alike=is_alike), values)
-
-
-@lru_cache(maxsize=64)
-def _insert_sql(count: int, *, is_alike: bool) -> str:
-    first = row = "(?,?,?,?,?,?,?,?,?,?,?)"
-    if is_alike:  # A bare parameter has the number after the greatest before it.
-        first, row = "(?6,?,?1,?,?,?2,?3,?,?4,?,?5)", "(?,?,?1,?,?,?2,?3,?,?4,?,?5)"
-    return f"INSERT OR REPLACE INTO journal VALUES {','.join((first, *[row] * (count - 1)))}"
+    count = len(lines)
+    if count > 2:
+        columns = list(zip(*lines, strict=True))
+        seqs, times, _, plates, gates, _, _, events, _, requests, _ = columns
+        if all(requests) and all(each.count(each[0]) == count for each in _alike(columns)):
+            differing = (seqs, times, plates, gates, events, map(bytearray, requests))
+            insert_columns(connection, "journal", count, differing, _SHAPE, _alike(_row(lines[0])))
+            return
+    insert_rows(connection, "journal", list(map(_row, lines)))
 
 
 def read_lines(connection: sqlite3.Connection, query: LineQuery) -> LineSlice:
@@ -131,7 +123,7 @@ def read_lines(connection: sqlite3.Connection, query: LineQuery) -> LineSlice:
     first = max(query.after + 1, oldest)
     last = min(query.upto, first + LINES_READ_MAX - 1)
     asked = query.filter
-    where, bound = ["seq BETWEEN ? AND ?"], list[LineValue]((first, last))
+    where, bound = ["seq BETWEEN ? AND ?"], list[Value]((first, last))
     if asked.since_ms is not None:
         where.append("+at_ms >= ?")  # The plus: by number, not by the index of times.
         bound.append(asked.since_ms)

@@ -231,6 +231,8 @@ class SqliteStore:
     def _take(self, *, wait: bool) -> None:
         """Take what is queued, up to a group."""
         for _ in range(GROUP_MAX):
+            if not wait and self._queue.empty():
+                return
             try:
                 item = self._queue.get(wait, RETRY_S if self._failing else None)
             except Empty:

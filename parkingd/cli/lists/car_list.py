@@ -248,7 +248,7 @@ class CarList:
         if not isinstance(since_ms, int):
             return None
         self._future_count += since_ms > self._future_ms
-        return Row(line, plate, int(gate), since_ms)
+        return tuple.__new__(Row, (line, plate, int(gate), since_ms))
 
     def _row(self, record: Record) -> Row | LeftRow | BadRow | None:
         usual = self._usual_row(record)

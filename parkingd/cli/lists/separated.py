@@ -70,7 +70,7 @@ class SeparatedText:
             if '"' not in text:  # Nearly all lines.
                 cells = list(map(str.strip, text.split(separator)))
                 if any(cells) and not cells[0].startswith(_FENCE):
-                    yield Record(line, names, cells)
+                    yield tuple.__new__(Record, (line, names, cells))
                 continue
             quoted = self._quoted(text, ahead, lines)
             if quoted is None:

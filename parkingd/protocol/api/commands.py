@@ -12,7 +12,7 @@ from typing import NamedTuple, TypeAlias
 from parkingd.core.gates import FencingToken
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(slots=True, unsafe_hash=True)  # Never changed; a frozen class is slow to fill.
 class Track:
     """Record that a car entered. No gate's owner is asked."""
 

@@ -17,7 +17,7 @@ from parkingd.core.ids import Dot, ReplicaId
 from parkingd.core.registers import DEFAULT_THRESHOLDS, Thresholds
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(slots=True, unsafe_hash=True)  # Never changed; a frozen class is slow to fill.
 class Entry:
     """A car was recorded as inside."""
 

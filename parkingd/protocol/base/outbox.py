@@ -78,7 +78,7 @@ class Outbox:
 
     def reply(self, handle: int, outcome: Outcome, *, last: bool = True) -> None:
         """To the client that submitted ``handle``."""
-        self.replies.append(Reply(handle, outcome, last))
+        self.replies.append(tuple.__new__(Reply, (handle, outcome, last)))
 
     def notice(self, level: Level, event: str, **values: object) -> None:
         """For the log."""

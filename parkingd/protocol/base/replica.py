@@ -14,7 +14,6 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Sequence
-from itertools import count, repeat
 from typing import Final
 
 from parkingd.core.agreed import AGREED, EMPTY, Head, head_of
@@ -122,7 +121,8 @@ class Replica:
         """While requests are decided that a majority has to agree to: the events that they would
         make. None: an event takes effect when it is made."""
         self._head = self._head_saved = head_of(stored.meta.get(META_AGREED, b"").decode()) or EMPTY
-        self._runs: list[tuple[ReplicaId, int, bytes]] = []
+        self._runs: list[tuple[ReplicaId, int, list[bytes]]] = []
+        """(origin, first seq, events) for the next batch, in the order of arrival."""
         self._floors: dict[ReplicaId, int] = {}
         self._log_erasing = LogErasing()
         self._rewritten: list[tuple[ReplicaId, int, bytes]] = []
@@ -261,7 +261,7 @@ class Replica:
         assert applied is Applied.NEW, f"own event {event.seq} was {applied.value}"
         self.own_seq = event.seq
         self.log.add(self.id, event.seq, packed)
-        self._runs.append((self.id, event.seq, packed))
+        self._save(self.id, event.seq, (packed,))
         self._minted.append(event)
         return event
 
@@ -331,7 +331,7 @@ class Replica:
                 event, packed = without, pack_event(without)
             self.state.apply(event)
             self.log.add(origin, seq, packed)
-            self._runs.append((origin, seq, packed))
+            self._save(origin, seq, (packed,))
             fresh.append(event)
             if origin == AGREED and self._head.position == seq - 1:
                 self._head = head_after(self._head, event)
@@ -360,7 +360,16 @@ class Replica:
         first, origin, *_ = entries.stays[0]
         self.state.enter_many(entries.stays)
         self.log.add_all(origin, first, packed)
-        self._runs += zip(repeat(origin), count(first), packed)
+        self._save(origin, first, packed)
+
+    def _save(self, origin: ReplicaId, first: int, packed: Sequence[bytes]) -> None:
+        """Add events to the next batch. Consecutive events of one origin become one run."""
+        if self._runs:
+            run_origin, run_first, events = self._runs[-1]
+            if run_origin == origin and run_first + len(events) == first:
+                events += packed
+                return
+        self._runs.append((origin, first, list(packed)))
 
     @property
     def agreed_position(self) -> int:
@@ -506,7 +515,10 @@ class Replica:
         self.state.context.add_span(self.id, 1, self.own_seq)
         for event in joined:
             self.state.small.absorb(event)
-        self._runs = [entry for entry in self.log.entries() if entry[0] == self.id]
+        self._runs = []
+        for origin, seq, packed in self.log.entries():
+            if origin == self.id:
+                self._save(origin, seq, (packed,))
         self._wipe, self._open_ended = True, False
         self._head = EMPTY
         self._lot_saved = None
@@ -586,7 +598,7 @@ class Replica:
             wipe=self._wipe,
             open_ended=self._open_ended,
             replica=self.id if self._is_renewed else None,
-            runs=_as_runs(self._runs),
+            runs=tuple([Run(origin, first, tuple(events)) for origin, first, events in self._runs]),
             floors=tuple(self._floors.items()),
             rewritten=tuple(self._rewritten),
             records=tuple([(r[1], r[0], pack_record(r)) for r in unsaved.records]),
@@ -649,22 +661,3 @@ class Replica:
         if state.small.changed:
             meta.append((META_SMALL, self._packed_lot.pack(state.small)))
         return tuple(meta)
-
-
-def _as_runs(events: list[tuple[ReplicaId, int, bytes]]) -> tuple[Run, ...]:
-    """Consecutive events of one origin become one run, in order of arrival."""
-    if len(events) == 1:
-        origin, first, alone = events[0]
-        return (Run(origin, first, (alone,)),)
-    runs: list[Run] = []
-    origin, first, packed = 0, 0, list[bytes]()
-    for event_origin, seq, event in events:
-        if packed and event_origin == origin and seq == first + len(packed):
-            packed.append(event)
-            continue
-        if packed:
-            runs.append(Run(origin, first, tuple(packed)))
-        origin, first, packed = event_origin, seq, [event]
-    if packed:
-        runs.append(Run(origin, first, tuple(packed)))
-    return tuple(runs)

@@ -129,7 +129,8 @@ class Replication:
 
     def publish_durable(self, now: Now) -> None:
         """Publish own events that have reached the disk since the last time: see `PushPace`."""
-        if self._shared.replica.durable_seq > self._published and self._pace.is_due(now.mono_ms):
+        events = self._shared.replica.durable_seq - self._published
+        if events > 0 and self._pace.is_due(events, now.mono_ms):
             self._publish()
 
     def _publish(self) -> None:

@@ -26,7 +26,7 @@ def integers(column: Column, low: int, high: int, what: str) -> tuple[int, ...]:
 
 def optional_integers(column: Column, high: int, what: str) -> None:
     """As `integers`, from 0 to ``high``; some may be None."""
-    numbers = tuple(number for number in column if number is not None)
+    numbers = tuple([number for number in column if number is not None])
     if numbers:
         integers(numbers, 0, high, what)
 
@@ -61,3 +61,10 @@ def plates(column: Column) -> None:
     else:
         for plate in plates:
             checks.plate(plate)
+
+
+def raw_plates(column: Column) -> None:
+    """A column of plates as they were given; most are None."""
+    for raw in column:
+        if raw is not None:
+            checks.raw_plate(raw)

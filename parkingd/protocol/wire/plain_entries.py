@@ -71,9 +71,7 @@ def plain_entries(
     column_checks.optional_binaries(causes, "cause")
     column_checks.optional_integers(sinces, checks.WALL_MS_MAX, "since")
     column_checks.integers(flags, 0, _FLAGS_MAX, "flags")
-    for raw in raws:
-        if raw is not None:
-            checks.raw_plate(raw)
+    column_checks.raw_plates(raws)
     fields = zip(plates, gates, causes, covers, raws, sinces, flags, repeat(()))
     bodies = map(_new, repeat(Enter), fields)
     events = map(_new, repeat(Event), zip(repeat(origin), count(first), times, bodies))

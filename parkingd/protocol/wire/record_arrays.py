@@ -189,9 +189,8 @@ def _unpacked(packed: object, count: int, seq: int, origin: int, time: int) -> C
 def _stays(columns: Columns) -> list[Stay]:
     _heads(columns)
     column_checks.optional_binaries(columns[5], "cause")
-    for extra in columns[6]:
-        if extra is not None:
-            _extra(extra)
+    if extras := [extra for extra in columns[6] if extra is not None]:
+        _extras(extras)
     return cast("list[Stay]", list(zip(*columns, strict=True)))
 
 
@@ -256,10 +255,14 @@ def _effects(columns: Columns) -> list[RequestEffect]:
     return cast("list[RequestEffect]", list(zip(*columns, strict=True)))
 
 
-def _extra(value: object) -> None:
-    if type(value) is not tuple or len(value) < 3:
+def _extras(values: list[object]) -> None:
+    extras = cast("list[Column]", values)
+    if set(map(type, values)) != {tuple} or min(lengths := set(map(len, extras))) < 3:
         raise checks.malformed("extra")
-    checks.raw_plate(value[0])
-    checks.optional_integer(value[1], 0, checks.WALL_MS_MAX, "since")
-    checks.integer(value[2], 0, FLAGS_MAX, "flags")
-    checks.later_fields(value[3:])
+    raws, sinces, flags, *_ = zip(*extras, strict=False)
+    column_checks.raw_plates(raws)
+    column_checks.optional_integers(sinces, checks.WALL_MS_MAX, "since")
+    column_checks.integers(flags, 0, FLAGS_MAX, "flags")
+    if lengths != {3}:
+        for extra in extras:
+            checks.later_fields(extra[3:])
