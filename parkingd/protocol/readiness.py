@@ -24,7 +24,8 @@ class Readiness:
         """Since when this node waits for a full exchange with the members that it hears."""
         self._is_exchange_overdue = False
         self._is_needed = False
-        """The exchange was overdue while no member could serve a gate."""
+        """The exchange was overdue while no member could serve a gate, or while this node served
+        gates: members then leave a share of all orphans to it."""
 
     def tick(self, now: Now) -> None:
         """Notice that the first full exchange takes longer than `PATIENCE_MS`."""
@@ -37,7 +38,9 @@ class Readiness:
             self._waiting_ms = now.mono_ms
         elif now.mono_ms - self._waiting_ms >= PATIENCE_MS:
             self._is_exchange_overdue = True
-            self._is_needed |= all(member.gates is None for member in shared.peers_in_lot())
+            self._is_needed |= bool(parts.gates.served()) or all(
+                member.gates is None for member in shared.peers_in_lot()
+            )
 
     def is_synced(self) -> bool:
         """Whether nothing is known to be missing after one full exchange since the start, or after

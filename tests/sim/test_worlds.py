@@ -70,6 +70,7 @@ def test_a_fault_that_only_a_world_shows_is_caught(plant: str) -> None:
         pytest.param("lots", 9120, id="two records have the join of a new machine in common"),
         pytest.param("lots", 720032, id="a node has overheard an event of the other record"),
         pytest.param("lots", 721101, id="a node has overheard events before the first hello"),
+        pytest.param("copies", 722052, id="no join is minted under an id that is given up"),
         pytest.param("copies", 720166, id="a disk is full before it has the level of a new id"),
     ],
 )

@@ -31,9 +31,8 @@ PASSED: Final[frozenset[str]] = frozenset(
         "turns",
     }
 )
-"""Worlds in which the product keeps its promises. `copies` and `lots` pass while no clock is wrong.
-`late-requests` passes too, and is only drawn by its name: the control socket drops what it carries
-out."""
+"""Worlds that any seed may draw. The others are only drawn by their names. Of `late-requests` the
+control socket drops what the world carries out."""
 
 ALONE: Final = "shares"
 """A world that no other can be drawn with: what else goes wrong would let in cars that nobody

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from parkingd.protocol.api.commands import AskToEnter, Track
+from parkingd.protocol.api.commands import AskToEnter, SetGates, Track
 from parkingd.protocol.api.outcomes import Decision, Entry
 from parkingd.protocol.facts import StorageFailed
 from parkingd.protocol.readiness import PATIENCE_MS
@@ -71,3 +71,19 @@ def test_a_node_without_an_exchange_leaves_the_gates_to_a_member_that_can_serve(
     a.start(knows=["b"])
     stage.pass_ms(20_000)
     assert (a.node._gates.served(), b.node._gates.served()) == ([], [1, 2])
+
+
+def test_a_node_that_serves_gates_without_an_exchange_claims_its_share_of_new_gates() -> None:
+    """Members count on a node whose heartbeats name gates."""
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=8)
+    stage.cut("a")
+    a.start(knows=["b"])
+    stage.pass_ms(5_000)
+    stage.holds = (PullReply,)
+    stage.heal()
+    stage.pass_ms(6_000)
+    assert a.node._gates.served()
+    b.submit(SetGates(20, None))
+    stage.pass_ms(2 * PATIENCE_MS)
+    assert sorted(a.node._gates.served() + b.node._gates.served()) == list(range(1, 21))

@@ -92,9 +92,10 @@ class Founding:
 
     def _mint_join(self, now: Now) -> None:
         shared, settings = self._shared, self._shared.settings
-        if shared.replica.own_seq == 0 and not shared.replica.is_id_old:
+        replica = shared.replica
+        if replica.own_seq == 0 and not (replica.is_id_old or replica.is_id_given_up):
             join = Join(settings.name, settings.ephemeral)
-            shared.replica.mint(join, shared.physical_ms(now))
+            replica.mint(join, shared.physical_ms(now))
 
     # --- time ----------------------------------------------------------------------------
 
