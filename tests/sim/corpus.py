@@ -35,6 +35,8 @@ ONCE_FAILED: Final[dict[int, str]] = {
     92000360: "two had changed places, and a third heard one of them ask and never greeted it",
     92001654: "a gate was given to one that left, and another had claimed it in no view with these",
     93000493: "a request that waited was carried out after a pause, when nobody waited any more",
+    213788220: "a new disk with a clock ten years ahead skipped rows as too old, and said so",
+    213788361: "a node that nobody could hear made a roll call, and took a quiet member for dead",
     250782657: "a car was admitted, held up by its barrier, and read again by a slower clock",
     612250134: "a node was judged two seconds after its start, before it had mended its times",
     612250491: "a node that had worked alone recorded nothing while its member lacked its join",

@@ -72,6 +72,8 @@ class Deaths:
         if accused is None or not self._is_awake(accused, over_ms):
             return
         heard_ms = cluster.network.up_ms(accused.index, by.index)
+        if member.pause_ms:  # It leaves heartbeats out, and answers only a roll call that it hears.
+            heard_ms = min(heard_ms, cluster.network.up_ms(by.index, accused.index))
         witnesses = [m for m in cluster.machines if m is not by and m is not accused]
         hearing = [m.name for m in witnesses if self._hears(m, accused, by, over_ms)]
         if heard_ms >= over_ms or (witnesses and 2 * len(hearing) > len(witnesses)):

@@ -32,6 +32,7 @@ from parkingd.protocol.api.commands import (
     Where,
 )
 from parkingd.protocol.effects import Reply
+from parkingd.protocol.requests.lists import WARNING_TOO_OLD
 from tests.sim.admissions import Acknowledged
 from tests.sim.arrivals import Arrival
 from tests.sim.barriers import Barriers
@@ -411,6 +412,8 @@ class Workload:
             outcome = asking.outcome
             if not isinstance(outcome, outcomes.ImportResult) or asking.by is None:
                 return
+            if self.cluster.options.boot_errors_ms and WARNING_TOO_OLD in outcome.warnings:
+                return  # A node whose clock is years ahead has said that it skipped these rows.
             refused = {failure.line for failure in outcome.failed}
             for row in rows:
                 if row.line not in refused:
