@@ -22,6 +22,7 @@ ONCE_FAILED: Final[dict[int, str]] = {
     700027: "a late message brought an id back that its process had given up",
     700078: "a heartbeat of the old id left under the new one",
     711185: "numbers of an id that a running node had given up counted for its new id",
+    760292: "an exit got the time that it was told by one wrong clock, and was never mended again",
     940022: "each answer of a node that was refused a moment ago was answered by another hello",
     26220397: "who held void events was told so by a hello only, and greeted nobody any more",
     60113348: "who came back claimed a gate of one it had just met, whose claim had left the logs",

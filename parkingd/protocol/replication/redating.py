@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Callable
-from typing import Final
+from typing import Final, cast
 
 from parkingd.core.events import FLAG_REDATED, Enter, Event
 from parkingd.core.hybrid import COUNTER_BITS, physical_ms
@@ -50,6 +50,9 @@ class Redating:
         self._moved: dict[Dot, bool] = {}
         """The events that were made here, whose times are those of the clock, however early; and
         whether the beginning of the stay moved along."""
+        self._by_clock: dict[Dot, HybridTime] = {}
+        """Events that were recorded anew at a time that was told -> the time that the clock gave
+        them. That clock may turn out to be wrong as well."""
         self._corrected: list[tuple[Stay, HybridTime]] = []
         """Own corrections of entries that were recorded anew meanwhile, with the right times."""
 
@@ -96,7 +99,7 @@ class Redating:
                 shared.journal.move(moved)
         shared.dating.moved |= wrong.keys()
         shared.dating.save()
-        records = shared.dating.made_here(shared.replica.state.stays.cut())
+        records = self._as_by_clock(shared.dating.made_here(shared.replica.state.stays.cut()))
         asked = shared.dating.asked
         if self._moved or asked:
             kept = set(map(dot_of, records))
@@ -122,6 +125,15 @@ class Redating:
         earlier = [it for it in found if it[1].offset_ms > offset_ms]
         later = [it for it in reversed(found) if it[1].offset_ms < offset_ms]
         self._waiting.extend(earlier + later)
+
+    def _as_by_clock(self, records: list[Stay | Mark]) -> list[Stay | Mark]:
+        """These records with the times of the clock. Forgets such times of all other records."""
+        times = self._by_clock
+        if not times:
+            return records
+        self._by_clock = {dot: times[dot] for dot in map(dot_of, records) if dot in times}
+        dated = [(*it[:2], times.get(dot_of(it), time_of(it)), *it[3:]) for it in records]
+        return cast("list[Stay | Mark]", dated)
 
     def on_entered(self, event: Event) -> None:
         """Another node has recorded an entry, perhaps anew. If this node has corrected the plate of
@@ -151,7 +163,7 @@ class Redating:
         is_kept = replica.state.stays.has(record[3], dot_of(record))
         if not is_kept or abs(moved_ms) <= self._shared.settings.clock_spread_ms_max:
             return False
-        time = max(0, record[2] + (moved_ms << 16))
+        time = by_clock = max(0, record[2] + (moved_ms << 16))
         told = replica.told
         told_ms = told.pop(dot_of(record), None)
         if told_ms is not None:
@@ -178,6 +190,7 @@ class Redating:
             self._shared.dating.has_waited((event.origin, event.seq))
         if told_ms is not None:
             told[event.origin, event.seq] = told_ms
+            self._by_clock[event.origin, event.seq] = by_clock
         else:
             self._shared.dating.note_anew((event.origin, event.seq))
         return True
