@@ -7,6 +7,7 @@ import pytest
 from parkingd.protocol.api.commands import SetMode, SetSpaces
 from parkingd.protocol.api.outcomes import Change
 from parkingd.protocol.facts import Candidate
+from parkingd.protocol.wire.messages import Delta, PullReply
 from tests.unit.scripted import Box, Stage
 from tests.unit.watching import status, warnings
 
@@ -121,3 +122,21 @@ def test_a_car_park_keeps_its_settings_against_a_spare_that_has_overheard_one_ev
     connect(stage)
     stage.pass_ms(10_000)
     assert {settings(each)[0] for each in (*lanes, box)} == {400}
+
+
+def test_what_a_member_sets_under_a_new_id_after_a_meeting_is_no_value_of_another_record() -> None:
+    stage = Stage()
+    boxes = [*car_park(stage), spare(stage, "spare", 90)]
+    connect(stage)
+    stage.pass_ms(10_000)
+    stage.cut("lane-1")
+    restarted, *_ = [box.start() for box in boxes[1:]]
+    stage.pass_ms(5_000)
+    assert restarted.heard("replica_renewed")
+    restarted.ask(SetSpaces(450, None), Change)
+    stage.holds = (Delta, PullReply)  # The hellos come first.
+    stage.heal()
+    stage.pass_ms(15_000)
+    stage.release()
+    stage.pass_ms(5_000)
+    assert {settings(box)[0] for box in boxes} == {450}

@@ -17,7 +17,7 @@ from collections.abc import Callable
 from typing import Final, NamedTuple
 
 from parkingd.core.causal import CausalContext
-from parkingd.core.ids import Now, ReplicaId
+from parkingd.core.ids import Dot, Now, ReplicaId
 from parkingd.core.meeting import Source, Weight, Wish, holds, is_missed
 from parkingd.core.meeting_notes import (
     FOUNDING_VALUES,
@@ -55,13 +55,16 @@ class Stranger(NamedTuple):
     came: str
     """The node that said hello."""
     events: CausalContext
+    members: frozenset[str]
+    """The names in the own record at that time; none if the hello was of another record."""
 
 
 class Apart:
     """The own record as it was before events of other records came, and how many events the
     replicas of those records had."""
 
-    def __init__(self, state: LotState, name: str, now: Now) -> None:
+    def __init__(self, state: LotState, name: str, now: Now, wall_ms: int) -> None:
+        self._began_ms = wall_ms
         self.context = state.context.copy()
         self.weight = weight_of(state, self.context)
         self.strangers: dict[ReplicaId, Stranger] = {}
@@ -84,14 +87,24 @@ class Apart:
         new = [origin for origin in origins if not self.context.upto(origin)]
         if not self.context.upto(sender.replica):
             new.append(sender.replica)  # What it records from now on was not there before.
-        for origin in new:
-            events = CausalContext({origin: theirs.highest(origin)})
-            self.strangers.setdefault(origin, Stranger(sender.name, events))
         # A new machine may have told both records of its join, which is its first event. And
         # the node that was greeted first may have overheard the latest events of the other record.
         common = (min(self.context.upto(it), theirs.upto(it)) for it in origins)
+        members = frozenset(join.name for join in self._names.values())
         if hello.founded and origins and max(common) <= 1:
-            self.has_met, self.since_ms = True, now.mono_ms
+            self.has_met, self.since_ms, members = True, now.mono_ms, frozenset()
+        for origin in new:
+            events = CausalContext({origin: theirs.highest(origin)})
+            self.strangers.setdefault(origin, Stranger(sender.name, events, members))
+
+    def brought_by(self, dot: Dot, set_ms: int) -> Stranger | None:
+        """The stranger that brought this write along from another record. A member that has taken a
+        new id, and has set a value since the meeting, is none."""
+        stranger, join = self.strangers.get(dot[0]), self._names.get(dot[0])
+        if stranger is None or not stranger.events.contains(*dot):
+            return None
+        is_member = join is not None and join.name in stranger.members
+        return None if is_member and set_ms >= self._began_ms else stranger
 
     def wish_of(self, it: Held, behind: Weight) -> Wish:
         """Registers as the wish of the record that wrote them."""
@@ -138,7 +151,9 @@ class Meeting:
         if self._recent(now) is None and hello.founded and self._shared.has_lot:
             known = state.context.upto
             if any(upto and not known(origin) for origin, upto, _ in hello.context):
-                self._apart = Apart(state, self._shared.settings.name, now)
+                self._apart = Apart(
+                    state, self._shared.settings.name, now, self._shared.physical_ms(now)
+                )
         if self._apart is not None:
             self._apart.see(sender, hello, now)
 
@@ -163,8 +178,8 @@ class Meeting:
         it = held(state.small, keys)
         if it.dot is None or apart.context.contains(*it.dot):
             return
-        stranger = apart.strangers.get(it.dot[0])
-        if stranger is not None and stranger.events.contains(*it.dot):
+        stranger = apart.brought_by(it.dot, it.set_ms)
+        if stranger is not None:
             if it.values != own.values:
                 # The value may have more weight than that: the nodes of its record will say so.
                 behind = it.note.behind or weight_of(state, stranger.events)
