@@ -80,6 +80,11 @@ def lot_id(time: HybridTime, founder: ReplicaId) -> bytes:
     return time.to_bytes(8, "big") + founder.to_bytes(8, "big")
 
 
+def founder_of(lot: bytes) -> ReplicaId:
+    """The replica that founded the lot with this id."""
+    return int.from_bytes(lot[8:], "big")
+
+
 def founded_ms(lot: bytes) -> int:
     """Wall milliseconds at which the lot with this id was founded."""
     return int.from_bytes(lot[:8], "big") >> COUNTER_BITS

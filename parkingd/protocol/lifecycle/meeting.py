@@ -18,6 +18,7 @@ from typing import Final, NamedTuple
 
 from parkingd.core.causal import CausalContext
 from parkingd.core.ids import Dot, Now, ReplicaId
+from parkingd.core.lot import founder_of
 from parkingd.core.meeting import Source, Weight, Wish, holds, is_missed
 from parkingd.core.meeting_notes import (
     FOUNDING_VALUES,
@@ -72,6 +73,7 @@ class Apart:
         """A node said hello whose record has no event in common with the own record. Until then the
         strangers may as well have joined the own record at another member."""
         self.since_ms = now.mono_ms
+        self._founding = state.small.founding_dot()
         self._names = state.small.names
         self._never_set = Wish((AUTO,), Source.DEFAULT, self.weight, name)
         self._missed: dict[Keys, tuple[Dropped, ...]] = {}
@@ -91,11 +93,18 @@ class Apart:
         # the node that was greeted first may have overheard the latest events of the other record.
         common = (min(self.context.upto(it), theirs.upto(it)) for it in origins)
         members = frozenset(join.name for join in self._names.values())
-        if hello.founded and origins and max(common) <= 1:
+        if hello.founded and origins and (max(common) <= 1 or self._is_other(hello.lot, theirs)):
             self.has_met, self.since_ms, members = True, now.mono_ms, frozenset()
         for origin in new:
             events = CausalContext({origin: theirs.highest(origin)})
             self.strangers.setdefault(origin, Stranger(sender.name, events, members))
+
+    def _is_other(self, lot: bytes | None, theirs: CausalContext) -> bool:
+        """Whether neither record has the founding of the other. A new machine that hears both may
+        have told both all that it has recorded."""
+        if lot is None or self._founding is None or theirs.contains(*self._founding):
+            return False
+        return not self.context.upto(founder_of(lot))
 
     def brought_by(self, dot: Dot, set_ms: int) -> Stranger | None:
         """The stranger that brought this write along from another record. A member that has taken a
