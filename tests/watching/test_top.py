@@ -320,7 +320,10 @@ def test_what_is_no_terminal_is_sent_to_once(shared_cluster: Cluster, trio: Trio
 
 def test_once_prints_one_plain_frame_and_leaves(shared_cluster: Cluster, trio: Trio) -> None:
     trio[0].wait_for("gates=4")
-    answer = ctl(shared_cluster, trio[0], "top", "--once", COLUMNS="120")
+    for _ in range(10):  # In their first seconds the nodes record levels and move gates.
+        answer = ctl(shared_cluster, trio[0], "top", "--once", COLUMNS="120")
+        if answer.status or ("4 served" in answer.out and "all 3 equal" in answer.out):
+            break
     assert (answer.status, answer.err) == (0, "")
     assert "\x1b" not in answer.out
     for words in ("gary", "/100 inside", "4 served", "all 3 equal"):
