@@ -365,3 +365,17 @@ def test_a_late_entry_of_a_wrong_clock_gets_its_right_time_under_its_corrected_p
     b.skew_ms = 0
     stage.pass_ms(10_000)
     assert since_ms(b, "KB7") == came_ms
+
+
+def test_nothing_is_recorded_anew_when_members_agree_with_a_clock_before_and_after_a_step() -> None:
+    """The clock is 3 s ahead, and then 3 s behind: the entry would move before the exit."""
+    stage = Stage()
+    a, _, c = stage.found("a", "b", "c", gates=1)
+    c.skew_ms = 3_000
+    stage.pass_ms(5_000)
+    a.exit("KB1")
+    stage.pass_ms(2_500)
+    entry = c.track("KB1")
+    c.skew_ms = -3_000
+    stage.pass_ms(10_000)
+    assert a.shown("KB1") == {entry}

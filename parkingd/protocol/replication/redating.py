@@ -83,11 +83,10 @@ class Redating:
     def _find(self, offset_ms: int) -> None:
         """Queue the records of periods in which the clock was wrong."""
         shared = self._shared
-        spread_ms = shared.settings.clock_spread_ms_max
         wrong = {
             period: last_line
             for period, last_line in shared.dating.unsure()
-            if abs(offset_ms - period.offset_ms) > spread_ms and period not in self._mended
+            if period not in self._mended and self._differ(offset_ms, period.offset_ms)
         }
         if not wrong:
             return
@@ -125,6 +124,15 @@ class Redating:
         earlier = [it for it in found if it[1].offset_ms > offset_ms]
         later = [it for it in reversed(found) if it[1].offset_ms < offset_ms]
         self._waiting.extend(earlier + later)
+
+    def _differ(self, now_ms: int, then_ms: int) -> bool:
+        """Whether these two offsets are too far apart. They are not if the clock of a member agrees
+        with both: then neither is the better time."""
+        spread_ms = self._shared.settings.clock_spread_ms_max
+        clocks = (member.clock_offset_ms for member in self._shared.members.all())
+        return abs(now_ms - then_ms) > spread_ms and not any(
+            max(abs(it - now_ms), abs(it - then_ms)) <= spread_ms for it in clocks
+        )
 
     def _as_by_clock(self, records: list[Stay | Mark]) -> list[Stay | Mark]:
         """These records with the times of the clock. Forgets such times of all other records."""
