@@ -25,7 +25,6 @@ class Told(NamedTuple):
     plate: str
     answer: dict[str, Any]
     took_s: float
-    questions: int
 
 
 def persist(
@@ -34,8 +33,8 @@ def persist(
     verb: str,
     args: dict[str, Any],
     answer_s: float = ANSWER_S,
-) -> tuple[dict[str, Any], int]:
-    """The answer, and how many questions it took; the first goes to the daemon ``first``."""
+) -> dict[str, Any]:
+    """The answer. The first question goes to the daemon ``first``."""
     if verb in ("enter", "exit"):
         args = {"request": uuid4().bytes} | args
     started_s = time.monotonic()
@@ -49,7 +48,7 @@ def persist(
                 client.close()
             is_decided = not isinstance(answer, Trouble) and answer.get("reason") not in UNDECIDED
             if is_decided:
-                return answer, count + 1
+                return answer
         assert time.monotonic() - started_s < GIVE_UP_S, f"no answer to {verb} {args}"
         time.sleep(0.05)
     raise AssertionError("unreachable")
@@ -64,9 +63,10 @@ def rush(
     plates: Sequence[str],
     *,
     clients: int = 24,
-    meanwhile: Callable[[Callable[[], int]], None] = lambda answered: None,
+    before: Callable[[str], None] = lambda plate: None,
 ) -> list[Told]:
-    """All these cars want to come in, at once. ``meanwhile`` is given how many have an answer."""
+    """All these cars want to come in, at once. The client of each car calls ``before`` first,
+    while the other clients go on asking."""
     told: list[Told] = []
     waiting = list(enumerate(plates))[::-1]
     failures: list[BaseException] = []
@@ -80,16 +80,16 @@ def rush(
             started_s = time.monotonic()
             args = {"plate": plate, "gate": 1 + place % 4}
             try:
-                answer, questions = persist(daemons, place, "enter", args)
+                before(plate)
+                answer = persist(daemons, place, "enter", args)
             except BaseException as error:  # noqa: BLE001 - the test has to hear of it
                 failures.append(error)
                 return
-            told.append(Told(plate, answer, time.monotonic() - started_s, questions))
+            told.append(Told(plate, answer, time.monotonic() - started_s))
 
     threads = [threading.Thread(target=client) for _ in range(clients)]
     for thread in threads:
         thread.start()
-    meanwhile(lambda: len(told))
     for thread in threads:
         thread.join()
     assert not failures, failures

@@ -89,10 +89,10 @@ def test_a_partition_under_200_arrivals_on_each_side_ends_with_exactly_100_cars(
     whole(lab.all())
     assert len(admitted(told)) == SPACES
     for place in range(len(NAMES)):
-        listed, _ = persist(lab.all(), place, "vehicles", {})
+        listed = persist(lab.all(), place, "vehicles", {})
         assert sorted(item["plate"] for item in listed["items"]) == admitted(told)
 
     persist(lab.all(), 0, "exit", {"plate": admitted(told)[0], "gate": 1})
     for place in range(len(NAMES)):  # The first car that was refused asks again, everywhere.
-        assert persist(lab.all(), place, "enter", cars[0])[0]["decision"] == "admitted"
-    assert persist(lab.all(), 0, "lot", {})[0]["inside"] == SPACES
+        assert persist(lab.all(), place, "enter", cars[0])["decision"] == "admitted"
+    assert persist(lab.all(), 0, "lot", {})["inside"] == SPACES

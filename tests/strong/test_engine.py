@@ -219,7 +219,7 @@ def test_an_engine_without_space_is_put_right(cluster: Cluster, tmp_path: Path) 
         revision = str(member.post("/v3/maintenance/status", {})["header"]["revision"])
         for words in (("compact", revision), ("defrag",), ("alarm", "disarm")):
             etcdctl(member, *words)
-        answer, _ = persist([larry], 0, "enter", {"plate": "KA3", "gate": 1})
+        answer = persist([larry], 0, "enter", {"plate": "KA3", "gate": 1})
         assert not isinstance(answer, Trouble)
         until(lambda: larry.plates() == ["KA3"], "the exit is recorded")
 

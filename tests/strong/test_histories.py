@@ -83,7 +83,7 @@ def history_of(daemons: list[Daemon], seed: int, until: threading.Event) -> list
                 args["gate"] = dice.randrange(1, 5)
             asked = time.monotonic_ns()
             try:
-                answer, _ = persist(daemons, dice.randrange(3), verb, args, ANSWER_S)
+                answer = persist(daemons, dice.randrange(3), verb, args, ANSWER_S)
                 history.append(told_of(verb, plate, answer, asked))
             except BaseException as error:  # noqa: BLE001 - the test has to hear of it
                 failures.append(error)

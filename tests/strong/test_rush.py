@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import signal
+import threading
 from collections import Counter
 from collections.abc import Callable
 
 import pytest
 
-from tests.daemon.harness import PATIENCE_S, Cluster, Daemon, until
-from tests.strong.clients import Told, rush
+from tests.daemon.harness import Cluster, Daemon, until
+from tests.strong.clients import GIVE_UP_S, Told, rush
 from tests.strong.engine import EtcdCluster
 
 NAMES = ("larry", "gary", "harry")
@@ -70,13 +71,18 @@ def test_the_same_whatever_dies_meanwhile(
 ) -> None:
     daemons = start_all(cluster, three)
 
-    def meanwhile(answered: Callable[[], int]) -> None:
-        until(lambda: answered() >= 40, "40 cars have an answer", PATIENCE_S)
-        trouble(daemons, three)
+    has_struck = threading.Event()
 
-    told = rush(daemons, CARS, meanwhile=meanwhile)
+    def before(plate: str) -> None:
+        """The trouble begins among open requests, and the last free spaces go only after it."""
+        if plate == CARS[40]:
+            trouble(daemons, three)
+            has_struck.set()
+        elif plate >= CARS[SPACES - 10]:
+            assert has_struck.wait(GIVE_UP_S)
+
+    told = rush(daemons, CARS, before=before)
     if trouble is daemon_killed:
         daemons[1] = start(cluster, daemons[1].name, three)
     three.start()
     check(told, daemons)
-    assert any(each.questions > 1 or each.took_s > 0.5 for each in told), "nobody noticed"
