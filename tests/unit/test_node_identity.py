@@ -403,6 +403,15 @@ def test_a_late_hello_of_an_earlier_incarnation_is_not_admitted() -> None:
     assert [member.incarnation for member in a.node.members] == [b.incarnation]
 
 
+def test_a_late_hello_under_another_replica_id_replaces_no_living_member() -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b")
+    now = b.sender(b.route)
+    old = now._replace(replica=now.replica + 99, incarnation=now.incarnation - 1)
+    a.receive(old, b.has_sent(Hello)[-1])
+    assert [member.incarnation for member in a.node.members] == [b.incarnation]
+
+
 def test_a_heartbeat_that_comes_late_or_twice_says_nothing() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")

@@ -127,6 +127,19 @@ def test_two_nodes_that_read_one_car_at_the_same_moment_record_one(
         assert len(box.shown("KA1")) == 1
 
 
+def test_an_old_entry_that_arrives_right_after_a_reading_removes_no_stay(
+    stage: Stage, pair: tuple[Box, Box]
+) -> None:
+    a, b = pair
+    stage.cut("b")
+    a.track("KA1")
+    stage.pass_ms(60_000)
+    b.track("KA1")
+    for delta in a.has_sent(Delta):
+        b.receive(a.sender(None), delta)
+    assert len(b.shown("KA1")) == 2  # An exit between the two may still be on its way.
+
+
 def test_a_car_that_left_elsewhere_and_came_back_during_a_cut_is_inside(
     stage: Stage, pair: tuple[Box, Box]
 ) -> None:

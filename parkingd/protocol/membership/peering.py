@@ -161,13 +161,25 @@ class Peering:
         if taken:
             self.namesakes.refuse(sender, holder, now)
             return
-        if holder is not None and _is_over(sender, holder):
+        if holder is not None and self._is_over(sender, address, holder, now):
             shared.counters["stale_incarnation"] += 1
             return
         self._listener.on_hello(sender, hello, now)
         if isinstance(sender.link, Route):
             self._answer(sender, sender.link, hello, now)
         self._admit(sender, hello, now)
+
+    def _is_over(self, sender: Sender, address: Address, holder: Member, now: Now) -> bool:
+        """Whether a hello comes too late: its incarnation has left, or a later one is known."""
+        if holder.replica != sender.replica:
+            # A new disk may begin with a lower incarnation. But then the heartbeats of the holder
+            # have ended at this address, and a repeat of the hello is admitted.
+            is_there = holder.state is ALIVE and holder.address == address
+            is_lower = sender.incarnation < holder.incarnation
+            return is_lower and is_there and self._is_beating(holder, now)
+        if holder.state is LEFT:
+            return sender.incarnation <= holder.incarnation
+        return sender.incarnation < holder.incarnation
 
     def _answer(self, sender: Sender, route: Route, hello: Hello, now: Now) -> None:
         to = _address_of(route, hello)
@@ -277,15 +289,6 @@ class Peering:
         because that hello could not name them."""
         others = (m.alive_since_ms for m in self._shared.members.alive() if m is not member)
         self.table.greet_after(member.address, max(others, default=0), now)
-
-
-def _is_over(sender: Sender, holder: Member) -> bool:
-    """Whether a hello comes too late: its incarnation has left, or a later one is known."""
-    if holder.replica != sender.replica:
-        return False  # Incarnations of two different disks cannot be compared.
-    if holder.state is LEFT:
-        return sender.incarnation <= holder.incarnation
-    return sender.incarnation < holder.incarnation
 
 
 def _address_of(link: Address | Route, hello: Hello) -> Address:

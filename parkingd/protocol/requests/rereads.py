@@ -190,7 +190,11 @@ class Rereads:
         stays = shared.replica.state.stays
         inside = [stay for stay in stays.visible(body.plate) if stay[4] == body.gate]
         latest = max(inside, key=lambda stay: (time_of(stay), *dot_of(stay)), default=None)
-        if latest is not None and len(inside) > 1 and latest[1] == shared.replica_id:
+        if latest is None or latest[1] != shared.replica_id:
+            return
+        # An old entry may arrive at this moment too, and ahead of its exit.
+        others = (stay for stay in inside if dot_of(stay) != dot_of(latest))
+        if any(abs(_read_ms(latest) - _read_ms(stay)) < UNSURE_MS for stay in others):
             requests = requests_of(stays, (latest,))
             removal = Removal(body.plate, None, (dot_of(latest),), requests)
             shared.replica.mint(removal, shared.physical_ms(now))
