@@ -311,6 +311,10 @@ class Checkers:
                 )
 
     def _acknowledge(self, machine: Machine, dot: Dot) -> None:
+        """A repeated request gets the dot of its first answer, also at a node that holds only the
+        event which recorded that exit anew. The disk then vouches for this later event."""
+        assert machine.node is not None
+        dot = self.history.held_as(machine.node.state.context, dot)
         self.acknowledged.append(
             Acknowledged(dot, machine.index, machine.disk_age, self._cluster.time_ms)
         )

@@ -45,6 +45,7 @@ ONCE_FAILED: Final[dict[int, str]] = {
     612250491: "a node that had worked alone recorded nothing while its member lacked its join",
     740000129: "two pairs met crosswise, and neither death that both waited for was confirmed",
     770000393: "an owner that nobody there had met asked and asked, and was taken for nobody",
+    771000143: "a repeated exit was answered by a node that held only the exit's second record",
     812250840: "a car was recorded anew by a second wrong clock, and its node was restarted",
 }
 """Seed -> what it showed, by number."""

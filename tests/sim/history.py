@@ -203,6 +203,15 @@ class History:
             return False
         return origin not in self.seals or not self.is_void(context, origin, seq)
 
+    def held_as(self, context: CausalContext, dot: Dot) -> Dot:
+        """The dot itself, unless this context has only an exit that records it anew."""
+        if not context.contains(*dot):
+            for by in self.coverers.get(dot, ()):
+                body = self.events[by].body
+                if isinstance(body, Exit) and body.flags & FLAG_REDATED and context.contains(*by):
+                    return by
+        return dot
+
     # --- the reference function ---------------------------------------------------------------
 
     def is_open(self, context: CausalContext, stay: KnownStay) -> bool:
