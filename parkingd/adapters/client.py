@@ -9,16 +9,17 @@ every answer has its last page.
 What goes wrong is a value, `Trouble`, with the same codes as the daemon's own failures: for a
 program there is no difference between an answer that says no and no answer.
 
-Invariants: no asyncio and no dataclasses (a one-shot command has 80 ms, and half of it is needed to
-load Python and zmq); every wait ends; a question to one process of a daemon is never answered by
-another.
+Invariants: no asyncio, no dataclasses and no libzmq (a one-shot command has 80 ms, and needs most
+of them to load Python and modules); every wait ends; a question to one process of a daemon is never
+answered by another.
 """
 
 from __future__ import annotations
 
 import gc
 import os
-import struct
+import socket
+import sys
 import time
 from collections.abc import Callable, Container, Iterator, Mapping
 from contextlib import contextmanager
@@ -26,12 +27,10 @@ from pathlib import Path
 from stat import S_ISSOCK
 from typing import Any, Final, NamedTuple
 
-import zmq
-
 from parkingd.adapters.clock import boot_ms
+from parkingd.adapters.control.connection import Connection
 from parkingd.adapters.control.control_wire import (
     DEADLINE_MS_MAX,
-    REPLY_BYTES_MAX,
     REQUEST_BYTES_MAX,
     Reply,
     decode_reply,
@@ -62,11 +61,8 @@ START_POLL_S: Final = 0.01
 START_WAIT_S_MAX: Final = 2.0
 """A daemon takes its lock a moment before it binds its socket."""
 
-RECEIVE_FRAMES_MAX: Final = 16
-"""So many pages wait in this process; more wait in the daemon."""
-
-_monitor_event: Final = struct.Struct("=Hi")
-"""The beginning of a message of libzmq's monitor: the event, and a value that belongs to it."""
+PATH_BYTES_MAX: Final = 107 if sys.platform == "linux" else 103
+"""The longest path to which the system connects a socket."""
 
 CODE_NO_DAEMON: Final = "no_daemon"
 CODE_DAEMON_STOPPED: Final = "daemon_stopped"
@@ -98,9 +94,7 @@ class Trouble(NamedTuple):
 class ControlClient:
     """A connection to one daemon. Make it with `connect`."""
 
-    def __init__(
-        self, path: Path, node: str, timeout_s: float, context: zmq.Context[Any] | None = None
-    ) -> None:
+    def __init__(self, path: Path, node: str, timeout_s: float) -> None:
         """Make the client without a look whether a daemon is there: `connect` looks."""
         self.node = node
         self._path = path
@@ -108,55 +102,29 @@ class ControlClient:
         self._has_lock = lock_path(path).exists()
         self._next_id = 1
         self._pack = new_packer()
-        self._has_more = False
-        """Another answer of the same moment is in the socket."""
-        self._context = zmq.Context() if context is None else context
-        self._owns_context = context is None
-        self._socket = self._context.socket(zmq.DEALER)
-        for option, value in (
-            (zmq.LINGER, 0),
-            (zmq.MAXMSGSIZE, REPLY_BYTES_MAX),
-            (zmq.RCVHWM, RECEIVE_FRAMES_MAX),
-            (zmq.RECONNECT_IVL, 50),
-            (zmq.HANDSHAKE_IVL, 0),  # A frozen daemon is waited for as long as the caller says.
-        ):
-            self._socket.setsockopt(option, value)
-        self._monitor = self._socket.get_monitor_socket(
-            zmq.EVENT_HANDSHAKE_SUCCEEDED | zmq.EVENT_DISCONNECTED
-        )
-        self._has_met = self._has_ended = False
         self.is_wanted: Callable[[], bool] = lambda: True
         """Asked while an answer is awaited. False, as another thread may decide, ends the waiting
         within `WATCH_S`."""
-        self._poller = zmq.Poller()
-        for watched in (self._socket, self._monitor):
-            self._poller.register(watched, zmq.POLLIN)
-        self._socket.connect(f"ipc://{path}")
+        self._connection = Connection(path)
 
     @classmethod
-    def connect(
-        cls, path: Path, timeout_s: float, context: zmq.Context[Any] | None = None
-    ) -> ControlClient | Trouble:
-        """A client for the daemon behind this socket path, or why there is none. ``context``: of a
-        process that has many clients, which then share its threads."""
+    def connect(cls, path: Path, timeout_s: float) -> ControlClient | Trouble:
+        """A client for the daemon behind this socket path, or why there is none."""
         name = path.name.removesuffix(SOCKET_SUFFIX)
-        if len(os.fsencode(path)) > zmq.IPC_PATH_MAX_LEN:
+        if len(os.fsencode(path)) > PATH_BYTES_MAX:
             raise UsageError(f"{path} is too long for a socket path")
         trouble = _find(path, name, time.monotonic() + min(timeout_s, START_WAIT_S_MAX))
-        return trouble if trouble is not None else cls(path, name, timeout_s, context)
+        return trouble if trouble is not None else cls(path, name, timeout_s)
 
     def close(self) -> None:
         """End the connection. What was not sent is lost."""
-        self._socket.disable_monitor()  # First: a monitor that is gone blocks libzmq.
-        for socket in (self._monitor, self._socket):
-            socket.close(linger=0)
-        if self._owns_context:
-            self._context.term()
+        self._connection.close()
 
     def is_usable(self) -> bool:
         """False when the daemon that this connection was made to has ended."""
-        self._read_monitor()
-        return not self._has_ended
+        while self._connection.exchange(0):
+            pass  # The end of a connection comes after its last answers.
+        return not self._connection.has_ended
 
     def send(
         self,
@@ -191,8 +159,7 @@ class ControlClient:
                 f"this request has {len(frame)} bytes, {REQUEST_BYTES_MAX} are possible",
                 "give shorter arguments",
             )
-        # A DEALER whose peer is not connected yet queues; its default bound is 1,000 requests.
-        self._socket.send(frame, zmq.DONTWAIT)
+        self._connection.send(frame)
         return id_
 
     def receive(self, until_s: float) -> Reply | Trouble:
@@ -205,22 +172,19 @@ class ControlClient:
 
     def _next_reply(self, until_s: float) -> Reply | Trouble:
         """The next page, which may say that something went wrong; Trouble if none has come."""
-        while not self._has_more:
+        connection = self._connection
+        frame = connection.take()
+        while frame is None:
             left_s = until_s - time.monotonic()
-            ready = dict(self._poller.poll(max(0, int(min(left_s, WATCH_S) * 1_000))))
-            if self._socket in ready:
+            connection.exchange(min(left_s, WATCH_S))
+            if (frame := connection.take()) is not None:
                 break
-            if self._monitor in ready:
-                self._read_monitor()
-            if self._has_nobody() and not self._socket.poll(0):
+            if self._has_nobody():
                 return Trouble(CODE_DAEMON_STOPPED, f"{self.node} stopped while it was asked")
             if left_s <= 0 or not self.is_wanted():
                 return Trouble(CODE_TIMED_OUT, f"{self.node} did not answer in time")
-        self._has_more = False  # Also if a signal ends this call.
-        frame = self._socket.recv(copy=False)
-        self._has_more = frame.more
         try:
-            reply = decode_reply(frame.bytes)
+            reply = decode_reply(frame)
         except WireError:
             return Trouble(
                 CODE_PROTOCOL_VERSION,
@@ -233,22 +197,9 @@ class ControlClient:
     def _has_nobody(self) -> bool:
         """True when no answer can come any more. The lock tells it only before the two sides have
         met: the last answer of a daemon may still be on its way when its lock is free."""
-        if self._has_lock and lock_holder(self._path) is None:
-            self._read_monitor()
-            return self._has_ended or not self._has_met
-        return self._has_ended
-
-    def _read_monitor(self) -> None:
-        """Take note of new and ended connections. A connection that ends before the two sides
-        have met is made again, and nothing is lost: a daemon that was frozen drops clients that
-        were connecting."""
-        while self._monitor.poll(0):
-            # zmq.utils.monitor would load asyncio for these two numbers.
-            event, _ = _monitor_event.unpack(self._monitor.recv_multipart()[0])
-            if event == zmq.EVENT_HANDSHAKE_SUCCEEDED:
-                self._has_met = True
-            else:
-                self._has_ended |= self._has_met
+        if self._connection.has_met:
+            return self._connection.has_ended
+        return self._has_lock and lock_holder(self._path) is None
 
     def page(self, id_: int, until_s: float) -> Reply | Trouble:
         """The next page of the answer to this request."""
@@ -365,8 +316,6 @@ def _socket_file(path: Path) -> tuple[int, int, int] | None:
 
 def _listens(path: Path) -> bool:
     """Whether a process accepts connections on a socket that has no lock file beside it."""
-    import socket  # only here: it takes a while to load, and sockets have lock files beside them
-
     with socket.socket(socket.AF_UNIX) as probe:
         try:
             probe.connect(str(path))

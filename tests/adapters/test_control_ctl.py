@@ -868,12 +868,11 @@ SLOW_TO_LOAD = [
     "parkingd.protocol.wire.messages",
     "parkingd.protocol.api.outcomes",
     "rich",
-    "socket",
     "sqlite3",
     "subprocess",
     "tempfile",
     "zeroconf",
-    "zmq.asyncio",
+    "zmq",
 ]
 
 
@@ -884,7 +883,7 @@ def test_a_one_shot_command_loads_nothing_that_is_slow_to_load(
     server: RunningServer, line: str
 ) -> None:
     code = (
-        "import sys, zmq; needed = set(sys.modules); from parkingd.cli.ctl import main; main();"
+        "import sys; needed = set(sys.modules); from parkingd.cli.ctl import main; main();"
         f"print(sorted(set({SLOW_TO_LOAD!r}) & set(sys.modules) - needed))"
     )
     assert process(server, code, *line.split()).out.splitlines()[-1] == "[]"

@@ -9,7 +9,6 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-import zmq
 
 from parkingd.adapters.api.answers import TRY_AGAIN, Answers
 from parkingd.adapters.api.arguments import wire_arguments
@@ -156,12 +155,11 @@ def test_a_wrong_file_of_tokens_is_refused_without_showing_one(tmp_path: Any, co
         Tokens.load(tmp_path / "missing")
 
 
-@pytest.mark.parametrize("error", [OSError(ENFILE, "full"), zmq.ZMQError(ENFILE, "full")])
 def test_while_no_descriptor_is_left_a_client_may_try_again(
-    monkeypatch: pytest.MonkeyPatch, tmp_path: Path, error: Exception
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     def exhausted(*_: object) -> None:
-        raise error
+        raise OSError(ENFILE, "full")
 
     monkeypatch.setattr(ControlClient, "connect", exhausted)
     response = Answers("gary", tmp_path / "gary.ctl").ask("lot", {})

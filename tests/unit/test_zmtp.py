@@ -1,4 +1,4 @@
-"""The bytes of a connection to the control socket. `tests/adapters` has libzmq as the client."""
+"""The bytes of a connection to the control socket. `tests/adapters` has libzmq on either side."""
 
 from __future__ import annotations
 
@@ -7,8 +7,8 @@ from random import Random
 
 import pytest
 
-from parkingd.adapters.control.control_wire import REQUEST_BYTES_MAX
-from parkingd.adapters.control.zmtp import GREETING, Conversation, message
+from parkingd.adapters.control.control_wire import REPLY_BYTES_MAX, REQUEST_BYTES_MAX
+from parkingd.adapters.control.zmtp import CLIENT_HELLO, GREETING, Conversation, message
 from parkingd.errors import WireError
 
 HELLO = GREETING + b"\x04\x1c\x05READY\x0bSocket-Type\0\0\0\x06DEALER"
@@ -22,6 +22,17 @@ def test_messages_are_the_same_however_their_bytes_are_cut(size):
     answer = b"".join(said.hear(SPEECH[at : at + size]) for at in range(0, len(SPEECH), size))
     assert answer == b"\x04\x1c\x05READY\x0bSocket-Type\0\0\0\x06ROUTER"
     assert list(said.messages) == [None, *BODIES]
+
+
+@pytest.mark.parametrize("size", [1, 7, 100_000])
+def test_a_client_takes_each_part_of_a_message_for_an_answer(size):
+    answers = [*BODIES, b"d" * (REQUEST_BYTES_MAX + 1)]
+    speech = GREETING + Conversation().hear(CLIENT_HELLO) + message(answers)
+    said = Conversation(is_client=True)
+    assert not any(said.hear(speech[at : at + size]) for at in range(0, len(speech), size))
+    assert list(said.messages) == answers
+    with pytest.raises(WireError):
+        said.hear(b"\x02" + (REPLY_BYTES_MAX + 1).to_bytes(8))
 
 
 def test_a_ping_gets_its_context_back():

@@ -7,9 +7,7 @@ import os
 import time
 from collections.abc import Mapping
 from pathlib import Path
-from typing import Any, Final
-
-import zmq
+from typing import Final
 
 from parkingd.adapters.api.openapi import STATUS_OF_CODE
 from parkingd.adapters.api.verbs import VERBS
@@ -36,8 +34,6 @@ class Answers:
         """``control``: the path of the daemon's control socket."""
         self._node = node
         self._control = control
-        self._context: zmq.Context[Any] = zmq.Context.instance()
-        """Shared by all requests: each would begin two threads otherwise."""
 
     def call(self, verb: str, args: dict[str, object]) -> Document | Trouble:
         """Ask the control socket. A change without a request id gets one."""
@@ -47,8 +43,8 @@ class Answers:
         timeout_s = LONGER_TIMEOUTS_S.get(verb, ANSWER_S)
         timeout_s += min(wait_s, 30) if isinstance(wait_s, int) else 0
         try:
-            client = ControlClient.connect(self._control, ANSWER_S, self._context)
-        except (OSError, zmq.ZMQError) as error:
+            client = ControlClient.connect(self._control, ANSWER_S)
+        except OSError as error:
             reason = f"the machine has no room for one more connection: {error.strerror}"
             return Trouble(ErrorCode.OVERLOADED, reason, "try again in a moment")
         if isinstance(client, Trouble):

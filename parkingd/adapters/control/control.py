@@ -10,7 +10,7 @@ milliseconds at most. `listener` has the connections.
 
 A request costs a third of its price when it comes with others. So after a turn that brought a
 crowd the server rests for a moment before it reads again, and answers of one moment go to their
-client as one message, a part each: libzmq hands out the parts one by one, as if each had come
+client as one message, a part each. A client reads the parts one by one, as if each had come
 alone.
 
 Pages wait as outcomes and are encoded a few per turn, as the client takes them. So a hundred

@@ -151,7 +151,7 @@ def encode_reply(reply: tuple[int, bool, str, str, int, dict[str, Any]]) -> byte
         return cast(bytes, msgpack.packb(fields, unicode_errors="replace"))
 
 
-def decode_reply(frame: bytes | memoryview) -> Reply:
+def decode_reply(frame: bytes) -> Reply:
     """Raises WireError for anything that is not a reply."""
     fields = _unpack_map(frame, REPLY_BYTES_MAX)
     reply = tuple.__new__(Reply, map(fields.get, _REPLY_KEYS))
@@ -160,7 +160,7 @@ def decode_reply(frame: bytes | memoryview) -> Reply:
     return reply
 
 
-def _unpack_map(frame: bytes | memoryview, bytes_max: int) -> Mapping[object, object]:
+def _unpack_map(frame: bytes, bytes_max: int) -> Mapping[object, object]:
     if len(frame) > bytes_max:
         raise WireError("too_long")
     try:

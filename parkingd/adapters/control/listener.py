@@ -21,6 +21,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Final
 
+from parkingd.adapters.control.connection import NO_SIGNAL
 from parkingd.adapters.control.zmtp import GREETING, Conversation, message
 from parkingd.adapters.descriptors import are_descriptors_scarce
 from parkingd.errors import WireError
@@ -37,8 +38,6 @@ BACKLOG: Final = 1_024
 
 HANDSHAKE_S: Final = 2.0
 """A client that connects and says nothing is disconnected after this time."""
-
-_NO_SIGNAL: Final = int(getattr(socket, "MSG_NOSIGNAL", 0))
 
 
 class Client:
@@ -136,7 +135,7 @@ class Listener:
             with client.socket, contextlib.suppress(OSError):
                 if client.unsent:
                     client.socket.settimeout(max(0, until_s - time.monotonic()))
-                    client.socket.sendall(client.unsent, _NO_SIGNAL)
+                    client.socket.sendall(client.unsent, NO_SIGNAL)
             client.is_gone = True
         self._path.unlink(missing_ok=True)
 
@@ -214,7 +213,7 @@ def _give(client: Client, data: bytes | bytearray) -> int:
     """Give the kernel as many of these bytes as it takes, and return their number. A client that
     has hung up takes all of them: what it sent before is still read."""
     try:
-        return client.socket.send(data, _NO_SIGNAL)
+        return client.socket.send(data, NO_SIGNAL)
     except BlockingIOError:
         return 0
     except OSError:

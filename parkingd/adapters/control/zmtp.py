@@ -1,10 +1,11 @@
 """The bytes of one connection to the control socket: ZMTP 3.1 (RFC 37) with the mechanism NULL.
 
 Each side sends a greeting of 64 bytes, then the command READY, then frames. A frame is one byte of
-flags, a length of one or eight bytes, and a body. This module plays the ROUTER, and has no socket.
+flags, a length of one or eight bytes, and a body. The daemon plays a ROUTER, and a client a
+DEALER. This module has no socket.
 
 Invariant: `Conversation.hear` returns or raises WireError, whatever the bytes, and keeps at most
-one unfinished frame of `REQUEST_BYTES_MAX`.
+one unfinished frame: of `REQUEST_BYTES_MAX` at the daemon, of `REPLY_BYTES_MAX` at a client.
 """
 
 from __future__ import annotations
@@ -14,7 +15,7 @@ from collections import deque
 from collections.abc import Sequence
 from typing import Final
 
-from parkingd.adapters.control.control_wire import REQUEST_BYTES_MAX
+from parkingd.adapters.control.control_wire import REPLY_BYTES_MAX, REQUEST_BYTES_MAX
 from parkingd.errors import WireError
 
 _MECHANISM: Final = b"NULL".ljust(20, b"\0")
@@ -28,6 +29,7 @@ _LONG_HEAD: Final = struct.Struct(">BQ")
 
 _READY: Final = b"\x05READY"
 _AS_ROUTER: Final = b"\x0bSocket-Type\x00\x00\x00\x06ROUTER"
+_AS_DEALER: Final = b"\x0bSocket-Type\x00\x00\x00\x06DEALER"
 _PING: Final = b"\x04PING"
 _PONG: Final = b"\x04PONG"
 _PING_CONTEXT: Final = slice(7, 23)
@@ -39,6 +41,10 @@ def _framed(body: bytes, flags: int) -> bytes:
     return _LONG_HEAD.pack(flags | _LONG, len(body)) + body
 
 
+CLIENT_HELLO: Final = GREETING + _framed(_READY + _AS_DEALER, _COMMAND)
+"""All that a client says before its first request."""
+
+
 def message(parts: Sequence[bytes]) -> bytes:
     """The bytes of a message with these parts."""
     last = _framed(parts[-1], 0)
@@ -48,13 +54,16 @@ def message(parts: Sequence[bytes]) -> bytes:
 
 
 class Conversation:
-    """What one client has said so far."""
+    """What the other side of one connection has said so far."""
 
-    __slots__ = ("_has_greeted", "_has_parts", "_unfinished", "is_ready", "messages")
+    __slots__ = ("_has_greeted", "_has_parts", "_is_client", "_unfinished", "is_ready", "messages")
 
-    def __init__(self) -> None:
+    def __init__(self, *, is_client: bool = False) -> None:
+        """``is_client``: this side is the client, and the other side is the daemon."""
+        self._is_client = is_client
         self.messages: deque[bytes | None] = deque()
-        """Whole messages, for the caller to take. None: a message had more than one part."""
+        """Whole messages, for the caller to take. None: a request had more than one part. Each part
+        of a message of the daemon is an answer of its own."""
         self.is_ready = False
         """The handshake is over."""
         self._has_greeted = False
@@ -62,7 +71,7 @@ class Conversation:
         self._unfinished = b""
 
     def hear(self, data: bytes) -> bytes:
-        """Take the next bytes of the client. Returns the bytes that the protocol answers itself."""
+        """Take the next bytes of the other side. Returns what the protocol answers itself."""
         data = self._unfinished + data
         at, size, answer = 0, len(data), b""
         if not self._has_greeted:
@@ -79,14 +88,14 @@ class Conversation:
                 if start > size:
                     break
                 _, length = _LONG_HEAD.unpack_from(data, at)
-                if length > REQUEST_BYTES_MAX:
+                if length > (REPLY_BYTES_MAX if self._is_client else REQUEST_BYTES_MAX):
                     raise WireError("too_long")
             if start + length > size:
                 break
             at = start + length
             if flags & _COMMAND or not self.is_ready:
                 answer += self._obey(flags, data[start:at])
-            elif flags & _MORE:
+            elif flags & _MORE and not self._is_client:
                 self._has_parts = True
             else:
                 self.messages.append(None if self._has_parts else data[start:at])
@@ -95,12 +104,12 @@ class Conversation:
         return answer
 
     def _obey(self, flags: int, command: bytes) -> bytes:
-        """The answer to a command. READY comes after the client's own: a client that has seen it
-        counts on being heard."""
+        """The answer to a command. The daemon's READY comes after the client's: a client that has
+        seen it counts on being heard."""
         if self.is_ready:
             is_ping = command.startswith(_PING)
             return _framed(_PONG + command[_PING_CONTEXT], _COMMAND) if is_ping else b""
         if not (flags & _COMMAND and command.startswith(_READY)):
             raise WireError("handshake")
         self.is_ready = True
-        return _framed(_READY + _AS_ROUTER, _COMMAND)
+        return b"" if self._is_client else _framed(_READY + _AS_ROUTER, _COMMAND)

@@ -1,0 +1,152 @@
+"""A client's connection to the control socket. To the daemon this is a DEALER of ZeroMQ.
+
+It is not libzmq's DEALER: to load that library takes a quarter of the time of a one-shot command,
+and its thread has to be woken twice for each request.
+
+There is no thread here, so bytes move only during a call. `Connection.send` therefore waits a
+moment for a daemon that does not take a request at once. Requests to a daemon that stands still for
+longer go out with a later call.
+
+A connection that ends before the two sides have met is made again, and nothing is lost: a daemon
+that was frozen drops the clients that were connecting. No request is sent before they have met.
+"""
+
+from __future__ import annotations
+
+import math
+import select
+import socket
+import time
+from pathlib import Path
+from typing import Final
+
+from parkingd.adapters.control.zmtp import CLIENT_HELLO, Conversation, message
+from parkingd.errors import WireError
+
+READ_BYTES: Final = 65_536
+"""Bytes in one read. The allocator asks the kernel for each buffer of twice the size."""
+
+RECONNECT_S: Final = 0.05
+"""The pause before another attempt to connect."""
+
+SEND_WAIT_S: Final = 0.25
+"""A daemon that takes no byte for so long stands still, and `Connection.send` stops waiting."""
+
+NO_SIGNAL: Final = int(getattr(socket, "MSG_NOSIGNAL", 0))
+"""With this flag, to write to a closed connection is an error and no signal."""
+
+
+class Connection:
+    """Begins to connect at once. Raises OSError when the process has no room for a socket."""
+
+    def __init__(self, path: Path) -> None:
+        self._path = path
+        self._said = Conversation(is_client=True)
+        self._socket: socket.socket | None = None
+        self._poll = select.poll()
+        self._unsent = bytearray()
+        self._is_stalled = False
+        """The daemon has not taken `_unsent` within `SEND_WAIT_S`."""
+        self._connect_s = 0.0
+        """The monotonic time of the next attempt to connect."""
+        self.has_ended = False
+        """The two sides have met, and the connection is over. `take` may still have answers."""
+        self._connect()
+
+    @property
+    def has_met(self) -> bool:
+        """Whether the daemon has answered the greeting."""
+        return self._said.is_ready
+
+    def send(self, frame: bytes) -> None:
+        """Send one request. After the end of the connection the request is dropped."""
+        if self.has_ended:
+            return
+        self._unsent += message((frame,))
+        self._write()
+        if self._unsent and not self._is_stalled:
+            until_s = time.monotonic() + SEND_WAIT_S
+            while self._unsent and (left_s := until_s - time.monotonic()) > 0:
+                self.exchange(left_s)
+            self._is_stalled = bool(self._unsent)
+
+    def take(self) -> bytes | None:
+        """The next answer that `exchange` has read; None if there is none."""
+        messages = self._said.messages
+        return messages.popleft() if messages else None
+
+    def exchange(self, wait_s: float) -> bool:
+        """Connect, write and read, each at most once; wait at most so long for the daemon. Returns
+        whether any bytes have come."""
+        if self.has_ended:
+            return False
+        if self._socket is None:
+            self._connect_again(wait_s)
+            return False
+        is_writing = bool(self._unsent) and self.has_met
+        self._poll.modify(self._socket, select.POLLIN | (select.POLLOUT if is_writing else 0))
+        if not self._poll.poll(math.ceil(max(0, wait_s) * 1_000)):
+            return False
+        has_read = self._read(self._socket)
+        if self._unsent:
+            self._write()
+        return has_read
+
+    def close(self) -> None:
+        """End the connection. What was not sent is lost."""
+        self.has_ended = True
+        self._unsent.clear()
+        self._hang_up()
+
+    def _connect(self) -> None:
+        self._connect_s = time.monotonic() + RECONNECT_S
+        made = socket.socket(socket.AF_UNIX)
+        try:
+            made.setblocking(False)
+            made.connect(str(self._path))
+            made.send(CLIENT_HELLO, NO_SIGNAL)
+        except OSError:
+            made.close()
+            return
+        self._socket, self._said = made, Conversation(is_client=True)
+        self._poll.register(made)
+
+    def _connect_again(self, wait_s: float) -> None:
+        pause_s = self._connect_s - time.monotonic()
+        time.sleep(max(0, min(pause_s, wait_s)))
+        if pause_s <= max(0, wait_s):
+            try:
+                self._connect()
+            except OSError:
+                return  # A descriptor may be free at the next attempt.
+
+    def _read(self, connected: socket.socket) -> bool:
+        try:
+            data = connected.recv(READ_BYTES)
+            self._unsent += self._said.hear(data)
+        except BlockingIOError:
+            return False
+        except (OSError, WireError):
+            data = b""
+        if not data and self.has_met:
+            self.close()
+        elif not data:
+            self._hang_up()
+        return bool(data)
+
+    def _write(self) -> None:
+        if self._socket is None or not self._said.is_ready:
+            return
+        try:
+            del self._unsent[: self._socket.send(self._unsent, NO_SIGNAL)]
+        except BlockingIOError:
+            return
+        except OSError:
+            self._unsent.clear()  # The daemon has hung up. Its last answers can still be read.
+        self._is_stalled = False
+
+    def _hang_up(self) -> None:
+        if self._socket is not None:
+            self._poll.unregister(self._socket)
+            self._socket.close()
+            self._socket = None
