@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from parkingd.protocol.api.commands import Leave
+from parkingd.protocol.base.members import ALIVE
 from parkingd.protocol.effects import Level
 from parkingd.protocol.facts import Candidate, ConnectionFailed, LinkFailure, LookUp
 from parkingd.protocol.wire.messages import Address, SnapshotChunk, SnapshotTrailer
@@ -28,6 +29,23 @@ def test_a_node_that_is_left_alone_warns_until_a_member_is_back() -> None:
     stage.pass_ms(7_000)
     assert "alone" not in warnings(a)
     assert a.heard("alone_ended")
+
+
+@pytest.mark.parametrize("is_restarted", [False, True])
+@pytest.mark.parametrize("alone_ms", range(15_000, 16_000, 250))
+def test_no_status_says_alone_beside_a_living_member(alone_ms: int, is_restarted: bool) -> None:
+    stage = Stage()
+    a, _ = stage.found("a", "b")
+    stage.cut("a")
+    if is_restarted:
+        a.stop()
+        a.start()
+    stage.pass_ms(alone_ms)
+    assert "alone" in warnings(a)
+    stage.heal()
+    while not any(member.state is ALIVE for member in a.node.members):
+        stage.pass_ms(5)
+    assert "alone" not in warnings(a)
 
 
 def test_a_node_that_restarts_alone_still_knows_that_it_was_one_of_several() -> None:

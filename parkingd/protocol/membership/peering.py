@@ -168,6 +168,7 @@ class Peering:
         if isinstance(sender.link, Route):
             self._answer(sender, sender.link, hello, now)
         self._admit(sender, hello, now)
+        self._warnings.tick(now)
 
     def _is_over(self, sender: Sender, address: Address, holder: Member, now: Now) -> bool:
         """Whether a hello comes too late: its incarnation has left, or a later one is known."""

@@ -26,6 +26,7 @@ LOOK_MS: Final = 1_000
 NAMES_MAX: Final = 3
 """Names in one warning. The warning gives only the number of the others."""
 
+ALONE: Final = "alone"
 UNMET: Final = "unmet"
 UNMET_WARNING: Final = (
     "no node answers at the addresses that were given with --peer or --srv: "
@@ -53,7 +54,7 @@ class SearchWarnings:
     def tick(self, now: Now) -> None:
         """Show the warnings whose causes have lasted for `PATIENCE_MS`; remove those without a
         cause."""
-        if now.mono_ms < self._next_ms:
+        if now.mono_ms < self._next_ms and not self._has_found_member():
             return
         self._next_ms = now.mono_ms + LOOK_MS
         warnings, found = self._shared.warnings, dict(self._causes())
@@ -67,6 +68,12 @@ class SearchWarnings:
                     self._shared.outbox.notice(Level.WARNING, topic, reason=text)
                 warnings[topic] = text
 
+    def _has_found_member(self) -> bool:
+        """Whether a member lives although this node counts as alone. That does not wait for the
+        next look, or a status would say both."""
+        is_alone = ALONE in self._since_ms or UNMET in self._since_ms
+        return is_alone and bool(self._shared.members.alive())
+
     def _causes(self) -> Iterator[tuple[str, str]]:
         """Topic and text of each warning that has a cause now."""
         refusing = [each for each in self._table.greetings if each.state == _OTHER_COOKIE]
@@ -74,7 +81,7 @@ class SearchWarnings:
             missing = self._book.missing()
             if missing:
                 yield (
-                    "alone",
+                    ALONE,
                     f"this node is alone: {_listed(missing)} cannot be reached. Look at the "
                     "network, and whether parkingd runs there; `parkingd-ctl discover` shows what "
                     "was tried. `parkingd-ctl members forget NAME` is for a machine that is gone "
