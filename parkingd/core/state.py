@@ -329,6 +329,11 @@ class LotState:
 
     # --- root ----------------------------------------------------------------------------
 
+    def is_root_comparable(self) -> bool:
+        """Whether every sound copy with the same events has this root. It may not if an event of a
+        later version is kept unread here, or an erased stay has come ahead of its register."""
+        return self.unknown.is_root_whole and not self.stays.awaits_erasure()
+
     def root(self) -> bytes:
         """16 bytes: hash of live stays, founding, settings and greatest claims."""
         of = self.stays.stays_sum, self.small.digest()

@@ -863,6 +863,11 @@ class Stays:
         if keys:
             self.erase({key: 0 for key in keys if is_erased(key)})
 
+    def awaits_erasure(self) -> bool:
+        """Whether a car is inside under an erased key whose register has not arrived. Another node
+        with the same events may still have the plate."""
+        return any(not time and self.visible(key) for key, time in self.erased.items())
+
     # --- exit marks that have done their work --------------------------------------------
 
     def oldest_marks(
@@ -938,6 +943,12 @@ class Stays:
         if entry is None and (plate := self._packed.plate_of(cause)) is not None:
             entry = self._entry(plate)
         return _listed(entry)
+
+    def shared_causes(self) -> list[bytes]:
+        """The causes that have made several stays. All but one of such stays are hidden."""
+        if self.visible_count == self.stay_count:
+            return []
+        return [cause for cause, entry in self._by_cause.items() if not isinstance(entry[0], int)]
 
     # --- counters that follow every change -----------------------------------------------
 

@@ -103,7 +103,7 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
                 if has_just_read:
                     parts.rereads.on_entered(event, now)
                 if body.flags & FLAG_REDATED:
-                    parts.redating.on_entered(event)
+                    parts.redating.corrected.on_entered(event)
             elif isinstance(body, Correction):
                 parts.shared.dating.take_over((event.origin, event.seq), body.covers)
             elif isinstance(body, Claim):
@@ -174,6 +174,7 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
         else:
             parts.shared.journal.joined(member, now)
             parts.claims.on_snapshot_joined()
+            parts.redating.corrected.look_at_all()
             parts.meeting.look(now)
             parts.replication.snapshot_joined()
             parts.replication.pull_soon(member)

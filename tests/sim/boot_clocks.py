@@ -10,8 +10,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from parkingd.core.events import Correction, Event
-from parkingd.core.ids import Dot
+from parkingd.core.causal import CausalContext
+from parkingd.core.events import FLAG_REDATED, Correction, Enter, Event
+from parkingd.core.ids import Dot, HybridTime
 from tests.sim.clock import EPOCH_MS
 from tests.sim.history import covers_of
 from tests.sim.options import FAULTS_MS
@@ -92,6 +93,28 @@ class BootClocks:
             self._never_mended.add(dot)
         elif abs(off_ms) > OFF_MS:
             self._misdated.setdefault(owner, {})[dot] = plate
+
+    def is_doubted(self, plate: str, context: CausalContext) -> bool:
+        """Whether a stay of this plate may keep a wrong time, in a healed record with this context.
+        It does so too if the mend of its entry was lost with the only disk that had it."""
+        history = self._cluster.checkers.history
+        causes = {
+            stay.cause
+            for stay in history.stays.get(plate, ())
+            if history.is_open(context, stay) and self._is_off(stay.time)
+        }
+        lost = (
+            history.events[peer.origin, peer.seq].body
+            for cause in causes
+            for peer in history.by_cause[cause]
+            if not context.contains(peer.origin, peer.seq)
+        )
+        is_lost = any(isinstance(it, Enter) and it.flags & FLAG_REDATED for it in lost)
+        return is_lost or plate in self.doubted
+
+    def _is_off(self, time: HybridTime) -> bool:
+        """Whether no right clock has shown this time in this run."""
+        return not -OFF_MS <= (time >> 16) - EPOCH_MS <= self._cluster.time_ms + OFF_MS
 
     def died(self, machine: Machine, *, goes_on: bool) -> None:
         """Its process has ended. ``goes_on``: the next one can mend what this one has recorded. But

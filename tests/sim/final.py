@@ -110,7 +110,7 @@ def audit_roots(cluster: Cluster) -> None:
         node = machine.node
         if node is None or node.lot is None or node.state.context.has_intervals():
             continue
-        if is_joining(node):
+        if is_joining(node) or not node.state.is_root_comparable():
             continue
         vector = node.state.context.vector
         key = tuple(sorted((origin, upto) for origin, upto in vector.items() if upto))
@@ -198,7 +198,7 @@ class Judge:
         if not car.events:
             return
         last = car.events[-1]
-        if car.plate in self.cluster.boot_clocks.doubted:
+        if self.cluster.boot_clocks.is_doubted(car.plate, node.state.context):
             return
         if self.cluster.options.late_requests and any(e.is_given_up for e in car.events[:-1]):
             return  # A node that went on may have admitted it when nobody stood at the gate.

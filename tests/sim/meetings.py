@@ -48,10 +48,14 @@ class Meetings:
     def _weigh(self) -> None:
         """The groups are about to meet."""
         records = [record for group in (0, 1) if (record := self._record(group)) is not None]
-        if len(records) == 2:
+        # A disk that was cloned across the cut may have made the two records one already.
+        if len(records) == 2 and len(set(self._lots())) > 1:
             smaller, larger = sorted(records)
             if larger.names > smaller.names and smaller.events < LIKE * larger.events:
                 self._spaces, self._defended_by = larger.spaces, larger.nodes
+
+    def _lots(self) -> list[bytes | None]:
+        return [machine.node.lot for machine in self._cluster.machines if machine.node]
 
     def died(self, machine: Machine) -> None:
         """A process ends."""

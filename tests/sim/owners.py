@@ -362,7 +362,7 @@ class Owners:
                 owners = [index for index in self._owners(gate) if index in view.members]
                 if len(owners) == 1:
                     continue
-                if owners or not self._is_owner_heard(view, gate):
+                if owners or not (self._is_owner_heard(view, gate) or self._is_witness_deaf(view)):
                     odd[view, gate] = self._still_odd(view, gate, owners)
         self._odd = odd
         self._acquaintances.look()
@@ -399,6 +399,19 @@ class Owners:
                 known = machine.node._membership._strangers.get(name, incarnation)
                 now = machine.clock.now(self._cluster.time_ms)
                 if known is not None and has_asked(known, now):
+                    return True
+        return False
+
+    def _is_witness_deaf(self, view: NodeContext) -> bool:
+        """A node of the view hears a member that has no lot yet, and this member does not hear the
+        node. The member is a witness, and confirms no suspicion that it does not know."""
+        cluster = self._cluster
+        for index in view.members:
+            node = cluster.machines[index].node
+            assert node is not None
+            for member in node._shared.members.alive():
+                there = cluster.at_host(member.address.host) if member.lot is None else None
+                if there is not None and cluster.network.is_cut(index, there.index):
                     return True
         return False
 

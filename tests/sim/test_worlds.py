@@ -72,8 +72,11 @@ def test_a_fault_that_only_a_world_shows_is_caught(plant: str) -> None:
         pytest.param("lots", 721101, id="a node has overheard events before the first hello"),
         pytest.param("copies", 722052, id="no join is minted under an id that is given up"),
         pytest.param("copies", 720166, id="a disk is full before it has the level of a new id"),
+        pytest.param("lots,copies,clocks", 902032, id="a clone has joined two records early"),
+        pytest.param("lots,copies,clocks", 902115, id="a witness without a lot is deaf"),
+        pytest.param("late-requests,disks,addresses", 903054, id="a mend is lost with its disk"),
     ],
 )
 def test_a_seed_that_once_failed_in_a_world_passes(world, seed):
-    result = command.Task(seed, None, (world,)).play()
+    result = command.Task(seed, None, tuple(world.split(","))).play()
     assert result.code == 0, result.text

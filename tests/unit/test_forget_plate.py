@@ -29,7 +29,9 @@ from parkingd.protocol.api.outcomes import (
     Failure,
     ImportResult,
 )
+from parkingd.protocol.wire.messages import Delta
 from tests.unit.scripted import WALL_MS, Box, Stage
+from tests.unit.watching import warnings
 
 CAME, LEFT, AGAIN = b"c" * 16, b"l" * 16, b"a" * 16
 
@@ -102,6 +104,31 @@ def test_a_member_that_is_away_forgets_the_plate_when_it_is_back() -> None:
         assert not traces(box)
         assert not box.shown("KA314")
     assert len(roots(a, b, c)) == 1
+
+
+def test_an_erased_stay_that_arrives_ahead_of_its_register_is_no_damage() -> None:
+    """The node that forgot the plate passes on an old entry, and is cut off before its own events
+    follow."""
+    stage = Stage()
+    a, b, c = stage.found("a", "b", "c", gates=1)
+    stage.cut("a")
+    stage.cut("c")
+    dot = a.track("KA314", CAME)
+    stage.pass_ms(1_000)
+    forget(c)
+    c.give(a, dot)
+    delta = Delta(tuple(c.node._shared.replica.runs_of(*dot, dot[1])))
+    b.receive(c.sender(None), delta)
+    c.stop()
+    stage.heal()
+    stage.pass_ms(30_000)
+    assert a.node.state.context == b.node.state.context
+    assert len(roots(a, b)) == 2
+    assert "damaged" not in warnings(a) + warnings(b)
+    c.start(knows=["a"])
+    stage.pass_ms(6_000)
+    assert len(roots(a, b, c)) == 1
+    assert b.node._shared.replica.shown_root() is not None
 
 
 def test_a_clock_that_was_behind_when_the_plate_was_forgotten_makes_up_for_it() -> None:

@@ -6,6 +6,7 @@ from dataclasses import replace
 
 import pytest
 
+from parkingd.core.redating import entry_anew
 from parkingd.core.stays import stay_since_ms
 from parkingd.protocol.api.commands import (
     Correct,
@@ -37,12 +38,12 @@ def since_ms(box: Box, plate: str) -> int:
 
 
 def wrong_from_boot(
-    stage: Stage, skew_ms: int, *, running_ms: int = 0, boot: str = ""
+    stage: Stage, skew_ms: int, *, running_ms: int = 0, **settings: object
 ) -> tuple[Box, Box]:
     """A node that has run for a while, and a new machine out of its reach whose clock is wrong."""
     (a,) = stage.found("a", gates=1)
     stage.pass_ms(running_ms)
-    b = stage.box("b", 2, gates=1, boot=boot)
+    b = stage.box("b", 2, gates=1, **settings)
     stage.cut("b")
     b.skew_ms = skew_ms
     b.start(knows=["a"])
@@ -286,6 +287,67 @@ def test_a_plate_that_another_node_corrects_gets_the_right_time_with_its_entry(
     stage.pass_ms(10_000)
     stage.heal()
     stage.pass_ms(20_000)
+    for box in (a, b):
+        assert abs(since_ms(box, "KA9") - came_ms) < 1_000
+
+
+def corrected_out_of_reach(skew_ms: int, **settings: object) -> tuple[Stage, Box, Box, int]:
+    """A car came in at b by a wrong clock. Then a was cut off, and has corrected the plate. Returns
+    the stage, both nodes, and the right time of the entry."""
+    stage = Stage()
+    a, b = wrong_from_boot(stage, skew_ms, running_ms=60_000, **settings)
+    came_ms = wall_ms(stage)
+    b.track("KB1", REQUEST)
+    stage.heal()
+    while not a.shown("KB1"):
+        stage.pass_ms(10)
+    stage.cut("a")
+    a.ask(Correct("KB1", "KA9", None), Change)
+    b.skew_ms = 0
+    stage.pass_ms(10_000)
+    assert abs(since_ms(b, "KB1") - came_ms) < 1_000 < abs(since_ms(a, "KA9") - came_ms)
+    return stage, a, b, came_ms
+
+
+@pytest.mark.parametrize("skew_ms", [HOUR_MS, -HOUR_MS])
+@pytest.mark.parametrize("is_corrected_twice", [False, True])
+@pytest.mark.parametrize("way", ["snapshot", "new id", "restart"])
+def test_a_corrected_plate_gets_the_right_time_however_its_node_hears_of_it(
+    skew_ms: int, is_corrected_twice: bool, way: str
+) -> None:
+    stage, a, b, came_ms = corrected_out_of_reach(skew_ms, log_events_max=20)
+    if is_corrected_twice:
+        b.ask(Correct("KB1", "KA9", None), Change)
+    if way == "snapshot":
+        for number in range(50):
+            b.track(f"OTHER{number}")
+        stage.pass_ms(2_000)
+    elif way == "new id":
+        a.start()
+        stage.pass_ms(5_000)
+    else:  # The node has the right entry on its disk, and ends before it has looked at it.
+        a.give(b, *sorted(b.minted))
+        a.start()
+    meet(stage)
+    assert a.heard("snapshot_joined") or way != "snapshot"
+    for box in (a, b):
+        assert abs(since_ms(box, "KA9") - came_ms) < 1_000
+
+
+def test_a_corrected_plate_follows_the_last_of_two_times_that_arrive_together() -> None:
+    """The node of the entry has believed a wrong clock for some seconds."""
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=1)
+    came_ms = wall_ms(stage)
+    b.track("KB1", REQUEST)
+    stage.cut("a")
+    a.ask(Correct("KB1", "KA9", None), Change)
+    for skew_ms in (HOUR_MS, 0):
+        replica = b.node._shared.replica
+        (stay,) = replica.state.stays.visible("KB1")
+        replica.mint_at(entry_anew(stay), came_ms - skew_ms << 16)
+        b.tick()
+    meet(stage)
     for box in (a, b):
         assert abs(since_ms(box, "KA9") - came_ms) < 1_000
 

@@ -409,8 +409,8 @@ class Replica:
 
     def shown_root(self) -> bytes | None:
         """The root that belongs to `shown_context`; None while the state has more than is shown, or
-        lacks what an unknown event does to the root."""
-        is_shown = self.durable_seq == self.own_seq and self.state.unknown.is_root_whole
+        may differ from a sound copy with the same events."""
+        is_shown = self.durable_seq == self.own_seq and self.state.is_root_comparable()
         return self.state.root() if is_shown else None
 
     def own_runs(self, first: int, last: int) -> list[Run]:

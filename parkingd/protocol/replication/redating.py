@@ -11,17 +11,17 @@ from collections import deque
 from collections.abc import Callable
 from typing import Final, cast
 
-from parkingd.core.events import FLAG_REDATED, Enter, Event
-from parkingd.core.hybrid import COUNTER_BITS, physical_ms
+from parkingd.core.hybrid import physical_ms
 from parkingd.core.ids import Dot, HybridTime, Now
 from parkingd.core.records import STAY_FIELDS, Mark, Stay, dot_of, time_of
 from parkingd.core.redating import entry_anew, exit_anew
-from parkingd.core.stays import is_corrected, stay_since_ms
+from parkingd.core.stays import is_corrected
 from parkingd.protocol.base.dating import Period
 from parkingd.protocol.base.entries import time_told
 from parkingd.protocol.base.node_context import NodeContext
 from parkingd.protocol.base.wall_clock import STEADY_MS
 from parkingd.protocol.effects import MovedLines
+from parkingd.protocol.replication.corrected_times import CorrectedTimes
 
 SETTLED_MS: Final = 2_000
 """A clock that was set is believed when it has not been set again for this long. Half: a time
@@ -53,8 +53,7 @@ class Redating:
         self._by_clock: dict[Dot, HybridTime] = {}
         """Events that were recorded anew at a time that was told -> the time that the clock gave
         them. That clock may turn out to be wrong as well."""
-        self._corrected: list[tuple[Stay, HybridTime]] = []
-        """Own corrections of entries that were recorded anew meanwhile, with the right times."""
+        self.corrected = CorrectedTimes(shared)
 
     def tick(self, now: Now) -> int:
         """Record anew what has a wrong time; returns how many events. To be called each second."""
@@ -64,6 +63,7 @@ class Redating:
         if self._settled_ms is None or abs(offset_ms - self._offset_ms) > spread_ms:
             self._settled_ms = now.mono_ms
             self._offset_ms = offset_ms
+            self.corrected.look_at_all()
         if now.mono_ms - self._settled_ms < SETTLED_MS or shared.clock.is_guess(now):
             return 0
         if now.mono_ms - self._settled_ms >= (SURE_MS if shared.clock.is_agreed else STEADY_MS):
@@ -71,8 +71,7 @@ class Redating:
         if not self._may_mint(now):
             return 0
         self._find(offset_ms)
-        count = sum([self._follow(stay, time) for stay, time in self._corrected])
-        self._corrected.clear()
+        count = self.corrected.follow(now)
         while self._waiting and count < SLICE_MAX:
             record, period = self._waiting.popleft()
             count += self._record_anew(record, period, offset_ms - period.offset_ms)
@@ -142,28 +141,6 @@ class Redating:
         self._by_clock = {dot: times[dot] for dot in map(dot_of, records) if dot in times}
         dated = [(*it[:2], times.get(dot_of(it), time_of(it)), *it[3:]) for it in records]
         return cast("list[Stay | Mark]", dated)
-
-    def on_entered(self, event: Event) -> None:
-        """Another node has recorded an entry, perhaps anew. If this node has corrected the plate of
-        that entry meanwhile, the corrected stay gets the right time, too."""
-        assert isinstance(event.body, Enter)
-        if not event.body.flags & FLAG_REDATED or event.body.cause is None:
-            return
-        spread = self._shared.settings.clock_spread_ms_max << COUNTER_BITS
-        for stay in self._shared.replica.state.stays.stays_of_cause(event.body.cause):
-            is_own = stay[1] == self._shared.replica_id
-            if is_own and is_corrected(stay) and abs(event.time - time_of(stay)) > spread:
-                self._corrected.append((stay, event.time))
-
-    def _follow(self, stay: Stay, time: HybridTime) -> bool:
-        """Record a corrected stay anew, at the time of the entry that was corrected."""
-        replica = self._shared.replica
-        if not replica.state.stays.has(stay[3], dot_of(stay)):
-            return False
-        is_told = stay_since_ms(stay) != physical_ms(time_of(stay))
-        moved_ms = 0 if is_told else physical_ms(time) - physical_ms(time_of(stay))
-        replica.mint_at(entry_anew(stay, moved_ms), time)
-        return True
 
     def _record_anew(self, record: Stay | Mark, period: Period, moved_ms: int) -> bool:
         """False if the record was closed meanwhile, or has the right time."""
