@@ -287,10 +287,13 @@ class Node:
         if self._membership.heartbeat(member, beat, now):
             self._schedule.wake()
         self._kept_spaces.heard(member)
-        if member.lot is not None and member.lot == self._shared.replica.lot:
+        is_of_lot = member.lot is not None and member.lot == self._shared.replica.lot
+        # A member shows no lot until its disk has its new id. It may give gates up meanwhile.
+        if is_of_lot or (member.lot is None and not beat.gates):
             news = self._claims.on_heartbeat(member, now)
             if news is not None:
                 self._gates.on_heartbeat(news)
+        if is_of_lot:
             if beat.contested:
                 self._claims.disputes.on_heartbeat(member.name, beat.contested, now)
                 self._schedule.is_eventful = True

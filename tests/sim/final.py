@@ -60,6 +60,12 @@ def _unfinished(name: str, node: Node) -> str | None:
     return None
 
 
+def _conflicts(node: Node) -> set[str]:
+    """A plate counts as its erased key: a wrong clock may have erased more at one node."""
+    stays = node.state.stays
+    return set(map(stays.place_of, stays.conflicts))
+
+
 def _difference(name: str, node: Node, first_name: str, first: Node) -> str | None:
     if node.lot != first.lot:
         return f"{name} has lot {_lot_text(node.lot)}, {first_name} {_lot_text(first.lot)}"
@@ -71,7 +77,7 @@ def _difference(name: str, node: Node, first_name: str, first: Node) -> str | No
         return f"{name} counts {node.state.stays.visible_count}, not as {first_name}"
     if node.state.inside != first.state.inside:
         return f"{name} says that {node.state.inside} cars are inside, and {first_name} does not"
-    if node.state.stays.conflicts.keys() != first.state.stays.conflicts.keys():
+    if _conflicts(node) != _conflicts(first):
         return f"{name} lists other conflicts than {first_name}"
     return None
 

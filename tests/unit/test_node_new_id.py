@@ -10,6 +10,7 @@ from parkingd.protocol.api.outcomes import Entry
 from parkingd.protocol.wire.messages import Delta, Heartbeat, Pull, PullReply, let_go
 from tests.unit.scripted import Box, Stage
 from tests.unit.test_admission import ask_in, decision, enter, fill, gate_of
+from tests.unit.test_gates import mend_disk, serves
 
 
 def renew(box: Box, by: Box) -> None:
@@ -28,6 +29,18 @@ def test_heartbeats_name_the_gates_that_were_claimed_under_the_old_id() -> None:
     stage.pass_ms(1_000)
     assert len(named) == 4
     assert a.has_sent(Heartbeat)[-1].gates == named
+
+
+def test_a_node_whose_disk_fails_before_it_has_the_new_id_gives_its_gates_up() -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=4)
+    a.disk.fail("disk full")
+    renew(a, b)
+    stage.pass_ms(4_000)
+    assert len(serves(b)) == 4
+    mend_disk(a)
+    stage.pass_ms(10_000)
+    assert len(serves(a)) == len(serves(b)) == 2
 
 
 @pytest.mark.parametrize("kind", [Heartbeat, Pull])

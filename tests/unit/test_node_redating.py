@@ -291,6 +291,27 @@ def test_a_plate_that_another_node_corrects_gets_the_right_time_with_its_entry(
         assert abs(since_ms(box, "KA9") - came_ms) < 1_000
 
 
+def test_what_a_disk_that_was_set_back_gets_from_members_keeps_its_time() -> None:
+    """The machine starts in 1970. The exit has the old id of its node, but is of an earlier run."""
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=1)
+    b.track("KB1")
+    older = b.disk.snapshot()
+    stage.pass_ms(2_000)
+    b.exit("KB1")
+    stage.pass_ms(20_000)
+    came = a.track("KB1")
+    stage.pass_ms(20_000)
+    b.stop()
+    b.disk.restore(older, noticed=False)
+    stage.cut("b")
+    b.skew_ms = HOUR_MS - WALL_MS
+    b.start(knows=["a"])
+    stage.pass_ms(5_000)
+    meet(stage)
+    assert a.shown("KB1") == b.shown("KB1") == {came}
+
+
 def corrected_out_of_reach(skew_ms: int, **settings: object) -> tuple[Stage, Box, Box, int]:
     """A car came in at b by a wrong clock. Then a was cut off, and has corrected the plate. Returns
     the stage, both nodes, and the right time of the entry."""

@@ -115,6 +115,18 @@ class Dating:
         del self.periods[:-PERIODS_MAX]
         self.save()
 
+    def renewed(self, before: ReplicaId, head: int) -> None:
+        """The node has taken a new id, and ``head`` was its last event under the id ``before``.
+        The periods after that event pass to the new id: a disk that was set back gets later events
+        of the old id from members, and no clock of this run has dated those."""
+        self.periods = [
+            it._replace(replica=self._replica.id, first=1)
+            if it.replica == before and it.first > head and it not in self.moved
+            else it
+            for it in self.periods
+        ]
+        self.save()
+
     @property
     def dated_since_ms(self) -> int:
         """Since when the monotonic clock dates what this node records, by the wall time that is

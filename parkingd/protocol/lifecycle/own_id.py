@@ -97,8 +97,9 @@ class OwnId:
             return False
         if shared.outbox.outgoing:
             return False
-        before = shared.replica_id
+        before, head = shared.replica_id, shared.replica.own_seq
         shared.replica.renew(make_later_replica_id(before, shared.physical_ms(now), shared.rng))
+        shared.dating.renewed(before, head)
         shared.outbox.notice(
             Level.WARNING if self._given_up in (HELD_ELSEWHERE, RUNS_TWICE) else Level.INFO,
             "replica_renewed",
