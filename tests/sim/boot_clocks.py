@@ -116,9 +116,10 @@ class BootClocks:
         """Whether no right clock has shown this time in this run."""
         return not -OFF_MS <= (time >> 16) - EPOCH_MS <= self._cluster.time_ms + OFF_MS
 
-    def died(self, machine: Machine, *, goes_on: bool) -> None:
+    def died(self, machine: Machine, *, goes_on: bool, is_guess: bool) -> None:
         """Its process has ended. ``goes_on``: the next one can mend what this one has recorded. But
-        it does not know which times a list or a correction had told."""
+        it does not know which times a list or a correction had told. ``is_guess``: the node was
+        alone, and went by its record and not by its clock."""
         cluster = self._cluster
         options = cluster.options
         for mend, old, plate in self._mends.pop(machine.index, ()):
@@ -129,6 +130,6 @@ class BootClocks:
             return
         misdated = self._misdated.pop(machine.index, {})
         had_time = cluster.time_ms >= machine.awake_ms + MEND_MS and self._are_long_right()
-        if not had_time or machine.is_hampered(cluster.time_ms):
+        if is_guess or not had_time or machine.is_hampered(cluster.time_ms):
             self.doubted.update(misdated.values())
             self._never_mended.update(misdated)

@@ -234,12 +234,14 @@ class Cluster:
 
     def _close(self, machine: Machine, *, goes_on: bool) -> None:
         """``goes_on``: the machine runs on, and its disk is kept."""
+        assert machine.node is not None
+        is_guess = machine.node._shared.clock.is_guess(machine.clock.now(self.time_ms))
         machine.node = None
         machine.process += 1
         machine.inbox.clear()
         machine.paused = False
         self.checkers.died(machine)
-        self.boot_clocks.died(machine, goes_on=goes_on)
+        self.boot_clocks.died(machine, goes_on=goes_on, is_guess=is_guess)
 
     def _end(self, machine: Machine, end: Stop) -> None:
         """The node asked to be ended: drain its disk and close it."""

@@ -6,6 +6,8 @@ from dataclasses import replace
 
 import pytest
 
+from parkingd.core.levels import FIRST_LEVEL
+from parkingd.core.records import marked_at
 from parkingd.core.redating import entry_anew
 from parkingd.core.stays import stay_since_ms
 from parkingd.protocol.api.commands import (
@@ -14,10 +16,12 @@ from parkingd.protocol.api.commands import (
     ImportRows,
     ReadUnmatched,
     RecordExit,
+    Remove,
     SetSpaces,
     Track,
 )
 from parkingd.protocol.api.outcomes import Change, Entry, Exit, ImportResult, UnmatchedList
+from parkingd.protocol.base.node_context import NodeContext
 from parkingd.protocol.requests.recording import LATE_MS
 from tests.unit.scripted import WALL_MS, Box, Stage
 
@@ -310,6 +314,35 @@ def test_what_a_disk_that_was_set_back_gets_from_members_keeps_its_time() -> Non
     stage.pass_ms(5_000)
     meet(stage)
     assert a.shown("KB1") == b.shown("KB1") == {came}
+
+
+@pytest.mark.parametrize("skew_ms", [TEN_YEARS_MS, -HOUR_MS])
+def test_a_plate_that_is_corrected_beside_an_old_member_keeps_the_time_of_its_car(
+    skew_ms: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """The clock has just been put right, and the entry has not been recorded anew yet."""
+    monkeypatch.setattr(NodeContext, "common_level", lambda _: FIRST_LEVEL)
+    stage = Stage()
+    _, b = wrong_from_boot(stage, skew_ms)
+    came_ms = wall_ms(stage)
+    b.track("KB1")
+    b.skew_ms = 0
+    stage.pass_ms(1_000)
+    b.ask(Correct("KB1", "KA9", None), Change)
+    stage.pass_ms(10_000)
+    assert abs(since_ms(b, "KA9") - came_ms) < 1_000
+
+
+def test_a_removal_by_a_clock_that_was_behind_is_remembered_as_of_its_right_time() -> None:
+    """Else its mark goes at once, and no longer hides the same request in another record."""
+    stage = Stage()
+    _, b = wrong_from_boot(stage, -TEN_YEARS_MS)
+    b.track("KB1", REQUEST)
+    b.ask(Remove("KB1", None, None), Change)
+    b.skew_ms = 0
+    stage.pass_ms(5_000)
+    marks = [mark for mark in b.node.state.stays.marks_of("KB1") if REQUEST in mark[6]]
+    assert abs((max(map(marked_at, marks)) >> 16) - wall_ms(stage)) <= 5_000
 
 
 def corrected_out_of_reach(skew_ms: int, **settings: object) -> tuple[Stage, Box, Box, int]:

@@ -19,6 +19,7 @@ from typing import Final, NamedTuple, cast
 from parkingd.core.hybrid import AHEAD_MS_MAX, physical_ms
 from parkingd.core.ids import SEQ_MAX, Dot, Now, ReplicaId
 from parkingd.core.records import MARK_FIELDS, STAY_FIELDS, Mark, Record, Stay, dot_of, time_of
+from parkingd.core.stays import is_of_list, stay_since_ms
 from parkingd.protocol.base.replica import Replica
 
 STEP_MS_MIN: Final = 1_000
@@ -198,7 +199,7 @@ class Dating:
         ]
         if not places:
             return None
-        if dot in self.asked:
+        if dot in self.asked or not time_of(record):  # The mark of a removal has no time.
             return self.periods[places[-1]]
         began_ms = self.periods[0].since_ms
         for place in range(places[-1], -1, -1):
@@ -209,6 +210,17 @@ class Dating:
             if began_ms - STEP_MS_MIN <= mono_ms <= ended_ms + AHEAD_MS_MAX:
                 return period
         return None
+
+    def since_ms(self, stay: Stay) -> int:
+        """When this car came by the wall time that is believed now, also if an earlier clock of
+        this run has dated the stay and it has not been recorded anew yet."""
+        since_ms, period = stay_since_ms(stay), self.of(stay)
+        if period is None or period.is_sure or is_of_list(stay):
+            return since_ms
+        moved_ms = self.periods[-1].offset_ms - period.offset_ms
+        is_by_clock = since_ms >= period.since_ms + period.offset_ms
+        is_wrong = is_by_clock and abs(moved_ms) > AHEAD_MS_MAX
+        return max(0, since_ms + moved_ms) if is_wrong else since_ms
 
     def unsure(self) -> Iterator[tuple[Period, int]]:
         """Earlier periods whose time may have been wrong, each with its last line."""

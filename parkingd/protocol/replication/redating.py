@@ -11,6 +11,7 @@ from collections import deque
 from collections.abc import Callable
 from typing import Final, cast
 
+from parkingd.core.events import Removal
 from parkingd.core.hybrid import physical_ms
 from parkingd.core.ids import Dot, HybridTime, Now
 from parkingd.core.records import STAY_FIELDS, Mark, Stay, dot_of, time_of
@@ -74,7 +75,11 @@ class Redating:
         count = self.corrected.follow(now)
         while self._waiting and count < SLICE_MAX:
             record, period = self._waiting.popleft()
-            count += self._record_anew(record, period, offset_ms - period.offset_ms)
+            if time_of(record):
+                count += self._record_anew(record, period, offset_ms - period.offset_ms)
+            else:
+                self._remove_anew(cast("Mark", record), now)
+                count += 1
         if count:
             shared.dating.save()
         return count
@@ -106,10 +111,12 @@ class Redating:
         told = shared.replica.told
         found: list[tuple[Stay | Mark, Period]] = []
         for record in records:
-            if not time_of(record):
-                continue  # A removal left a mark without a time.
             period = shared.dating.of(record)
             if period is None:
+                continue
+            if not time_of(record):  # The mark of a removal matters only by when it goes.
+                if period in wrong and period.offset_ms < offset_ms:
+                    found.append((record, period))
                 continue
             is_earlier = time_of(record) >> 16 < period.since_ms + period.offset_ms
             is_by_clock = any(dot_of(record) in dots for dots in (self._moved, told, asked))
@@ -141,6 +148,12 @@ class Redating:
         self._by_clock = {dot: times[dot] for dot in map(dot_of, records) if dot in times}
         dated = [(*it[:2], times.get(dot_of(it), time_of(it)), *it[3:]) for it in records]
         return cast("list[Stay | Mark]", dated)
+
+    def _remove_anew(self, mark: Mark, now: Now) -> None:
+        """A clock that was behind has dated this mark of a removal, so the mark would go too early.
+        A new mark closes the same requests."""
+        shared = self._shared
+        shared.replica.mint(Removal(mark[3], None, (), mark[6]), shared.physical_ms(now))
 
     def _record_anew(self, record: Stay | Mark, period: Period, moved_ms: int) -> bool:
         """False if the record was closed meanwhile, or has the right time."""

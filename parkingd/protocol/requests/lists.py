@@ -14,7 +14,7 @@ from parkingd.core.events import FLAG_IMPORTED, Enter
 from parkingd.core.hybrid import AHEAD_MS_MAX, COUNTER_BITS
 from parkingd.core.ids import HybridTime, Now
 from parkingd.core.plates import UNREAD_WORDS, unreadable_key
-from parkingd.core.records import time_of
+from parkingd.core.records import is_of_removal, time_of
 from parkingd.core.stays import VERB_EXIT, VERB_IMPORT, is_of_list
 from parkingd.protocol.api.commands import ImportRow, ImportRows
 from parkingd.protocol.api.outcomes import Failure, ImportResult, RowFailure
@@ -120,7 +120,8 @@ class Lists:
         if is_to_come and self._has_left_since(plate, since_ms, physical_ms):
             return False
         is_doubtful = since_ms >= self._doubtful_ms
-        if is_doubtful and any(map(self._shared.dating.of, stays.marks_of(plate))):
+        exits = (mark for mark in stays.marks_of(plate) if not is_of_removal(mark))
+        if is_doubtful and any(map(self._shared.dating.of, exits)):
             return False
         if row.since_ms is not None and row.since_ms < known_since_ms:
             return WARNING_TOO_OLD

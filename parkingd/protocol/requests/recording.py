@@ -283,7 +283,9 @@ class Recording:
             event = shared.replica.mint_at(body, time_of(stay))
             shared.dating.take_over((event.origin, event.seq), (dot_of(stay),))
         else:
-            event = shared.replica.mint(body, shared.physical_ms(now))
+            physical_ms = shared.physical_ms(now)
+            body = body._replace(since=shared.dating.since_ms(stay))
+            event = shared.replica.mint(body, physical_ms)
         left_later = stays.latest_mark_time(new) >> 16 > stay_since_ms(stay)
         warnings = (WARNING_LEFT_LATER,) if left_later else ()
         return Change(closed, ((event.origin, event.seq),), warnings, f"{old} is now {new}")
