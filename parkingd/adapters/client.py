@@ -61,6 +61,9 @@ START_POLL_S: Final = 0.01
 START_WAIT_S_MAX: Final = 2.0
 """A daemon takes its lock a moment before it binds its socket."""
 
+RECEIVE_FRAMES_MAX: Final = 16
+"""`is_usable` reads at most about so many pages ahead; more wait in the daemon."""
+
 PATH_BYTES_MAX: Final = 107 if sys.platform == "linux" else 103
 """The longest path to which the system connects a socket."""
 
@@ -122,8 +125,9 @@ class ControlClient:
 
     def is_usable(self) -> bool:
         """False when the daemon that this connection was made to has ended."""
-        while self._connection.exchange(0):
-            pass  # The end of a connection comes after its last answers.
+        for _ in range(RECEIVE_FRAMES_MAX):  # The end of a connection comes after its answers.
+            if not self._connection.exchange(0):
+                break
         return not self._connection.has_ended
 
     def send(

@@ -110,6 +110,7 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
                 parts.gates.on_claim(body)
                 parts.entering.has_news = True
             elif isinstance(body, Setting):
+                parts.meeting.on_setting(event, now)
                 has_setting = True
         if has_setting:
             parts.meeting.look(now)

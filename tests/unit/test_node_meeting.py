@@ -140,3 +140,33 @@ def test_what_a_member_sets_under_a_new_id_after_a_meeting_is_no_value_of_anothe
     stage.release()
     stage.pass_ms(5_000)
     assert {settings(box)[0] for box in boxes} == {450}
+
+
+@pytest.mark.parametrize("is_set_before", [False, True])
+@pytest.mark.parametrize("configured", [400, 50])
+def test_a_meeting_undoes_nothing_that_a_member_has_set_behind_a_cut(
+    is_set_before: bool, configured: int
+) -> None:
+    """An empty machine meets two lanes, which keep the last values that they know."""
+    stage = Stage()
+    *near, far = car_park(stage)
+    if is_set_before:
+        far.ask(SetSpaces(426, None), Change)
+    stage.cut(far.name)
+    stage.pass_ms(3_000)
+    far.ask(SetSpaces(756, None), Change)
+    new = stage.box("new", 90, spaces=configured).start()
+    new.node._shared.configured = frozenset({"spaces"})
+    stage.pass_ms(5_000)
+    new.observe(Candidate(near[0].address, "static", near[0].name))
+    stage.cut(far.name)
+    stage.pass_ms(5_000)
+    for number in range(20):
+        near[0].track(f"KB{number}")
+    assert settings(new)[0] == (426 if is_set_before else 400)
+    connect(stage)
+    stage.pass_ms(10_000)
+    assert {settings(box)[0] for box in (*near, far, new)} == {756}
+    minted = [len(box.minted) for box in stage.boxes.values()]
+    stage.pass_ms(20_000)
+    assert [len(box.minted) for box in stage.boxes.values()] == minted, "no node writes for ever"

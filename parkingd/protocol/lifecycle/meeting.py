@@ -17,6 +17,8 @@ from collections.abc import Callable
 from typing import Final, NamedTuple
 
 from parkingd.core.causal import CausalContext
+from parkingd.core.events import Event, Setting
+from parkingd.core.hybrid import physical_ms
 from parkingd.core.ids import Dot, Now, ReplicaId
 from parkingd.core.lot import founder_of
 from parkingd.core.meeting import Source, Weight, Wish, holds, is_missed
@@ -27,6 +29,7 @@ from parkingd.core.meeting_notes import (
     Keys,
     held,
     keys_of,
+    read,
     weight_of,
     write,
 )
@@ -115,6 +118,10 @@ class Apart:
         is_member = join is not None and join.name in stranger.members
         return None if is_member and set_ms >= self._began_ms else stranger
 
+    def is_own(self, replica: ReplicaId) -> bool:
+        """Whether this replica had recorded more than its join in the own record."""
+        return self.context.upto(replica) > 1
+
     def wish_of(self, it: Held, behind: Weight) -> Wish:
         """Registers as the wish of the record that wrote them."""
         by = self._never_set.by
@@ -173,6 +180,27 @@ class Meeting:
             if now.mono_ms - apart.since_ms >= lasts_ms:
                 self._apart = None
         return self._apart
+
+    def on_setting(self, event: Event, now: Now) -> None:
+        """A setting of another node has arrived; to be called before `look`.
+
+        A member may have typed it behind a cut, before the meeting. A write of the meeting has
+        replaced it then, although it is the latest wish of the own record.
+        """
+        assert isinstance(event.body, Setting)
+        apart, small = self._recent(now), self._shared.replica.state.small
+        if apart is None or not apart.is_own(event.origin):
+            return
+        key, note = event.body.key, read(event.body)
+        keys = next((keys for keys in keys_of(small) if key in keys), None)
+        is_typed = note.source is Source.TYPED and note.behind is None
+        if keys is None or not is_typed or small.setting_event(key) == event:
+            return
+        own = apart.wish(keys)
+        if physical_ms(event.time) >= own.set_ms or own.behind != apart.weight:
+            values = dict(zip(keys, own.values, strict=True)) | {key: event.body.value}
+            typed = Held(tuple(values.values()), note, event.time, (event.origin, event.seq))
+            apart.adopt(keys, apart.wish_of(typed, apart.weight))
 
     def look(self, now: Now) -> None:
         """Events have arrived: compare every value that differs from the one this node knew."""
