@@ -23,21 +23,21 @@ The journal alone grows with the time, not with the lot. It has an index by time
 forgotten in time, a prefix of its lines but for those that came late.
 
 Rows are gathered in memory until a thousand of a table are waiting or the transaction ends, and
-written with *one* statement: see `statements`.
+written with *one* statement: see `statements`. A commit of one car is the exception: `one_car`.
 """
 
 from __future__ import annotations
 
 import os
 import sqlite3
-import struct
 import time
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from itertools import accumulate, pairwise, repeat
+from itertools import repeat
 from pathlib import Path
-from typing import Final, NamedTuple, TypeVar
+from typing import Final, NamedTuple, TypeVar, cast
 
+from parkingd.adapters.storage.columns import SIGN, pack_events, signed, unpack_events
 from parkingd.adapters.storage.counts_table import (
     META_COUNTED,
     Counts,
@@ -56,7 +56,8 @@ from parkingd.adapters.storage.journal_table import (
     move_lines,
     read_lines,
 )
-from parkingd.adapters.storage.statements import Value, insert_rows, room_for
+from parkingd.adapters.storage.one_car import is_of_one_car, write_one_car
+from parkingd.adapters.storage.statements import Value, insert_columns, insert_rows, room_for
 from parkingd.core.ids import ReplicaId
 from parkingd.errors import ConfigError
 from parkingd.protocol.effects import Occurrence, Persist
@@ -96,7 +97,6 @@ table or column. Not among them: full, busy, I/O error, no permission, which pas
 """
 
 _Item = TypeVar("_Item")
-_SIGN: Final = 1 << 63
 
 
 class Contents(NamedTuple):
@@ -122,37 +122,13 @@ def _inode(status: os.stat_result) -> tuple[int, int]:
     return status.st_dev, status.st_ino
 
 
-def _signed(replica: ReplicaId) -> int:
-    """SQLite's integers are signed: ids from 2**63 on are stored as negative numbers."""
-    return replica if replica < _SIGN else replica - 2 * _SIGN
-
-
-def pack_events(events: tuple[bytes, ...]) -> bytes:
-    """The number of events, the length of each (32 bit, big endian), then the events."""
-    count = len(events)
-    return struct.pack(f">{count + 1}I", count, *map(len, events)) + b"".join(events)
-
-
-def unpack_events(packed: bytes) -> list[bytes]:
-    """The inverse of `pack_events`. Raises sqlite3.DatabaseError: the row is damaged."""
-    try:
-        (count,) = struct.unpack_from(">I", packed)
-        lengths = struct.unpack_from(f">{count}I", packed, 4)
-    except struct.error as error:
-        raise sqlite3.DatabaseError("a run is malformed") from error
-    ends = list(accumulate(lengths, initial=4 + 4 * count))
-    if ends[-1] != len(packed):
-        raise sqlite3.DatabaseError("a run is malformed")
-    return [packed[start:end] for start, end in pairwise(ends)]
-
-
 class Database:
     """An open database file. Used by one thread at a time; every method raises sqlite3.Error."""
 
     def __init__(self, connection: sqlite3.Connection, path: Path, inode: tuple[int, int]) -> None:
         """``inode``: device and number of the file that was opened."""
         self._connection = connection
-        self._path = path
+        self._path = os.fspath(path)
         self._inode = inode
         variables = connection.getlimit(sqlite3.SQLITE_LIMIT_VARIABLE_NUMBER)
         self._rows_max = 1 << (min(4 * ROWS_WAITING_MAX, variables - 1) // 4).bit_length() - 1
@@ -164,6 +140,7 @@ class Database:
         self._pending_done: list[int] = []
         self._meta: dict[str, bytes] = {}
         self._lines: list[Occurrence] = []
+        self._is_any_waiting = False
         self.has_erased = False
         """The last commits have erased something that must not be left in the file: see `scrub`."""
         self.overdue_ms: int | None = None
@@ -223,7 +200,7 @@ class Database:
         rows = self._connection.execute
         records = rows("SELECT origin, seq, packed FROM record WHERE origin >= 0").fetchall()
         records.extend(
-            (origin + 2 * _SIGN, seq, packed)
+            (origin + 2 * SIGN, seq, packed)
             for origin, seq, packed in rows("SELECT * FROM record WHERE origin < 0")
         )
         meta = dict(rows("SELECT key, value FROM meta"))
@@ -244,7 +221,7 @@ class Database:
         runs are joined."""
         origin, first = -1, 0
         events: list[bytes] = []
-        for condition, shift in (("origin >= 0", 0), ("origin < 0", 2 * _SIGN)):
+        for condition, shift in (("origin >= 0", 0), ("origin < 0", 2 * SIGN)):
             for row_origin, row_first, row_last, packed in self._connection.execute(
                 f"SELECT * FROM run WHERE {condition} ORDER BY origin, first"
             ):
@@ -269,6 +246,13 @@ class Database:
         """Open a transaction."""
         self._connection.execute("BEGIN IMMEDIATE")
 
+    def apply_alone(self, batch: Persist) -> None:
+        """As `apply`, for the first batch of a transaction when no other batch is ready."""
+        if is_of_one_car(batch):
+            write_one_car(self._connection, batch)
+        else:
+            self.apply(batch)
+
     def apply(self, batch: Persist) -> None:
         """Add a batch to the open transaction, in the order of its fields."""
         if batch.wipe:
@@ -276,14 +260,14 @@ class Database:
             for table in ("run", "record", "request"):
                 self._connection.execute(f"DELETE FROM {table}")
         for run in batch.runs:
-            self._runs[_signed(run.origin), run.first] = (run.last, pack_events(run.events))
+            self._runs[signed(run.origin), run.first] = (run.last, pack_events(run.events))
         if batch.floors:
             self._write_runs()
             # Runs do not overlap: a run that ends at or below the floor begins there too, so that
             # the key finds it without looking at the rest of the log.
             self._connection.executemany(
                 "DELETE FROM run WHERE origin = ?1 AND first <= ?2 AND last <= ?2",
-                [(_signed(origin), seq) for origin, seq in batch.floors],
+                [(signed(origin), seq) for origin, seq in batch.floors],
             )
         if batch.rewritten:
             self._rewrite(batch.rewritten)
@@ -296,6 +280,7 @@ class Database:
         self._pending_done += batch.pending_done
         self._meta.update(batch.meta)
         self._apply_lines(batch)
+        self._is_any_waiting = True
         if len(self._runs) >= RUNS_WAITING_MAX:
             self._write_runs()
         if sum(map(len, self._records.values())) >= ROWS_WAITING_MAX:
@@ -307,6 +292,11 @@ class Database:
 
     def commit(self) -> None:
         """End the open transaction: everything applied is on the disk when this returns."""
+        if self._is_any_waiting:
+            self._write_waiting()
+        self._connection.execute("COMMIT")
+
+    def _write_waiting(self) -> None:
         if self._runs:
             self._write_runs()
         if self._records:
@@ -319,7 +309,6 @@ class Database:
             self._delete("pending WHERE n", [], self._pending_done)
         self._upsert("meta", list(self._meta.items()))
         self._forget_waiting(keep_meta=False)
-        self._connection.execute("COMMIT")
 
     def test_write(self) -> None:
         """Write something and wait until it is on the disk, in a transaction of its own."""
@@ -424,12 +413,13 @@ class Database:
         if not keep_meta:
             self._meta.clear()
             self._lines.clear()
+            self._is_any_waiting = False
 
     def _rewrite(self, events: Iterable[tuple[ReplicaId, int, bytes]]) -> None:
         """Give events of the log other bytes."""
         self._write_runs()
         for origin, seq, event in events:
-            key = _signed(origin)
+            key = signed(origin)
             found = self._connection.execute(
                 "SELECT first, last, events FROM run WHERE origin = ?1 AND first <= ?2"
                 " ORDER BY first DESC LIMIT 1",
@@ -448,12 +438,17 @@ class Database:
 
     def _write_records(self) -> None:
         for replica, records in self._records.items():
-            origin = _signed(replica)
-            kept = [(origin, seq, bytearray(p)) for seq, p in records.items() if p is not None]
-            self._upsert("record", kept)
-            if len(kept) < len(records):
+            origin = signed(replica)
+            if None in records.values():
                 dropped = [seq for seq, packed in records.items() if packed is None]
                 self._delete("record WHERE origin = ? AND seq", [origin], dropped)
+                for seq in dropped:
+                    del records[seq]
+            kept = cast("list[bytes]", list(records.values()))
+            rows = self._slices(list(records)), self._slices(kept)
+            for seqs, packed in zip(*rows, strict=True):
+                columns = seqs, map(bytearray, packed)
+                insert_columns(self._connection, "record", len(seqs), columns, "?, *", [origin])
         self._records.clear()
 
     def _write_requests(self) -> None:

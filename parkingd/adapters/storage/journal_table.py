@@ -13,6 +13,7 @@ from functools import lru_cache
 from operator import itemgetter
 from typing import Final, TypeAlias
 
+from parkingd.adapters.storage.columns import SIGN, signed
 from parkingd.adapters.storage.counts_table import (
     add_lines,
     count_lines,
@@ -61,7 +62,6 @@ LineRow: TypeAlias = tuple[Value, ...]
 _alike: Final = itemgetter(2, 5, 6, 8, 10)
 """Takes from a line or a row its type, member, replica, reason and detail."""
 _SHAPE: Final = "column1, column2, ?, column3, column4, ?, ?, column5, ?, column6, ?"
-_SIGN: Final = 1 << 63
 
 
 @dataclass(frozen=True, slots=True)
@@ -85,10 +85,9 @@ class LineSlice:
 
 
 def _row(line: Occurrence) -> LineRow:
-    """The row of the table. SQLite's integers are signed: greater ids become negative."""
+    """The row of the table."""
     seq, at_ms, type_, plate, gate, member, replica, event, reason, request, detail = line
-    if replica is not None and replica >= _SIGN:
-        replica -= 2 * _SIGN
+    replica = replica and signed(replica)
     id_, text = request and bytearray(request), _detail_text(detail)
     return seq, at_ms, type_, plate, gate, member, replica, event, reason, id_, text
 
@@ -158,7 +157,7 @@ def _line(row: tuple[object, ...]) -> Occurrence:
         raise sqlite3.DatabaseError("a line of the journal is malformed") from error
     line = Occurrence._make((*plain, rest))
     if line.replica is not None and line.replica < 0:
-        line = line._replace(replica=line.replica + 2 * _SIGN)
+        line = line._replace(replica=line.replica + 2 * SIGN)
     return line
 
 
@@ -166,7 +165,7 @@ def move_lines(connection: sqlite3.Connection, moved: Iterable[MovedLines]) -> N
     """Give lines their right times, in the open transaction. Raises sqlite3.Error."""
     for first, last, replica, by_ms in moved:
         lines = "seq BETWEEN ? AND ? AND (event IS NULL OR replica = ?)"
-        bound = first, last, replica - 2 * _SIGN if replica >= _SIGN else replica
+        bound = first, last, signed(replica)
         take_lines(connection, lines, bound)
         connection.execute(
             "UPDATE journal SET at_ms = max(0, at_ms + ?1), detail = json_set(detail,"

@@ -274,7 +274,10 @@ class SqliteStore:
                     self._database.begin()
                 if batch.replica is not None:
                     renew(self._database, self._data_dir, batch.replica)
-                self._database.apply(batch)
+                if len(self._taken) == 1:
+                    self._database.apply_alone(batch)
+                else:
+                    self._database.apply(batch)
                 self._applied += 1
             if self._is_complete():
                 self._commit()
@@ -304,8 +307,9 @@ class SqliteStore:
         self._committed += self._applied
         self._applied = 0
         self._report_commit()
-        self._on_fact(Persisted(newest.token, newest.own_seq))
         self._plan_forgetting()
+        # Last: the event loop wakes up now, and needs the interpreter's lock.
+        self._on_fact(Persisted(newest.token, newest.own_seq))
 
     def _report_commit(self) -> None:
         took_s = self._pace.end()

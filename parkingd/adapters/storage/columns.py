@@ -1,0 +1,36 @@
+"""Values as the columns of the database hold them: replica ids, and the events of a run."""
+
+from __future__ import annotations
+
+import sqlite3
+import struct
+from itertools import accumulate, pairwise
+from typing import Final
+
+from parkingd.core.ids import ReplicaId
+
+SIGN: Final = 1 << 63
+
+
+def signed(replica: ReplicaId) -> int:
+    """SQLite's integers are signed: ids from 2**63 on are stored as negative numbers."""
+    return replica if replica < SIGN else replica - 2 * SIGN
+
+
+def pack_events(events: tuple[bytes, ...]) -> bytes:
+    """The number of events, the length of each (32 bit, big endian), then the events."""
+    count = len(events)
+    return struct.pack(f">{count + 1}I", count, *map(len, events)) + b"".join(events)
+
+
+def unpack_events(packed: bytes) -> list[bytes]:
+    """The inverse of `pack_events`. Raises sqlite3.DatabaseError: the row is damaged."""
+    try:
+        (count,) = struct.unpack_from(">I", packed)
+        lengths = struct.unpack_from(f">{count}I", packed, 4)
+    except struct.error as error:
+        raise sqlite3.DatabaseError("a run is malformed") from error
+    ends = list(accumulate(lengths, initial=4 + 4 * count))
+    if ends[-1] != len(packed):
+        raise sqlite3.DatabaseError("a run is malformed")
+    return [packed[start:end] for start, end in pairwise(ends)]
