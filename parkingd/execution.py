@@ -93,9 +93,7 @@ class EffectExecutor:
                 case _:
                     assert_never(outgoing)
         if effects.replies:
-            self._control.reply_all(
-                [(it.handle, it.outcome, it.last) for it in effects.replies if self._is_client(it)]
-            )
+            self._control.reply_all([it for it in effects.replies if self._is_client(it)])
         self._tell(effects)
         if effects.consult is not None:
             assert self._engine is not None, "only a node in the mode `strong` asks a majority"

@@ -126,42 +126,6 @@ def test_answers_of_one_moment_travel_together(
         assert [decode_reply(part).id for part in client.recv_multipart()] == ids
 
 
-def test_after_a_crowd_of_requests_the_server_rests(
-    server: RunningServer, connect: Connect, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(control, "REST_S", 0.1)
-    client = connect(server)
-    blocked = threading.Event()
-    server.on_loop(lambda: blocked.wait(5))
-    for id_ in range(control.CROWD_MIN):
-        client.send(request(id_, "lot"))
-    time.sleep(0.1)
-    blocked.set()
-    eventually(lambda: len(server.node.seen) >= control.CROWD_MIN)
-    client.send(request(9, "lot"))
-    time.sleep(0.1)
-    assert len(server.node.seen) == control.CROWD_MIN
-    eventually(lambda: len(server.node.seen) == control.CROWD_MIN + 1)
-
-
-def test_a_large_crowd_makes_the_rest_no_longer(
-    server: RunningServer, connect: Connect, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    rests: list[float] = []
-    monkeypatch.setattr(control, "CROWD_RESTED_MAX", control.CROWD_MIN - 1)
-    monkeypatch.setattr(control, "TURN_MS", 60_000)
-    monkeypatch.setattr(control.ControlServer, "_rest", lambda _, rest_s: rests.append(rest_s))
-    client = connect(server)
-    blocked = threading.Event()
-    server.on_loop(lambda: blocked.wait(5))
-    for id_ in range(50):
-        client.send(request(id_, "lot"))
-    time.sleep(0.1)
-    blocked.set()
-    eventually(lambda: bool(rests))
-    assert set(rests) == {control.CROWD_RESTED_MAX * control.REST_S}
-
-
 def test_only_the_owner_may_open_the_socket(server: RunningServer) -> None:
     assert stat.S_IMODE(server.path.stat().st_mode) == 0o600
     assert stat.S_IMODE(server.path.parent.stat().st_mode) == 0o700

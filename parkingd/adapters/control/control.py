@@ -8,10 +8,8 @@ refused instead, see `lateness`.
 Each turn of the loop does a bounded part of the work, so that a flood delays the node by
 milliseconds at most. `listener` has the connections.
 
-A request costs a third of its price when it comes with others. So after a turn that brought a
-crowd the server rests for a moment before it reads again, and answers of one moment go to their
-client as one message, a part each. A client reads the parts one by one, as if each had come
-alone.
+The answers of one moment go to their client as one message, a part each. A client reads the parts
+one by one, as if each had come alone.
 
 Pages wait as outcomes and are encoded a few per turn, as the client takes them. So a hundred
 thousand stays neither block the loop nor fill the socket. A client that does not read gets
@@ -30,13 +28,13 @@ import asyncio
 from collections import Counter, deque
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
+from itertools import count
 from pathlib import Path
-from typing import Any, Final
+from typing import Any, Final, TypeAlias
 
 from parkingd.adapters.clock import boot_ms, wall_ms
 from parkingd.adapters.control.control_wire import (
     BadRequest,
-    Request,
     decode_request_untrusted,
     encode_reply,
 )
@@ -54,14 +52,6 @@ IN_FLIGHT_MAX: Final = 1_024
 FRAMES_PER_TURN: Final = 128
 TURN_MS: Final = 10
 """Requests taken in one turn of the loop: some 6 ms for small requests; imports take longer."""
-
-CROWD_MIN: Final = 4
-"""Requests in one turn that make a crowd. One client that waits for each answer never makes one."""
-REST_S: Final = 0.0001
-"""After a crowd the server rests so long for each of its requests. Half: smaller crowds, and more
-processor time for each entry. Double: clients wait for the clock, and not for the processor."""
-CROWD_RESTED_MAX: Final = 30
-"""A larger crowd makes the rest no longer: else the rests alone limit a fast machine."""
 
 TOGETHER_BYTES_MAX: Final = 65_536
 """Answers that travel together have at most so many bytes, or one more answer."""
@@ -82,28 +72,18 @@ FORGET_AFTER_S: Final = 1.0
 """An answer that is later than this has no reader: the client has given up at its deadline."""
 
 
-@dataclass(slots=True)
-class _InFlight:
-    client: Client
-    id: int
-    handle: int
-    deadline_s: float
-    """The deadline in the loop's time."""
+_InFlight: TypeAlias = tuple[Client, int, int]
+"""The client, its id of the request, and the deadline by `clock.boot_ms`."""
 
-
-@dataclass(slots=True)
-class _Page:
-    request: _InFlight
-    kind: str
-    body: dict[str, Any]
-    last: bool
+_Page: TypeAlias = tuple[_InFlight, str, dict[str, Any], bool]
+"""The request, the kind and the body of the page, and whether the page is the last."""
 
 
 @dataclass(slots=True)
 class _Queue:
     """Pages that one client has not taken yet."""
 
-    taken_s: float
+    taken_ms: int
     pages: deque[_Page] = field(default_factory=deque)
     frame: bytes | None = None
     """The first page, encoded, when the socket had no room for it."""
@@ -133,10 +113,8 @@ class ControlServer:
         self._in_flight: dict[int, _InFlight] = {}
         self._queues: dict[Client, _Queue] = {}
         self._pages = 0
-        self._next_handle = 1
+        self._handles = count(1)
         self._pump_planned = False
-        self._resting: asyncio.TimerHandle | None = None
-        """Ends the rest after a crowd."""
         self._lateness = Lateness(boot_ms())
         self.counters: Counter[str] = Counter()
         """The number of ``requests``, and of refusals and losses by reason."""
@@ -169,9 +147,9 @@ class ControlServer:
         """Answer many requests at once, each as `reply` does."""
         together: dict[Client, list[_Page]] = {}
         for handle, outcome, last in answers:
-            page = self._page(handle, *to_wire(outcome), last)
-            if page is not None:
-                together.setdefault(page.request.client, []).append(page)
+            if (request := self._asked(handle, last)) is not None:
+                kind, body = to_wire(outcome)
+                together.setdefault(request[0], []).append((request, kind, body, last))
         for client, pages in together.items():
             self._answer(client, pages)
 
@@ -179,19 +157,15 @@ class ControlServer:
         self, handle: int, kind: str, body: Mapping[str, Any], last: bool = True
     ) -> None:
         """Answer with a body that is already made of strings, numbers, lists and maps."""
-        page = self._page(handle, kind, dict(body), last)
-        if page is not None:
-            self._answer(page.request.client, [page])
+        if (request := self._asked(handle, last)) is not None:
+            self._answer(request[0], [(request, kind, dict(body), last)])
 
-    def _page(self, handle: int, kind: str, body: dict[str, Any], last: bool) -> _Page | None:
-        """A page for the client that asked under this handle; None if it does not wait any more."""
-        request = self._in_flight.get(handle)
+    def _asked(self, handle: int, last: bool) -> _InFlight | None:
+        """The request that gets a page under this handle; None if its client waits no more."""
+        request = self._in_flight.pop(handle, None) if last else self._in_flight.get(handle)
         if request is None:
             self.counters["late"] += 1
-            return None
-        if last:
-            del self._in_flight[handle]
-        return _Page(request, kind, body, last)
+        return request
 
     def _answer(self, client: Client, pages: Iterable[_Page]) -> None:
         """Send these pages to their client. Those of long answers wait in a queue, as do all for a
@@ -200,13 +174,15 @@ class ControlServer:
         frames: list[bytes] = []
         size, node, at_ms = 0, self._node, wall_ms()
         for page in pages:
-            if client in self._queues or not page.last:
+            (_, id_, _), kind, body, last = page
+            if client in self._queues or not last:
                 self._enqueue(page, None)
                 self._plan_pump()
                 continue
+            frame = encode_reply((id_, True, kind, node, at_ms, body))
             together.append(page)
-            frames.append(encode_reply((page.request.id, True, page.kind, node, at_ms, page.body)))
-            size += len(frames[-1])
+            frames.append(frame)
+            size += len(frame)
             if size >= TOGETHER_BYTES_MAX:
                 self._send_together(client, together, frames)
                 together, frames, size = [], [], 0
@@ -225,8 +201,6 @@ class ControlServer:
             return
         self._loop.remove_reader(self._fd)
         self._next_look.cancel()
-        if self._resting is not None:
-            self._resting.cancel()
         self._listener.close(linger_ms / 1_000)
 
     def _plan_pump(self) -> None:
@@ -240,7 +214,7 @@ class ControlServer:
 
     def _pump(self) -> None:
         """Take requests and hand out pages, a bounded number of each."""
-        if self._listener.is_closed or self._resting is not None:
+        if self._listener.is_closed:
             return
         now_ms = boot_ms()
         self._lateness.looked(now_ms)
@@ -248,32 +222,17 @@ class ControlServer:
         more_pages = bool(self._queues) and self._hand_out()
         before = self.counters["requests"]
         more_requests = self._take_requests()
-        taken = self.counters["requests"] - before
         if is_all_read and not more_requests:
             self._lateness.found_empty(now_ms)
         if more_pages or more_requests:
             self._plan_pump()
-        elif taken >= CROWD_MIN and not self._listener.is_closed:
-            self._rest(min(taken, CROWD_RESTED_MAX) * REST_S)
-        if taken:
+        if self.counters["requests"] > before:
             self._on_taken()
-
-    def _rest(self, rest_s: float) -> None:
-        """Read nothing for so long: what comes meanwhile is a crowd again."""
-        self._loop.remove_reader(self._fd)
-        self._resting = self._loop.call_later(rest_s, self._rested)
-
-    def _rested(self) -> None:
-        self._resting = None
-        self._loop.add_reader(self._fd, self._pump)
-        self._pump()
 
     def _take_requests(self) -> bool:
         """As many as one turn allows; True if more may be waiting."""
-        until_ms = boot_ms() + TURN_MS
+        until_ms = (now_ms := boot_ms()) + TURN_MS
         for _ in range(FRAMES_PER_TURN):
-            if (now_ms := boot_ms()) >= until_ms:
-                break
             asked = self._listener.take()
             if asked is None:
                 return False
@@ -281,11 +240,13 @@ class ControlServer:
             if frame is None:
                 self.counters["parts"] += 1
             else:
+                self.counters["requests"] += 1
                 self._take(client, frame, now_ms)
+            if (now_ms := boot_ms()) >= until_ms:
+                break
         return True
 
     def _take(self, client: Client, frame: bytes, now_ms: int) -> None:
-        self.counters["requests"] += 1
         try:
             request = decode_request_untrusted(frame)
         except WireError as error:
@@ -294,36 +255,30 @@ class ControlServer:
         if isinstance(request, BadRequest):
             self._refuse(client, request.id, Failure(request.code, request.reason))
             return
+        id_, verb, args, _, _, _ = request
         if len(self._in_flight) >= IN_FLIGHT_MAX:
-            failure = Failure(
-                ErrorCode.OVERLOADED,
-                f"{IN_FLIGHT_MAX} requests are waiting for an answer",
-                "try again in a moment",
+            reason = f"{IN_FLIGHT_MAX} requests are waiting for an answer"
+            self._refuse(
+                client, id_, Failure(ErrorCode.OVERLOADED, reason, "try again in a moment")
             )
-            self._refuse(client, request.id, failure)
             return
-        left_ms = self._lateness.time_left_ms(request, now_ms)
-        if left_ms <= 0:
-            self._refuse(client, request.id, TOO_LATE)
+        until_ms = now_ms + self._lateness.time_left_ms(request, now_ms)
+        if until_ms <= now_ms:
+            self._refuse(client, id_, TOO_LATE)
             return
         try:
-            self._dispatch(client, request, left_ms, now_ms)
+            if verb in DIRECT_VERBS:
+                direct = parse_direct(verb, args)
+                self._on_direct(self._admit((client, id_, until_ms)), direct)
+            else:
+                command = parse_command(verb, args, asked_ms(request, now_ms))
+                self._on_command(self._admit((client, id_, until_ms)), command, until_ms)
         except UsageError as error:
-            self._refuse(client, request.id, Failure(ErrorCode.USAGE, str(error), error.hint))
+            self._refuse(client, id_, Failure(ErrorCode.USAGE, str(error), error.hint))
 
-    def _dispatch(self, client: Client, request: Request, left_ms: int, now_ms: int) -> None:
-        if request.verb in DIRECT_VERBS:
-            direct = parse_direct(request.verb, request.args)
-            self._on_direct(self._admit(client, request.id, left_ms), direct)
-        else:
-            command = parse_command(request.verb, request.args, asked_ms(request, now_ms))
-            self._on_command(self._admit(client, request.id, left_ms), command, now_ms + left_ms)
-
-    def _admit(self, client: Client, id_: int, left_ms: int) -> int:
-        handle = self._next_handle
-        self._next_handle += 1
-        deadline_s = self._loop.time() + left_ms / 1_000
-        self._in_flight[handle] = _InFlight(client, id_, handle, deadline_s)
+    def _admit(self, request: _InFlight) -> int:
+        handle = next(self._handles)
+        self._in_flight[handle] = request
         return handle
 
     def _refuse(self, client: Client, id_: int, failure: Failure) -> None:
@@ -345,10 +300,10 @@ class ControlServer:
         return has_room
 
     def _enqueue(self, page: _Page, frame: bytes | None) -> None:
-        client = page.request.client
+        (client, _, _), _, _, _ = page
         queue = self._queues.get(client)
         if queue is None:
-            queue = self._queues[client] = _Queue(self._loop.time(), frame=frame)
+            queue = self._queues[client] = _Queue(boot_ms(), frame=frame)
         queue.pages.append(page)
         self._pages += 1
         if self._pages > PAGES_MAX:
@@ -365,7 +320,8 @@ class ControlServer:
             if queue is None:
                 continue
             if queue.frame is None:
-                budget -= ANSWERS_PER_PAGE if "rows" in queue.pages[0].body else 1
+                _, _, body, _ = queue.pages[0]
+                budget -= ANSWERS_PER_PAGE if "rows" in body else 1
             if self._hand_out_first(client, queue):
                 ready.append(client)
                 # The client goes to the end of the line, also for the next turn.
@@ -374,13 +330,13 @@ class ControlServer:
 
     def _hand_out_first(self, client: Client, queue: _Queue) -> bool:
         """True if the client took its first page and has more."""
-        page = queue.pages[0]
         if queue.frame is None:
-            queue.frame = self._encode(page.request.id, page.kind, page.body, page.last)
+            (_, id_, _), kind, body, last = queue.pages[0]
+            queue.frame = self._encode(id_, kind, body, last)
         if not self._send(client, queue.frame) or client not in self._queues:
             return False
         queue.frame = None
-        queue.taken_s = self._loop.time()
+        queue.taken_ms = boot_ms()
         queue.pages.popleft()
         self._pages -= 1
         if not queue.pages:
@@ -393,7 +349,7 @@ class ControlServer:
         queue = self._queues.pop(client, None)
         if queue is not None:
             self._pages -= len(queue.pages)
-        for handle in [each.handle for each in self._in_flight.values() if each.client == client]:
+        for handle in [handle for handle, (of, _, _) in self._in_flight.items() if of is client]:
             del self._in_flight[handle]
 
     def _look(self) -> None:
@@ -405,16 +361,16 @@ class ControlServer:
             self._pump()
 
     def _forget_overdue(self) -> None:
-        now_s = self._loop.time()
+        now_ms = boot_ms()
         overdue = [
-            each.handle
-            for each in self._in_flight.values()
-            if now_s > each.deadline_s + FORGET_AFTER_S
+            handle
+            for handle, (_, _, until_ms) in self._in_flight.items()
+            if now_ms > until_ms + FORGET_AFTER_S * 1_000
         ]
         for handle in overdue:
             del self._in_flight[handle]
             self.counters["unanswered"] += 1
         for client, queue in list(self._queues.items()):
-            deadline_s = min(queue.pages[0].request.deadline_s, queue.taken_s + PAGES_WAIT_S_MAX)
-            if now_s > deadline_s:
+            (_, _, until_ms), _, _, _ = queue.pages[0]
+            if now_ms > min(until_ms, queue.taken_ms + PAGES_WAIT_S_MAX * 1_000):
                 self._drop(client, "unread")
