@@ -1,9 +1,10 @@
 """Reads one plain ZeroMQ socket from an asyncio loop until there is nothing left.
 
 The descriptor of a ZeroMQ socket is edge-triggered: it tells once that *something* happened, and
-any call on the socket may take that news away. Two rules follow. Read until EAGAIN, or ask to be
-called again; and look at EVENTS after every send. If a rule is broken, the socket falls silent
-for ever. `zmq.asyncio` does the same at two and a half times the cost.
+any call on the socket may take that news away. Two rules follow. Read until EAGAIN or EVENTS says
+that nothing is left, or ask to be called again; and look at EVENTS after every send. If a rule is
+broken, the socket falls silent for ever. `zmq.asyncio` does the same at two and a half times the
+cost.
 
 One turn takes at most `MESSAGES_PER_TURN` messages or `TURN_S`, so that a flood on one socket
 leaves the others, and the clock, their turn.
@@ -21,6 +22,9 @@ from parkingd.adapters.transport.sockets import Socket, integer_option
 
 MESSAGES_PER_TURN: Final = 256
 TURN_S: Final = 0.005
+
+_POLLIN: Final = int(zmq.POLLIN)
+"""A plain number: `&` with a flag of an enum takes as long as to ask the socket."""
 
 
 class Drain:
@@ -90,7 +94,7 @@ class Drain:
                     if len(frames) <= frames_max:
                         frames.append(frame)
                 take(frames)
-                if self.closed:
+                if not self._has_more():  # EAGAIN is an exception, and takes twice as long.
                     return
                 if time() > until:
                     break
@@ -100,5 +104,8 @@ class Drain:
 
     def _look(self) -> None:
         self._scheduled = False
-        if not self.closed and integer_option(self.socket, zmq.EVENTS) & zmq.POLLIN:
+        if self._has_more():
             self._read()
+
+    def _has_more(self) -> bool:
+        return not self.closed and bool(integer_option(self.socket, zmq.EVENTS) & _POLLIN)
