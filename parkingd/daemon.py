@@ -72,6 +72,7 @@ from parkingd.protocol.facts import (
     OwnAddressChanged,
 )
 from parkingd.protocol.node import Node
+from parkingd.protocol.replication.push_pace import has_gathered
 from parkingd.protocol.wire.codec import decode_untrusted, encode
 from parkingd.protocol.wire.messages import Address, Delta, Message, Refused, Route, Sender
 from parkingd.starting import run_when_possible
@@ -450,6 +451,8 @@ class Daemon:
             return
         if not (isinstance(decoded.message, Delta) and self._node.is_patient):
             self._plan_pump()
+        elif has_gathered(decoded.message):
+            self._pump_gathered()
         elif self._gathering is None:
             self._gathering = self._loop.call_later(PATIENCE_S, self._pump_gathered)
 

@@ -24,6 +24,8 @@ BATCH_BYTES_MAX: Final = 48 * 1024
 ROW_BYTES: Final = 58
 """The greatest size of a row without its texts."""
 
+_new_hash: Final = hashlib.blake2b(digest_size=REQUEST_ID_BYTES).copy
+
 
 def sent_row(
     line: int, plate: str, gate: int, since_ms: int | None, left_ms: int | None
@@ -43,8 +45,10 @@ def row_request(
     """``since_ms``: when the car came, if the row says so. ``when``: the time at which the row
     counts, or the day if the row has no time."""
     key = normalise_plate(plate) or plate
-    said = f"({key!r}, {gate}, {since_ms}, {has_left:d}, {when!r})"
-    return hashlib.blake2b(said.encode(), digest_size=REQUEST_ID_BYTES).digest()
+    said = f"({key!r}, {gate}, {since_ms}, {int(has_left)}, {when!r})"
+    hashed = _new_hash()
+    hashed.update(said.encode())
+    return hashed.digest()
 
 
 def size_of_text(text: str) -> int:

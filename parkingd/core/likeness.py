@@ -51,11 +51,21 @@ def folded(plate: str) -> str:
 def share_half(form: str, other: str) -> bool:
     """Whether two folded forms begin or end alike. All that are alike do: one character that
     differs leaves one half as it was."""
-    if form[:1] != other[:1] and form[-1:] != other[-1:]:
-        return len(form) < 2 or len(other) < 2
     shorter = min(len(form), len(other))
     half = shorter // 2
     return form[:half] == other[:half] or form[half - shorter :] == other[half - shorter :]
+
+
+def near(form: str, known: Iterable[tuple[str, str]]) -> list[str]:
+    """Of these plates, each with its folded form, the plates that may be like a plate of this form.
+    No form is empty."""
+    first, last, is_short = form[0], form[-1], len(form) < 2
+    return [
+        plate
+        for plate, other in known
+        if (other[0] == first or other[-1] == last or is_short or len(other) < 2)
+        and share_half(form, other)
+    ]
 
 
 def unlikeness(one: str, other: str) -> int | None:

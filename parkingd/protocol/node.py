@@ -332,6 +332,9 @@ class Node:
 
         ``deadline_ms`` is a monotonic time.
         """
+        if isinstance(command, Track):
+            self.submit_tracks(((handle, command, deadline_ms),), now)
+            return
         self._begin(now)
         self._schedule.wake()
         match command:
@@ -355,8 +358,11 @@ class Node:
         """`submit` for (handle, request, deadline) of one car or of many, which then share most of
         the work. A request whose deadline has passed does nothing."""
         self._begin(now)
-        self._schedule.wake()
         self._intake.on_tracks(requests, now)
+        if self._intake.waiting or self._entering.waiting or self._shared.is_strong:
+            self._schedule.wake()
+        else:  # The answers wait for the disk, and nothing waits for a time.
+            self._schedule.is_eventful = True
 
     # --- observe -------------------------------------------------------------------------
 

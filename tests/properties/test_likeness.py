@@ -11,6 +11,7 @@ from parkingd.core.likeness import (
     EDIT_COST,
     fold,
     index_of,
+    near,
     search,
     unlikeness,
 )
@@ -109,3 +110,14 @@ def test_look_alikes_come_before_a_character_that_differs(
     one: str, other: str, cost: int | None
 ) -> None:
     assert unlikeness(one, other) == cost
+
+
+@given(misread())
+def test_every_plate_that_is_alike_is_near(pair: tuple[str, str]) -> None:
+    plate, read = pair
+    if edits(folded(plate), folded(read)) <= 1:
+        assert near(folded(read), [(plate, folded(plate))]) == [plate]
+
+
+def test_a_plate_that_shares_no_half_is_not_near() -> None:
+    assert near("AXAX", [(form, form) for form in ("XAXA", "AAXX", "AXXA", "A")]) == ["AXXA", "A"]

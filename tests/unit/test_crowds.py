@@ -11,10 +11,16 @@ import pytest
 from parkingd.core.erased import erased_key
 from parkingd.protocol.api.commands import ForgetPlate, Leave, ReadVehicles, RecordExit, Track
 from parkingd.protocol.api.outcomes import TOO_LATE, Entry
+from parkingd.protocol.base.entries import NewCars
 from parkingd.protocol.base.journal import cars_more
 from parkingd.protocol.base.replica import Replica
 from parkingd.protocol.facts import StorageFailed
-from parkingd.protocol.replication.push_pace import GATHER_MS, STREAM_EVENTS, STREAM_MS
+from parkingd.protocol.replication.push_pace import (
+    GATHER_MS,
+    STREAM_EVENTS,
+    STREAM_MS,
+    has_gathered,
+)
 from parkingd.protocol.wire.messages import Delta, Goodbye, Want
 from tests.unit.scripted import Stage
 
@@ -39,17 +45,15 @@ def draw(dice, now):
     )
 
 
-def play(seed, *, together):
+def play(seed, together):
+    """``together``: the size of a crowd."""
     dice, stage = Random(seed), Stage()
     a, b = stage.found("a", "b", spaces=60)
     for turn in range(1, 9):
         now = a.now
         crowd = [(1_000 * turn + n, draw(dice, now), now.mono_ms + 99) for n in range(25)]
-        if together:
-            a.node.submit_tracks(crowd, now)
-        else:
-            for request in crowd:
-                a.node.submit(*request, now)
+        for start in range(0, len(crowd), together):
+            a.node.submit_tracks(crowd[start : start + together], now)
         a.take()
         for plate in (dice.choice(ODD), *dice.sample(REGULARS, 20)):
             b.submit(RecordExit(plate, 1, None))
@@ -69,8 +73,10 @@ def test_a_crowd_has_the_events_and_answers_of_its_requests_one_by_one(seed, mon
     monkeypatch.setattr(
         Replica, "mint_entries", lambda *args: sizes.append(len(args[1])) or mint(*args)
     )
-    assert play(seed, together=True) == play(seed, together=False)
+    played = play(seed, 25), play(seed, 1)
     assert max(sizes) > 3
+    monkeypatch.setattr(NewCars, "key_of", lambda *_: None)  # `Recording` decides every request.
+    assert played[0] == played[1] == play(seed, 1)
 
 
 def test_cars_that_come_back_are_packed_at_once_also_after_an_erasure(stage, pair):
@@ -131,6 +137,16 @@ def test_a_request_of_a_crowd_does_nothing_after_its_deadline(pair):
     assert a.node.state.inside == 1
 
 
+def test_a_crowd_that_has_to_wait_is_refused_at_its_deadline(stage):
+    a = stage.box("a", 1).start(patient=True)
+    stage.pass_ms(1)
+    asleep_ms = a.node.next_deadline()
+    crowd_at(a, 5, 5)
+    assert a.node.next_deadline() == a.now.mono_ms + 5 < asleep_ms
+    stage.pass_ms(5)
+    assert {a.answer(100).code, a.answer(101).code} == {"not_ready"}
+
+
 def test_a_node_with_a_failing_disk_refuses_a_crowd(pair):
     a, _ = pair
     a.observe(StorageFailed("full"))
@@ -163,6 +179,8 @@ def test_the_entries_of_a_stream_are_published_together_and_soon(stage, roomy):
     stage.pass_ms(GATHER_MS)
     assert b.node.state.inside == STREAM_EVENTS + 305
     assert not b.has_sent(Want)
+    first, *_, full, _ = a.has_sent(Delta)[-STREAM_EVENTS:]
+    assert (has_gathered(first), has_gathered(full)) == (False, True)
     stage.pass_ms(STREAM_MS + 1)
     assert stream(a, 1, pause_ms=0) == 1
 

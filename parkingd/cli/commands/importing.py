@@ -163,8 +163,9 @@ def _sent_rows(
     """The rows as the daemon takes them, without those that cannot be read."""
     for row in rows:
         if isinstance(row, Row) and row.since_ms is not None:  # Nearly all rows say when.
-            request = row_request(row.plate, row.gate, row.since_ms, row.since_ms, has_left=False)
-            yield *row, request
+            line, plate, gate, _ = row
+            at_ms = row.since_ms
+            yield line, plate, gate, at_ms, row_request(plate, gate, at_ms, at_ms, has_left=False)
         elif isinstance(row, BadRow):
             tally.fail(row)
         else:

@@ -68,12 +68,13 @@ def mint_entry(
 class NewCars:
     """Entries of cars that are new here or have left. They are gathered, and recorded at once."""
 
-    def __init__(self, replica: Replica, physical_ms: int) -> None:
+    def __init__(self, replica: Replica, physical_ms: int, flags: int = 0) -> None:
         self._replica = replica
+        self._flags = flags
         self._physical_ms = physical_ms
         self._gates = replica.state.small.gates
         self._entries: dict[str, Enter] = {}
-        self._requests: set[bytes | None] = set()
+        self._requests: set[bytes] = set()
         self._times: list[HybridTime | None] = []
 
     def key_of(
@@ -94,10 +95,20 @@ class NewCars:
             return None
         return plate
 
-    def add(self, body: Enter, at: HybridTime | None) -> None:
-        """Gather the entry of such a car. ``at``: when it came; None: now."""
-        self._entries[body.plate] = body
-        self._requests.add(body.cause)
+    def add(
+        self,
+        plate: str,
+        text: str,
+        gate: int,
+        request: bytes,
+        at: HybridTime | None = None,
+        since_ms: int | None = None,
+    ) -> None:
+        """Gather the entry of such a car. The arguments are those of `mint_entry`."""
+        raw = text if text != plate else None
+        fields = plate, gate, request, (), raw, since_ms, self._flags, ()
+        self._entries[plate] = tuple.__new__(Enter, fields)
+        self._requests.add(request)
         self._times.append(at)
 
     def record(self) -> Iterable[tuple[Enter, Event]]:

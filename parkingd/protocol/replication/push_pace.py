@@ -10,13 +10,24 @@ from __future__ import annotations
 
 from typing import Final
 
+from parkingd.protocol.wire.messages import Delta
+
 STREAM_EVENTS: Final = 200
 """Half: one in a hundred entries of such a client is late. Double: a small board never gathers."""
 STREAM_MS: Final = 1_000
 
-GATHER_MS: Final = 10
+GATHER_MS: Final = 20
 """Half: a stream costs each member half as much again. Double: more entries are on one disk only,
 and members may ask for events that are on their way."""
+
+GATHERED_MIN: Final = STREAM_EVENTS * GATHER_MS // STREAM_MS
+"""The events in a delta of the slowest stream."""
+
+
+def has_gathered(delta: Delta) -> bool:
+    """Whether these events have waited for each other at their origin. A member lets them wait no
+    longer for its disk."""
+    return any(len(run.events) >= GATHERED_MIN for run in delta.runs)
 
 
 class PushPace:

@@ -1,4 +1,4 @@
-"""Many `track` requests of one moment: cars that are plainly outside are recorded together.
+"""The `track` requests of one moment: cars that are plainly outside are recorded together.
 
 Such a car closes no stay, is no second reading and gets no warning, so `recording` has nothing to
 decide about it. Every other request goes there, in its place in the order. Events and answers are
@@ -9,7 +9,6 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from parkingd.core.events import Enter
 from parkingd.core.ids import Now
 from parkingd.protocol.api.commands import Track
 from parkingd.protocol.api.outcomes import Entry, Outcome
@@ -31,9 +30,13 @@ def track_crowd(
         is_now = command.time_ms is None and (
             command.asked_ms is None or command.asked_ms >= lately_ms
         )
-        plate = new.key_of(text, gate, request) if is_now and request is not None else None
-        if plate is not None and rereads.note_unlike(plate, gate, now):
-            new.add(Enter(plate, gate, request, (), text if text != plate else None), None)
+        if (
+            is_now
+            and request is not None
+            and (plate := new.key_of(text, gate, request)) is not None
+            and rereads.note_unlike(plate, gate, now)
+        ):
+            new.add(plate, text, gate, request)
         else:
             answers += _recorded(new)
             answers.append(recording.perform(command, now))

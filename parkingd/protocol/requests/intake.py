@@ -196,12 +196,12 @@ class Intake:
         shared = self._shared
         handles, crowd, deadlines_ms = zip(*requests, strict=True)
         if (
-            len(crowd) > 1
-            and not shared.is_strong
+            not shared.is_strong
             and now.mono_ms < min(deadlines_ms)
             and self._refusal() is None
             and self._may_know_requests()
-            and self._can_perform(crowd[0], now)
+            and self._may_mint(now)
+            and not shared.replica.pending
         ):
             answers = track_crowd(shared, self._recording, self._rereads, crowd, now)
             shared.replies.answer_all(zip(handles, answers, strict=True))

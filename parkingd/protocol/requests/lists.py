@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from parkingd.core.events import FLAG_IMPORTED, Enter
+from parkingd.core.events import FLAG_IMPORTED
 from parkingd.core.hybrid import AHEAD_MS_MAX, COUNTER_BITS
 from parkingd.core.ids import HybridTime, Now
 from parkingd.core.plates import UNREAD_WORDS, unreadable_key
@@ -43,10 +43,7 @@ def _gather(new: NewCars, row: ImportRow, usual_ms: range, physical_ms: int) -> 
     plate = new.key_of(text, gate, request, at)
     if plate is None:
         return False
-    raw = text if text != plate else None
-    new.add(
-        Enter(plate, gate, request, (), raw, since_ms if at is None else None, FLAG_IMPORTED), at
-    )
+    new.add(plate, text, gate, request, at, since_ms if at is None else None)
     return True
 
 
@@ -67,7 +64,7 @@ class Lists:
         physical_ms = self._shared.physical_ms(now)
         is_guess = self._shared.clock.is_guess(now)
         self._doubtful_ms = self._shared.dating.dated_since_ms if is_guess else _NEVER_MS
-        new = NewCars(self._shared.replica, physical_ms)
+        new = NewCars(self._shared.replica, physical_ms, FLAG_IMPORTED)
         usual_ms = range(known_since_ms, min(physical_ms + AHEAD_MS_MAX + 1, self._doubtful_ms))
         warnings: tuple[str, ...] = ()
         for row in command.rows:

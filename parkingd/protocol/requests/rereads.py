@@ -23,7 +23,7 @@ from typing import Final
 
 from parkingd.core.events import FLAG_REDATED, FLAG_REREAD, Enter, Event, Exit, Removal
 from parkingd.core.ids import REQUEST_ID_BYTES, Dot, HybridTime, Now
-from parkingd.core.likeness import folded, share_half, unlikeness
+from parkingd.core.likeness import folded, near, unlikeness
 from parkingd.core.plates import is_unreadable
 from parkingd.core.records import STAY_FIELDS, Mark, Stay, dot_of, time_of
 from parkingd.core.redating import entry_anew, exit_anew
@@ -94,8 +94,8 @@ class Rereads:
     def note_unlike(self, plate: str, gate: int, now: Now) -> bool:
         """As `note` for a car that comes, unless `alike` may find a car for it: then False."""
         form, before = folded(plate), self._came[gate]
-        for other, known in before:
-            if share_half(form, known) and unlikeness(plate, other):
+        for other in near(form, before):
+            if unlikeness(plate, other):
                 return False
         before.append((plate, form))
         self._note((plate, gate, True), now)
@@ -201,12 +201,8 @@ class Rereads:
 
     def alike(self, plate: str, gate: int, now: Now) -> tuple[str, ...]:
         """Cars that are inside, and that this gate read just before under a plate like this one."""
-        form = folded(plate)
-        alike = {
-            other: None
-            for other, known in self._came.get(gate, ())
-            if share_half(form, known) and other != plate and unlikeness(plate, other)
-        }
+        before = near(folded(plate), self._came.get(gate, ()))
+        alike = {other: None for other in before if unlikeness(plate, other)}
         if not alike:  # Nearly no plate is like the ones before it.
             return ()
         state = self._shared.replica.state
