@@ -85,11 +85,9 @@ if TYPE_CHECKING:
 COLLECTOR_THRESHOLDS: Final = (50_000, 20, 100)
 """There are hardly any cycles to find, so the collector may look a hundred times less often."""
 
-LOCK_REFRESH_S: Final = 2.0
-"""How often the daemon looks whether its lock file is still there."""
-
-NETWORK_LOOK_S: Final = 2.0
-"""How often the daemon looks at its own addresses and network adapters: it takes a millisecond."""
+MACHINE_LOOK_S: Final = 2.0
+"""How often the daemon looks at its addresses, network adapters, descriptors and lock file: it
+takes a millisecond."""
 FOUND_WAIT_S: Final = 0.4
 """The time for hellos after the first discovery round, before the daemon says which nodes it has
 found."""
@@ -203,7 +201,7 @@ class Daemon:
         """Look for other nodes and do what comes, until the end; then stop what has tasks."""
         searching = {
             self._loop.create_task(self._discover(keys), name="discover"),
-            self._loop.create_task(self._follow_network(), name="network"),
+            self._loop.create_task(self._follow_machine(), name="machine"),
         }
         for task in searching:
             task.add_done_callback(self._ending.task_ended)
@@ -394,17 +392,15 @@ class Daemon:
         await self._search.start(sources, patient=is_patient(self._config))
         await asyncio.sleep(FOUND_WAIT_S)
         self._announce_found([f"{m.name} at {m.address}" for m in self._node.members])
-        while True:
-            await asyncio.sleep(LOCK_REFRESH_S)
-            with contextlib.suppress(ConfigError, OSError):  # Perhaps the next time.
-                self._lock.keep_fresh()
 
-    async def _follow_network(self) -> None:
-        """Notice when this machine gets, loses or changes an address or a network adapter, and
-        when the descriptors for connections run out."""
+    async def _follow_machine(self) -> None:
+        """Notice when this machine gets, loses or changes an address or a network adapter, when
+        the descriptors for connections run out, and when the lock file is gone."""
         is_scarce = False
         while True:
-            await asyncio.sleep(NETWORK_LOOK_S)
+            await asyncio.sleep(MACHINE_LOOK_S)
+            with contextlib.suppress(ConfigError, OSError):  # Perhaps the next time.
+                self._lock.keep_fresh()
             if are_descriptors_scarce() != is_scarce:
                 is_scarce = not is_scarce
                 self._observe(DescriptorsScarce(is_scarce))
@@ -597,3 +593,4 @@ class Daemon:
         if self._manager.tick(now.mono_ms):
             self._node.submit(MANAGER_HANDLE, ReadStatus(), now.mono_ms, now)
         self._pump()
+        self._control.look()

@@ -156,4 +156,5 @@ def _answering(
                 node=config.name,
             )
             undo.callback(server.close)
+            server.keep_looking()
         yield

@@ -296,6 +296,7 @@ class RunningServer:
         self.server = ControlServer(
             self._loop, self.path, self._on_command, self._on_direct, node="gary"
         )
+        self.server.keep_looking()
         self._bound.set()
         self._loop.run_forever()
         self.server.close()

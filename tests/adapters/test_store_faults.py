@@ -755,6 +755,8 @@ def test_a_disk_that_does_not_answer_has_failed_until_it_takes_a_commit_in_time(
 
 def test_the_pace_of_the_disk_is_read_while_commits_end() -> None:
     measured, is_over = pace.DiskPace(), threading.Event()
+    for took_s in (2 * pace.SLOW_MS / 1_000, 0.0, 0.0):  # Without a slow commit no mean is taken.
+        measured.committed(took_s)
 
     def write() -> None:
         while not is_over.is_set():

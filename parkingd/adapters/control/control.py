@@ -115,7 +115,9 @@ class ControlServer:
         self._pages = 0
         self._handles = count(1)
         self._pump_planned = False
-        self._lateness = Lateness(boot_ms())
+        self._looked_ms = boot_ms()
+        self._next_look: asyncio.TimerHandle | None = None
+        self._lateness = Lateness(self._looked_ms)
         self.counters: Counter[str] = Counter()
         """The number of ``requests``, and of refusals and losses by reason."""
         try:
@@ -127,7 +129,6 @@ class ControlServer:
             ) from error
         self._fd = self._listener.fileno()
         loop.add_reader(self._fd, self._pump)
-        self._next_look = loop.call_soon(self._look)
 
     @property
     def in_flight(self) -> int:
@@ -200,7 +201,8 @@ class ControlServer:
         if self._listener.is_closed:
             return
         self._loop.remove_reader(self._fd)
-        self._next_look.cancel()
+        if self._next_look is not None:
+            self._next_look.cancel()
         self._listener.close(linger_ms / 1_000)
 
     def _plan_pump(self) -> None:
@@ -352,16 +354,28 @@ class ControlServer:
         for handle in [handle for handle, (of, _, _) in self._in_flight.items() if of is client]:
             del self._in_flight[handle]
 
-    def _look(self) -> None:
-        """Look after the socket and what waits for it, again and again."""
-        self._next_look = self._loop.call_later(LOOK_MS / 1_000, self._look)
+    def look(self) -> None:
+        """Look after the socket and what waits for it. The owner calls this about every `LOOK_MS`
+        or more often, when it is awake anyway: to wake up costs more than to look."""
+        now_ms = boot_ms()
+        if self._listener.is_closed or now_ms - self._looked_ms < LOOK_MS // 2:
+            return
+        self._looked_ms = now_ms
         self._listener.keep_house()
-        self._forget_overdue()
+        if self._in_flight or self._queues:
+            self._forget_overdue(now_ms)
         if not self._pump_planned:  # Else this turn would take requests for the third time.
             self._pump()
 
-    def _forget_overdue(self) -> None:
-        now_ms = boot_ms()
+    def keep_looking(self) -> None:
+        """Call `look` until the server is closed: for an owner that has no timer."""
+        self._next_look = self._loop.call_later(LOOK_MS / 1_000, self._look_again)
+
+    def _look_again(self) -> None:
+        self.keep_looking()
+        self.look()
+
+    def _forget_overdue(self, now_ms: int) -> None:
         overdue = [
             handle
             for handle, (_, _, until_ms) in self._in_flight.items()

@@ -23,7 +23,7 @@ AGE_MS_MAX: Final = REQUEST_MEMORY_MS
 """A request is remembered for so long. Nobody repeats it later."""
 
 LOOK_MS: Final = 250
-"""The server looks into its socket at least this often, also when nothing comes."""
+"""The server looks into its socket about this often, also when nothing comes."""
 
 STANDSTILL_MS: Final = 1_000
 """Two looks that are farther apart than this mean that the process stood still. A shorter wait in

@@ -39,6 +39,9 @@ BACKLOG: Final = 1_024
 HANDSHAKE_S: Final = 2.0
 """A client that connects and says nothing is disconnected after this time."""
 
+FILE_LOOK_S: Final = 1.0
+"""How often the listener looks whether its file is still there."""
+
 
 class Client:
     """One connection."""
@@ -66,6 +69,7 @@ class Listener:
         self._asking: deque[Client] = deque()
         """Clients with requests that were read and not taken, in the order of their turns."""
         self._is_accepting = False
+        self._file_due_s = 0.0
         self.is_closed = False
         self._selector = selectors.DefaultSelector()
         try:
@@ -115,14 +119,19 @@ class Listener:
             _, client = self._greeted.popleft()
             if not client.said.is_ready:
                 self._disconnect(client)
-        with contextlib.suppress(OSError):
-            if not self._path.exists():
-                successor = _bind(self._path)
-                self._set_accepting(False)
-                self._socket.close()
-                self._socket = successor
-                self._counters["bound_again"] += 1
+        if now_s >= self._file_due_s:
+            self._file_due_s = now_s + FILE_LOOK_S
+            with contextlib.suppress(OSError):
+                self._bind_again()
         self._set_accepting(True)
+
+    def _bind_again(self) -> None:
+        if not self._path.exists():
+            successor = _bind(self._path)
+            self._set_accepting(False)
+            self._socket.close()
+            self._socket = successor
+            self._counters["bound_again"] += 1
 
     def close(self, linger_s: float) -> None:
         """Send what waits, for at most this long. The path is free when this returns."""

@@ -2,9 +2,9 @@
 
 How it works. Each daemon writes ``<runtime-dir>/<cluster>/<name>.addr``, a small JSON object, by
 writing a temporary file and renaming it, and reads what the others wrote: four times a second
-while it is young, once a second later. A file is read again only when its inode, size or time of
-change differ. A file whose process is gone is ignored and removed. A daemon writes its own file
-again when another program has removed it, as cleaners of temporary folders do.
+while it is young, and every two seconds later. A file is read again only when its inode, size or
+time of change differ. A file whose process is gone is ignored and removed. A daemon writes its own
+file again when another program has removed it, as cleaners of temporary folders do.
 
 Invariants: files are untrusted (bounded in size and number, regular files only, every field
 checked); nothing here raises for a folder that cannot be used, ``problem`` says what is wrong
@@ -36,7 +36,8 @@ _log = logging.getLogger(__name__)
 YOUNG_S: Final = 10.0
 """For this long after the start, other daemons of this machine are likely to be starting too."""
 YOUNG_INTERVAL_S: Final = 0.25
-INTERVAL_S: Final = 1.0
+INTERVAL_S: Final = 2.0
+"""A daemon that starts later finds the file of this daemon at once, and greets it."""
 
 SUFFIX: Final = ".addr"
 FILE_BYTES_MAX: Final = 4_096

@@ -35,6 +35,8 @@ class DiskPace:
     def __init__(self) -> None:
         self._commits: deque[tuple[float, float]] = deque(maxlen=REMEMBERED_MAX)
         """For each commit: when it ended, and the seconds that it took."""
+        self._maybe_slow_until_s = 0.0
+        """Until then a slow commit is remembered. Without such a commit the mean is not slow."""
         self._operation = 0
         """The number of the latest operation."""
         self._is_busy = False
@@ -58,7 +60,10 @@ class DiskPace:
 
     def committed(self, took_s: float) -> None:
         """Remember the length of a commit."""
-        self._commits.append((time.monotonic(), took_s))
+        now_s = time.monotonic()
+        self._commits.append((now_s, took_s))
+        if 1000 * took_s > SLOW_MS:
+            self._maybe_slow_until_s = now_s + REMEMBERED_S
 
     def look(self, now_s: float) -> None:
         """Bring `waited_s` up to date."""
@@ -71,10 +76,12 @@ class DiskPace:
 
     def slow_ms(self, now_s: float) -> int:
         """The mean length of a commit, or the whole of a present one that stalls; 0: not slow."""
+        present_ms = 1000 * self.waited_s
+        if now_s >= self._maybe_slow_until_s and present_ms <= STALL_MS:
+            return 0
         commits = self._commits.copy()  # In one step: the writer thread goes on adding to them.
         recent = [took_s for ended_s, took_s in commits if now_s - ended_s < REMEMBERED_S]
         mean_ms = 1000 * sum(recent) / len(recent) if recent else 0.0
-        present_ms = 1000 * self.waited_s
         if present_ms > STALL_MS:
             return round(max(present_ms, mean_ms))
         return round(mean_ms) if mean_ms > SLOW_MS else 0
