@@ -52,12 +52,15 @@ class ScriptedDaemon(StandIn):
         self._last = last
         self._events: list[dict[str, Any]] = []
         self._missed = 0
+        self._telling = threading.Lock()
+        """The test tells events while the thread of this daemon answers."""
         super().__init__(path)
 
     def tell(self, *items: dict[str, Any], missed: int = 0) -> None:
-        self._missed += missed
-        self._events += items
-        self._last = max(self._last, items[-1]["seq"])
+        with self._telling:
+            self._missed += missed
+            self._events += items
+            self._last = max(self._last, items[-1]["seq"])
 
     def _lines(self, args: dict[Any, Any]) -> dict[str, Any] | None:
         """The answer to ``journal``; None as long as there is nothing to tell."""
@@ -83,7 +86,8 @@ class ScriptedDaemon(StandIn):
 
     def turn(self) -> None:
         for link, asked in list(self._watchers):
-            body = self._lines(asked.args)
+            with self._telling:
+                body = self._lines(asked.args)
             if body is not None:
                 self._watchers.remove((link, asked))
                 self.send(link, self._reply(asked.id, "EventList", body))

@@ -1,7 +1,7 @@
 """The batch of one entry or one exit, written row by row.
 
-Most commits of a lane have one car. To gather their few rows, as `database` does for many, takes
-three times the Python code that it takes to write them.
+Most commits of a lane have one car. To gather their few rows, as `database` does for many, runs
+twice as much Python code as to write them at once.
 """
 
 from __future__ import annotations
@@ -15,8 +15,8 @@ from parkingd.adapters.storage.statements import insert_rows
 from parkingd.protocol.effects import Persist
 
 ROWS_MAX: Final = 4
-"""An exit changes so many records and requests. Beside a busy event loop each further statement
-would wait for the interpreter's lock."""
+"""A usual exit changes no more records and requests than this. Beside a busy event loop each
+further statement would wait for the interpreter's lock."""
 
 
 def is_of_one_car(batch: Persist) -> bool:
