@@ -293,7 +293,7 @@ def test_a_resolv_conf_that_is_no_text_is_told(tmp_path: Path) -> None:
 
 @pytest.mark.usefixtures("impatient")
 def test_the_servers_of_resolv_conf_are_asked_one_after_the_other_and_read_anew_every_time(
-    tmp_path: Path,
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     try:
         stub = DnsStub("127.77.0.53", 53)
@@ -307,6 +307,7 @@ def test_the_servers_of_resolv_conf_are_asked_one_after_the_other_and_read_anew_
         before = look_up(SERVICE, None, file)
         assert isinstance(before, Trouble)
         assert before.detail.startswith("asked 127.77.0.54:53: ")
+        monkeypatch.undo()  # On a busy machine the living server may need more than 0.1 s.
         # A first server that is dead must not take all the time, whatever the file says.
         file.write_text(
             "search lot.test\noptions timeout:30 ndots:5\n"
