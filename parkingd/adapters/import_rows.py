@@ -8,8 +8,11 @@ program or by the HTTP API, is the same entry or exit.
 from __future__ import annotations
 
 import hashlib
-from collections.abc import Callable, Iterable, Iterator
-from typing import Final
+from bisect import bisect_right
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from itertools import accumulate, islice
+from operator import itemgetter
+from typing import Any, Final
 
 from parkingd.core.ids import REQUEST_ID_BYTES
 from parkingd.core.plates import normalise_plate
@@ -25,6 +28,7 @@ ROW_BYTES: Final = 58
 """The greatest size of a row without its texts."""
 
 _new_hash: Final = hashlib.blake2b(digest_size=REQUEST_ID_BYTES).copy
+_plate_of: Final = itemgetter(1)
 
 
 def sent_row(
@@ -45,34 +49,48 @@ def row_request(
     """``since_ms``: when the car came, if the row says so. ``when``: the time at which the row
     counts, or the day if the row has no time."""
     key = normalise_plate(plate) or plate
-    said = f"({key!r}, {gate}, {since_ms}, {int(has_left)}, {when!r})"
+    return _hashed(f"({key!r}, {gate}, {since_ms}, {int(has_left)}, {when!r})")
+
+
+def entry_rows(
+    lines: Sequence[int], plates: Sequence[str], gates: Sequence[int], times_ms: Sequence[int]
+) -> Iterable[SentRow]:
+    """Many entries, each as `sent_row` makes it."""
+    text = "".join(plates)
+    if all(plates) and text.isascii() and text.isalnum() and text == text.upper():
+        keys = plates
+    else:
+        keys = [normalise_plate(plate) or plate for plate in plates]
+    requests = [
+        _hashed(f"({key!r}, {gate}, {at}, 0, {at})")
+        for key, gate, at in zip(keys, gates, map(str, times_ms), strict=True)
+    ]
+    return zip(lines, plates, gates, times_ms, requests, strict=True)
+
+
+def _hashed(said: str) -> bytes:
     hashed = _new_hash()
     hashed.update(said.encode())
     return hashed.digest()
 
 
-def size_of_text(text: str) -> int:
-    """The bytes of a text. Half a surrogate pair has a size too; the client refuses to send it."""
-    return len(text) if text.isascii() else len(text.encode("utf-8", "surrogatepass"))
-
-
-def _size_of_plate(row: SentRow) -> int:
-    return size_of_text(str(row[1]))
-
-
 def in_batches(
-    rows: Iterable[SentRow], size_of: Callable[[SentRow], int] = _size_of_plate
+    rows: Iterable[SentRow], text_of: Callable[[SentRow], Any] = _plate_of
 ) -> Iterator[list[SentRow]]:
-    """The rows, as many together as one request can have. ``size_of``: the bytes of the texts in a
-    row."""
+    """The rows, as many together as one request can have. ``text_of``: all texts of a row as one
+    text."""
+    rows = iter(rows)
     batch: list[SentRow] = []
-    batch_bytes = 0
-    for row in rows:
-        row_bytes = ROW_BYTES + size_of(row)
-        if len(batch) == IMPORT_ROWS_MAX or batch_bytes + row_bytes > BATCH_BYTES_MAX:
-            yield batch
-            batch, batch_bytes = [], 0
-        batch.append(row)
-        batch_bytes += row_bytes
-    if batch:
-        yield batch
+    while batch := batch + list(islice(rows, IMPORT_ROWS_MAX - len(batch))):
+        texts = list(map(text_of, batch))
+        count = len(batch)
+        if ROW_BYTES * count + _size_of("".join(texts)) > BATCH_BYTES_MAX:
+            sizes = accumulate(ROW_BYTES + _size_of(text) for text in texts)
+            count = max(1, bisect_right(list(sizes), BATCH_BYTES_MAX))
+        yield batch[:count]
+        del batch[:count]
+
+
+def _size_of(text: str) -> int:
+    """The bytes of a text. Half a surrogate pair has a size too; the client refuses to send it."""
+    return len(text.encode("utf-8", "surrogatepass"))

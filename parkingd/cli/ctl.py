@@ -7,11 +7,13 @@ values. Anything else is a bug: it is reported in one line with exit status 70, 
 
 from __future__ import annotations
 
+import gc
 import os
 import sys
 from collections.abc import Sequence
 from io import TextIOWrapper
 from types import TracebackType
+from typing import Final
 
 from parkingd import __version__
 from parkingd.adapters.client import Trouble
@@ -31,6 +33,10 @@ from parkingd.cli.session.ctl_session import (
 from parkingd.cli.text.flag_parser import cut_at_dashes
 from parkingd.cli.text.streams import replace_closed_streams
 from parkingd.errors import LocalError
+
+COLLECTOR_THRESHOLD: Final = 50_000
+"""The rows of a list are many short-lived objects without cycles. With the usual threshold of 700
+the collector takes an eighth of the time of an import."""
 
 
 def main(argv: Sequence[str] | None = None) -> int:
@@ -99,6 +105,7 @@ def _wants_json(argv: Sequence[str]) -> bool:
 
 def _prepare_process() -> None:
     sys.excepthook = _report_bug
+    gc.set_threshold(COLLECTOR_THRESHOLD)
     replace_closed_streams()
     for stream in (sys.stdout, sys.stderr):
         if isinstance(stream, TextIOWrapper):

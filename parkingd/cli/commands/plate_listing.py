@@ -11,7 +11,7 @@ from typing import Any
 
 from parkingd.adapters.client import Trouble
 from parkingd.adapters.documents.document_values import rfc3339
-from parkingd.adapters.import_rows import SentRow, in_batches, size_of_text
+from parkingd.adapters.import_rows import SentRow, in_batches
 from parkingd.cli.commands.row_tally import Tally, Words, end
 from parkingd.cli.lists.known_list import KnownList, PlateRow
 from parkingd.cli.lists.records import BadRow
@@ -126,7 +126,7 @@ def _tell(session: Session, known: KnownList, rows: list[PlateRow | BadRow]) -> 
 
 def _send_all(session: Session, rows: list[PlateRow | BadRow], tally: Tally) -> Trouble | None:
     """Send all rows; the trouble that stopped it, if any."""
-    for batch in in_batches(map(_sent, tally.good_rows(rows)), _size_of_texts):
+    for batch in in_batches(map(_sent, tally.good_rows(rows)), _texts_of):
         answer = session.ask("list_rows", {"rows": batch})
         if isinstance(answer, Trouble):
             return answer
@@ -141,5 +141,5 @@ def _sent(row: PlateRow) -> SentRow:
     return line, plate, bool(is_denied), until_ms, group or "", reason or ""
 
 
-def _size_of_texts(row: SentRow) -> int:
-    return sum(size_of_text(text) for text in row if isinstance(text, str))
+def _texts_of(row: SentRow) -> str:
+    return "".join(text for text in row if isinstance(text, str))

@@ -11,7 +11,8 @@ from __future__ import annotations
 
 import re
 import time
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from itertools import islice
 from typing import IO, Final, NamedTuple
 
 from parkingd.cli.lists.column_names import (
@@ -28,8 +29,13 @@ from parkingd.cli.lists.opening import open_records
 from parkingd.cli.lists.plate_cells import NO_VALUES, BadPlate, read_plate
 from parkingd.cli.lists.records import BadRow, Record
 from parkingd.cli.lists.separated import TITLE_LINES_MAX, SeparatedText, is_plain_row
+from parkingd.cli.lists.usual_rows import UsualCells, UsualRows
 from parkingd.errors import UsageError
-from parkingd.protocol.limits import RAW_LENGTH_MAX
+
+PART_ROWS: Final = 500
+"""So many rows are read together if all of them are usual. More than `TITLE_LINES_MAX`."""
+FEW_ROWS: Final = 16
+"""A part with an unusual row is halved down to this size, and then read row by row."""
 
 PASSED_SHOWN_MAX: Final = 5
 FUTURE_MS: Final = 24 * 3_600 * 1_000
@@ -90,24 +96,6 @@ class Understood(NamedTuple):
     first: Row | LeftRow | None
 
 
-class _Places(NamedTuple):
-    """Where a list has what that has a plate, a gate and a time, and nothing else of meaning."""
-
-    width: int
-    plate: int
-    gate: int
-    time: int
-    is_utc: bool
-
-    @classmethod
-    def of(cls, columns: Columns) -> _Places | None:
-        """None for a list that has more of meaning, or less."""
-        names, plate, gate, time_, *others, is_utc = columns
-        if gate is None or time_ is None or others.count(None) < len(others):
-            return None
-        return cls(len(names), plate, gate, time_, is_utc)
-
-
 class CarList:
     """One list of cars."""
 
@@ -126,7 +114,6 @@ class CarList:
         self._source = source
         self._records, self._text = open_records(source, self._choices.encoding)
         self._columns: dict[tuple[str, ...] | None, Columns | None] = {None: HEADERLESS}
-        self._usual: dict[tuple[str, ...] | None, _Places | None] = {None: _Places.of(HEADERLESS)}
         self._directions = False
         """A column says whether a car came or left."""
         self._dates = DateOrders(self._choices.dates)
@@ -138,31 +125,22 @@ class CarList:
     # --- the first reading ---------------------------------------------------------------
 
     def _survey(self) -> Understood:
-        count = readable = 0
+        count, is_readable = 0, False
         used: Columns | None = None
-        for record in self._records:
-            count += 1
-            if isinstance(record, BadRow):
+        for part in self._parts():
+            if is_readable and self._usual_cells(part) is not None:
+                count += len(part)
                 continue
-            columns = self._columns_of(record)
-            if columns is None:
-                continue
-            if record.names is None and count <= TITLE_LINES_MAX:
-                require_plate(record.cells, 2)
-            used = used or columns
-            if record.names is not None and self._is_clear(record):
-                readable += 1
-                continue
-            cell = _Cells(record, columns)
-            has_gate = self._gate(cell.gate) is not None
-            readable += record.names is not None or (has_gate and is_plain_row(record.cells))
-            self._dates.look_at(cell.time)
-            if cell.exit_time:
-                self._dates.look_at(cell.exit_time)
-            if cell.direction and not self._directions:
-                self._directions = cell.direction in OUTWARD or cell.direction in INWARD
+            for record in part:
+                count += 1
+                if isinstance(record, BadRow) or (columns := self._columns_of(record)) is None:
+                    continue
+                if record.names is None and count <= TITLE_LINES_MAX:
+                    require_plate(record.cells, 2)
+                used = used or columns
+                is_readable |= self._learn_from(record, columns)
         if count:
-            self._refuse_unreadable(used, readable)
+            self._refuse_unreadable(used, is_readable)
         header = getattr(self._records, "header", None) or None
         columns = used or HEADERLESS
         return Understood(
@@ -176,17 +154,38 @@ class CarList:
             next((row for row in self.rows() if not isinstance(row, BadRow)), None),
         )
 
-    def _is_clear(self, record: Record) -> bool:
-        """Whether this row says nothing that could help to read the others."""
-        places, cells = self._usual.get(record.names), record.cells
-        if places is None or len(cells) != places.width:
-            return False
-        return cells[places.gate].isdecimal() and cells[places.time][4:5] == "-"
+    def _learn_from(self, record: Record, columns: Columns) -> bool:
+        """Note what this row tells about all rows. Returns whether the row may be a car."""
+        cell = _Cells(record, columns)
+        has_gate = self._gate(cell.gate) is not None
+        self._dates.look_at(cell.time)
+        if cell.exit_time:
+            self._dates.look_at(cell.exit_time)
+        if cell.direction and not self._directions:
+            self._directions = cell.direction in OUTWARD or cell.direction in INWARD
+        return record.names is not None or (has_gate and is_plain_row(record.cells))
 
-    def _refuse_unreadable(self, used: Columns | None, readable: int) -> None:
+    def _parts(self) -> Iterator[list[Record | BadRow]]:
+        """All records, many at a time."""
+        records = iter(self._records)
+        while part := list(islice(records, PART_ROWS)):
+            yield part
+
+    def _usual_cells(self, part: Sequence[Record | BadRow]) -> UsualCells | None:
+        first = part[0]
+        columns = None if isinstance(first, BadRow) else self._columns_of(first)
+        return None if columns is None else UsualCells.of(part, columns)
+
+    def _refuse_unreadable(self, used: Columns | None, is_readable: bool) -> None:
         if used is None:
+            first = next(iter(self._records))
+            if isinstance(first, BadRow) and isinstance(self._records, SeparatedText):
+                raise UsageError(
+                    f"no row can be read: line {first.line}: {first.reason}",
+                    "mend that line, or save the list again as CSV",
+                )
             raise UsageError("no plate: none of the objects has a key such as plate", _EXAMPLE_JSON)
-        if not readable:
+        if not is_readable:
             raise UsageError(
                 "no line names the columns, and no line is plate,gate",
                 "write what is in each column above it, such as plate,gate,time",
@@ -205,19 +204,43 @@ class CarList:
 
     def _columns_of(self, record: Record) -> Columns | None:
         if record.names not in self._columns:
-            columns = self._columns[record.names] = Columns.of(record.names or ())
-            self._usual[record.names] = None if columns is None else _Places.of(columns)
+            self._columns[record.names] = Columns.of(record.names or ())
         return self._columns[record.names]
 
     # --- the rows ------------------------------------------------------------------------
 
     def rows(self) -> Iterator[Row | LeftRow | BadRow]:
         """Every row of the file."""
+        for part in self.rows_together():
+            if isinstance(part, UsualRows):
+                yield from map(Row, *part)
+            else:
+                yield part
+
+    def rows_together(self) -> Iterator[UsualRows | Row | LeftRow | BadRow]:
+        """As `rows`, but usual rows come together."""
         self._passed, self._passed_count, self._future_count = [], 0, 0
-        for record in self._records:
-            row = record if isinstance(record, BadRow) else self._row(record)
-            if row is not None:
-                yield row
+        for part in self._parts():
+            yield from self._rows_of(part)
+
+    def _rows_of(
+        self, part: Sequence[Record | BadRow]
+    ) -> Iterator[UsualRows | Row | LeftRow | BadRow]:
+        cells = self._usual_cells(part)
+        usual = None if cells is None else cells.rows()
+        if usual is not None:
+            if max(usual.times_ms) > self._future_ms:
+                self._future_count += sum(at_ms > self._future_ms for at_ms in usual.times_ms)
+            yield usual
+        elif len(part) > FEW_ROWS:
+            half = len(part) // 2
+            yield from self._rows_of(part[:half])
+            yield from self._rows_of(part[half:])
+        else:
+            for record in part:
+                row = record if isinstance(record, BadRow) else self._row(record)
+                if row is not None:
+                    yield row
 
     def warnings(self) -> list[str]:
         """What a person should know of the rows that `rows` has returned."""
@@ -230,30 +253,7 @@ class CarList:
             found.append(f"{self._future_count} of the times lie in the future")
         return found
 
-    def _usual_row(self, record: Record) -> Row | None:
-        """The row, if it has nothing but a plate, the number of a gate and a time, each in the
-        usual form. None: look at it closely."""
-        line, names, cells = record
-        places = self._usual.get(names)
-        if places is None or len(cells) != places.width:
-            return None
-        plate, gate, time_ = cells[places.plate], cells[places.gate], cells[places.time]
-        if not (plate and gate and time_[4:5] == "-") or len(plate) > RAW_LENGTH_MAX:
-            return None
-        if not plate.isascii() or "+" in plate or "." in plate:
-            return None
-        if not gate.isdecimal() or len(gate) > 9 or not int(gate):
-            return None
-        since_ms = wall_ms(time_, None, places.is_utc)
-        if not isinstance(since_ms, int):
-            return None
-        self._future_count += since_ms > self._future_ms
-        return tuple.__new__(Row, (line, plate, int(gate), since_ms))
-
     def _row(self, record: Record) -> Row | LeftRow | BadRow | None:
-        usual = self._usual_row(record)
-        if usual is not None:
-            return usual
         line = record.line
         columns = self._columns_of(record)
         if columns is None:

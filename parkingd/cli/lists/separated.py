@@ -8,9 +8,9 @@ from __future__ import annotations
 
 import csv
 from collections import deque
-from collections.abc import Iterator, Sequence
-from itertools import islice
-from typing import Final
+from collections.abc import Iterable, Iterator, Sequence
+from itertools import chain, islice, repeat
+from typing import Final, cast
 
 from parkingd.cli.lists.column_names import Columns
 from parkingd.cli.lists.records import BadRow, Record
@@ -56,50 +56,66 @@ class SeparatedText:
         self.form = f"text with {SEPARATORS[self._separator]}"
 
     def __iter__(self) -> Iterator[Record | BadRow]:
-        lines, separator, names = self._source.lines(), self._separator, self._names
-        ahead: deque[tuple[int, str | None]] = deque()
-        while True:
-            line, text = ahead.popleft() if ahead else next(lines, (0, None))
-            if line == 0:
-                return
-            if line <= self.header:
-                continue
-            if text is None:
-                yield BadRow(line, f"longer than {LINE_LENGTH_MAX} characters")
-                continue
-            if '"' not in text:  # Nearly all lines.
-                cells = list(map(str.strip, text.split(separator)))
-                if any(cells) and not cells[0].startswith(_FENCE):
-                    yield tuple.__new__(Record, (line, names, cells))
-                continue
-            quoted = self._quoted(text, ahead, lines)
-            if quoted is None:
-                yield BadRow(line, "broken quotes")
-            elif any(quoted) and not quoted[0].startswith(_FENCE):
-                yield Record(line, names, quoted)
+        return chain.from_iterable(self._stretches())
 
-    def _quoted(
-        self,
-        text: str,
-        ahead: deque[tuple[int, str | None]],
-        lines: Iterator[tuple[int, str | None]],
-    ) -> list[str] | None:
-        """The fields of a row that begins with this line and may go on over the following ones;
-        None if its quotes are broken. ``ahead``: lines that were read and are not used yet."""
-        cells = fields_of(text, self._separator)
-        taken = 0
-        while cells is None and taken < QUOTED_LINES_MAX:
+    def _stretches(self) -> Iterator[Iterable[Record | BadRow]]:
+        """The records: many at a time while the lines are plain, else one by one."""
+        blocks = self._source.blocks()
+        ahead: deque[str | None] = deque()
+        line = 1  # The first line that is not used yet.
+        for block in blocks:
+            above = min(len(block), max(0, self.header + 1 - line))
+            line, block = line + above, block[above:]
+            plain = self._plain(line, block)
+            if plain is not None:
+                line += len(block)
+                yield plain
+                continue
+            ahead += block
+            while ahead:
+                record, taken = self._next(line, ahead, blocks)
+                line += taken
+                if record is not None:
+                    yield (record,)
+
+    def _plain(self, first: int, block: list[str | None]) -> list[Record] | None:
+        """The records of these lines if none has quotes, a fence or too many characters."""
+        if None in block:
+            return None
+        lines, names = cast("list[str]", block), self._names
+        text = "".join(lines)
+        if '"' in text or _FENCE in text:
+            return None
+        rows: Iterable[list[str]] = map(str.split, lines, repeat(self._separator))
+        if text.split(maxsplit=1) != [text]:
+            rows = [list(map(str.strip, cells)) for cells in rows]
+        new = tuple.__new__
+        return [new(Record, (line, names, it)) for line, it in enumerate(rows, first) if any(it)]
+
+    def _next(
+        self, line: int, ahead: deque[str | None], blocks: Iterator[list[str | None]]
+    ) -> tuple[Record | BadRow | None, int]:
+        """Take the next row out of the lines ``ahead``. Returns its record, if it is not empty,
+        and the number of its lines."""
+        text = ahead.popleft()
+        if text is None:
+            return BadRow(line, f"longer than {LINE_LENGTH_MAX} characters"), 1
+        cells, taken = fields_of(text, self._separator), 0
+        while cells is None and taken < QUOTED_LINES_MAX:  # A field goes on in the next line.
             if taken == len(ahead):
-                ahead.append(next(lines, (0, None)))
-            more = ahead[taken][1]
+                ahead += next(blocks, [])
+            more = ahead[taken] if taken < len(ahead) else None
             if more is None:
                 break
             taken += 1
             text = f"{text}\n{more}"
             cells = fields_of(text, self._separator) if '"' in more else None
-        for _ in range(taken if cells is not None else 0):
+        if cells is None:
+            return BadRow(line, "broken quotes"), 1
+        for _ in range(taken):
             ahead.popleft()
-        return cells
+        is_row = any(cells) and not cells[0].startswith(_FENCE)
+        return Record(line, self._names, cells) if is_row else None, 1 + taken
 
 
 def fields_of(text: str, separator: str) -> list[str] | None:

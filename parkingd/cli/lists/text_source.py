@@ -12,12 +12,13 @@ import codecs
 import io
 import re
 from collections.abc import Callable, Iterator
+from itertools import chain
 from typing import IO, Final
 
 from parkingd.adapters.text_files import encoding_of
 
 LINE_LENGTH_MAX: Final = 65_536
-BLOCK_LENGTH: Final = 65_536
+BLOCK_LENGTH: Final = LINE_LENGTH_MAX
 """So many characters are read at once."""
 BEGINNING_BYTES: Final = 65_536
 """Enough to see how a file is encoded and which columns it has."""
@@ -54,24 +55,24 @@ class TextSource:
         return _UNDECODED not in cell and (self._is_certain or not _DOUBTFUL.search(cell))
 
     def lines(self) -> Iterator[tuple[int, str | None]]:
-        """Line numbers from 1 and lines without their ends; None for one that is too long."""
+        """Line numbers from 1 and lines without their ends; None for a line that is too long."""
+        return enumerate(chain.from_iterable(self.blocks()), 1)
+
+    def blocks(self) -> Iterator[list[str | None]]:
+        """The same lines without their numbers, many at a time."""
         self._source.seek(0)
         text = io.TextIOWrapper(self._source, self.encoding, errors="replace", newline=None)
         try:
-            line, begun, is_long = 0, "", False
+            begun = ""
             while block := text.read(BLOCK_LENGTH):
-                *whole, rest = block.replace("\0", "").split("\n")
-                for read in whole:
-                    line += 1
-                    if begun or is_long:
-                        read, begun = begun + read, ""
-                    yield line, None if is_long or len(read) > LINE_LENGTH_MAX else read
-                    is_long = False
-                begun += rest
-                if len(begun) > LINE_LENGTH_MAX:
-                    begun, is_long = "", True
-            if begun or is_long:
-                yield line + 1, None if is_long else begun
+                read = block.replace("\0", "").split("\n")
+                # Only this line can be too long: the other lines are shorter than their block.
+                read[0] = (begun + read[0])[: LINE_LENGTH_MAX + 1]
+                begun = read.pop()
+                if read:
+                    yield [_unless_long(read[0]), *read[1:]]
+            if begun:
+                yield [_unless_long(begun)]
         finally:
             text.detach()
 
@@ -94,6 +95,10 @@ class TextSource:
                 beyond = len(text) - len(text.encode("ascii", errors="ignore"))
                 balance += beyond - 2 * text.count(_UNDECODED)
         return balance >= 0
+
+
+def _unless_long(line: str) -> str | None:
+    return line if len(line) <= LINE_LENGTH_MAX else None
 
 
 def _code_page(beginning: bytes, named_by: Callable[[str], int]) -> tuple[str, bool]:
