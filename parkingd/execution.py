@@ -93,7 +93,7 @@ class EffectExecutor:
                 case _:
                     assert_never(outgoing)
         if effects.replies:
-            self._control.reply_all([it for it in effects.replies if self._is_client(it)])
+            self._reply(effects.replies)
         self._tell(effects)
         if effects.consult is not None:
             assert self._engine is not None, "only a node in the mode `strong` asks a majority"
@@ -116,13 +116,13 @@ class EffectExecutor:
         if batch.journal_before is not None:
             self._journal.forget(batch.journal_before)
 
-    def _is_client(self, reply: Reply) -> bool:
-        """Whether a client of the control socket has asked. Other answers are given here."""
-        if reply.handle == MANAGER_HANDLE:
-            assert isinstance(reply.outcome, Status)
-            self._manager.status(status_line(reply.outcome))
-            return False
-        if self._ops is not None and self._ops.is_asked(reply.handle):
-            self._ops.reply(reply)
-            return False
-        return reply.handle != OWN_HANDLE
+    def _reply(self, replies: Sequence[Reply]) -> None:
+        """The handles of the control socket's clients are above 0."""
+        of_clients = [reply for reply in replies if reply.handle > 0]
+        self._control.reply_all(of_clients)
+        for reply in replies if len(of_clients) < len(replies) else ():
+            if reply.handle == MANAGER_HANDLE:
+                assert isinstance(reply.outcome, Status)
+                self._manager.status(status_line(reply.outcome))
+            elif self._ops is not None and self._ops.is_asked(reply.handle):
+                self._ops.reply(reply)

@@ -54,6 +54,13 @@ class HybridClock:
         self.last = time
         return time
 
+    def mint_many(self, physical_ms: int, count: int) -> range:
+        """So many times, at least one, each as `mint` makes it."""
+        first = self.mint(physical_ms)
+        self.last = first + count - 1
+        assert self.last <= HYBRID_MAX, "the hybrid clock has run out"
+        return range(first, first + count)
+
     def merge(self, time: HybridTime) -> None:
         """Take note of another replica's time: times that are minted later are above it, unless it
         lies in the future."""

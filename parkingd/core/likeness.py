@@ -57,14 +57,13 @@ def share_half(form: str, other: str) -> bool:
 
 
 def near(form: str, known: Iterable[tuple[str, str]]) -> list[str]:
-    """Of these plates, each with its folded form, the plates that may be like a plate of this form.
-    No form is empty."""
-    first, last, is_short = form[0], form[-1], len(form) < 2
+    """Of these plates, each with its folded form, the plates that may be like a plate of this
+    form."""
+    head, tail = (form[:2], form[-2:]) if len(form) >= 4 else ("", "")  # Parts of its halves.
     return [
         plate
         for plate, other in known
-        if (other[0] == first or other[-1] == last or is_short or len(other) < 2)
-        and share_half(form, other)
+        if (head in other or tail in other or len(other) < 4) and share_half(form, other)
     ]
 
 

@@ -537,7 +537,7 @@ class Stays:
             or request in self._closed
             or request in self._removed
             or plate in self._spellings
-            or plate.startswith(ERASED)
+            or ERASED in plate
             or (self.erased and erased_key(plate) in self.erased)
         )
 
@@ -682,7 +682,7 @@ class Stays:
                 or cause in closed
                 or cause in removed
                 or not plate.isascii()
-                or plate.startswith(ERASED)
+                or ERASED in plate  # A third of the time of `startswith`.
                 or (packed := put(stay, text := plate.encode())) is None
             ):
                 self.add_stay(stay, save=save)

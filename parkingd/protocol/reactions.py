@@ -8,7 +8,7 @@ say as a protocol what they tell, and when.
 from __future__ import annotations
 
 from parkingd.core.causal import CausalContext
-from parkingd.core.events import FLAG_REDATED, Claim, Correction, Enter, Event, Setting
+from parkingd.core.events import FLAG_REDATED, Claim, Correction, Enter, Setting
 from parkingd.core.ids import Now
 from parkingd.protocol.base.members import ALIVE, DEAD, Member, MemberState
 from parkingd.protocol.base.node_context import from_wire
@@ -18,6 +18,7 @@ from parkingd.protocol.parts import Parts
 from parkingd.protocol.replication.replication import ReplicationListener
 from parkingd.protocol.replication.snapshots import SnapshotListener
 from parkingd.protocol.wire.messages import Hello, Sender
+from parkingd.protocol.wire.plain_entries import Events, PlainEntries
 
 
 class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
@@ -92,11 +93,13 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
         """See `ReplicationListener`."""
         self._parts.own_id.on_context(member, theirs)
 
-    def on_events_applied(self, events: list[Event], now: Now) -> None:
+    def on_events_applied(self, events: Events, now: Now) -> None:
         """See `ReplicationListener`."""
         parts = self._parts
-        parts.shared.journal.events(events, now)
+        parts.shared.journal.events((events,), now)
         has_just_read, has_setting = parts.rereads.has_just_read(now), False
+        if isinstance(events, PlainEntries) and not has_just_read:
+            return
         for event in events:
             body = event.body
             if isinstance(body, Enter):

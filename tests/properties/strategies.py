@@ -17,6 +17,7 @@ from parkingd.core.registers import KEY_LENGTH_MAX
 from parkingd.protocol.limits import BEATS_EVERY_MAX, EPOCH_SEEN_MAX, GATES_MAX, SPACES_MAX
 from parkingd.protocol.wire import messages as msg
 from parkingd.protocol.wire.checks import INCARNATION_MAX, NONCE_MAX, TIME_MAX, WALL_MS_MAX
+from parkingd.protocol.wire.codec import pack_rows
 from parkingd.protocol.wire.event_arrays import _UNPACK, KIND_ENTER, KIND_MAX
 
 NAME_LETTERS = string.ascii_letters + string.digits
@@ -358,3 +359,9 @@ def mutated(draw: st.DrawFn, original: bytes) -> bytes:
             case "cut":
                 del damaged[place:]
     return bytes(damaged)
+
+
+def pack_record(record):
+    """One record as the disk keeps it."""
+    (packed,) = pack_rows([record])
+    return packed

@@ -31,6 +31,7 @@ from tests.properties.strategies import (
     ids16,
     marks,
     mutated,
+    pack_record,
     records,
     replicas,
     seqs,
@@ -178,7 +179,7 @@ def test_an_event_that_is_too_long_is_refused() -> None:
 
 @given(records)
 def test_a_record_comes_back_as_it_was(record: Record) -> None:
-    assert codec.unpack_record_untrusted(codec.pack_record(record)) == record
+    assert codec.unpack_record_untrusted(pack_record(record)) == record
 
 
 @given(st.lists(records, max_size=6))
@@ -186,7 +187,7 @@ def test_records_come_back_as_they_were_with_the_stays_first(held: list[Record])
     order = (STAY_FIELDS, MARK_FIELDS, UNREAD_FIELDS, LISTED_FIELDS)
     stays_first = sorted(held, key=lambda record: order.index(len(record)))
     assert codec.unpack_records_untrusted(codec.pack_records(held)) == stays_first
-    rows = [codec.pack_record(record) for record in held]
+    rows = [pack_record(record) for record in held]
     assert codec.unpack_rows_untrusted(rows) == stays_first
 
 
@@ -201,7 +202,7 @@ def test_more_rows_than_a_chunk_may_hold_are_read_from_the_disk() -> None:
     held: list[Record] = [
         (seq, 5, seq << 16, f"A{seq}", 1, None, None) for seq in range(1, CHUNK_RECORDS_MAX + 8)
     ]
-    assert codec.unpack_rows_untrusted([codec.pack_record(stay) for stay in held]) == held
+    assert codec.unpack_rows_untrusted([pack_record(stay) for stay in held]) == held
     with pytest.raises(WireError):
         codec.unpack_records_untrusted(codec.pack_records(held))
 
@@ -234,7 +235,7 @@ def test_a_context_comes_back_as_it_was(
 UNPACKERS: dict[str, Callable[[bytes], object]] = {
     "event": lambda packed: codec.pack_event(codec.unpack_event_untrusted(5, 6, packed)),
     "small": lambda packed: codec.pack_small(codec.unpack_small_untrusted([packed])),
-    "record": lambda packed: codec.pack_record(codec.unpack_record_untrusted(packed)),
+    "record": lambda packed: pack_record(codec.unpack_record_untrusted(packed)),
     "rows": lambda packed: codec.unpack_rows_untrusted([packed]),
     "records": lambda packed: codec.pack_records(codec.unpack_records_untrusted(packed)),
     "request": lambda packed: codec.unpack_effects_untrusted([packed]),
@@ -245,8 +246,8 @@ UNPACKERS: dict[str, Callable[[bytes], object]] = {
 SOURCES: dict[str, st.SearchStrategy[bytes]] = {
     "event": (events | unknown_events()).map(codec.pack_event),
     "small": events.map(lambda event: codec.pack_small([event])[0]),
-    "record": records.map(codec.pack_record),
-    "rows": records.map(codec.pack_record),
+    "record": records.map(pack_record),
+    "rows": records.map(pack_record),
     "records": record_lists.map(codec.pack_records),
     "request": effects.map(codec.pack_request),
     "requests": request_lists.map(codec.pack_requests),

@@ -18,6 +18,7 @@ from parkingd.core import events as ev
 from parkingd.core.gates import FencingToken
 from parkingd.protocol.wire import codec
 from parkingd.protocol.wire import messages as msg
+from tests.properties.strategies import pack_record
 
 GOLDEN = Path(__file__).parent.parent / "golden" / "wire-1.txt"
 
@@ -178,10 +179,10 @@ def current_lines() -> dict[str, bytes]:
     for label, body in LATER_BODIES.items():
         lines[label] = codec.pack_event(ev.Event(REPLICA, 8, TIME, body))
     lines["small"] = codec.pack_small([ev.Event(REPLICA, 8, TIME, BODIES[0])])[0]
-    lines["record/stay"] = codec.pack_record(STAY)
-    lines["record/mark"] = codec.pack_record(MARK)
-    lines["record/unread"] = codec.pack_record(UNREAD)
-    lines["record/listed"] = codec.pack_record(LISTED)
+    lines["record/stay"] = pack_record(STAY)
+    lines["record/mark"] = pack_record(MARK)
+    lines["record/unread"] = pack_record(UNREAD)
+    lines["record/listed"] = pack_record(LISTED)
     lines["records"] = codec.pack_records([STAY, PLAIN_STAY, MARK])
     lines["records/unread"] = codec.pack_records([STAY, PLAIN_STAY, MARK, UNREAD])
     lines["request"] = codec.pack_request(EFFECT)

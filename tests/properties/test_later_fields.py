@@ -15,6 +15,7 @@ import pytest
 from parkingd.core import events as ev
 from parkingd.protocol.wire import codec
 from parkingd.protocol.wire import messages as msg
+from tests.properties.strategies import pack_record
 from tests.properties.test_golden_wire import (
     BODIES,
     CAUSE,
@@ -101,13 +102,13 @@ def test_what_is_small_with_one_field_more_is_read() -> None:
 
 @pytest.mark.parametrize("record", [STAY, PLAIN_STAY, MARK], ids=["stay", "plain stay", "mark"])
 def test_a_record_with_one_field_more_is_read(record: Any) -> None:
-    assert codec.unpack_record_untrusted(longer(codec.pack_record(record))) == record
+    assert codec.unpack_record_untrusted(longer(pack_record(record))) == record
 
 
 def test_a_later_field_of_a_car_is_kept() -> None:
-    row = longer(codec.pack_record(STAY), 7)
+    row = longer(pack_record(STAY), 7)
     assert codec.unpack_record_untrusted(row) == (*STAY[:6], (*STAY[6], ("a field", 7)))
-    assert codec.pack_record(codec.unpack_record_untrusted(row)) == row
+    assert pack_record(codec.unpack_record_untrusted(row)) == row
 
 
 @pytest.mark.parametrize("group", [0, 1], ids=["stays", "marks"])

@@ -2,20 +2,26 @@
 
 from __future__ import annotations
 
+import msgpack
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from parkingd.core.erased import erased_key
 from parkingd.core.events import Enter, Event, Exit
+from parkingd.core.ids import Now
 from parkingd.core.state import stay_of
 from parkingd.errors import WireError
 from parkingd.protocol.api.commands import ImportRow, ImportRows
 from parkingd.protocol.api.outcomes import ImportResult
-from parkingd.protocol.base.journal import MORE, cars_more
+from parkingd.protocol.base.journal import MORE, Journal, cars_more
 from parkingd.protocol.base.replica import Replica
 from parkingd.protocol.effects import StoredState
 from parkingd.protocol.settings import NodeSettings
 from parkingd.protocol.wire import codec
+from parkingd.protocol.wire.event_arrays import KIND_ENTER
 from parkingd.protocol.wire.messages import Run
+from parkingd.protocol.wire.plain_entries import PlainEntries
 from tests.properties.strategies import bodies, gates, ids16, optional_walls, plates, raws, times
 from tests.unit.scripted import Box, Stage
 
@@ -55,8 +61,20 @@ def one_by_one(packed: list[bytes]) -> list[Event] | None:
 def test_plain_entries_are_read_at_once_as_they_are_one_by_one(packed: list[bytes]) -> None:
     entries = codec.unpack_entries_untrusted(ORIGIN, 1, packed)
     assert entries is not None
-    assert entries.events == one_by_one(packed)
-    assert entries.stays == [stay_of(event) for event in entries.events]
+    assert list(entries) == one_by_one(packed)
+    assert entries.stays == list(map(stay_of, entries))
+    assert codec.pack_entries(entries) == packed
+
+
+@pytest.mark.parametrize("flags", [0, 2, 8, True, None])
+@pytest.mark.parametrize("covers", [(), (0, 1), 0])
+def test_entries_that_are_all_alike_are_checked_too(flags, covers):
+    packed = [msgpack.packb((KIND_ENTER, 1, "A1", 1, None, covers, None, None, flags))] * 4
+    entries = codec.unpack_entries_untrusted(ORIGIN, 1, packed)
+    if covers == () and flags in (0, 2):
+        assert list(entries) == one_by_one(packed)
+    else:
+        assert entries is None
 
 
 @settings(max_examples=200, deadline=None)
@@ -70,7 +88,7 @@ def test_other_and_malformed_events_among_them_are_left_to_be_read_alone(
 ) -> None:
     packed = [*before, other, *after]
     entries = codec.unpack_entries_untrusted(ORIGIN, 1, packed)
-    assert entries is None or entries.events == one_by_one(packed)
+    assert entries is None or list(entries) == one_by_one(packed)
 
 
 # --- applied ---------------------------------------------------------------------------------
@@ -96,6 +114,7 @@ entered = st.builds(
     st.integers(0, 3),
     nothing,
 )
+erased = entered.map(lambda body: body._replace(plate=erased_key(body.plate)))
 
 
 def replica_that_knows(events: list[Event]) -> Replica:
@@ -123,7 +142,7 @@ def test_a_run_of_entries_is_applied_at_once_as_event_by_event(
     at_once, one_by_one = replica_that_knows(held), replica_that_knows(held)
     fresh = at_once.apply_run(Run(ORIGIN, 1, tuple(packed)))
     alone = [one_by_one.apply_run(Run(ORIGIN, n, (each,))) for n, each in enumerate(packed, 1)]
-    assert fresh == [event for events in alone for event in events]
+    assert list(fresh) == [event for events in alone for event in events]
     assert at_once.state.stays.records() == one_by_one.state.stays.records()
     for name in ("requests", "early", "conflicts", "visible_count", "stay_count", "stays_sum"):
         assert getattr(at_once.state.stays, name) == getattr(one_by_one.state.stays, name), name
@@ -131,6 +150,19 @@ def test_a_run_of_entries_is_applied_at_once_as_event_by_event(
     assert at_once.state.clock.last == one_by_one.state.clock.last
     assert list(at_once.log.entries()) == list(one_by_one.log.entries())
     assert at_once.take_batch() == one_by_one.take_batch()
+
+
+@settings(max_examples=100, deadline=None)
+@given(st.lists(st.tuples(st.integers(1, 99_000), entered | erased), min_size=4, max_size=8))
+def test_the_journal_tells_of_plain_entries_as_of_their_events(run):
+    replica = replica_that_knows([])
+    at_once, one_by_one = (Journal(replica, "x", 7, lambda _: 1_000) for _ in range(2))
+    packed = [codec.pack_event(Event(ORIGIN, 1, time << 16, body)) for time, body in run]
+    entries = replica.apply_run(Run(ORIGIN, 1, tuple(packed)))
+    assert isinstance(entries, PlainEntries)
+    at_once.events([entries], Now(0, 1_000))
+    one_by_one.events([list(entries)], Now(0, 1_000))
+    assert at_once.take() == one_by_one.take()
 
 
 # --- recorded --------------------------------------------------------------------------------

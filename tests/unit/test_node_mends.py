@@ -10,7 +10,6 @@ from parkingd.protocol.api.commands import Remove
 from parkingd.protocol.api.outcomes import Change
 from parkingd.protocol.base.node_context import from_wire, to_wire
 from parkingd.protocol.replication import exit_marks
-from parkingd.protocol.wire.codec import pack_record
 from parkingd.protocol.wire.messages import (
     Heartbeat,
     Hello,
@@ -18,6 +17,7 @@ from parkingd.protocol.wire.messages import (
     SnapshotRequest,
     let_go,
 )
+from tests.properties.strategies import pack_record
 from tests.sim.disk import Image
 from tests.unit.scripted import WALL_MS, Box, Stage
 from tests.unit.test_node_clock import clock_warnings, minted_ms

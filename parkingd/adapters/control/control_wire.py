@@ -18,6 +18,7 @@ milliseconds.
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
+from operator import itemgetter
 from typing import Any, Final, NamedTuple, NoReturn, TypeAlias, cast
 
 import msgpack  # type: ignore[import-untyped]
@@ -39,6 +40,8 @@ DEADLINE_MS_MAX: Final = 24 * 3600 * 1000
 
 Packer: TypeAlias = Callable[[object], bytes]
 
+_REQUEST_KEYS: Final = ("v", "id", "verb", "args", "deadline_ms", "until_ms", "first_ms")
+_request_values: Final = itemgetter(*_REQUEST_KEYS)
 _REPLY_KEYS: Final = ("id", "last", "kind", "node", "at", "body")
 _REPLY_TYPES: Final = (int, bool, str, str, int, dict)
 
@@ -109,22 +112,22 @@ def encode_request(
 def decode_request_untrusted(frame: bytes) -> Request | BadRequest:
     """Raises WireError when there is not even an id to answer."""
     fields = _unpack_map(frame, REQUEST_BYTES_MAX)
-    id_ = fields.get("id")
+    try:
+        version, id_, verb, args, deadline_ms, until_ms, first_ms = _request_values(fields)
+    except KeyError:
+        version, id_, verb, args, deadline_ms, until_ms, first_ms = map(fields.get, _REQUEST_KEYS)
     if type(id_) is not int or not 0 <= id_ <= ID_MAX:
         raise WireError("id")
-    if fields.get("v") != CONTROL_VERSION or type(fields["v"]) is not int:
+    if version != CONTROL_VERSION or type(version) is not int:
         return BadRequest(
             id_, "protocol_version", f"this daemon speaks control protocol {CONTROL_VERSION}"
         )
-    verb, args = fields.get("verb"), fields.get("args")
-    deadline_ms = fields.get("deadline_ms")
-    if not isinstance(verb, str) or not 1 <= len(verb) <= VERB_LENGTH_MAX:
+    if type(verb) is not str or not 1 <= len(verb) <= VERB_LENGTH_MAX:
         return BadRequest(id_, "usage", "the verb is missing or too long")
-    if not isinstance(args, dict):
+    if type(args) is not dict:
         return BadRequest(id_, "usage", "args is not a map")
     if type(deadline_ms) is not int or not 1 <= deadline_ms <= DEADLINE_MS_MAX:
         return BadRequest(id_, "usage", f"deadline_ms is not an int of 1 to {DEADLINE_MS_MAX}")
-    until_ms, first_ms = fields.get("until_ms"), fields.get("first_ms")
     if until_ms is not None and type(until_ms) is not int:
         return BadRequest(id_, "usage", "until_ms is not an int")
     if first_ms is not None and type(first_ms) is not int:

@@ -16,6 +16,8 @@ from collections.abc import Iterable, Mapping, Sequence
 from functools import lru_cache
 from typing import Any, Final, TypeAlias
 
+from parkingd.core.ids import replica_hex
+
 API: Final = "parkingd/v1"
 
 Document: TypeAlias = dict[str, Any]
@@ -28,8 +30,7 @@ WALL_MS_MAX: Final = 253_402_300_799_999
 """The end of the year 9999; later times have no RFC 3339 form."""
 
 
-@lru_cache(maxsize=4)
-@lru_cache(maxsize=1)  # The cars of one crowd have one time.
+@lru_cache(maxsize=4)  # The cars of one crowd have one time.
 def rfc3339(wall_ms: int) -> str:
     """``2026-08-01T12:00:00.000Z``. Times before 1970 and after 9999 are shown as the nearest."""
     wall_ms = min(max(wall_ms, 0), WALL_MS_MAX)
@@ -43,9 +44,12 @@ def _second(seconds: int) -> str:
     return time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime(seconds))
 
 
+_replica_hex: Final = lru_cache(maxsize=256)(replica_hex)
+
+
 def dot_document(replica: int, seq: int) -> list[str | int]:
     """``[replica as 16 hex digits, seq]``."""
-    return [f"{replica:016x}", seq]
+    return [_replica_hex(replica), seq]
 
 
 def fence_document(epoch: int, score: int, owner: str) -> list[str | int]:

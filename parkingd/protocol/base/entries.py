@@ -6,7 +6,7 @@ an entry from before the last exit of its car brings no car back, and an exit en
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Sequence
 
 from parkingd.core.events import (
     MATCHED_CONFLICT,
@@ -20,10 +20,11 @@ from parkingd.core.hybrid import COUNTER_BITS
 from parkingd.core.ids import HYBRID_MAX, Dot, HybridTime
 from parkingd.core.plates import UNREAD_WORDS, normalise_plate
 from parkingd.core.records import Stay, dot_of, is_of_removal, time_of
-from parkingd.core.stays import Stays, stay_cause, stay_since_ms
+from parkingd.core.stays import Stays, shared_extra, stay_cause, stay_since_ms
 from parkingd.protocol.base.known_plates import other_keys
 from parkingd.protocol.base.replica import Replica
 from parkingd.protocol.limits import CAUSES_MAX, COVERS_MAX, GATES_MAX
+from parkingd.protocol.wire.plain_entries import NewCar
 
 
 def time_told(told_ms: int | None, physical_ms: int, *, is_exit: bool = False) -> HybridTime | None:
@@ -71,9 +72,10 @@ class NewCars:
     def __init__(self, replica: Replica, physical_ms: int, flags: int = 0) -> None:
         self._replica = replica
         self._flags = flags
+        self._usual_extra = shared_extra((None, None, flags))
         self._physical_ms = physical_ms
         self._gates = replica.state.small.gates
-        self._entries: dict[str, Enter] = {}
+        self._entries: dict[str, NewCar] = {}
         self._requests: set[bytes] = set()
         self._times: list[HybridTime | None] = []
 
@@ -105,20 +107,21 @@ class NewCars:
         since_ms: int | None = None,
     ) -> None:
         """Gather the entry of such a car. The arguments are those of `mint_entry`."""
-        raw = text if text != plate else None
-        fields = plate, gate, request, (), raw, since_ms, self._flags, ()
-        self._entries[plate] = tuple.__new__(Enter, fields)
+        extra = self._usual_extra
+        if text != plate or since_ms is not None:
+            extra = (text if text != plate else None, since_ms, self._flags)
+        self._entries[plate] = plate, gate, request, extra
         self._requests.add(request)
         self._times.append(at)
 
-    def record(self) -> Iterable[tuple[Enter, Event]]:
-        """Record what was gathered. Returns each entry with its event."""
+    def record(self) -> Sequence[Stay]:
+        """Record what was gathered. Returns the stays of these cars."""
         if not self._entries:
             return ()
-        bodies = list(self._entries.values())
-        events = self._replica.mint_entries(bodies, self._times, self._physical_ms)
+        cars = list(self._entries.values())
+        stays = self._replica.mint_entries(cars, self._times, self._physical_ms)
         self._entries, self._requests, self._times = {}, set(), []
-        return zip(bodies, events, strict=True)
+        return stays
 
 
 def mint_exit(

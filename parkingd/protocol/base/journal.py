@@ -19,7 +19,7 @@ their result, and is one occurrence.
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from typing import Final, TypeAlias, TypeVar
 
 from parkingd.core.erased import erased_by, is_erased
@@ -55,10 +55,12 @@ from parkingd.core.hybrid import physical_ms
 from parkingd.core.ids import Dot, HybridTime, Now, ReplicaId, replica_hex
 from parkingd.core.levels import is_level_key
 from parkingd.core.lot import FOUNDING_KEYS
+from parkingd.core.records import Stay
 from parkingd.core.registers import HELD_KEYS, is_recount_key, let_go_of
 from parkingd.protocol.base.members import Member
 from parkingd.protocol.base.replica import Replica
 from parkingd.protocol.effects import CORRECTED, WAS, Detail, ErasedLines, MovedLines, Occurrence
+from parkingd.protocol.wire.plain_entries import Events, PlainEntries
 
 _T = TypeVar("_T")
 
@@ -197,50 +199,68 @@ class Journal:
             Occurrence(seq, at_ms, type_, None, None, name, replica, None, reason, None, detail)
         )
 
-    def events(self, events: Sequence[Event], now: Now) -> None:
-        """These events have been applied here."""
-        if not events:
-            return
-        wall_ms = self._wall_ms(now)
-        latest_ms = wall_ms + AHEAD_MS_MAX
-        name_of = self._replica.state.small.name_of
-        before, name = None, ""
-        has_erased = bool(self._replica.state.stays.erased)
-        add, new, number = self._new.append, tuple.__new__, self.used_seq
-        more = 0
-        plate: str | None
-        gate: int | None
-        for origin, seq, time, body in events:
-            if origin != before:
-                before, name = origin, name_of(origin)
-            at_ms, reason = time >> 16, None
-            if type(body) is Enter and not body.flags & _ANEW:  # nine of ten events
-                plate, gate, request, _, _, _, flags, _ = body
-                type_, detail = _ENTERED[flags & _ENTERED_FLAGS]
-                more += 1
-            elif isinstance(body, Unknown) or _tells_nothing(body):
-                continue  # `status` says that there are unknown events.
+    def events(self, parts: Iterable[Events], now: Now) -> None:
+        """These events have been applied here, in this order."""
+        wall_ms, more = self._wall_ms(now), 0
+        for part in parts:
+            if isinstance(part, PlainEntries):
+                more += self._entries(part.stays, wall_ms)
             else:
-                type_, plate, gate, request, detail = _told(body, time)
-                more += _more(type_, detail)
-                if type_ == "lot_founded":
-                    self._look_at_settings(is_early=True)
-                elif type_ == "setting":
-                    detail = self._change(origin, time, body)
-                if isinstance(body, Correction) and body.made is not None:
-                    at_ms = body.made  # The event has the time of its stay.
-                reason = body.reason or None if isinstance(body, _REASONED) else None
-            if at_ms > latest_ms:
-                at_ms = wall_ms
-            if has_erased:
-                plate = _known(plate)
-                detail = detail and tuple(it for it in detail if _known(it[1]) == it[1])
-            number += 1
-            what = (number, at_ms, type_, plate, gate, name, origin, seq, reason, request, detail)
-            add(new(Occurrence, what))
-        self.used_seq = number
+                for event in part:
+                    more += self._event(event, wall_ms)
         self._add_up(more)
         self._look_at_cars(now)
+
+    def _entries(self, stays: Sequence[Stay], wall_ms: int) -> int:
+        """Add the lines of plain entries of one origin, each as `_event` does."""
+        origin, latest_ms = stays[0][1], wall_ms + AHEAD_MS_MAX
+        name = self._replica.state.small.name_of(origin)
+        add, new, number = self._new.append, tuple.__new__, self.used_seq
+        has_erased = bool(self._replica.state.stays.erased)
+        for seq, _, time, key, gate, request, extra in stays:
+            plate = _known(key) if has_erased else key
+            type_, detail = _ENTERED[0 if extra is None else extra[2]]
+            if (at_ms := time >> 16) > latest_ms:
+                at_ms = wall_ms
+            number += 1
+            what = (number, at_ms, type_, plate, gate, name, origin, seq, None, request, detail)
+            add(new(Occurrence, what))
+        self.used_seq = number
+        return len(stays)
+
+    def _event(self, event: Event, wall_ms: int) -> int:
+        """Add the line of this event, if it has one. Returns by how many cars the line changes the
+        number inside."""
+        origin, seq, time, body = event
+        at_ms, reason, more = time >> 16, None, 1
+        plate: str | None
+        gate: int | None
+        if type(body) is Enter and not body.flags & _ANEW:
+            plate, gate, request, _, _, _, flags, _ = body
+            type_, detail = _ENTERED[flags & _ENTERED_FLAGS]
+        elif isinstance(body, Unknown) or _tells_nothing(body):
+            return 0  # `status` says that there are unknown events.
+        else:
+            type_, plate, gate, request, detail = _told(body, time)
+            more = _more(type_, detail)
+            if type_ == "lot_founded":
+                self._look_at_settings(is_early=True)
+            elif type_ == "setting":
+                detail = self._change(origin, time, body)
+            if isinstance(body, Correction) and body.made is not None:
+                at_ms = body.made  # The event has the time of its stay.
+            reason = body.reason or None if isinstance(body, _REASONED) else None
+        if at_ms > wall_ms + AHEAD_MS_MAX:
+            at_ms = wall_ms
+        state = self._replica.state
+        if state.stays.erased:
+            plate = _known(plate)
+            detail = detail and tuple(it for it in detail if _known(it[1]) == it[1])
+        self.used_seq = number = self.used_seq + 1
+        name = state.small.name_of(origin)
+        what = (number, at_ms, type_, plate, gate, name, origin, seq, reason, request, detail)
+        self._new.append(tuple.__new__(Occurrence, what))
+        return more
 
     def _add_up(self, more: int) -> None:
         """Make the lines tell the number of cars that are inside. ``more``: by how many cars it has

@@ -6,7 +6,7 @@ from collections import deque
 from collections.abc import Callable, Iterable
 from dataclasses import replace
 from functools import partial
-from typing import Final
+from typing import Final, TypeAlias
 
 from parkingd.protocol.api.outcomes import (
     Decision,
@@ -43,6 +43,9 @@ NOTHING: Final = Effects()
 
 _RECORDED: Final = (Entry, Exit, ImportResult, Decision)
 """Answers to requests whose event has been made, though it may not be on disk yet."""
+
+_Held: TypeAlias = tuple[Callable[[Outcome], None], Outcome, bool]
+"""How an outcome is delivered, the outcome, and whether it answers a read."""
 
 
 class Outbox:
@@ -120,7 +123,8 @@ class Replies:
     def __init__(self, replica: Replica, outbox: Outbox) -> None:
         self._replica = replica
         self._outbox = outbox
-        self._held: deque[tuple[int, Callable[[Outcome], None], Outcome, bool]] = deque()
+        self._held: deque[tuple[int, _Held | list[Reply]]] = deque()
+        """The token of a batch, and what waits for that batch. A list has answers to writes."""
         self.acts: list[Callable[[], None]] | None = None
         """While a request is decided that a majority has to agree to: what follows from the
         decision once they have. None: it follows at once."""
@@ -143,8 +147,9 @@ class Replies:
             for handle, outcome in answers:
                 self.answer(handle, outcome)
             return
-        token, reply = replica.covering_token, self._outbox.reply
-        self._held += [(token, partial(reply, handle), it, False) for handle, it in answers]
+        new = tuple.__new__
+        replies = [new(Reply, (handle, outcome, True)) for handle, outcome in answers]
+        self._held.append((replica.covering_token, replies))
 
     def when_durable(
         self, outcome: Outcome, deliver: Callable[[Outcome], None], *, is_read: bool = False
@@ -169,7 +174,7 @@ class Replies:
         elif is_read and replica.is_stalling:
             deliver(_with_warning(outcome, STALL_WARNING))
         else:
-            self._held.append((replica.covering_token, deliver, outcome, is_read))
+            self._held.append((replica.covering_token, (deliver, outcome, is_read)))
 
     def when_decided(self, act: Callable[[], None]) -> None:
         """Do this as soon as the decision that is being made stands."""
@@ -181,23 +186,33 @@ class Replies:
     def release(self) -> None:
         """More is on the disk now: deliver the answers that waited for it."""
         while self._held and self._held[0][0] <= self._replica.durable_token:
-            _, deliver, outcome, _ = self._held.popleft()
-            deliver(outcome)
+            _, held = self._held.popleft()
+            if isinstance(held, list):
+                self._outbox.replies += held
+            else:
+                deliver, outcome, _ = held
+                deliver(outcome)
 
     def release_reads(self) -> None:
         """The disk is so slow that reads are answered without it, with a warning."""
-        held, self._held = self._held, deque()
-        for token, deliver, outcome, is_read in held:
-            if is_read:
-                deliver(_with_warning(outcome, STALL_WARNING))
+        waiting, self._held = self._held, deque()
+        for token, held in waiting:
+            if isinstance(held, list) or not held[2]:
+                self._held.append((token, held))
             else:
-                self._held.append((token, deliver, outcome, is_read))
+                deliver, outcome, _ = held
+                deliver(_with_warning(outcome, STALL_WARNING))
 
     def fail(self) -> None:
         """A commit has failed: answer every client that waits for the disk."""
         while self._held:
-            _, deliver, outcome, is_read = self._held.popleft()
-            deliver(_while_failing(outcome, is_read=is_read))
+            _, held = self._held.popleft()
+            if isinstance(held, list):
+                for handle, outcome, _ in held:
+                    self._outbox.reply(handle, _while_failing(outcome, is_read=False))
+            else:
+                deliver, outcome, is_read = held
+                deliver(_while_failing(outcome, is_read=is_read))
 
 
 def _with_warning(outcome: Outcome, warning: str) -> Outcome:

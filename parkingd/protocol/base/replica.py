@@ -14,7 +14,8 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Sequence
-from typing import Final
+from operator import itemgetter
+from typing import Final, cast
 
 from parkingd.core.agreed import AGREED, EMPTY, Head, head_of
 from parkingd.core.causal import CausalContext
@@ -22,7 +23,7 @@ from parkingd.core.erased import ALL_PLATES, erased_event, erased_key
 from parkingd.core.events import Body, Correction, Enter, Event, Setting, Unknown
 from parkingd.core.hybrid import latest_of, physical_ms
 from parkingd.core.ids import Dot, HybridTime, ReplicaId, Vector
-from parkingd.core.records import Record
+from parkingd.core.records import ORIGIN, SEQ, Record, Stay
 from parkingd.core.redating import exit_anew
 from parkingd.core.state import (
     Applied,
@@ -59,17 +60,25 @@ from parkingd.protocol.settings import NodeSettings
 from parkingd.protocol.wire.codec import (
     pack_entries,
     pack_event,
-    pack_record,
     pack_request,
+    pack_rows,
     unpack_effects_untrusted,
     unpack_entries_untrusted,
     unpack_event_untrusted,
     unpack_rows_untrusted,
 )
 from parkingd.protocol.wire.messages import Run
-from parkingd.protocol.wire.plain_entries import PlainEntries, new_entries
+from parkingd.protocol.wire.plain_entries import (
+    Events,
+    NewCar,
+    PlainEntries,
+    new_entries,
+    plain_body,
+)
 
 _ENTRIES: Final = (Enter, Correction)
+_origin: Final = itemgetter(ORIGIN)
+_seq: Final = itemgetter(SEQ)
 
 MANY_EVENTS: Final = 4
 """From so many events on it is worth while to look whether all of them are plain entries."""
@@ -126,7 +135,7 @@ class Replica:
         self._floors: dict[ReplicaId, int] = {}
         self._log_erasing = LogErasing()
         self._rewritten: list[tuple[ReplicaId, int, bytes]] = []
-        self._minted: list[Event] = []
+        self._minted: list[Events] = []
         self._pending_done: list[int] = []
         self._token = 0
         self._in_flight: deque[tuple[int, Vector]] = deque()
@@ -262,50 +271,54 @@ class Replica:
         self.own_seq = event.seq
         self.log.add(self.id, event.seq, packed)
         self._save(self.id, event.seq, (packed,))
-        self._minted.append(event)
+        self._minted.append((event,))
         return event
 
     def mint_entries(
-        self, bodies: Sequence[Enter], times: Sequence[HybridTime | None], physical: int
-    ) -> list[Event]:
+        self, cars: Sequence[NewCar], times: Sequence[HybridTime | None], physical: int
+    ) -> list[Stay]:
         """Make own events of many cars that come in, and of which `Stays.is_outside` holds. Each is
-        made as `mint` does, or `mint_at` where its time is given."""
+        made as `mint` does, or `mint_at` where its time is given. Returns their stays."""
         if self.drafts is not None:
             first = self.agreed_position + len(self.drafts) + 1
-            drafts = new_entries(AGREED, first, self._times_of(times, physical), bodies).events
+            drafts = new_entries(AGREED, first, self._times_of(times, physical), cars)
             self.drafts += drafts
-            return drafts
-        events: list[Event] = []
-        while (done := len(events)) < len(bodies):
-            count = min(len(bodies) - done, self.state.entries_to_threshold())
+            return drafts.stays
+        stays: list[Stay] = []
+        while (done := len(stays)) < len(cars):
+            count = min(len(cars) - done, self.state.entries_to_threshold())
             if count:
-                events += self._make_entries(
-                    bodies[done : done + count], times[done : done + count], physical
+                stays += self._make_entries(
+                    cars[done : done + count], times[done : done + count], physical
                 )
             else:  # This entry may take the lot across a limit, and has to be remembered.
-                body, time = bodies[done], times[done]
-                events.append(
-                    self.mint(body, physical) if time is None else self.mint_at(body, time)
-                )
-        return events
+                body, time = plain_body(*cars[done]), times[done]
+                event = self.mint(body, physical) if time is None else self.mint_at(body, time)
+                stays.append((event.seq, event.origin, event.time, *cars[done]))
+        return stays
 
     def _make_entries(
-        self, bodies: Sequence[Enter], times: Sequence[HybridTime | None], physical: int
-    ) -> list[Event]:
-        entries = new_entries(self.id, self.own_seq + 1, self._times_of(times, physical), bodies)
-        self._take_in(entries, pack_entries(entries.events))
-        self.own_seq += len(bodies)
-        self._minted += entries.events
-        return entries.events
+        self, cars: Sequence[NewCar], times: Sequence[HybridTime | None], physical: int
+    ) -> list[Stay]:
+        entries = new_entries(self.id, self.own_seq + 1, self._times_of(times, physical), cars)
+        self._take_in(entries, pack_entries(entries))
+        self.own_seq += len(cars)
+        self._minted.append(entries)
+        return entries.stays
 
-    def _times_of(self, times: Sequence[HybridTime | None], physical: int) -> list[HybridTime]:
+    def _times_of(self, times: Sequence[HybridTime | None], physical: int) -> Sequence[HybridTime]:
         """These times, with a new time of now for each None."""
-        clock = self.state.clock
-        if None in times:
-            clock.limit(physical)
-        return [clock.mint(physical) if time is None else time for time in times]
+        clock, count = self.state.clock, times.count(None)
+        if not count:
+            return cast("Sequence[HybridTime]", times)
+        clock.limit(physical)
+        minted = clock.mint_many(physical, count)
+        if count == len(times):
+            return minted
+        next_time = iter(minted).__next__
+        return [next_time() if time is None else time for time in times]
 
-    def apply_run(self, run: Run) -> list[Event]:
+    def apply_run(self, run: Run) -> Events:
         """Apply what is new of a peer's run; returns those events.
 
         Raises:
@@ -337,7 +350,7 @@ class Replica:
                 self._head = head_after(self._head, event)
         return fresh
 
-    def _apply_entries(self, run: Run) -> list[Event] | None:
+    def _apply_entries(self, run: Run) -> PlainEntries | None:
         """Apply a run at once if all its events are plain entries that are new here. None: apply
         it event by event."""
         origin, first, packed = run
@@ -353,8 +366,8 @@ class Replica:
             return None
         self._take_in(entries, packed)
         if origin == AGREED and self._head.position == first - 1:
-            self._head = head_after(self._head, *entries.events)
-        return entries.events
+            self._head = head_after(self._head, *entries)
+        return entries
 
     def _take_in(self, entries: PlainEntries, packed: Sequence[bytes]) -> None:
         first, origin, *_ = entries.stays[0]
@@ -551,7 +564,7 @@ class Replica:
         """Own events were made since `take_minted`."""
         return bool(self._minted)
 
-    def take_minted(self) -> list[Event]:
+    def take_minted(self) -> list[Events]:
         """Own events made since this was last asked."""
         minted, self._minted = self._minted, []
         return minted
@@ -593,6 +606,7 @@ class Replica:
         ``forget_before``: see `Persist`.
         """
         unsaved = self.state.stays.unsaved
+        records = unsaved.records
         self._token += 1
         batch = Persist(
             wipe=self._wipe,
@@ -601,7 +615,9 @@ class Replica:
             runs=tuple([Run(origin, first, tuple(events)) for origin, first, events in self._runs]),
             floors=tuple(self._floors.items()),
             rewritten=tuple(self._rewritten),
-            records=tuple([(r[1], r[0], pack_record(r)) for r in unsaved.records]),
+            records=tuple(
+                zip(map(_origin, records), map(_seq, records), pack_rows(records), strict=True)
+            ),
             dropped=tuple(unsaved.dropped),
             requests=tuple([(request, pack_request(e)) for request, e in unsaved.requests]),
             expired=tuple(unsaved.expired),

@@ -21,7 +21,6 @@ from dataclasses import dataclass
 from typing import Final, Protocol
 
 from parkingd.core.causal import CausalContext
-from parkingd.core.events import Event
 from parkingd.core.ids import Now, ReplicaId
 from parkingd.errors import WireError
 from parkingd.protocol.base.members import Member
@@ -39,6 +38,7 @@ from parkingd.protocol.wire.messages import (
     Sender,
     Want,
 )
+from parkingd.protocol.wire.plain_entries import Events
 
 BACK_FRAMES_MAX: Final = 4
 """Deltas sent back after one pull reply. The peer's own pull gets the remaining events."""
@@ -89,7 +89,7 @@ class ReplicationListener(Protocol):
     def on_context(self, member: str, theirs: CausalContext) -> None:
         """This member says which events it holds."""
 
-    def on_events_applied(self, events: list[Event], now: Now) -> None:
+    def on_events_applied(self, events: Events, now: Now) -> None:
         """These events of others are part of the state now."""
 
     def on_log_too_short(self, member: Member, now: Now) -> None:

@@ -45,6 +45,6 @@ def track_crowd(
 
 def _recorded(new: NewCars) -> list[Outcome]:
     return [
-        Entry(body.plate, body.gate, (origin, seq), time >> 16)
-        for body, (origin, seq, time, _) in new.record()
+        Entry(plate, gate, (origin, seq), time >> 16)
+        for seq, origin, time, plate, gate, _, _ in new.record()
     ]

@@ -51,12 +51,12 @@ from parkingd.protocol.wire.part_arrays import (
     context_fields,
     context_of,
 )
-from parkingd.protocol.wire.plain_entries import PlainEntries, plain_entries
+from parkingd.protocol.wire.plain_entries import PlainEntries, entry_arrays, plain_entries
 from parkingd.protocol.wire.record_arrays import (
     effects_of_rows,
     record_columns,
     record_of,
-    record_row,
+    record_rows,
     records_of,
     records_of_rows,
     request_columns,
@@ -175,9 +175,9 @@ def unpack_event_untrusted(origin: ReplicaId, seq: int, packed: bytes) -> Event:
     return event_of(origin, seq, _unpack(packed), packed)
 
 
-def pack_entries(events: Iterable[Event]) -> list[bytes]:
+def pack_entries(entries: PlainEntries) -> list[bytes]:
     """Many entries, each as `pack_event` packs it."""
-    return [_pack(event_fields(event)) for event in events]
+    return list(map(_pack, entry_arrays(entries)))
 
 
 def unpack_entries_untrusted(
@@ -217,18 +217,18 @@ def unpack_small_untrusted(small: Iterable[bytes]) -> list[Event]:
 # --- records, requests, contexts -----------------------------------------------------------------
 
 
-def pack_record(record: Record) -> bytes:
-    """One record, as the disk keeps it."""
-    return _pack(record_row(record))
+def pack_rows(records: Sequence[Record]) -> Iterable[bytes]:
+    """Each record alone, as the disk keeps it."""
+    return map(_pack, record_rows(records))
 
 
 def unpack_record_untrusted(packed: bytes) -> Record:
-    """The inverse of `pack_record`."""
+    """One record that `pack_rows` packed."""
     return record_of(_unpack(packed))
 
 
 def unpack_rows_untrusted(rows: Sequence[bytes]) -> list[Record]:
-    """The records that `pack_record` packed: stays, then marks, then unread events.
+    """The records that `pack_rows` packed: stays, then marks, then unread events.
 
     A node reads a million cars from its disk in this way: it is eight times as fast as one by one.
     """

@@ -148,7 +148,9 @@ def _run(value: object) -> Run:
 def events(value: object) -> tuple[bytes, ...]:
     """Packed events. They are not unpacked here."""
     packed = checks.array(value, ARRAY_LENGTH_MAX, "events")
-    for event in packed:
-        if type(event) is not bytes or not 1 <= len(event) <= EVENT_BYTES_MAX:
-            raise checks.malformed("event")
-    return cast("tuple[bytes, ...]", packed)
+    found = cast("tuple[bytes, ...]", packed)
+    if not set(map(type, packed)) <= {bytes} or not all(found):
+        raise checks.malformed("event")
+    if max(map(len, found), default=0) > EVENT_BYTES_MAX:
+        raise checks.malformed("event")
+    return found

@@ -7,16 +7,17 @@ the time that they take one by one.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from itertools import count, repeat
-from typing import Final, NamedTuple, cast
+from typing import Final, TypeAlias, cast
 
 from parkingd.core.events import FLAG_ADMITTED, FLAG_IMPORTED, FLAG_MERGED, Enter, Event
 from parkingd.core.ids import HybridTime, ReplicaId
-from parkingd.core.records import Stay
+from parkingd.core.records import Stay, StayExtra
 from parkingd.core.stays import shared_extra
 from parkingd.protocol.limits import GATES_MAX
 from parkingd.protocol.wire import checks, column_checks
+from parkingd.protocol.wire.column_checks import Column
 from parkingd.protocol.wire.event_arrays import KIND_ENTER
 
 _FLAGS_MAX: Final = FLAG_MERGED | FLAG_IMPORTED | FLAG_ADMITTED
@@ -26,29 +27,61 @@ _DEFAULTS: Final = ((), None, None, 0)
 _FIELDS: Final = 9
 _FIELDS_MIN: Final = _FIELDS - len(_DEFAULTS)
 
-_new: Final = tuple.__new__
-"""Makes a named tuple of its fields, in C code."""
+_NO_EXTRA: Final = (None, None, 0)
+
+NewCar: TypeAlias = tuple[str, int, bytes, StayExtra | None]
+"""Plate, gate, request and extra of the stay that a plain entry will make."""
 
 
-class PlainEntries(NamedTuple):
-    """Consecutive entries of one origin, and the stays that they make."""
+class PlainEntries:
+    """Consecutive plain entries of one origin. A stay says all that its entry says, so only the
+    stays are kept, and the events are made for a reader that asks for them."""
 
-    events: list[Event]
-    stays: list[Stay]
+    __slots__ = ("stays",)
+
+    def __init__(self, stays: list[Stay]) -> None:
+        self.stays = stays
+
+    def __len__(self) -> int:
+        return len(self.stays)
+
+    def __iter__(self) -> Iterator[Event]:
+        for seq, origin, time, plate, gate, cause, extra in self.stays:
+            yield Event(origin, seq, time, plain_body(plate, gate, cause, extra))
+
+
+Events: TypeAlias = Sequence[Event] | PlainEntries
+
+
+def plain_body(plate: str, gate: int, cause: bytes | None, extra: StayExtra | None) -> Enter:
+    """The plain entry that makes a stay with these fields."""
+    raw, since, flags, *_ = extra or _NO_EXTRA
+    return Enter(plate, gate, cause, (), raw, since, flags)
 
 
 def new_entries(
-    origin: ReplicaId, first: int, times: Sequence[HybridTime], bodies: Sequence[Enter]
+    origin: ReplicaId, first: int, times: Sequence[HybridTime], cars: Sequence[NewCar]
 ) -> PlainEntries:
-    """These plain entries as events, numbered from ``first`` on."""
-    events = map(_new, repeat(Event), zip(repeat(origin), count(first), times, bodies))
-    stays = [
-        (seq, origin, time, plate, gate, cause, shared_extra((raw, since, flags)))
-        for seq, time, (plate, gate, cause, _, raw, since, flags, _) in zip(
-            count(first), times, bodies
-        )
+    """The entries of these cars, numbered from ``first`` on."""
+    return PlainEntries(
+        [
+            (seq, origin, time, plate, gate, request, extra)
+            for seq, time, (plate, gate, request, extra) in zip(count(first), times, cars)
+        ]
+    )
+
+
+def entry_arrays(entries: PlainEntries) -> list[tuple[object, ...]]:
+    """What `event_arrays.event_fields` makes of each entry: without the last fields that say
+    nothing."""
+    return [
+        (KIND_ENTER, time, plate, gate, cause)
+        if extra is None
+        else (KIND_ENTER, time, plate, gate, cause, (), *extra)[
+            : _FIELDS if extra[2] else _FIELDS - 1 - (extra[1] is None)
+        ]
+        for _, _, time, plate, gate, cause, extra in entries.stays
     ]
-    return PlainEntries(cast("list[Event]", list(events)), stays)
 
 
 def plain_entries(
@@ -59,22 +92,30 @@ def plain_entries(
     lengths = set(map(len, rows))
     if min(lengths) < _FIELDS_MIN or max(lengths) > _FIELDS:
         return None
-    if lengths != {_FIELDS}:
+    if len(lengths) > 1 or not lengths <= {_FIELDS_MIN, _FIELDS}:
         rows = [row + _DEFAULTS[len(row) - _FIELDS_MIN :] for row in rows]
-    kinds, times, plates, gates, causes, covers, raws, sinces, flags = zip(*rows, strict=True)
-    if covers.count(()) != len(covers):
-        return None
+    kinds, times, plates, gates, causes, *optional = zip(*rows, strict=True)
+    extras: Iterable[StayExtra | None] = repeat(None)
+    if optional:
+        covers, raws, sinces, flags = optional
+        if covers.count(()) != len(covers):
+            return None
+        extras = _extras(raws, sinces, flags)
     column_checks.integers(kinds, KIND_ENTER, KIND_ENTER, "event kind")
     column_checks.integers(times, 0, checks.TIME_MAX, "time")
     column_checks.plates(plates)
     column_checks.integers(gates, 0, GATES_MAX, "gate")
     column_checks.optional_binaries(causes, "cause")
-    column_checks.optional_integers(sinces, checks.WALL_MS_MAX, "since")
-    column_checks.integers(flags, 0, _FLAGS_MAX, "flags")
-    column_checks.raw_plates(raws)
-    fields = zip(plates, gates, causes, covers, raws, sinces, flags, repeat(()))
-    bodies = map(_new, repeat(Enter), fields)
-    events = map(_new, repeat(Event), zip(repeat(origin), count(first), times, bodies))
-    extras = map(shared_extra, zip(raws, sinces, flags, strict=True))
     stays = zip(count(first), repeat(origin), times, plates, gates, causes, extras)
-    return PlainEntries(cast("list[Event]", list(events)), cast("list[Stay]", list(stays)))
+    return PlainEntries(cast("list[Stay]", list(stays)))
+
+
+def _extras(raws: Column, sinces: Column, flags: Column) -> Iterable[StayExtra | None]:
+    """The extras of stays with these fields. Raises WireError."""
+    column_checks.integers(flags, 0, _FLAGS_MAX, "flags")
+    extras = cast("Iterator[StayExtra]", zip(raws, sinces, flags, strict=True))
+    if raws.count(None) == sinces.count(None) == flags.count(flags[0]) == len(flags):
+        return repeat(shared_extra(next(extras)))
+    column_checks.optional_integers(sinces, checks.WALL_MS_MAX, "since")
+    column_checks.raw_plates(raws)
+    return map(shared_extra, extras)

@@ -55,14 +55,14 @@ _FIELDS: Final = {
     TAG_UNREAD: UNREAD_FIELDS,
     TAG_LISTED: LISTED_FIELDS,
 }
-_TAGS: Final = {count: tag for tag, count in _FIELDS.items()}
+_TAGS: Final = {count: (tag,) for tag, count in _FIELDS.items()}
 
 VERB_MAX: Final = 15
 
 
-def record_row(record: Record) -> Column:
-    """The row of one record."""
-    return (_TAGS[len(record)], *record)
+def record_rows(records: Sequence[Record]) -> list[Column]:
+    """The row of each record."""
+    return [_TAGS[len(record)] + record for record in records]
 
 
 def record_of(row: object) -> Record:
