@@ -224,11 +224,12 @@ class Node:
         shared = self._shared
         member = shared.members.hear(sender, now)
         if member is None:
-            self._schedule.is_eventful = True
+            self._schedule.wake()
             self._from_stranger(sender, message, now)
             return
-        if isinstance(sender.link, Route):
-            self._peering.heard_from(member, sender.link.host, now)
+        if isinstance(sender.link, Route) and sender.link.host != member.address.host:
+            self._peering.heard_elsewhere(member, sender.link.host, now)
+            self._schedule.look_at_deadlines()
         match message:
             case Heartbeat():
                 self._heartbeat(member, sender.replica, message, now)
@@ -293,6 +294,7 @@ class Node:
             news = self._claims.on_heartbeat(member, now)
             if news is not None:
                 self._gates.on_heartbeat(news)
+                self._schedule.look_at_deadlines()
         if is_of_lot:
             if beat.contested:
                 self._claims.disputes.on_heartbeat(member.name, beat.contested, now)

@@ -98,10 +98,10 @@ class Peering:
         for member in self._shared.members.alive():
             self.greet(member.address, now)
 
-    def heard_from(self, member: Member, host: str, now: Now) -> None:
-        """A request of this member came from this host. If its heartbeats do not arrive from the
-        address that is known here, the member may have another address by now."""
-        if host != member.address.host and not self._is_beating(member, now):
+    def heard_elsewhere(self, member: Member, host: str, now: Now) -> None:
+        """A request of this member came from another host than the one that is known here. If its
+        heartbeats do not arrive from the known host, the member may have moved."""
+        if not self._is_beating(member, now):
             self.table.told(Address(host, member.address.port), member.name, now)
 
     def _is_beating(self, member: Member, now: Now) -> bool:

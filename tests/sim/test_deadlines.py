@@ -1,0 +1,22 @@
+"""A node remembers its next deadline between calls. No part may want to be called earlier."""
+
+from __future__ import annotations
+
+import pytest
+
+from parkingd.protocol.schedule import Schedule
+from tests.sim.run import PASSED, run
+
+
+@pytest.mark.parametrize("seed", [20, 32])
+def test_no_work_is_due_before_the_deadline_that_a_node_remembers(seed, monkeypatch):
+    late, remembered = [], Schedule.next_deadline
+
+    def compared(schedule, now_ms):
+        due_ms = remembered(schedule, now_ms)
+        late.append(due_ms > max(now_ms, schedule._earliest(now_ms)))
+        return due_ms
+
+    monkeypatch.setattr(Schedule, "next_deadline", compared)
+    assert run(seed).code == PASSED
+    assert (len(late) > 1_000, sum(late)) == (True, 0)
