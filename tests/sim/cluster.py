@@ -443,6 +443,7 @@ class Cluster:
             return
         machine.wake_ms, machine.due_ms = -1, None
         node.tick(machine.clock.now(self.time_ms))
+        self.checkers.owners.ticked(machine, node)
         self._settle(machine)
 
     def _execute(self, machine: Machine, effects: Effects) -> None:

@@ -303,6 +303,11 @@ class Owners:
         if slept_ms > stop_ms / DRIFT:
             self._woken[machine.index] = machine.node._replication.full_exchanges
 
+    def ticked(self, machine: Machine, node: Node) -> None:
+        """A tick may judge the last member dead, and a hello of the same turn may bring it back."""
+        if machine.index in self._woken:
+            self._check_woken(machine, node)
+
     def _check_woken(self, machine: Machine, node: Node) -> None:
         has_exchanged = node._replication.full_exchanges > self._woken[machine.index]
         up = (MemberState.ALIVE, MemberState.SUSPECT)
