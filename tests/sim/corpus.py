@@ -39,6 +39,8 @@ ONCE_FAILED: Final[dict[int, str]] = {
     213788220: "a new disk with a clock ten years ahead skipped rows as too old, and said so",
     213788361: "a node that nobody could hear made a roll call, and took a quiet member for dead",
     250782657: "a car was admitted, held up by its barrier, and read again by a slower clock",
+    261226312: "a woken node judged its last member dead, and met it again in the same turn",
+    261226525: "a starting node took itself for alone while its member wrote down a new id",
     267074474: "a late hello under an earlier replica id made a living member count as flapping",
     267074634: "an old entry arrived right after a new one, which was removed as its twin",
     612250134: "a node was judged two seconds after its start, before it had mended its times",

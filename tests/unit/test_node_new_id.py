@@ -31,6 +31,25 @@ def test_heartbeats_name_the_gates_that_were_claimed_under_the_old_id() -> None:
     assert a.has_sent(Heartbeat)[-1].gates == named
 
 
+def test_a_starting_node_is_not_alone_beside_a_member_whose_disk_lacks_its_new_id() -> None:
+    """Seed 261226525."""
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=2)
+    a.kill()
+    stage.pass_ms(3_000)
+    stage.holds = (Delta, Pull, PullReply)
+    a.start(knows=["b"])
+    stage.pass_ms(2_500)
+    b.commits = False
+    renew(b, a)
+    stage.pass_ms(1_000)
+    assert [member.lot for member in a.node.members] == [None]
+    assert (a.node._gates.served(), b.node._gates.served()) == ([], [1, 2])
+    b.kill()
+    stage.pass_ms(3_000)
+    assert len(serves(a)) == 2
+
+
 def test_a_node_whose_disk_fails_before_it_has_the_new_id_gives_its_gates_up() -> None:
     stage = Stage()
     a, b = stage.found("a", "b", gates=4)
