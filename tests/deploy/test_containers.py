@@ -53,10 +53,14 @@ class Load:
 
 
 def all_gates_served(*pods: Pod) -> None:
+    """A gate may be on its way to a node that has come back, so the states are awaited."""
     for pod in pods:
         pod.wait_for("gates=4")
-        gates = pod.ctl("gates")["items"]
-        assert {gate["state"] for gate in gates} == {"served"}, gates
+    until(
+        lambda: {gate["state"] for pod in pods for gate in pod.ctl("gates")["items"]} == {"served"},
+        "every node shows all gates as served",
+        LOAD_WAIT_S,
+    )
 
 
 def same_root(*pods: Pod) -> None:
