@@ -82,6 +82,17 @@ def test_a_list_is_read_alike_wherever_its_blocks_end(header, odd, block_length)
     assert_read_alike(table(header, odd), block_length)
 
 
+@pytest.mark.parametrize("gate", GATES)
+def test_the_names_of_gates_are_never_asked_for_while_rows_are_sent(gate):
+    asked = []
+    text = table("plate,gate,time\n", [(90, f"A1,{gate},{NOON}")])
+    with patch.object(car_list, "PART_ROWS", 40):
+        cars = CarList(io.BytesIO(text.encode()), lambda: asked.append(gate) or {})
+        asked.clear()
+        assert len(list(cars.rows())) == 131
+    assert not asked
+
+
 def test_few_usual_rows_are_read_alone_beside_an_unusual_row():
     text = table("plate,gate,time\n", [(90, "Total")])
     parts = list(CarList(io.BytesIO(text.encode())).rows_together())

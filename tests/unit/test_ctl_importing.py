@@ -51,9 +51,8 @@ def test_a_byte_order_mark_and_windows_line_ends_do_no_harm() -> None:
     assert rows(b"\xef\xbb\xbfplate,gate\r\nA,1\r\n") == [Row(2, "A", 1, None)]
 
 
-def test_a_table_whose_only_row_is_broken_is_refused_with_its_line() -> None:
-    with pytest.raises(UsageError, match="no row can be read: line 2: broken quotes"):
-        cars('plate,gate\n"A,1\n')
+def test_the_only_row_of_a_table_fails_with_its_line_as_in_version_010() -> None:
+    assert rows('plate,gate\n"A,1\n') == [BadRow(2, "broken quotes")]
 
 
 def test_an_empty_file_has_no_rows() -> None:

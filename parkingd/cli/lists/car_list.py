@@ -178,12 +178,8 @@ class CarList:
 
     def _refuse_unreadable(self, used: Columns | None, is_readable: bool) -> None:
         if used is None:
-            first = next(iter(self._records))
-            if isinstance(first, BadRow) and isinstance(self._records, SeparatedText):
-                raise UsageError(
-                    f"no row can be read: line {first.line}: {first.reason}",
-                    "mend that line, or save the list again as CSV",
-                )
+            if isinstance(self._records, SeparatedText):
+                return  # Every row is broken, and is reported with its line.
             raise UsageError("no plate: none of the objects has a key such as plate", _EXAMPLE_JSON)
         if not is_readable:
             raise UsageError(

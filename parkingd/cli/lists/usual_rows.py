@@ -51,16 +51,16 @@ class UsualCells(NamedTuple):
         if names.count(names[0]) < len(names) or set(map(len, rows)) != {len(header)}:
             return None
         plates, gates, times = (list(map(itemgetter(it), rows)) for it in (plate, gate, time))
-        if not all(map(str.isdecimal, gates)) or min(map(len, times)) < len("YYYY-"):
+        if not all(map(str.isdecimal, gates)) or max(map(len, gates)) > _GATE_DIGITS_MAX:
             return None
-        if set(map(itemgetter(len("YYYY")), times)) != {"-"}:
+        if {text[4:5] for text in times} != {"-"}:
             return None
         return cls(lines, plates, gates, times, is_utc)
 
     def rows(self) -> UsualRows | None:
         """What the cells say. None: a cell needs a closer look."""
         lines, plates, gates, times, is_utc = self
-        if not are_usual(plates) or max(map(len, gates)) > _GATE_DIGITS_MAX:
+        if not are_usual(plates):
             return None
         try:
             moments = list(map(datetime.fromisoformat, times))
