@@ -36,6 +36,7 @@ ONCE_FAILED: Final[dict[int, str]] = {
     92000360: "two had changed places, and a third heard one of them ask and never greeted it",
     92001654: "a gate was given to one that left, and another had claimed it in no view with these",
     93000493: "a request that waited was carried out after a pause, when nobody waited any more",
+    198982215: "a node that started alone began late to wait for a dead node that released a gate",
     213788220: "a new disk with a clock ten years ahead skipped rows as too old, and said so",
     213788361: "a node that nobody could hear made a roll call, and took a quiet member for dead",
     250782657: "a car was admitted, held up by its barrier, and read again by a slower clock",

@@ -350,6 +350,16 @@ class Gates:
                 self._share(live, now)
             elif not self._released_ms:
                 self._next_ms = now.mono_ms + CALM_LOOK_MS
+        else:
+            self._note_releasers(now)
+
+    def _note_releasers(self, now: Now) -> None:
+        """The silence of a stranger counts from the first question about it. A node that may not
+        claim yet asks about the owners of gates anyway, and here about nodes that released one."""
+        for gate in self._claims.gates():
+            claim = self._claims.greatest(gate)
+            if claim is not None and claim.phase == PHASE_RELEASED:
+                self._claims.is_gone(claim.owner, claim.incarnation, now)
 
     def _accept(self, now: Now) -> None:
         own = self._shared.settings.name
