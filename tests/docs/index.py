@@ -23,6 +23,7 @@ OTHERS = {
     "dashboard.md": "tutorial",
     "operations.md": "howto",
     "failures.md": "howto",
+    "glossary.md": "reference",
     "security.md": "reference",
     "benchmark.md": "reference",
     "how-it-works.md": "explanation",

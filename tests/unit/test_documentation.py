@@ -312,28 +312,20 @@ def test_nothing_refers_to_a_document_that_is_not_here() -> None:
     assert [str(path) for path in read if elsewhere.search(text_of(path))] == []
 
 
-def modules_in_the_tree() -> set[str]:
-    """Paths of the drawn tree, from its indentation."""
-    (drawn,) = (body for body in blocks(ARCHITECTURE, "") if body.startswith("parkingd/\n"))
-    found: set[str] = set()
+def described_packages() -> list[str]:
+    """The path of each package in the tree of architecture.md, from its indentation."""
+    (drawn,) = (body for body in blocks(ARCHITECTURE, "") if body.startswith("parkingd/ "))
+    found = []
     folders: list[str] = []
-    for line in filter(str.strip, drawn.splitlines()):
-        depth = (len(line) - len(line.lstrip())) // 2
-        name = line.split()[0]
-        folders[depth:] = [name.rstrip("/")] if name.endswith("/") else []
-        if not name.endswith("/"):
-            found.add("/".join([*folders[:depth], name]))
+    for indent, name in re.findall(r"^( *)(\w+)/ +\S", drawn, re.MULTILINE):
+        folders[len(indent) // 2 :] = [name]
+        found.append("/".join(folders))
     return found
 
 
-def test_the_tree_of_the_architecture_has_every_module_and_no_other() -> None:
-    """A package's own `__init__.py` is where its folder is."""
-    there = {
-        str(path.relative_to(ROOT))
-        for path in (ROOT / "parkingd").rglob("*.py")
-        if path.name != "__init__.py" or path.parent.name == "parkingd"
-    }
-    assert modules_in_the_tree() == there
+def test_the_architecture_has_one_line_for_each_package() -> None:
+    packages = (path.parent for path in (ROOT / "parkingd").rglob("__init__.py"))
+    assert sorted(described_packages()) == sorted(str(path.relative_to(ROOT)) for path in packages)
 
 
 def test_every_folder_of_tests_is_explained() -> None:
