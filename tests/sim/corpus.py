@@ -25,6 +25,7 @@ ONCE_FAILED: Final[dict[int, str]] = {
     760292: "an exit got the time that it was told by one wrong clock, and was never mended again",
     940022: "each answer of a node that was refused a moment ago was answered by another hello",
     26220397: "who held void events was told so by a hello only, and greeted nobody any more",
+    40735438: "a node took its own late hello, sent under its old id, for a name conflict",
     60113348: "who came back claimed a gate of one it had just met, whose claim had left the logs",
     64502571: "a claim that had left the logs was known by heartbeats, and two served its gate",
     64502667: "a barrier had seen a claim of a lot that was no more, and opened for nobody",

@@ -21,6 +21,4 @@ class OpenSeed(NamedTuple):
     failure: str
 
 
-OPEN_SEEDS: Final[tuple[OpenSeed, ...]] = (
-    OpenSeed(40735438, (), "b027367", "P5 is violated (status 129)"),
-)
+OPEN_SEEDS: Final[tuple[OpenSeed, ...]] = ()

@@ -5,12 +5,14 @@ from __future__ import annotations
 import pytest
 
 from parkingd.core.levels import LEVEL, level_of
-from parkingd.protocol.api.commands import Track
-from parkingd.protocol.api.outcomes import Entry
-from parkingd.protocol.wire.messages import Delta, Heartbeat, Pull, PullReply, let_go
+from parkingd.protocol.api.commands import ReadStatus, Track
+from parkingd.protocol.api.outcomes import Entry, Status
+from parkingd.protocol.facts import Candidate
+from parkingd.protocol.wire.messages import Delta, Heartbeat, Hello, Pull, PullReply, let_go
 from tests.unit.scripted import Box, Stage
 from tests.unit.test_admission import ask_in, decision, enter, fill, gate_of
 from tests.unit.test_gates import mend_disk, serves
+from tests.unit.test_node_identity import candidates
 
 
 def renew(box: Box, by: Box) -> None:
@@ -48,6 +50,26 @@ def test_a_starting_node_is_not_alone_beside_a_member_whose_disk_lacks_its_new_i
     b.kill()
     stage.pass_ms(3_000)
     assert len(serves(a)) == 2
+
+
+@pytest.mark.parametrize("is_answer", [False, True])
+def test_a_late_hello_of_the_node_itself_under_its_old_id_is_no_name_conflict(is_answer) -> None:
+    """Seed 40735438."""
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=2)
+    stage.holds = (Hello,)
+    a.observe(Candidate(a.address, "static"))
+    stage.pass_ms(10)
+    if is_answer:
+        stage.deliver(*stage.waiting(Hello, a))
+    (late,) = stage.waiting(Hello, a)
+    stage.letters.remove(late)
+    renew(a, b)
+    stage.letters.insert(0, late)
+    stage.release()
+    assert len(a.node._gates.served()) == 1
+    assert a.ask(ReadStatus(), Status).warnings == ()
+    assert candidates(a)[str(a.address)] == "self"
 
 
 def test_a_node_whose_disk_fails_before_it_has_the_new_id_gives_its_gates_up() -> None:

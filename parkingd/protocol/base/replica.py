@@ -95,6 +95,8 @@ class Replica:
     def __init__(self, settings: NodeSettings, stored: StoredState) -> None:
         self.settings = settings
         self.id: ReplicaId = stored.replica
+        self.used_ids = {self.id}
+        """Every replica id that this process has had."""
         self.state = LotState(settings.ambiguous_ms)
         self.log = EventLog()
         self.is_id_old = stored.is_id_old
@@ -199,6 +201,7 @@ class Replica:
         """Mint under another id from now on. All that is stored stays, and so does every event."""
         assert self.is_settled
         self.id = replica
+        self.used_ids.add(replica)
         self.own_seq = self.durable_seq = 0
         self.is_id_old = False
         self.is_join_known = self._join_known_saved = False

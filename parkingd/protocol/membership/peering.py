@@ -140,6 +140,9 @@ class Peering:
     def receive_hello(self, sender: Sender, hello: Hello, now: Now) -> None:
         """A hello, or the answer to one of ours."""
         shared = self._shared
+        if self._is_self(sender):
+            self._own_echo(sender, hello, now)
+            return
         if sender.replica == shared.replica_id:
             self._own_replica(sender, hello, now)
             return
@@ -187,15 +190,21 @@ class Peering:
         answer = self._hello(now, answer=True, to=to, name=sender.name)
         self._shared.outbox.send(route, answer)
 
+    def _is_self(self, sender: Sender) -> bool:
+        """Whether this process sent the message, under its present replica id or an earlier one."""
+        shared = self._shared
+        is_same = (sender.name, sender.incarnation) == (shared.settings.name, shared.incarnation)
+        return is_same and sender.replica in shared.replica.used_ids
+
+    def _own_echo(self, sender: Sender, hello: Hello, now: Now) -> None:
+        if isinstance(sender.link, Address):
+            self.table.mark(sender.link, STATE_SELF, "this node")
+            self.book.strike_out(sender.link)
+        elif isinstance(sender.link, Route):
+            self._answer(sender, sender.link, hello, now)
+
     def _own_replica(self, sender: Sender, hello: Hello, now: Now) -> None:
         shared = self._shared
-        if sender.incarnation == shared.incarnation and sender.name == shared.settings.name:
-            if isinstance(sender.link, Address):
-                self.table.mark(sender.link, STATE_SELF, "this node")
-                self.book.strike_out(sender.link)
-            elif isinstance(sender.link, Route):
-                self._answer(sender, sender.link, hello, now)
-            return
         own = (shared.incarnation, shared.settings.name)
         is_newer = own > (sender.incarnation, sender.name)
         if isinstance(sender.link, Route):
