@@ -21,4 +21,17 @@ class OpenSeed(NamedTuple):
     failure: str
 
 
-OPEN_SEEDS: Final[tuple[OpenSeed, ...]] = ()
+OPEN_SEEDS: Final[tuple[OpenSeed, ...]] = (
+    OpenSeed(
+        914009,
+        ("late-requests", "disks", "addresses", "readings"),
+        "ed2b51e",
+        "P3: n0 shows CAR0 2 times",
+    ),
+    OpenSeed(
+        914068,
+        ("late-requests", "disks", "addresses", "readings"),
+        "ed2b51e",
+        "P5: n2 takes gate 1 from n1, which can be heard",
+    ),
+)
