@@ -147,7 +147,8 @@ def play(seeds: Sequence[int], arguments: argparse.Namespace) -> list[Result]:
     print(f", {1e6 * cpu_s / node_s:.0f} us per node-second" if arguments.jobs == 1 else "")
     print(" ".join(f"{name}={count}" for name, count in figures.items()))
     if single:
-        print(f"digest {results[0].digest}, healed after {results[0].healed_after_ms} ms")
+        digest = " ".join(results[0].digest.values())
+        print(f"digest {digest}, healed after {results[0].healed_after_ms} ms")
     return results
 
 

@@ -43,6 +43,7 @@ from parkingd.protocol.wire.messages import Heartbeat, Message, Sender
 from tests.sim.boot_clocks import BootClocks
 from tests.sim.checkers import Checkers
 from tests.sim.clock import MachineClock
+from tests.sim.digest import Digest
 from tests.sim.disk import FakeDisk
 from tests.sim.machine import Machine
 from tests.sim.network import INBOX_MAX, PUB_PORT, ROUTER_PORT, Network
@@ -67,6 +68,7 @@ class Cluster:
         self.options = options
         self.streams = Streams(options.seed)
         self.trace = trace
+        self.digest = Digest()
         self.time_ms = 0
         self._heap: list[tuple[int, int, Callable[..., None], tuple[Any, ...]]] = []
         self._count = 0
@@ -449,12 +451,14 @@ class Cluster:
     def _execute(self, machine: Machine, effects: Effects) -> None:
         persist, outgoing, replies, _, _, end, _ = effects
         for batch in persist:
+            self.digest.add_batch(batch)
             machine.disk.submit(batch)
             if not machine.committing:
                 self._commit_soon(machine)
         for each in outgoing:
             self._send(machine, each)
         for reply in replies:
+            self.digest.add_reply(self.time_ms, reply)
             if self.trace is not None:
                 self.say(machine, "reply", f"#{reply.handle} {reply.outcome}")
             asked, answer = self._waiting[reply.handle]

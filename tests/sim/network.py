@@ -151,7 +151,7 @@ class Network:
             if ready_ms < source.started_ms and time_ms < source.started_ms + RECONNECT_MS:
                 continue  # The subscription outlived the old process and is still reconnecting.
             if decoded is None:
-                decoded = self._over_the_wire(source, message)
+                decoded = self._over_the_wire(source, None, message)
             self._carry(source, target, ANY_PROCESS, source.publishing, decoded)
 
     def send(self, source: Machine, to: Address | Route, message: Message) -> None:
@@ -165,9 +165,10 @@ class Network:
         else:
             index, process = route_of(to)
             target, sender = cluster.machines[index], source.answering
-        self._carry(source, target, process, sender, self._over_the_wire(source, message))
+        decoded = self._over_the_wire(source, target.index, message)
+        self._carry(source, target, process, sender, decoded)
 
-    def _over_the_wire(self, source: Machine, message: Message) -> Message:
+    def _over_the_wire(self, source: Machine, target: int | None, message: Message) -> Message:
         cluster = self._cluster.name
         frame = codec.encode(
             message,
@@ -176,6 +177,7 @@ class Network:
             replica=source.replica,
             incarnation=source.incarnation,
         )
+        self._cluster.digest.add_frame(self._cluster.time_ms, target, frame)
         return codec.decode_untrusted(frame, cluster=cluster).message
 
     def _carry(

@@ -1,19 +1,13 @@
-"""One seed from beginning to end: two minutes of faults, then all is mended and must become one.
-
-The digest of a run covers what every generator would draw next, every event that was minted, in
-order, and the final roots: two runs of a seed agree in it or the simulator is not deterministic.
-"""
+"""One seed from beginning to end: two minutes of faults, then the healed cluster must converge."""
 
 from __future__ import annotations
 
 import gc
 import traceback
 from dataclasses import dataclass
-from hashlib import blake2b
 
 from parkingd.core.ids import replica_hex
-from parkingd.protocol.api import outcomes
-from parkingd.protocol.api.commands import ForgetMember, ReadGates
+from parkingd.protocol.api import commands, outcomes
 from parkingd.protocol.effects import Reply
 from tests.sim.arrivals import LastArrivals
 from tests.sim.cluster import Cluster
@@ -35,6 +29,21 @@ AUDIT_MS = 2_000
 
 LAST_ARRIVALS_MS = 6_000
 
+QUERIES = (
+    commands.ReadCandidates(),
+    commands.ReadConflicts(),
+    commands.ReadDigest(),
+    commands.ReadList(""),
+    commands.ReadLog(),
+    commands.ReadLot(),
+    commands.ReadMembers(),
+    commands.ReadSettings(),
+    commands.ReadStatus(),
+    commands.ReadUnmatched(None),
+    commands.ReadVehicles(),
+)
+QUERIES_MS = 100
+
 YOUNG = 0
 """The generation of what was made since the collector last ran."""
 
@@ -47,7 +56,8 @@ class Result:
     code: int
     text: str
     subjects: tuple[str, ...]
-    digest: str
+    digest: dict[str, str]
+    """The hash of each part of `tests.sim.digest`."""
     virtual_ms: int
     nodes: int
     steps: int
@@ -106,6 +116,7 @@ class Run:
         judge.verdict()
         self.judged = judge.judged
         self._let_cars_in()
+        self._query_all()
         return healed_ms
 
     def _let_cars_in(self) -> None:
@@ -120,6 +131,14 @@ class Run:
             gate, answer = min(arrivals.open.items())
             raise Violation("P5", f"nobody is let in at gate {gate}: {answer}", f"LAST{gate}")
 
+    def _query_all(self) -> None:
+        """Ask every node each of `QUERIES`, so that the digest covers those replies."""
+        cluster = self.cluster
+        for machine in cluster.running():
+            for query in QUERIES:
+                cluster.submit(machine, query, COMMAND_WAIT_MS, lambda *_: None)
+        cluster.run(cluster.time_ms + QUERIES_MS)
+
     def _read_gates(self) -> None:
         def answered(machine: Machine, reply: Reply) -> None:
             if isinstance(reply.outcome, outcomes.GateList):
@@ -127,7 +146,7 @@ class Run:
 
         self.gate_lists.clear()
         for machine in self.cluster.running():
-            self.cluster.submit(machine, ReadGates(), COMMAND_WAIT_MS, answered)
+            self.cluster.submit(machine, commands.ReadGates(), COMMAND_WAIT_MS, answered)
 
     def _audit(self) -> None:
         audit_roots(self.cluster)
@@ -164,20 +183,18 @@ class Run:
             refused = isinstance(outcome, outcomes.Failure)
             self.forgotten[name] = f"{outcome}" if refused else "forgotten"
 
-        self.cluster.submit(asked, ForgetMember(name), COMMAND_WAIT_MS, answered)
+        self.cluster.submit(asked, commands.ForgetMember(name), COMMAND_WAIT_MS, answered)
 
-    def digest(self) -> str:
-        """See the module."""
+    def digest(self) -> dict[str, str]:
+        """The digest of the run. Call this once, at the end: it adds every event that was minted,
+        the final roots, and what the generators would draw next."""
         cluster = self.cluster
-        hashed = blake2b(digest_size=16)
-        for dot, packed in cluster.checkers.history.packed.items():
-            hashed.update(repr(dot).encode() + packed)
-        for machine in cluster.machines:
-            if machine.node is not None:
-                hashed.update(machine.node.state.root())
+        events = list(cluster.checkers.history.packed.items())
+        roots = [machine.node.state.root() for machine in cluster.machines if machine.node]
         numbers = (cluster.steps, cluster.network.sent, cluster.network.lost, cluster.time_ms)
-        hashed.update(repr((numbers, cluster.dice_state(), self.workload.dice.random())).encode())
-        return hashed.hexdigest()
+        draws = (cluster.dice_state(), self.workload.dice.random())
+        cluster.digest.add("state", (events, roots, numbers, draws))
+        return cluster.digest.parts()
 
     def figures(self) -> tuple[tuple[str, int], ...]:
         """What happened, in numbers."""

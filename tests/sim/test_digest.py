@@ -1,0 +1,59 @@
+"""The digest notices a change of each kind of output, and only in the part for that kind."""
+
+from __future__ import annotations
+
+import pytest
+
+from parkingd.protocol.api.outcomes import Failure
+from parkingd.protocol.effects import Occurrence, Persist, Reply
+from tests.sim.compare import report
+from tests.sim.digest import PARTS, Digest
+from tests.sim.run import run
+
+
+def differing(add, one, other):
+    digests = Digest(), Digest()
+    for digest, value in zip(digests, (one, other), strict=True):
+        add(digest, value)
+    before, after = (digest.parts() for digest in digests)
+    return [part for part in PARTS if before[part] != after[part]]
+
+
+def add_reply(digest, failure):
+    digest.add_reply(0, Reply(1, failure))
+
+
+def warning(text):
+    return Persist(journal=(Occurrence(1, 0, "warning", detail=(("text", text),)),))
+
+
+def entry(plate):
+    return Persist(journal=(Occurrence(1, 0, "entered", plate),))
+
+
+@pytest.mark.parametrize(
+    ("part", "add", "one", "other"),
+    [
+        ("frames", lambda digest, frame: digest.add_frame(0, None, frame), b"a", b"b"),
+        ("replies", add_reply, Failure("usage", "a"), Failure("not_inside", "a")),
+        ("messages", add_reply, Failure("usage", "a"), Failure("usage", "b")),
+        ("journal", Digest.add_batch, entry("A1"), entry("B1")),
+        ("messages", Digest.add_batch, warning("a"), warning("b")),
+        ("rows", Digest.add_batch, Persist(expired=(b"a",)), Persist(expired=(b"b",))),
+        ("rows", Digest.add_batch, Persist(floors=((1, 2),)), Persist(dropped=((1, 2),))),
+    ],
+)
+def test_a_changed_output_changes_only_its_part(part, add, one, other):
+    assert differing(add, one, other) == [part]
+
+
+def test_a_run_feeds_every_part():
+    empty, played = Digest().parts(), run(5).digest
+    assert [part for part in PARTS if played[part] == empty[part]] == []
+
+
+@pytest.mark.parametrize(("part", "status"), [("replies", 1), ("messages", 0)])
+def test_a_comparison_names_the_seed_and_fails_unless_only_messages_differ(part, status, capsys):
+    same = Digest().parts()
+    assert report(range(7, 9), [same, same], [same, same | {part: "other"}]) == status
+    assert f"{part:<9} differ in seeds 8\n" in capsys.readouterr().out
