@@ -289,7 +289,7 @@ class Node:
             self._schedule.wake()
         self._kept_spaces.heard(member)
         is_of_lot = member.lot is not None and member.lot == self._shared.replica.lot
-        # A member shows no lot until its disk has its new id. It may give gates up meanwhile.
+        # Up to 0.2.0, a member shows no lot until its disk has its new id. It may give gates up.
         if is_of_lot or (member.lot is None and not beat.gates):
             news = self._claims.on_heartbeat(member, now)
             if news is not None:

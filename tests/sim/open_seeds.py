@@ -28,10 +28,4 @@ OPEN_SEEDS: Final[tuple[OpenSeed, ...]] = (
         "ed2b51e",
         "P3: n0 shows CAR0 2 times",
     ),
-    OpenSeed(
-        914068,
-        ("late-requests", "disks", "addresses", "readings"),
-        "ed2b51e",
-        "P5: n2 takes gate 1 from n1, which can be heard",
-    ),
 )

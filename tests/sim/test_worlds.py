@@ -75,6 +75,7 @@ def test_a_fault_that_only_a_world_shows_is_caught(plant: str) -> None:
         pytest.param("lots,copies,clocks", 902032, id="a clone has joined two records early"),
         pytest.param("lots,copies,clocks", 902115, id="a witness without a lot is deaf"),
         pytest.param("late-requests,disks,addresses", 903054, id="a mend is lost with its disk"),
+        pytest.param("late-requests,disks,addresses,readings", 914068, id="a new id hides the lot"),
     ],
 )
 def test_a_seed_that_once_failed_in_a_world_passes(world, seed):

@@ -8,7 +8,15 @@ from parkingd.core.levels import LEVEL, level_of
 from parkingd.protocol.api.commands import ReadStatus, Track
 from parkingd.protocol.api.outcomes import Entry, Status
 from parkingd.protocol.facts import Candidate
-from parkingd.protocol.wire.messages import Delta, Heartbeat, Hello, Pull, PullReply, let_go
+from parkingd.protocol.wire.messages import (
+    Delta,
+    Heartbeat,
+    Hello,
+    Message,
+    Pull,
+    PullReply,
+    let_go,
+)
 from tests.unit.scripted import Box, Stage
 from tests.unit.test_admission import ask_in, decision, enter, fill, gate_of
 from tests.unit.test_gates import mend_disk, serves
@@ -33,18 +41,57 @@ def test_heartbeats_name_the_gates_that_were_claimed_under_the_old_id() -> None:
     assert a.has_sent(Heartbeat)[-1].gates == named
 
 
-def test_a_starting_node_is_not_alone_beside_a_member_whose_disk_lacks_its_new_id() -> None:
-    """Seed 261226525."""
+def as_released(box: Box, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Like versions 0.1.0 and 0.2.0, the node shows no lot until its disk has its new id."""
+    encode = box.encode
+
+    def without_lot(message: Message) -> bytes:
+        is_hidden = isinstance(message, Hello) and not box.node.durable_seq
+        return encode(message._replace(lot=None) if is_hidden else message)
+
+    monkeypatch.setattr(box, "encode", without_lot)
+
+
+def test_a_node_shows_its_lot_before_its_disk_has_the_new_id() -> None:
     stage = Stage()
-    a, b = stage.found("a", "b", gates=2)
-    a.kill()
-    stage.pass_ms(3_000)
+    a, b = stage.found("a", "b")
+    b.commits = False
+    b.sent.clear()
+    renew(b, a)
+    assert {hello.lot for hello in b.has_sent(Hello)} == {a.node.lot}
+
+
+@pytest.mark.parametrize("is_released", [False, True])
+def test_a_member_that_takes_a_new_id_keeps_a_gate_whose_claim_has_not_arrived(
+    is_released, monkeypatch
+) -> None:
+    """Seed 914068 of the worlds late-requests, disks, addresses and readings."""
+    stage = Stage()
+    a, b, c = stage.found("a", "b", "c", gates=6)
+    if is_released:
+        as_released(b, monkeypatch)
     stage.holds = (Delta, Pull, PullReply)
-    a.start(knows=["b"])
-    stage.pass_ms(2_500)
+    c.kill()
+    stage.pass_ms(3_000)
+    before = a.node._gates.served(), b.node._gates.served()
+    assert [len(gates) for gates in before] == [3, 3]
     b.commits = False
     renew(b, a)
     stage.pass_ms(1_000)
+    assert (a.node._gates.served(), b.node._gates.served()) == before
+
+
+def test_a_starting_node_is_not_alone_beside_a_member_that_shows_no_lot(monkeypatch) -> None:
+    """Seed 261226525."""
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=2)
+    as_released(b, monkeypatch)
+    a.kill()
+    stage.pass_ms(3_000)
+    b.commits = False
+    renew(b, a)
+    a.start(knows=["b"])
+    stage.pass_ms(3_500)
     assert [member.lot for member in a.node.members] == [None]
     assert (a.node._gates.served(), b.node._gates.served()) == ([], [1, 2])
     b.kill()

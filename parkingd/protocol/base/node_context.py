@@ -82,9 +82,7 @@ class NodeContext:
     def shown_lot(self) -> bytes | None:
         """The lot to tell others: not one whose founding could still be lost with a crash."""
         replica = self.replica
-        if replica.lot is None or replica.durable_seq == 0:
-            return None
-        return replica.lot
+        return replica.lot if replica.durable_seq or replica.was_join_durable else None
 
     @property
     def has_lot(self) -> bool:

@@ -97,6 +97,8 @@ class Replica:
         self.id: ReplicaId = stored.replica
         self.used_ids = {self.id}
         """Every replica id that this process has had."""
+        self.was_join_durable = False
+        """The disk has the join of an earlier one of these ids."""
         self.state = LotState(settings.ambiguous_ms)
         self.log = EventLog()
         self.is_id_old = stored.is_id_old
@@ -202,6 +204,7 @@ class Replica:
         assert self.is_settled
         self.id = replica
         self.used_ids.add(replica)
+        self.was_join_durable |= self.durable_seq > 0
         self.own_seq = self.durable_seq = 0
         self.is_id_old = False
         self.is_join_known = self._join_known_saved = False

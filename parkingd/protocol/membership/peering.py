@@ -249,10 +249,11 @@ class Peering:
             and shared.members.at(known.address) is known  # Not if another member is there now.
         ):
             shared.outbox.outgoing.append(Disconnect(known.address, known.pub_port))
-        news = not same or is_renewed or returned or (known is not None and known.lot != hello.lot)
+        news = not same or is_renewed or returned
         if known is not None and same:
             member = known
-            member.lot = hello.lot
+            if hello.lot not in (None, member.lot):  # A process never goes back to having no lot.
+                member.lot, news = hello.lot, True
             member.address, member.pub_port = address, hello.pub_port
             member.last_heard_ms = now.mono_ms  # `Membership` judges next whether it lives.
             member.hear_clock(hello.wall_ms, now)
