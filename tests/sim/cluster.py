@@ -75,6 +75,8 @@ class Cluster:
         """Events that were ever put into the heap."""
         self._dice = self.streams.stream("cluster")
         self._handles = 0
+        self.batched = 0
+        """How many `track` requests reached a node together with others."""
         self._waiting: dict[int, tuple[Machine, Callable[[Machine, Reply], None]]] = {}
         self.network = Network(self, options, self.streams)
         self.machines: list[Machine] = []
@@ -348,8 +350,28 @@ class Cluster:
         now = machine.clock.now(self.time_ms)
         if self.trace is not None:
             self.say(machine, "submit", f"#{handle} {command}")
-        node.submit(handle, command, machine.clock.mono_ms(until_ms), now)
+        deadline_ms = machine.clock.mono_ms(until_ms)
+        if self.options.track_batch_ms and isinstance(command, Track):
+            if not machine.tracks:
+                self.at(self.time_ms + self.options.track_batch_ms, self._submit_tracks, machine)
+            machine.tracks.append((handle, command, deadline_ms))
+            return
+        self._submit_tracks(machine, settle=False)
+        node.submit(handle, command, deadline_ms, now)
         self._settle(machine)
+
+    def _submit_tracks(self, machine: Machine, settle: bool = True) -> None:
+        """Pass the waiting `track` requests to the node as one batch, as the daemon does."""
+        if machine.node is None or not machine.tracks:
+            return
+        if machine.paused:
+            machine.inbox.append(partial(self._submit_tracks, machine))
+            return
+        tracks, machine.tracks = machine.tracks, []
+        self.batched += len(tracks) if len(tracks) > 1 else 0
+        machine.node.submit_tracks(tracks, machine.clock.now(self.time_ms))
+        if settle:
+            self._settle(machine)
 
     def pause(self, machine: Machine) -> None:
         """The process is stopped; its sockets fill."""

@@ -6,6 +6,7 @@ from collections import deque
 from collections.abc import Callable
 
 from parkingd.core.ids import ReplicaId
+from parkingd.protocol.api.commands import Track
 from parkingd.protocol.node import Node
 from parkingd.protocol.settings import NodeSettings
 from parkingd.protocol.wire.messages import Address, Sender
@@ -57,6 +58,8 @@ class Machine:
         """When the process began, or ran on after a pause."""
         self.slow_ms = 0
         self.inbox: deque[Callable[[], None]] = deque()
+        self.tracks: list[tuple[int, Track, int]] = []
+        """Handle, request and deadline of the `track` requests that wait for their batch."""
         self.wake_ms = -1
         """When the alarm rings; less than 0: none is set."""
         self.due_ms: int | None = None
@@ -123,6 +126,7 @@ class Machine:
         self.subscriptions.clear()
         self.paused = False
         self.inbox.clear()
+        self.tracks.clear()
         self.wake_ms = -1
         self.due_ms = None
         self.has_effects = False

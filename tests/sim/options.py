@@ -155,6 +155,8 @@ class Options:
     """What waited in the socket of a paused process is carried out, though its client has gone."""
     turns: bool = False
     """Several things reach a node before its effects are carried out, as in one turn of a loop."""
+    track_batch_ms: int = 0
+    """`track` requests wait for up to this long in the socket, and reach the node as one batch."""
     told: tuple[tuple[int, ...], ...] = ()
     """By machine: the machines whose addresses each of its starts is told at once."""
     told_later_ms: int = 0

@@ -203,6 +203,7 @@ class Run:
             ("minted", checkers.history.minted),
             ("acknowledged", len(checkers.acknowledged)),
             ("asked", self.workload.asked),
+            ("batched", self.cluster.batched),
             ("late", self.workload.late),
             ("sent", self.cluster.network.sent),
             ("lost", self.cluster.network.lost),

@@ -49,6 +49,12 @@ def test_groups_that_found_apart_differ_in_their_settings() -> None:
         assert one.apart_ms >= 20_000
 
 
+def test_the_world_batches_submits_several_tracks_together() -> None:
+    result = command.Task(5, None, ("batches",)).play()
+    assert result.code == 0, result.text
+    assert dict(result.figures)["batched"] > 0
+
+
 @pytest.mark.parametrize(
     "plant",
     [

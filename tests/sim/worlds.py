@@ -252,3 +252,10 @@ def crowds(options: Options, dice: random.Random) -> Options:
 def new_ids(options: Options, dice: random.Random) -> Options:
     """running nodes take new replica ids while they serve gates"""
     return replace(options, new_id_every_ms=dice.randrange(4_000, 40_000))
+
+
+@world
+def batches(options: Options, dice: random.Random) -> Options:
+    """several track requests reach a node together, as they do in a busy daemon"""
+    wait_ms = dice.choice((100, 250, 400))
+    return replace(options, track_batch_ms=wait_ms, asking=0.1, cars=3 * options.cars)
