@@ -20,7 +20,13 @@ from typing import Final
 from parkingd.core.events import ACCESS_NONE, Correction, Enter, Event, Exit, Listing, Removal
 from parkingd.core.ids import HybridTime
 from parkingd.core.records import (
+    EFFECT_ORIGIN,
+    EFFECT_PLATE,
+    EFFECT_TIME,
+    GATE,
+    PLATE,
     STAY_FIELDS,
+    TIME,
     UNREAD_FIELDS,
     Listed,
     Mark,
@@ -172,7 +178,7 @@ def erased_record(record: Stay | Mark | Unread, until: Until) -> Stay | Mark | U
 
 def is_entry_erased(entry: Listed, until: Until) -> bool:
     """Whether this entry of the list of known plates is about an erased plate."""
-    return named(entry[3], entry[2], until) != entry[3] or is_erased(entry[3])
+    return named(entry[PLATE], entry[TIME], until) != entry[PLATE] or is_erased(entry[PLATE])
 
 
 def erased_stay(stay: Stay, until: Until) -> Stay:
@@ -189,11 +195,15 @@ def erased_stay(stay: Stay, until: Until) -> Stay:
 
 def erased_mark(mark: Mark, until: Until) -> Mark:
     """As `erased_record`."""
-    key = named(mark[3], marked_at(mark), until)
-    return mark if key == mark[3] else (*mark[:3], key, *mark[4:])
+    key = named(mark[PLATE], marked_at(mark), until)
+    return mark if key == mark[PLATE] else (*mark[:PLATE], key, *mark[GATE:])
 
 
 def erased_effect(effect: RequestEffect, until: Until) -> RequestEffect:
     """The effect of a request without an erased plate; the very same if it has none."""
-    key = named(effect[2], effect[0], until)
-    return effect if key == effect[2] else (*effect[:2], key, *effect[3:])
+    key = named(effect[EFFECT_PLATE], effect[EFFECT_TIME], until)
+    return (
+        effect
+        if key == effect[EFFECT_PLATE]
+        else (*effect[:EFFECT_PLATE], key, *effect[EFFECT_ORIGIN:])
+    )

@@ -80,6 +80,11 @@ def physical_ms(time: HybridTime) -> int:
     return time >> COUNTER_BITS
 
 
+def from_ms(ms: int) -> HybridTime:
+    """The first hybrid time of this millisecond: the inverse of `physical_ms`."""
+    return ms << COUNTER_BITS
+
+
 def latest_of(physical_ms: int) -> HybridTime:
     """The latest time that does not lie in the future, when it is ``physical_ms`` now."""
     return (physical_ms + AHEAD_MS_MAX) << COUNTER_BITS

@@ -13,6 +13,9 @@ ReplicaId: TypeAlias = int
 Dot: TypeAlias = tuple[ReplicaId, int]
 """(replica, seq): the identity of one mutation. seq is gap-free from 1."""
 
+DOT_ORIGIN: Final = 0
+DOT_SEQ: Final = 1
+
 HybridTime: TypeAlias = int
 """48 bit milliseconds since 1970 << 16 | 16 bit counter."""
 

@@ -26,7 +26,7 @@ from parkingd.core.events import (
 )
 from parkingd.core.gates import fence_of
 from parkingd.core.groups import group_key, group_of, group_register
-from parkingd.core.hybrid import COUNTER_BITS
+from parkingd.core.hybrid import physical_ms
 from parkingd.core.ids import Dot, HybridTime, ReplicaId
 from parkingd.core.registers import (
     ADMIT,
@@ -87,7 +87,7 @@ def founder_of(lot: bytes) -> ReplicaId:
 
 def founded_ms(lot: bytes) -> int:
     """Wall milliseconds at which the lot with this id was founded."""
-    return int.from_bytes(lot[:8], "big") >> COUNTER_BITS
+    return physical_ms(int.from_bytes(lot[:8], "big"))
 
 
 class SmallState:

@@ -14,9 +14,10 @@ from typing import Final, NamedTuple, TypeAlias
 from parkingd.core.causal import CausalContext
 from parkingd.core.events import Setting
 from parkingd.core.hybrid import physical_ms
-from parkingd.core.ids import Dot, HybridTime
+from parkingd.core.ids import DOT_ORIGIN, Dot, HybridTime
 from parkingd.core.lot import FOUNDING_KEYS, SmallState, value_of
 from parkingd.core.meeting import Source, Values, Weight, Wish
+from parkingd.core.records import ORIGIN
 from parkingd.core.registers import (
     AUTO,
     DEFAULT_GATES,
@@ -166,9 +167,9 @@ def weight_of(state: LotState, context: CausalContext) -> Weight:
     return Weight(
         len({state.small.name_of(origin) for origin in origins}),
         sum(origins.values()),
-        any(record[1] in origins for record in state.stays.cut())
+        any(record[ORIGIN] in origins for record in state.stays.cut())
         or any(
-            it.note.source is Source.TYPED and it.dot is not None and it.dot[0] in origins
+            it.note.source is Source.TYPED and it.dot is not None and it.dot[DOT_ORIGIN] in origins
             for it in settings
         ),
     )

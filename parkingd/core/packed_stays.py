@@ -16,7 +16,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Final, cast
 
 from parkingd.core.ids import ReplicaId
-from parkingd.core.records import FLAGS_ALONE, Record, Stay, StayExtra
+from parkingd.core.records import EXTRA_FLAGS, FLAGS_ALONE, Record, Stay, StayExtra
 
 TEXTS: Final = 8_192
 """A power of two. Half: texts are twice as long, and to add to one takes longer in a lot of a
@@ -38,7 +38,10 @@ first, so that packed stays are in the order of their time."""
 
 _pack: Final = _fields.pack
 
-_FLAGS: Final[Mapping[StayExtra | None, int]] = {None: 0, **{e: e[2] for e in FLAGS_ALONE.values()}}
+_FLAGS: Final[Mapping[StayExtra | None, int]] = {
+    None: 0,
+    **{e: e[EXTRA_FLAGS] for e in FLAGS_ALONE.values()},
+}
 _EXTRAS: Final = {flags: extra for extra, flags in _FLAGS.items()}
 
 

@@ -19,7 +19,7 @@ from parkingd.core.events import ACCESS_DENIED, ACCESS_NONE, Event, Listing
 from parkingd.core.groups import group_key
 from parkingd.core.ids import Dot, HybridTime, ReplicaId
 from parkingd.core.plates import bare, may_be_one
-from parkingd.core.records import ACCESS, GROUP, UNTIL, Listed, dot_of
+from parkingd.core.records import ACCESS, GROUP, ORIGIN, PLATE, SEQ, TIME, UNTIL, Listed, dot_of
 from parkingd.core.stays import Stays, UnsavedChanges
 
 
@@ -43,7 +43,7 @@ def is_over(entry: Listed, now_ms: int) -> bool:
 
 def _age(entry: Listed) -> tuple[HybridTime, ReplicaId, int]:
     """Of two entries of one key, the greater counts."""
-    return entry[2], entry[1], entry[0]
+    return entry[TIME], entry[ORIGIN], entry[SEQ]
 
 
 class PlateList:
@@ -63,7 +63,7 @@ class PlateList:
         dot = dot_of(entry)
         self.drop(dot)
         self.entries[dot] = entry
-        text = bare(entry[3])
+        text = bare(entry[PLATE])
         self._by_plate[text] = (*self._by_plate.get(text, ()), entry)
         if save:
             self._unsaved.dropped.pop(dot, None)
@@ -74,7 +74,7 @@ class PlateList:
         entry = self.entries.pop(dot, None)
         if entry is None:
             return
-        text = bare(entry[3])
+        text = bare(entry[PLATE])
         rest = tuple([other for other in self._by_plate[text] if other is not entry])
         if rest:
             self._by_plate[text] = rest
@@ -84,10 +84,10 @@ class PlateList:
 
     def erase(self, until: Mapping[str, HybridTime]) -> None:
         """Drop the entries of the plates with these erased keys, up to these times."""
-        plates = {entry[3] for entry in self.entries.values()}
+        plates = {entry[PLATE] for entry in self.entries.values()}
         known = erased_among(plates, until)
         for entry in list(self.entries.values()) if known else ():
-            if entry[3] in known and entry[2] <= until[erased_key(entry[3])]:
+            if entry[PLATE] in known and entry[TIME] <= until[erased_key(entry[PLATE])]:
                 self.drop(dot_of(entry))
 
     # --- reading -------------------------------------------------------------------------
@@ -95,11 +95,11 @@ class PlateList:
     def same_text(self, key: str) -> tuple[Listed, ...]:
         """Every entry that may be of this plate, whichever of them counts."""
         found = self._by_plate.get(bare(key), ())
-        return tuple([entry for entry in found if may_be_one(entry[3], key)])
+        return tuple([entry for entry in found if may_be_one(entry[PLATE], key)])
 
     def of(self, key: str) -> tuple[Listed, ...]:
         """The entries of exactly this key, the one that counts first."""
-        found = [entry for entry in self._by_plate.get(bare(key), ()) if entry[3] == key]
+        found = [entry for entry in self._by_plate.get(bare(key), ()) if entry[PLATE] == key]
         return tuple(sorted(found, key=_age, reverse=True))
 
     def find(self, key: str, now_ms: int) -> Listed | None:
@@ -108,15 +108,15 @@ class PlateList:
         found = self._by_plate.get(bare(key))
         if found is None:
             return None
-        if len(found) == 1 and found[0][3] == key:  # Nearly all are alone.
+        if len(found) == 1 and found[0][PLATE] == key:  # Nearly all are alone.
             return None if is_over(found[0], now_ms) else found[0]
-        counting = {entry[3]: entry for entry in sorted(self.same_text(key), key=_age)}
+        counting = {entry[PLATE]: entry for entry in sorted(self.same_text(key), key=_age)}
         valid = [entry for entry in counting.values() if not is_over(entry, now_ms)]
-        return max(valid, key=lambda entry: (entry[3] == key, _age(entry)), default=None)
+        return max(valid, key=lambda entry: (entry[PLATE] == key, _age(entry)), default=None)
 
     def counting(self) -> list[Listed]:
         """The entry that counts of each key, in the order of the keys."""
-        counting = {entry[3]: entry for entry in sorted(self.entries.values(), key=_age)}
+        counting = {entry[PLATE]: entry for entry in sorted(self.entries.values(), key=_age)}
         return [counting[key] for key in sorted(counting)]
 
     def inside(self, stays: Stays, now_ms: int) -> dict[str, int]:

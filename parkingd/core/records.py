@@ -14,6 +14,7 @@ from __future__ import annotations
 
 from typing import Final, TypeAlias
 
+from parkingd.core.hybrid import from_ms
 from parkingd.core.ids import Dot, HybridTime, ReplicaId
 
 StayExtra: TypeAlias = tuple[str | None, int | None, int, *tuple[object, ...]]
@@ -44,31 +45,56 @@ Record: TypeAlias = Stay | Mark | Unread | Listed
 RequestEffect: TypeAlias = tuple[HybridTime, int, str, ReplicaId, int, int, int, int | None]
 """(time, verb, plate, origin, seq, gate, matched, since)."""
 
+# Every record.
 SEQ: Final = 0
 ORIGIN: Final = 1
-PLATE: Final = 3
-"""Not of an unread event."""
 
+# Stays, marks and list entries.
+TIME: Final = 2
+PLATE: Final = 3
+
+# Stays and marks.
+GATE: Final = 4
+
+# Stays.
 CAUSE: Final = 5
-"""Of a stay."""
 EXTRA: Final = 6
-"""Of a stay."""
+
+# The extra of a stay.
+EXTRA_RAW: Final = 0
+EXTRA_SINCE: Final = 1
 EXTRA_FLAGS: Final = 2
 
+# Marks.
+REQUEST: Final = 5
+CAUSES: Final = 6
 MATCHED: Final = 7
-"""Of a mark."""
+SINCE: Final = 8
 
+# Unread events.
+KIND: Final = 2
+
+# List entries.
 ACCESS: Final = 4
 UNTIL: Final = 5
 GROUP: Final = 6
 REASON: Final = 7
-"""Of an entry of the list of known plates, like the three before it."""
+
+# Request effects.
+EFFECT_TIME: Final = 0
+EFFECT_VERB: Final = 1
+EFFECT_PLATE: Final = 2
+EFFECT_ORIGIN: Final = 3
+EFFECT_SEQ: Final = 4
+EFFECT_GATE: Final = 5
+EFFECT_MATCHED: Final = 6
+EFFECT_SINCE: Final = 7
 
 STAY_FIELDS: Final = 7
 MARK_FIELDS: Final = 9
 UNREAD_FIELDS: Final = 4
 LISTED_FIELDS: Final = 8
-
+EXTRA_FIELDS: Final = 3
 EFFECT_FIELDS: Final = 8
 
 FLAGS_ALONE: Final[dict[StayExtra | None, StayExtra]] = {
@@ -80,17 +106,17 @@ saves 64 bytes a car."""
 
 def dot_of(record: Record) -> Dot:
     """The event that made this record."""
-    return record[1], record[0]
+    return record[ORIGIN], record[SEQ]
 
 
 def time_of(record: Stay | Mark) -> HybridTime:
     """When this stay began, or when the exit that left this mark was recorded."""
-    return record[2]
+    return record[TIME]
 
 
 def is_of_removal(mark: Mark) -> bool:
     """Whether a removal left this mark, and no exit."""
-    return mark[2] == 0
+    return mark[TIME] == 0
 
 
 def thinned(mark: Mark) -> Mark:
@@ -101,9 +127,9 @@ def thinned(mark: Mark) -> Mark:
 
 def marked_at(mark: Mark) -> HybridTime:
     """When the exit or the removal that left this mark was recorded."""
-    return mark[2] or (mark[8] or 0) << 16
+    return mark[TIME] or from_ms(mark[SINCE] or 0)
 
 
 def effect_dot(effect: RequestEffect) -> Dot:
     """The event by which a request had this effect."""
-    return effect[3], effect[4]
+    return effect[EFFECT_ORIGIN], effect[EFFECT_SEQ]

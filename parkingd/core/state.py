@@ -28,15 +28,21 @@ from parkingd.core.events import (
     Unknown,
 )
 from parkingd.core.groups import GroupSpaces
-from parkingd.core.hybrid import HybridClock
-from parkingd.core.ids import Dot, HybridTime, ReplicaId, dot_cause
+from parkingd.core.hybrid import HybridClock, physical_ms
+from parkingd.core.ids import DOT_ORIGIN, DOT_SEQ, Dot, HybridTime, ReplicaId, dot_cause
 from parkingd.core.lot import SmallState
 from parkingd.core.packed_stays import Cut
 from parkingd.core.plate_list import PlateList, listed_by
 from parkingd.core.records import (
+    EXTRA,
+    EXTRA_FLAGS,
     FLAGS_ALONE,
     LISTED_FIELDS,
+    ORIGIN,
+    PLATE,
+    SEQ,
     STAY_FIELDS,
+    TIME,
     UNREAD_FIELDS,
     Record,
     Stay,
@@ -126,14 +132,14 @@ class LotState:
         """Join the events that made these stays: entries of one origin that close nothing, one
         after the other, and all new here."""
         first, origin, *_ = stays[0]
-        self.clock.merge_all([stay[2] for stay in stays])
+        self.clock.merge_all([stay[TIME] for stay in stays])
         self.context.add_span(origin, first, first + len(stays) - 1)
         early = self.stays.early
         if not early:
             self.stays.add_stays(stays)
             return
         for stay in stays:
-            if early.pop((origin, stay[0]), 0) is None:
+            if early.pop((origin, stay[SEQ]), 0) is None:
                 self.stays.remember_record(stay)
             else:
                 self.stays.add_stay(stay)
@@ -163,7 +169,7 @@ class LotState:
             case Removal(plate=plate, covers=covers, request=request, causes=causes):
                 self._cover(plate, covers)
                 if causes and not covered:
-                    mark = (seq, origin, 0, plate, 0, None, causes, MATCHED_NONE, time >> 16)
+                    mark = (seq, origin, 0, plate, 0, None, causes, MATCHED_NONE, physical_ms(time))
                     stays.add_mark(mark)
                 verb = VERB_REMOVE if covers else VERB_READ_AGAIN
                 self._remember(event, request, verb, plate)
@@ -228,8 +234,8 @@ class LotState:
             self.stays.remember_record(stay)
             return
         self.stays.add_stay(stay)
-        if stay[6] is not None and stay[6][2] & FLAG_REDATED:
-            self.stays.redate_request(stay_cause(stay), stay[2])
+        if stay[EXTRA] is not None and stay[EXTRA][EXTRA_FLAGS] & FLAG_REDATED:
+            self.stays.redate_request(stay_cause(stay), stay[TIME])
 
     def _exit(self, event: Event, body: Exit, covered: bool) -> None:
         origin, seq, time, _ = event
@@ -270,8 +276,8 @@ class LotState:
         for first, last in void_spans(seal):
             self.context.add_span(seal.replica, first, last)
         head = sealed_head(seal)
-        for dot in [d for d in self.stays.early if d[0] == seal.replica]:
-            if dot[1] > head or not sealed_in(seal, dot[1]):
+        for dot in [d for d in self.stays.early if d[DOT_ORIGIN] == seal.replica]:
+            if dot[DOT_SEQ] > head or not sealed_in(seal, dot[DOT_SEQ]):
                 del self.stays.early[dot]
 
     def exists(self, origin: ReplicaId, seq: int) -> bool:
@@ -362,12 +368,12 @@ class LotState:
         stays = self.stays
         context, early = self.context, stays.early
         records = list(records)
-        stays.meet(*(record[3] for record in records if len(record) != UNREAD_FIELDS))
+        stays.meet(*(record[PLATE] for record in records if len(record) != UNREAD_FIELDS))
         fresh: list[Record] = []
         for record in records:
-            if early and (record[1], record[0]) in early and len(record) != UNREAD_FIELDS:
+            if early and (record[ORIGIN], record[SEQ]) in early and len(record) != UNREAD_FIELDS:
                 stays.remember_record(record)
-            elif not context.contains(record[1], record[0]):
+            elif not context.contains(record[ORIGIN], record[SEQ]):
                 fresh.append(record)
         self.add_records(fresh)
 
@@ -383,8 +389,8 @@ class LotState:
         live = (L1 & L2 | L1 - C | L2 - ctx) - early1 - early2
         """
         for record in records:
-            dot = (record[1], record[0])
-            is_closed = dot not in sent and context.contains(dot[0], dot[1])
+            dot = (record[ORIGIN], record[SEQ])
+            is_closed = dot not in sent and context.contains(dot[DOT_ORIGIN], dot[DOT_SEQ])
             if len(record) == UNREAD_FIELDS:
                 if is_closed:  # The sender knows this kind: its records show what the event did.
                     self.unknown.drop(dot)
@@ -392,7 +398,7 @@ class LotState:
                 if is_closed or dot in early:
                     self.plate_list.drop(dot)
             elif is_closed or dot in early:
-                self.stays.drop(record[3], dot)
+                self.stays.drop(record[PLATE], dot)
 
     def drop_damaged(
         self, records: Iterable[Record], context: CausalContext, sent: Mapping[Dot, Record]
@@ -403,7 +409,7 @@ class LotState:
         those that no node ever minted. A repair does this instead of the two steps above.
         """
         for record in records:
-            dot = (record[1], record[0])
+            dot = (record[ORIGIN], record[SEQ])
             if context.contains(*dot):
                 is_sound = sent.get(dot) == record
             else:
@@ -422,14 +428,14 @@ class LotState:
         that are ``closed`` by events outside the sender's context."""
         stays = self.stays
         for record in records:
-            dot = (record[1], record[0])
+            dot = (record[ORIGIN], record[SEQ])
             if len(record) == UNREAD_FIELDS:
                 self.unknown.add(record)
             elif dot in closed or dot in stays.early:
                 stays.remember_record(record)
             elif len(record) == LISTED_FIELDS:
                 self.plate_list.add(record)
-            elif not stays.has(record[3], dot):
+            elif not stays.has(record[PLATE], dot):
                 stays.restore(record)
 
     def join_context(
@@ -449,7 +455,7 @@ class LotState:
         self.join_small(small)
         unread = self.unknown.events
         for dot in (*stays.early, *early):
-            if dot not in unread and self.context.contains(dot[0], dot[1]):
+            if dot not in unread and self.context.contains(dot[DOT_ORIGIN], dot[DOT_SEQ]):
                 stays.early.pop(dot, None)
             else:
                 stays.early[dot] = None

@@ -51,12 +51,25 @@ from parkingd.core.erased import (
     is_erased,
 )
 from parkingd.core.events import FLAG_ADMITTED, FLAG_IMPORTED, FLAG_MERGED
-from parkingd.core.ids import HYBRID_MAX, Dot, HybridTime, ReplicaId, dot_cause
+from parkingd.core.hybrid import from_ms, physical_ms
+from parkingd.core.ids import DOT_ORIGIN, DOT_SEQ, HYBRID_MAX, Dot, HybridTime, ReplicaId, dot_cause
 from parkingd.core.packed_stays import Cut, PackedStays, cause_of
 from parkingd.core.plates import UNREADABLE, bare, is_unreadable
 from parkingd.core.records import (
+    CAUSE,
+    CAUSES,
+    EFFECT_PLATE,
+    EFFECT_TIME,
+    EXTRA,
+    EXTRA_FLAGS,
+    EXTRA_SINCE,
     FLAGS_ALONE,
+    GATE,
+    ORIGIN,
+    PLATE,
+    SEQ,
     STAY_FIELDS,
+    TIME,
     Mark,
     Record,
     RequestEffect,
@@ -130,7 +143,7 @@ def _sum_of(digests: list[bytes]) -> int:
 
 def stay_cause(stay: Stay) -> bytes:
     """The request that made this stay, else the stay's own dot."""
-    return stay[5] if stay[5] is not None else dot_cause((stay[1], stay[0]))
+    return stay[CAUSE] if stay[CAUSE] is not None else dot_cause((stay[ORIGIN], stay[SEQ]))
 
 
 def shared_extra(extra: StayExtra) -> StayExtra | None:
@@ -141,35 +154,37 @@ def shared_extra(extra: StayExtra) -> StayExtra | None:
 def is_corrected(stay: Stay) -> bool:
     """Whether an operator gave this stay its plate. Besides corrections only lists and the meeting
     of two lots say since when a car is inside, and they leave a flag."""
-    extra = stay[6]
+    extra = stay[EXTRA]
     return (
-        extra is not None and extra[1] is not None and not extra[2] & (FLAG_IMPORTED | FLAG_MERGED)
+        extra is not None
+        and extra[EXTRA_SINCE] is not None
+        and not extra[EXTRA_FLAGS] & (FLAG_IMPORTED | FLAG_MERGED)
     )
 
 
 def is_of_list(stay: Stay) -> bool:
     """Whether a list told of this stay."""
-    return stay[6] is not None and bool(stay[6][2] & FLAG_IMPORTED)
+    return stay[EXTRA] is not None and bool(stay[EXTRA][EXTRA_FLAGS] & FLAG_IMPORTED)
 
 
 def _rank(stay: Stay) -> tuple[bool, HybridTime, ReplicaId, int]:
     """Of the stays of one cause the greatest represents the car."""
-    return is_corrected(stay), stay[2], stay[1], stay[0]
+    return is_corrected(stay), stay[TIME], stay[ORIGIN], stay[SEQ]
 
 
 def stay_since_ms(stay: Stay) -> int:
     """Wall milliseconds at which the stay began, for display: as the request gave them, else the
     physical part of the stay's time."""
-    extra = stay[6]
-    if extra is not None and extra[1] is not None:
-        return extra[1]
-    return stay[2] >> 16
+    extra = stay[EXTRA]
+    if extra is not None and extra[EXTRA_SINCE] is not None:
+        return extra[EXTRA_SINCE]
+    return physical_ms(stay[TIME])
 
 
 def stay_effect(stay: Stay) -> RequestEffect:
     """What is remembered of the request that made this stay."""
     seq, origin, time, plate, gate, _, extra = stay
-    flags = extra[2] if extra is not None else 0
+    flags = extra[EXTRA_FLAGS] if extra is not None else 0
     verb = VERB_TRACK
     if flags & FLAG_ADMITTED:
         verb = VERB_ENTER
@@ -182,7 +197,7 @@ def _listed(entry: _R | tuple[_R, ...] | None) -> tuple[_R, ...]:
     """The records of a dict slot: none, one without a list around it, or several."""
     if entry is None:
         return ()
-    if isinstance(entry[0], int):
+    if isinstance(entry[SEQ], int):
         return (entry,)
     return entry
 
@@ -259,7 +274,7 @@ class Stays:
         self._mark_order: dict[ReplicaId, list[tuple[int, str]]] = {}
         self._gone_marks = 0
         """How many entries of `_mark_order` may be of marks that are gone."""
-        self._ambiguous = ambiguous_ms << 16
+        self._ambiguous = from_ms(ambiguous_ms)
         self._spellings: dict[str, dict[str, None]] = {}
         """Bare key -> the other keys of that text: those with a region, and those of version
         0.1.0."""
@@ -289,7 +304,7 @@ class Stays:
         entry = self._entry(plate)
         if entry is None:
             return ()
-        if isinstance(entry[0], int) and plate not in self._marks:  # Nearly all are like this.
+        if isinstance(entry[SEQ], int) and plate not in self._marks:  # Nearly all are like this.
             return (entry,) if self._represents(entry) else ()
         latest = self.latest_mark_time(plate)
         return tuple([s for s in _listed(entry) if self._represents(s) and self._came(s) > latest])
@@ -336,12 +351,12 @@ class Stays:
         for _ in range(min(len(self._unpacked), PACKED_AT_ONCE)):
             place = self._unpacked.popleft()
             stay = entries.get(place)
-            if stay is None or type(stay) is bytes or not isinstance(stay[0], int):
+            if stay is None or type(stay) is bytes or not isinstance(stay[SEQ], int):
                 continue
             stay = cast("Stay", stay)
             cause = stay_cause(stay)
             # Erased keys and those with other letters stand for other plates, too.
-            is_usual = place.isascii() and not place.startswith(ERASED) and stay[3] == place
+            is_usual = place.isascii() and not place.startswith(ERASED) and stay[PLATE] == place
             if not is_usual or by_cause[cause] is not stay:
                 continue
             packed = self._packed.put(stay, place.encode())
@@ -384,9 +399,9 @@ class Stays:
         entry = self._marks.get(place)
         if entry is None:
             return -1
-        if isinstance(entry[0], int):
-            return entry[2]
-        return max([mark[2] for mark in _listed(entry)])
+        if isinstance(entry[SEQ], int):
+            return entry[TIME]
+        return max([mark[TIME] for mark in _listed(entry)])
 
     def all_visible(self) -> Iterator[Stay]:
         """Every visible stay, in order of arrival of its plate."""
@@ -412,7 +427,7 @@ class Stays:
         return found[:count]
 
     def _oldest_visible(self) -> list[Stay]:
-        return [stay for stay in self._oldest if stay in self.seen(stay[3])]
+        return [stay for stay in self._oldest if stay in self.seen(stay[PLATE])]
 
     def _began_first(self, count: int) -> Iterator[Stay]:
         """So many packed stays as began first, and all others."""
@@ -432,7 +447,7 @@ class Stays:
         for text in self._spellings.keys() & texts if self._spellings else ():
             found |= self._spellings[text]
         for place in self.erased.keys() & self._entries.keys() if self.erased else ():
-            plate = self.stays_of(place)[-1][3]
+            plate = self.stays_of(place)[-1][PLATE]
             if bare(plate) in texts:
                 found[plate] = None
         return {plate: count for plate in found if (count := len(self.seen(plate)))}
@@ -446,7 +461,7 @@ class Stays:
         if not self.erased:
             return list(self._entries)
         return [
-            self.stays_of(place)[-1][3] if place in self.erased else place
+            self.stays_of(place)[-1][PLATE] if place in self.erased else place
             for place in self._entries
         ]
 
@@ -476,7 +491,7 @@ class Stays:
         entries = list(self._entries.values())
         others: list[Record] = []
         if len(entries) < self.stay_count:
-            alone = [type(entry) is bytes or isinstance(entry[0], int) for entry in entries]
+            alone = [type(entry) is bytes or isinstance(entry[SEQ], int) for entry in entries]
             for entry in compress(entries, map(not_, alone)):
                 others += cast("tuple[Stay, ...]", entry)
             places, entries = list(compress(places, alone)), list(compress(entries, alone))
@@ -503,13 +518,13 @@ class Stays:
         after the car has left, so the earliest record of the request counts."""
         peers = self._by_cause[stay_cause(stay)]
         if peers is stay or is_corrected(stay):
-            return stay[2]
-        twins = [p[2] for p in _listed(peers) if self._is_same(p, stay) and not is_corrected(p)]
+            return stay[TIME]
+        twins = [p[TIME] for p in _listed(peers) if self._is_same(p, stay) and not is_corrected(p)]
         return min(twins)
 
     def _is_same(self, stay: Stay, other: Stay) -> bool:
         """Whether two stays have the same plate."""
-        plate, other_plate = stay[3], other[3]
+        plate, other_plate = stay[PLATE], other[PLATE]
         return plate == other_plate or (
             bool(self.erased) and self.place_of(plate) == self.place_of(other_plate)
         )
@@ -571,13 +586,13 @@ class Stays:
         The effect that belongs to a mark was remembered when the mark was made, and comes with
         every snapshot.
         """
-        if len(record) == STAY_FIELDS and record[5] is not None:
-            self.remember(record[5], stay_effect(record))
+        if len(record) == STAY_FIELDS and record[CAUSE] is not None:
+            self.remember(record[CAUSE], stay_effect(record))
 
     def redate_request(self, request: bytes, time: HybridTime) -> None:
         """What this request did, if that is remembered, was done at another time."""
         effect = self.requests.get(request)
-        if effect is not None and effect[0] != time:
+        if effect is not None and effect[EFFECT_TIME] != time:
             _, verb, plate, origin, seq, gate, matched, since = effect
             effect = (time, verb, plate, origin, seq, gate, matched, since)
             if self.erased:
@@ -596,9 +611,9 @@ class Stays:
         ahead: list[bytes] = []
         old: list[bytes] = []
         for request, effect in islice(requests.items(), FORGOTTEN_MAX):
-            if effect[0] > latest and len(ahead) < FUTURE_MOVED_MAX:
+            if effect[EFFECT_TIME] > latest and len(ahead) < FUTURE_MOVED_MAX:
                 ahead.append(request)
-            elif effect[0] >= before:
+            elif effect[EFFECT_TIME] >= before:
                 break
             else:
                 old.append(request)
@@ -614,7 +629,7 @@ class Stays:
         """Remove these dots. The dots that have not arrived are remembered as early."""
         self.meet(plate)
         for dot in covers:
-            if not context.contains(dot[0], dot[1]):
+            if not context.contains(dot[DOT_ORIGIN], dot[DOT_SEQ]):
                 self.early[dot] = None
             else:
                 self.drop(plate, dot)
@@ -707,22 +722,22 @@ class Stays:
 
     def discard(self, record: Stay | Mark) -> None:
         """Forget exactly this record because it is damaged; no request effect is taken from it."""
-        for stay in self.stays_of(record[3]):
+        for stay in self.stays_of(record[PLATE]):
             if stay == record:
                 self._remove_stay(stay, remember=False)
                 return
-        self._remove_mark_of(record[3], (record[1], record[0]))
+        self._remove_mark_of(record[PLATE], (record[ORIGIN], record[SEQ]))
 
     def restore(self, record: Stay | Mark) -> None:
         """Insert a sound record, perhaps in place of a discarded one of the same dot."""
-        self.unsaved.dropped.pop((record[1], record[0]), None)
+        self.unsaved.dropped.pop((record[ORIGIN], record[SEQ]), None)
         if len(record) == STAY_FIELDS:
             self.add_stay(record)
         else:
             self.add_mark(record)
 
     def _remove_stay(self, stay: Stay, *, remember: bool = True) -> None:
-        plate, cause = self.place_of(stay[3]), stay_cause(stay)
+        plate, cause = self.place_of(stay[PLATE]), stay_cause(stay)
         entries, by_cause = self._entries, self._by_cause
         if entries[plate] is stay and by_cause[cause] is stay:  # Nearly all are alone.
             self._uncount([plate])
@@ -734,12 +749,12 @@ class Stays:
             _take_out(by_cause, cause, stay)
             self._unpacked.extend(plates)
             self._count(plates)
-        if not stay[3].isascii():
-            self._forget_spelling(stay[3])
+        if not stay[PLATE].isascii():
+            self._forget_spelling(stay[PLATE])
         if remember:
             self.remember_record(stay)
         self.stay_count -= 1
-        self.unsaved.dropped[stay[1], stay[0]] = None
+        self.unsaved.dropped[stay[ORIGIN], stay[SEQ]] = None
 
     def add_mark(self, mark: Mark, *, save: bool = True) -> None:
         """Insert the mark of an exit, which hides earlier stays of the plate and closes its causes,
@@ -768,7 +783,7 @@ class Stays:
         return mark is not None
 
     def _remove_mark(self, mark: Mark) -> None:
-        plate, causes = mark[3], mark[6]
+        plate, causes = mark[PLATE], mark[CAUSES]
         plates = self._plates_of_causes(plate, causes)
         self._uncount(plates)
         _take_out(self._marks, self.place_of(plate), mark)
@@ -777,14 +792,14 @@ class Stays:
         self._reopen(mark)
         self._count(plates)
         self.mark_count -= 1
-        self.unsaved.dropped[mark[1], mark[0]] = None
+        self.unsaved.dropped[mark[ORIGIN], mark[SEQ]] = None
         self._gone_marks += 1
         if self._gone_marks > self.mark_count + GONE_MARKS_MAX:
             self._order_marks()
 
     def _reopen(self, mark: Mark) -> None:
         closed = self._removed if is_of_removal(mark) else self._closed
-        for cause in mark[6]:
+        for cause in mark[CAUSES]:
             if closed[cause] == 1:
                 del closed[cause]
             else:
@@ -828,9 +843,14 @@ class Stays:
     def erase_requests(self, keys: Iterable[str]) -> None:
         """Replace the plates with these erased keys in what requests did."""
         told = list(keys)
-        known = erased_among({effect[2] for effect in self.requests.values()} if told else (), told)
+        known = erased_among(
+            {effect[EFFECT_PLATE] for effect in self.requests.values()} if told else (), told
+        )
         for request, effect in self.requests.items() if known else ():
-            if effect[2] in known and (now := erased_effect(effect, self.erased)) != effect:
+            if (
+                effect[EFFECT_PLATE] in known
+                and (now := erased_effect(effect, self.erased)) != effect
+            ):
                 self.requests[request] = now
                 self.unsaved.requests.append((request, now))
 
@@ -840,14 +860,14 @@ class Stays:
             if erased is not stay:
                 _exchange(self._slots, key, stay, erased)
                 _exchange(self._by_cause, stay_cause(stay), stay, erased)
-                self._replaced(stay[3], erased)
+                self._replaced(stay[PLATE], erased)
         for mark in self.marks_of(key):
             replaced = erased_mark(mark, self.erased)
             if replaced is not mark:
                 _exchange(self._marks, key, mark, replaced)
-                order = self._mark_order[mark[1]]
-                order[bisect_left(order, (mark[0], ""))] = (mark[0], key)
-                self._replaced(mark[3], replaced)
+                order = self._mark_order[mark[ORIGIN]]
+                order[bisect_left(order, (mark[SEQ], ""))] = (mark[SEQ], key)
+                self._replaced(mark[PLATE], replaced)
 
     def _replaced(self, plate: str, record: Stay | Mark) -> None:
         self.unsaved.records.append(record)
@@ -914,8 +934,8 @@ class Stays:
         """Keep only what hides earlier stays of the plate. The mark must close no stay by its
         cause: see `hidden_by`."""
         thin = thinned(mark)
-        marks = self.marks_of(mark[3])
-        self._marks[self.place_of(mark[3])] = _slot(
+        marks = self.marks_of(mark[PLATE])
+        self._marks[self.place_of(mark[PLATE])] = _slot(
             tuple([thin if each is mark else each for each in marks])
         )
         self._reopen(mark)
@@ -925,16 +945,16 @@ class Stays:
         """The stays that this mark hides, by plate, and those that would represent their car if the
         hidden one were gone."""
         hidden: dict[str, dict[Dot, None]] = {}
-        for stay in self.stays_of(mark[3]):
-            if stay[2] <= mark[2]:
+        for stay in self.stays_of(mark[PLATE]):
+            if stay[TIME] <= mark[TIME]:
                 for peer in self.stays_of_cause(stay_cause(stay)):
                     is_twin = self._is_same(peer, stay) and not is_corrected(peer)
                     if is_twin or _rank(peer) <= _rank(stay):
-                        hidden.setdefault(peer[3], {})[peer[1], peer[0]] = None
-        for cause in mark[6]:
+                        hidden.setdefault(peer[PLATE], {})[peer[ORIGIN], peer[SEQ]] = None
+        for cause in mark[CAUSES]:
             for stay in self.stays_of_cause(cause):
                 if not is_of_removal(mark) or not is_corrected(stay):
-                    hidden.setdefault(stay[3], {})[stay[1], stay[0]] = None
+                    hidden.setdefault(stay[PLATE], {})[stay[ORIGIN], stay[SEQ]] = None
         return {plate: list(dots) for plate, dots in hidden.items()}
 
     def stays_of_cause(self, cause: bytes) -> tuple[Stay, ...]:
@@ -948,14 +968,14 @@ class Stays:
         """The causes that have made several stays. All but one of such stays are hidden."""
         if self.visible_count == self.stay_count:
             return []
-        return [cause for cause, entry in self._by_cause.items() if not isinstance(entry[0], int)]
+        return [cause for cause, entry in self._by_cause.items() if not isinstance(entry[SEQ], int)]
 
     # --- counters that follow every change -----------------------------------------------
 
     def _plates_around(self, stay: Stay) -> list[str]:
-        plates = {self.place_of(stay[3]): None}
+        plates = {self.place_of(stay[PLATE]): None}
         for peer in self.stays_of_cause(stay_cause(stay)):
-            plates[self.place_of(peer[3])] = None
+            plates[self.place_of(peer[PLATE])] = None
         return list(plates)
 
     def _plates_of_causes(self, plate: str, causes: Iterable[bytes]) -> list[str]:
@@ -963,7 +983,7 @@ class Stays:
         plates = {place: None} if place in self._entries else {}
         for cause in causes:
             for stay in self.stays_of_cause(cause):
-                plates[self.place_of(stay[3])] = None
+                plates[self.place_of(stay[PLATE])] = None
         return list(plates)
 
     def _uncount(self, plates: list[str]) -> None:
@@ -973,7 +993,7 @@ class Stays:
             for stay in shown:
                 self.stays_sum = (self.stays_sum - self._hash(stay)) % SUM_MODULUS
             if len(shown) > 1:
-                del self.conflicts[min(shown)[3]]
+                del self.conflicts[min(shown)[PLATE]]
 
     def _count(self, plates: list[str]) -> None:
         for plate in plates:
@@ -982,19 +1002,21 @@ class Stays:
             for stay in shown:
                 self.stays_sum = (self.stays_sum + self._hash(stay)) % SUM_MODULUS
             if len(shown) > 1:
-                self.conflicts[min(shown)[3]] = None
+                self.conflicts[min(shown)[PLATE]] = None
 
     def _hash(self, stay: Stay) -> int:
         """What this stay adds to the sum. It does not depend on whether an erased plate has been
         replaced here."""
-        if self.erased and self.erased.get(key := erased_key(stay[3])):
-            stay = (*stay[:3], key, *stay[4:])
+        if self.erased and self.erased.get(key := erased_key(stay[PLATE])):
+            stay = (*stay[:PLATE], key, *stay[GATE:])
         return stay_hash(stay)
 
     def _note_ambiguity(
         self, record: Stay | Mark, others: tuple[Stay, ...] | tuple[Mark, ...]
     ) -> None:
-        origin, time, plate = record[1], record[2], record[3]
+        origin, time, plate = record[ORIGIN], record[TIME], record[PLATE]
         # An origin knows its earlier records when it makes a later one: their order is no guess.
-        if others and any(o[1] != origin and abs(o[2] - time) < self._ambiguous for o in others):
+        if others and any(
+            o[ORIGIN] != origin and abs(o[TIME] - time) < self._ambiguous for o in others
+        ):
             self.anomalies.append(plate)

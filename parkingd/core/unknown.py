@@ -11,7 +11,7 @@ from __future__ import annotations
 from typing import Final
 
 from parkingd.core.ids import Dot
-from parkingd.core.records import Unread, dot_of
+from parkingd.core.records import KIND, Unread, dot_of
 from parkingd.core.stays import UnsavedChanges
 
 KIND_APART_MIN: Final = 64
@@ -40,7 +40,7 @@ class UnknownEvents:
         dot = dot_of(unread)
         self.drop(dot)
         self.events[dot] = unread
-        self._in_root += unread[2] < KIND_APART_MIN
+        self._in_root += unread[KIND] < KIND_APART_MIN
         if save:
             self._unsaved.dropped.pop(dot, None)
             self._unsaved.records.append(unread)
@@ -50,6 +50,6 @@ class UnknownEvents:
         unread = self.events.pop(dot, None)
         if unread is None:
             return False
-        self._in_root -= unread[2] < KIND_APART_MIN
+        self._in_root -= unread[KIND] < KIND_APART_MIN
         self._unsaved.dropped[dot] = None
         return True

@@ -19,7 +19,18 @@ from parkingd.core.hybrid import physical_ms
 from parkingd.core.ids import HYBRID_MAX, REQUEST_ID_BYTES, Dot, HybridTime
 from parkingd.core.likeness import unlikeness
 from parkingd.core.plates import is_unreadable
-from parkingd.core.records import RequestEffect, Stay
+from parkingd.core.records import (
+    EFFECT_MATCHED,
+    EFFECT_ORIGIN,
+    EFFECT_PLATE,
+    EFFECT_SEQ,
+    EFFECT_TIME,
+    EFFECT_VERB,
+    PLATE,
+    TIME,
+    RequestEffect,
+    Stay,
+)
 from parkingd.core.stays import VERB_EXIT, stay_since_ms
 
 UNREAD_COST: Final = 1_000
@@ -29,7 +40,7 @@ UNREAD_COST: Final = 1_000
 def may_have_been(stay: Stay, left: HybridTime) -> bool:
     """Whether this stay began before a car left at that time."""
     since_ms, left_ms = stay_since_ms(stay), physical_ms(left)
-    return since_ms < left_ms or (since_ms == left_ms and stay[2] < left)
+    return since_ms < left_ms or (since_ms == left_ms and stay[TIME] < left)
 
 
 def settling_request(request: bytes) -> bytes:
@@ -58,13 +69,15 @@ def unmatched_exits(
     found = [
         effect
         for request, effect in requests.items()
-        if effect[1] == VERB_EXIT
-        and effect[6] == MATCHED_NONE
-        and effect[0] > after
-        and not is_erased(effect[2])
+        if effect[EFFECT_VERB] == VERB_EXIT
+        and effect[EFFECT_MATCHED] == MATCHED_NONE
+        and effect[EFFECT_TIME] > after
+        and not is_erased(effect[EFFECT_PLATE])
         and settling_request(request) not in requests
     ]
-    return sorted(found, key=lambda effect: (-effect[0], effect[3], effect[4]))
+    return sorted(
+        found, key=lambda effect: (-effect[EFFECT_TIME], effect[EFFECT_ORIGIN], effect[EFFECT_SEQ])
+    )
 
 
 def likely_exit(
@@ -77,17 +90,17 @@ def likely_exit(
     the latest of these."""
     found: list[tuple[int, HybridTime, bytes, RequestEffect]] = []
     for request, effect in requests.items():
-        if effect[1] != VERB_EXIT or effect[0] >= before:
+        if effect[EFFECT_VERB] != VERB_EXIT or effect[EFFECT_TIME] >= before:
             continue
-        if is_unreadable(effect[2]):
+        if is_unreadable(effect[EFFECT_PLATE]):
             cost: int | None = UNREAD_COST
-        elif effect[6] == MATCHED_NONE:
-            cost = unlikeness(stays[0][3], effect[2])
+        elif effect[EFFECT_MATCHED] == MATCHED_NONE:
+            cost = unlikeness(stays[0][PLATE], effect[EFFECT_PLATE])
         else:
             continue
         is_open = not is_explained(requests, request)
-        if cost and is_open and all(may_have_been(stay, effect[0]) for stay in stays):
-            found.append((cost, -effect[0], request, effect))
+        if cost and is_open and all(may_have_been(stay, effect[EFFECT_TIME]) for stay in stays):
+            found.append((cost, -effect[EFFECT_TIME], request, effect))
     return min(found)[2:] if found else None
 
 
@@ -96,6 +109,10 @@ def find_unmatched(
 ) -> tuple[bytes, RequestEffect] | None:
     """Request id and effect of the unmatched exit with this dot, settled or not."""
     for request, effect in requests.items():
-        if (effect[3], effect[4]) == dot and effect[1] == VERB_EXIT and effect[6] == MATCHED_NONE:
+        if (
+            (effect[EFFECT_ORIGIN], effect[EFFECT_SEQ]) == dot
+            and effect[EFFECT_VERB] == VERB_EXIT
+            and effect[EFFECT_MATCHED] == MATCHED_NONE
+        ):
             return request, effect
     return None

@@ -23,11 +23,22 @@ from hashlib import blake2b
 from typing import Final, NamedTuple
 
 from parkingd.core.events import MATCHED_NONE
-from parkingd.core.hybrid import COUNTER_BITS
+from parkingd.core.hybrid import physical_ms
 from parkingd.core.ids import REQUEST_ID_BYTES, HybridTime
 from parkingd.core.likeness import EDIT_COST, unlikeness
 from parkingd.core.plates import bare, is_unreadable
-from parkingd.core.records import RequestEffect, Stay, effect_dot, time_of
+from parkingd.core.records import (
+    EFFECT_GATE,
+    EFFECT_MATCHED,
+    EFFECT_PLATE,
+    EFFECT_TIME,
+    EFFECT_VERB,
+    PLATE,
+    RequestEffect,
+    Stay,
+    effect_dot,
+    time_of,
+)
 from parkingd.core.stays import (
     VERB_EXIT,
     Stays,
@@ -77,7 +88,7 @@ def _twin_request(stay: Stay) -> bytes:
 def open_exits(stays: Stays) -> Iterator[tuple[bytes, RequestEffect]]:
     """The exits that matched no car, and of which nobody knows whose they were."""
     for request, effect in stays.requests.items():
-        is_unmatched = effect[1] == VERB_EXIT and effect[6] == MATCHED_NONE
+        is_unmatched = effect[EFFECT_VERB] == VERB_EXIT and effect[EFFECT_MATCHED] == MATCHED_NONE
         if is_unmatched and not is_explained(stays.requests, request):
             yield request, effect
 
@@ -121,7 +132,7 @@ def who_left(
 def _taken(stays: Stays) -> dict[str, bytes]:
     """Plate on the list -> the request of the open exit that was counted for its car."""
     return {
-        stays.requests[counted_request(request)][2]: request
+        stays.requests[counted_request(request)][EFFECT_PLATE]: request
         for request, _ in open_exits(stays)
         if counted_request(request) in stays.requests
     }
@@ -155,9 +166,9 @@ def _is_taken_twice(stays: Stays, exit_: RequestEffect) -> bool:
     """Whether two nodes have taken the same car for the one that left, and this exit is the later
     of the two."""
     return any(
-        other[1] == VERB_EXIT
-        and other[2] == exit_[2]
-        and (other[0], effect_dot(other)) < (exit_[0], effect_dot(exit_))
+        other[EFFECT_VERB] == VERB_EXIT
+        and other[EFFECT_PLATE] == exit_[EFFECT_PLATE]
+        and (other[EFFECT_TIME], effect_dot(other)) < (exit_[EFFECT_TIME], effect_dot(exit_))
         for other in stays.requests.values()
     )
 
@@ -168,12 +179,12 @@ def _second_reading(stays: Stays, exit_: RequestEffect, reread_ms: int) -> int |
     time, _, plate, _, _, gate, _, _ = exit_
     found: list[int] = []
     for other in stays.requests.values():
-        if other[1] != VERB_EXIT or other[5] != gate:
+        if other[EFFECT_VERB] != VERB_EXIT or other[EFFECT_GATE] != gate:
             continue
-        is_before = (other[0], effect_dot(other)) < (time, effect_dot(exit_))
-        apart_ms = abs(other[0] - time) >> COUNTER_BITS
-        if apart_ms < reread_ms and (is_before or other[6] != MATCHED_NONE):
-            cost = unlikeness(plate, other[2])
+        is_before = (other[EFFECT_TIME], effect_dot(other)) < (time, effect_dot(exit_))
+        apart_ms = physical_ms(abs(other[EFFECT_TIME] - time))
+        if apart_ms < reread_ms and (is_before or other[EFFECT_MATCHED] != MATCHED_NONE):
+            cost = unlikeness(plate, other[EFFECT_PLATE])
             if cost and (cost < EDIT_COST or apart_ms < AT_ONCE_MS):
                 found.append(cost)
     return min(found, default=None)
@@ -190,7 +201,7 @@ def _unread_entries(stays: Stays, before: HybridTime) -> Iterator[tuple[int, str
         # An exit without a readable plate was taken for this car, and may have been another's.
         if verb != VERB_EXIT or since_ms is None or not is_unreadable(plate):
             continue
-        if since_ms < before >> COUNTER_BITS and _left_request(plate) not in stays.requests:
+        if since_ms < physical_ms(before) and _left_request(plate) not in stays.requests:
             yield since_ms, plate
 
 
@@ -199,7 +210,7 @@ def who_had_left(
 ) -> tuple[int, tuple[Mark, ...]]:
     """The cars of these stays, all of one plate, were not inside any more at that time. By how many
     cars the count grows because it had been lowered for them, and what to remember."""
-    plate = gone[0][3]
+    plate = gone[0][PLATE]
     for stay in gone:
         twin = _twin_request(stay)
         if twin in stays.requests and explaining_request(twin) not in stays.requests:
@@ -207,7 +218,7 @@ def who_had_left(
     if is_unreadable(plate):
         return int(_left_request(plate) in stays.requests), ()
     counted = _taken(stays).get(plate)
-    if counted is not None and may_have_been(gone[0], stays.requests[counted][0]):
+    if counted is not None and may_have_been(gone[0], stays.requests[counted][EFFECT_TIME]):
         return 1, (Mark(explaining_request(counted), plate),)
     found = likely_exit(stays.requests, tuple(gone), before)
     if found is None:
@@ -221,7 +232,7 @@ def has_counted(stays: Stays, request: bytes) -> int:
     effect = stays.requests.get(request)
     if effect is None:
         return 0
-    is_other = is_unreadable(effect[2]) and effect[6] != MATCHED_NONE
+    is_other = is_unreadable(effect[EFFECT_PLATE]) and effect[EFFECT_MATCHED] != MATCHED_NONE
     return int(is_other or counted_request(request) in stays.requests)
 
 
@@ -243,9 +254,13 @@ def were_two(stays: Stays, left: Stay) -> tuple[Mark, ...]:
     remember. ``left``: the stay of the one that has just left."""
     twin = _twin_request(left)
     effect = stays.requests.get(twin)
-    if effect is None or explaining_request(twin) in stays.requests or stays.visible(effect[2]):
+    if (
+        effect is None
+        or explaining_request(twin) in stays.requests
+        or stays.visible(effect[EFFECT_PLATE])
+    ):
         return ()
-    return (Mark(explaining_request(twin), left[3]),)
+    return (Mark(explaining_request(twin), left[PLATE]),)
 
 
 def is_twin(stays: Stays, stay: Stay) -> bool:

@@ -11,6 +11,7 @@ from __future__ import annotations
 from parkingd.core.events import Removal
 from parkingd.core.ids import Now, replica_hex
 from parkingd.core.plates import is_unreadable
+from parkingd.core.records import EFFECT_PLATE
 from parkingd.core.state import LotState
 from parkingd.core.unmatched import likely_exit, settling_request
 from parkingd.protocol.base.entries import open_dots, requests_of
@@ -43,7 +44,7 @@ def way_out(state: LotState, plate: str, gate: int) -> str:
     """What a person can do for a car that is denied as inside."""
     inside = state.stays.visible(plate)
     found = likely_exit(state.stays.requests, inside) if inside else None
-    if found is None or is_unreadable(found[1][2]):
+    if found is None or is_unreadable(found[1][EFFECT_PLATE]):
         return f"if it has left, `parkingd-ctl exit {plate} {gate}`, then ask again"
     _, (_, _, left_as, origin, seq, *_) = found
     settle = f"parkingd-ctl remove {plate} --exit {replica_hex(origin)}:{seq}"

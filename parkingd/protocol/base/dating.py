@@ -18,7 +18,17 @@ from typing import Final, NamedTuple, cast
 
 from parkingd.core.hybrid import AHEAD_MS_MAX, physical_ms
 from parkingd.core.ids import SEQ_MAX, Dot, Now, ReplicaId
-from parkingd.core.records import MARK_FIELDS, STAY_FIELDS, Mark, Record, Stay, dot_of, time_of
+from parkingd.core.records import (
+    MARK_FIELDS,
+    ORIGIN,
+    SEQ,
+    STAY_FIELDS,
+    Mark,
+    Record,
+    Stay,
+    dot_of,
+    time_of,
+)
 from parkingd.core.stays import is_of_list, stay_since_ms
 from parkingd.protocol.base.replica import Replica
 
@@ -159,7 +169,8 @@ class Dating:
     def is_anew(self, dot: Dot) -> bool:
         """Whether this event was recorded anew: then the clock of its period has dated it, although
         it happened before that period."""
-        return any(dot[0] == of and first <= dot[1] <= last for of, first, last in self._anew)
+        origin, seq = dot
+        return any(origin == of and first <= seq <= last for of, first, last in self._anew)
 
     def take_over(self, corrected: Dot, covers: Iterable[Dot]) -> None:
         """A node has corrected an entry, and the new stay has the time of that entry."""
@@ -180,7 +191,7 @@ class Dating:
             cast("Stay | Mark", record)
             for record in records
             if (
-                record[0] >= first.get(record[1], SEQ_MAX)
+                record[SEQ] >= first.get(record[ORIGIN], SEQ_MAX)
                 or (taken_over and dot_of(record) in taken_over)
             )
             and len(record) in (STAY_FIELDS, MARK_FIELDS)

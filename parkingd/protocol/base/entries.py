@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from parkingd.core import hybrid
 from parkingd.core.events import (
     MATCHED_CONFLICT,
     MATCHED_EXACT,
@@ -16,10 +17,9 @@ from parkingd.core.events import (
     Exit,
     Removal,
 )
-from parkingd.core.hybrid import COUNTER_BITS
 from parkingd.core.ids import HYBRID_MAX, Dot, HybridTime
 from parkingd.core.plates import UNREAD_WORDS, normalise_plate
-from parkingd.core.records import Stay, dot_of, is_of_removal, time_of
+from parkingd.core.records import CAUSE, Stay, dot_of, is_of_removal, time_of
 from parkingd.core.stays import Stays, shared_extra, stay_cause, stay_since_ms
 from parkingd.protocol.base.known_plates import other_keys
 from parkingd.protocol.base.replica import Replica
@@ -34,7 +34,7 @@ def time_told(told_ms: int | None, physical_ms: int, *, is_exit: bool = False) -
     """
     if told_ms is None or told_ms >= physical_ms:
         return None
-    return (told_ms + is_exit << COUNTER_BITS) - is_exit
+    return hybrid.from_ms(told_ms + is_exit) - is_exit
 
 
 def mint_entry(
@@ -84,7 +84,7 @@ class NewCars:
     ) -> str | None:
         """The key of this plate if its car is outside, its request is new, and the gate exists.
         ``at``: when the car came; None: now."""
-        time = self._physical_ms << COUNTER_BITS if at is None else at
+        time = hybrid.from_ms(self._physical_ms) if at is None else at
         plate = normalise_plate(text) if text.isascii() else None
         if (
             plate is None
@@ -172,7 +172,7 @@ def mint_exit(
 def requests_of(stays: Stays, known: tuple[Stay, ...]) -> tuple[bytes, ...]:
     """The requests that made these stays, as a removal names them: another node may have recorded
     one of them, too."""
-    return stays.causes_of([stay for stay in known if stay[5] is not None])[:CAUSES_MAX]
+    return stays.causes_of([stay for stay in known if stay[CAUSE] is not None])[:CAUSES_MAX]
 
 
 def open_dots(stays: tuple[Stay, ...]) -> tuple[Dot, ...]:

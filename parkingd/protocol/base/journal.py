@@ -51,11 +51,11 @@ from parkingd.core.events import (
 )
 from parkingd.core.groups import shown_setting
 from parkingd.core.hybrid import AHEAD_MS_MAX as CLOCKS_DIFFER_MS
-from parkingd.core.hybrid import physical_ms
+from parkingd.core.hybrid import COUNTER_BITS, physical_ms
 from parkingd.core.ids import Dot, HybridTime, Now, ReplicaId, replica_hex
 from parkingd.core.levels import is_level_key
 from parkingd.core.lot import FOUNDING_KEYS
-from parkingd.core.records import Stay
+from parkingd.core.records import EXTRA_FLAGS, ORIGIN, Stay
 from parkingd.core.registers import HELD_KEYS, is_recount_key, let_go_of
 from parkingd.protocol.base.members import Member
 from parkingd.protocol.base.replica import Replica
@@ -213,14 +213,14 @@ class Journal:
 
     def _entries(self, stays: Sequence[Stay], wall_ms: int) -> int:
         """Add the lines of plain entries of one origin, each as `_event` does."""
-        origin, latest_ms = stays[0][1], wall_ms + AHEAD_MS_MAX
+        origin, latest_ms = stays[0][ORIGIN], wall_ms + AHEAD_MS_MAX
         name = self._replica.state.small.name_of(origin)
         add, new, number = self._new.append, tuple.__new__, self.used_seq
         has_erased = bool(self._replica.state.stays.erased)
         for seq, _, time, key, gate, request, extra in stays:
             plate = _known(key) if has_erased else key
-            type_, detail = _ENTERED[0 if extra is None else extra[2]]
-            if (at_ms := time >> 16) > latest_ms:
+            type_, detail = _ENTERED[0 if extra is None else extra[EXTRA_FLAGS]]
+            if (at_ms := time >> COUNTER_BITS) > latest_ms:
                 at_ms = wall_ms
             number += 1
             what = (number, at_ms, type_, plate, gate, name, origin, seq, None, request, detail)
@@ -232,7 +232,7 @@ class Journal:
         """Add the line of this event, if it has one. Returns by how many cars the line changes the
         number inside."""
         origin, seq, time, body = event
-        at_ms, reason, more = time >> 16, None, 1
+        at_ms, reason, more = physical_ms(time), None, 1
         plate: str | None
         gate: int | None
         if type(body) is Enter and not body.flags & _ANEW:
@@ -426,7 +426,7 @@ def _told(body: Body, time: HybridTime) -> _Told:  # noqa: C901 - one arm per ki
         case Exit(plate=plate, gate=gate, request=request, matched=matched, since=since):
             if matched == MATCHED_NONE:
                 return "unmatched_exit", plate, gate, request, ()
-            stay_s = None if since is None else max(0, (time >> 16) - since) // 1000
+            stay_s = None if since is None else max(0, physical_ms(time) - since) // 1000
             word = "conflict" if matched == MATCHED_CONFLICT else "exact"
             return "exited", plate, gate, request, (("matched", word), ("stay_s", stay_s))
         case Removal(plate=plate, request=request, covers=covers):

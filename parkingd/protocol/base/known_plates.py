@@ -17,6 +17,7 @@ from parkingd.core.plates import (
     normalise_plate,
     region_of,
 )
+from parkingd.core.records import TIME
 from parkingd.core.stays import Stays
 from parkingd.protocol.base.node_context import NodeContext
 
@@ -42,7 +43,7 @@ def key_of(shared: NodeContext, text: str) -> str | None:
         if inside:
             # The region that was given, then the car that came first.
             return min(
-                inside, key=lambda each: (region_of(each) != region, stays.visible(each)[0][2])
+                inside, key=lambda each: (region_of(each) != region, stays.visible(each)[0][TIME])
             )
         known = [each for each in same if region_of(each) == region]
         if len(known) > 1 or known[0] != key:

@@ -21,9 +21,9 @@ from parkingd.core.agreed import AGREED, EMPTY, Head, head_of
 from parkingd.core.causal import CausalContext
 from parkingd.core.erased import ALL_PLATES, erased_event, erased_key
 from parkingd.core.events import Body, Correction, Enter, Event, Setting, Unknown
-from parkingd.core.hybrid import latest_of, physical_ms
-from parkingd.core.ids import Dot, HybridTime, ReplicaId, Vector
-from parkingd.core.records import ORIGIN, SEQ, Record, Stay
+from parkingd.core.hybrid import from_ms, latest_of, physical_ms
+from parkingd.core.ids import DOT_ORIGIN, DOT_SEQ, Dot, HybridTime, ReplicaId, Vector
+from parkingd.core.records import ORIGIN, PLATE, SEQ, TIME, Record, Stay
 from parkingd.core.redating import exit_anew
 from parkingd.core.state import (
     Applied,
@@ -244,11 +244,11 @@ class Replica:
         marks = self.state.stays.marks_of(plate)
         if not marks:
             return
-        self.state.clock.merge(max(mark[2] for mark in marks))
+        self.state.clock.merge(max(mark[TIME] for mark in marks))
         for mark in marks:
-            if mark[2] > self.state.clock.last:
+            if mark[TIME] > self.state.clock.last:
                 event = self._mint(exit_anew(mark), physical)
-                self.told[event.origin, event.seq] = physical_ms(mark[2])
+                self.told[event.origin, event.seq] = physical_ms(mark[TIME])
 
     def mint_at(self, body: Body, time: HybridTime) -> Event:
         """Make an own event that tells of something earlier; ``time``: when that happened."""
@@ -368,7 +368,7 @@ class Replica:
         entries = unpack_entries_untrusted(origin, first, packed)
         if entries is None:
             return None
-        if erased and any(erased_key(stay[3]) in erased for stay in entries.stays):
+        if erased and any(erased_key(stay[PLATE]) in erased for stay in entries.stays):
             return None
         self._take_in(entries, packed)
         if origin == AGREED and self._head.position == first - 1:
@@ -466,7 +466,7 @@ class Replica:
         state = self.state
         state.stays.pack()
         before_ms = max(0, ageing_ms - REQUEST_MEMORY_MS)
-        state.stays.forget_requests(before_ms << 16, latest_of(believed_ms))
+        state.stays.forget_requests(from_ms(before_ms), latest_of(believed_ms))
         if state.small.founding() is None:
             return  # This node is joining: its join may be only here, whatever the roster says.
         if not self.log.count:
@@ -509,7 +509,9 @@ class Replica:
     def is_founding_durable(self) -> bool:
         """The founding of the lot came from another disk, or is on this one."""
         founded = self.state.small.founding_dot()
-        return founded is not None and (founded[0] != self.id or founded[1] <= self.durable_seq)
+        return founded is not None and (
+            founded[DOT_ORIGIN] != self.id or founded[DOT_SEQ] <= self.durable_seq
+        )
 
     @property
     def is_empty(self) -> bool:

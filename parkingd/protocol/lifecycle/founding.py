@@ -13,10 +13,11 @@ from __future__ import annotations
 from typing import cast
 
 from parkingd.core.events import FLAG_MERGED, Enter, Found, Join, Setting
+from parkingd.core.hybrid import from_ms, physical_ms
 from parkingd.core.ids import Now
 from parkingd.core.lot import lot_id
 from parkingd.core.meeting_notes import CONFIGURED_REASON, FOUNDING_VALUES
-from parkingd.core.records import Stay
+from parkingd.core.records import EXTRA, EXTRA_RAW, GATE, PLATE, Stay, dot_of
 from parkingd.core.registers import THRESHOLD_KEYS
 from parkingd.core.stays import stay_cause, stay_since_ms
 from parkingd.protocol.base.node_context import NodeContext
@@ -148,7 +149,7 @@ class Founding:
 
     def new_lot(self, now: Now) -> bytes:
         """An id for a lot that is founded now."""
-        return lot_id(self._shared.physical_ms(now) << 16, self._shared.replica_id)
+        return lot_id(from_ms(self._shared.physical_ms(now)), self._shared.replica_id)
 
     def mint_founding(self, lot: bytes, now: Now) -> None:
         """The events that create a lot as this node is configured."""
@@ -222,12 +223,14 @@ class Founding:
         for number, record in list(replica.pending.items())[:IMPORT_ROWS_MAX]:
             stay = cast(Stay, record)
             cause = stay_cause(stay)
-            has_left = state.stays.latest_mark_time(stay[3]) >> 16 > stay_since_ms(stay)
-            is_known = state.context.contains(stay[1], stay[0])  # The stay came from this very lot.
+            has_left = physical_ms(state.stays.latest_mark_time(stay[PLATE])) > stay_since_ms(stay)
+            is_known = state.context.contains(*dot_of(stay))  # The stay came from this very lot.
             if state.stays.request_effect(cause) is None and not has_left and not is_known:
-                extra = stay[6]
-                raw = extra[0] if extra is not None else None
-                body = Enter(stay[3], stay[4], cause, (), raw, stay_since_ms(stay), FLAG_MERGED)
+                extra = stay[EXTRA]
+                raw = extra[EXTRA_RAW] if extra is not None else None
+                body = Enter(
+                    stay[PLATE], stay[GATE], cause, (), raw, stay_since_ms(stay), FLAG_MERGED
+                )
                 replica.mint(body, shared.physical_ms(now))
                 recorded += 1
             replica.pending_recorded(number)

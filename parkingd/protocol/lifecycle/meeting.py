@@ -19,7 +19,7 @@ from typing import Final, NamedTuple
 from parkingd.core.causal import CausalContext
 from parkingd.core.events import Event, Setting
 from parkingd.core.hybrid import physical_ms
-from parkingd.core.ids import Dot, Now, ReplicaId
+from parkingd.core.ids import DOT_ORIGIN, Dot, Now, ReplicaId
 from parkingd.core.lot import founder_of
 from parkingd.core.meeting import Source, Weight, Wish, holds, is_missed
 from parkingd.core.meeting_notes import (
@@ -112,7 +112,7 @@ class Apart:
     def brought_by(self, dot: Dot, set_ms: int) -> Stranger | None:
         """The stranger that brought this write along from another record. A member that has taken a
         new id, and has set a value since the meeting, is none."""
-        stranger, join = self.strangers.get(dot[0]), self._names.get(dot[0])
+        stranger, join = self.strangers.get(dot[DOT_ORIGIN]), self._names.get(dot[DOT_ORIGIN])
         if stranger is None or not stranger.events.contains(*dot):
             return None
         is_member = join is not None and join.name in stranger.members
@@ -126,7 +126,8 @@ class Apart:
         """Registers as the wish of the record that wrote them."""
         by = self._never_set.by
         if it.dot is not None:
-            join, stranger = self._names.get(it.dot[0]), self.strangers.get(it.dot[0])
+            origin = it.dot[DOT_ORIGIN]
+            join, stranger = self._names.get(origin), self.strangers.get(origin)
             by = join.name if join is not None else stranger.came if stranger is not None else by
         return Wish(it.values, it.note.source, behind, by, it.note.why, it.set_ms)
 

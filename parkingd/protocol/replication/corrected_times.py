@@ -13,9 +13,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from parkingd.core.events import FLAG_REDATED, Enter, Event
-from parkingd.core.hybrid import COUNTER_BITS, physical_ms
+from parkingd.core.hybrid import from_ms, physical_ms
 from parkingd.core.ids import HybridTime, Now
-from parkingd.core.records import Stay, time_of
+from parkingd.core.records import EXTRA, EXTRA_FLAGS, ORIGIN, Stay, time_of
 from parkingd.core.redating import entry_anew
 from parkingd.core.stays import is_corrected, stay_since_ms
 from parkingd.protocol.base.node_context import NodeContext
@@ -26,7 +26,7 @@ class CorrectedTimes:
 
     def __init__(self, shared: NodeContext) -> None:
         self._shared = shared
-        self._spread = shared.settings.clock_spread_ms_max << COUNTER_BITS
+        self._spread = from_ms(shared.settings.clock_spread_ms_max)
         self._due: dict[bytes, HybridTime | None] = {}
         """The causes to look at, each with the time at which an event last recorded it anew."""
         self._is_all_due = False
@@ -63,7 +63,7 @@ class CorrectedTimes:
     def _own(self, stays: Sequence[Stay]) -> list[Stay]:
         """The stays among these that this node has corrected, also under an earlier replica id."""
         name, name_of = self._shared.settings.name, self._shared.replica.state.small.name_of
-        return [stay for stay in stays if is_corrected(stay) and name_of(stay[1]) == name]
+        return [stay for stay in stays if is_corrected(stay) and name_of(stay[ORIGIN]) == name]
 
     def _right_time(
         self, stay: Stay, peers: Sequence[Stay], heard: HybridTime | None, now: Now
@@ -75,7 +75,7 @@ class CorrectedTimes:
             return min(anew)
         if heard is not None:
             return heard
-        latest = (self._shared.physical_ms(now) << COUNTER_BITS) + self._spread
+        latest = from_ms(self._shared.physical_ms(now)) + self._spread
         if not self._shared.clock.is_agreed or time_of(stay) <= latest:
             return time_of(stay)
         return max((time for time in map(time_of, peers) if time <= latest), default=time_of(stay))
@@ -87,4 +87,4 @@ class CorrectedTimes:
 
 
 def _is_anew(stay: Stay) -> bool:
-    return stay[6] is not None and bool(stay[6][2] & FLAG_REDATED)
+    return stay[EXTRA] is not None and bool(stay[EXTRA][EXTRA_FLAGS] & FLAG_REDATED)

@@ -21,10 +21,10 @@ from collections.abc import Callable
 from typing import Final
 
 from parkingd.core.events import Removal
-from parkingd.core.hybrid import COUNTER_BITS, latest_of
+from parkingd.core.hybrid import from_ms, latest_of, physical_ms
 from parkingd.core.ids import HYBRID_MAX, SEQ_MAX, Dot, Now, ReplicaId
 from parkingd.core.lot import founded_ms
-from parkingd.core.records import Mark, is_of_removal, marked_at, thinned
+from parkingd.core.records import ORIGIN, PLATE, SEQ, Mark, is_of_removal, marked_at, thinned
 from parkingd.protocol.base.node_context import NodeContext
 from parkingd.protocol.limits import REQUEST_MEMORY_MS
 
@@ -53,7 +53,7 @@ def exits_known_since_ms(shared: NodeContext, now: Now) -> int:
     of this lot has gone yet."""
     lot, stays = shared.lot, shared.replica.state.stays
     if stays.mark_count > MARKS_MAX - SLICE_MAX:
-        return max(marked_at(mark) for mark in stays.oldest_marks(HYBRID_MAX, 1)) >> COUNTER_BITS
+        return physical_ms(max(marked_at(mark) for mark in stays.oldest_marks(HYBRID_MAX, 1)))
     before_ms = shared.clock.confirmed_ms(now) - MARKS_MS
     return before_ms if lot is not None and founded_ms(lot) < before_ms else 0
 
@@ -81,16 +81,16 @@ class ExitMarks:
         if excess > 0:
             marks = state.stays.oldest_marks(HYBRID_MAX, min(excess, SLICE_MAX))
         else:
-            before, latest = max(0, before_ms) << 16, latest_of(shared.clock.believed_ms(now))
+            before, latest = from_ms(max(0, before_ms)), latest_of(shared.clock.believed_ms(now))
             marks = state.stays.oldest_marks(before, SLICE_MAX, latest)
         if not marks:
             return 0
         held = state.roster.settled(state.context.vector, state.small.released)
         dropped = 0
         for mark in marks:
-            is_held = mark[0] <= held.get(mark[1], 0) or mark[1] in state.small.released
+            is_held = mark[SEQ] <= held.get(mark[ORIGIN], 0) or mark[ORIGIN] in state.small.released
             if (is_held or excess > 0) and self._hides_nothing(mark, before_ms, now):
-                state.stays.drop(mark[3], (mark[1], mark[0]))
+                state.stays.drop(mark[PLATE], (mark[ORIGIN], mark[SEQ]))
                 dropped += 1
         return dropped
 
@@ -98,7 +98,7 @@ class ExitMarks:
         """Whether the mark hides no entry any more. Closes what it hides, if it is this node's
         turn."""
         hidden = self._shared.replica.state.stays.hidden_by(mark)
-        return not hidden or self._close(hidden, before_ms - (marked_at(mark) >> 16), now)
+        return not hidden or self._close(hidden, before_ms - physical_ms(marked_at(mark)), now)
 
     def _thin(self, before_ms: int, now: Now) -> None:
         state = self._shared.replica.state
@@ -113,16 +113,16 @@ class ExitMarks:
             upto = state.context.upto(origin) if is_gone else held.get(origin, 0)
             for mark in state.stays.marks_made(origin, after, upto, left):
                 left -= 1
-                overdue_ms = before_ms - (marked_at(mark) >> 16)
+                overdue_ms = before_ms - physical_ms(marked_at(mark))
                 if overdue_ms < 0 or not self._is_thin(mark, overdue_ms, now):
                     break
-                self._thinned[origin] = mark[0]
+                self._thinned[origin] = mark[SEQ]
 
     def _is_due(self, origin: ReplicaId, before_ms: int) -> bool:
         """Whether the first thick mark of this origin is old enough. The others are later."""
         after = self._thinned.get(origin, 0)
         first = self._shared.replica.state.stays.marks_made(origin, after, SEQ_MAX, 1)
-        return bool(first) and marked_at(first[0]) >> 16 <= before_ms
+        return bool(first) and physical_ms(marked_at(first[0])) <= before_ms
 
     def _is_thin(self, mark: Mark, overdue_ms: int, now: Now) -> bool:
         """Whether the mark closes no request any more. Thins it, if nothing depends on that."""

@@ -12,9 +12,21 @@ from collections.abc import Callable
 from typing import Final, cast
 
 from parkingd.core.events import Removal
-from parkingd.core.hybrid import physical_ms
+from parkingd.core.hybrid import from_ms, physical_ms
 from parkingd.core.ids import Dot, HybridTime, Now
-from parkingd.core.records import STAY_FIELDS, Mark, Stay, dot_of, time_of
+from parkingd.core.records import (
+    CAUSES,
+    EXTRA,
+    EXTRA_SINCE,
+    PLATE,
+    SINCE,
+    STAY_FIELDS,
+    TIME,
+    Mark,
+    Stay,
+    dot_of,
+    time_of,
+)
 from parkingd.core.redating import entry_anew, exit_anew
 from parkingd.core.stays import is_corrected
 from parkingd.protocol.base.dating import Period
@@ -118,7 +130,7 @@ class Redating:
                 if period in wrong and period.offset_ms < offset_ms:
                     found.append((record, period))
                 continue
-            is_earlier = time_of(record) >> 16 < period.since_ms + period.offset_ms
+            is_earlier = physical_ms(time_of(record)) < period.since_ms + period.offset_ms
             is_by_clock = any(dot_of(record) in dots for dots in (self._moved, told, asked))
             if is_earlier and not (is_by_clock or shared.dating.is_anew(dot_of(record))):
                 continue  # A list or a person told its time, and not this clock.
@@ -146,22 +158,22 @@ class Redating:
         if not times:
             return records
         self._by_clock = {dot: times[dot] for dot in map(dot_of, records) if dot in times}
-        dated = [(*it[:2], times.get(dot_of(it), time_of(it)), *it[3:]) for it in records]
+        dated = [(*it[:TIME], times.get(dot_of(it), time_of(it)), *it[PLATE:]) for it in records]
         return cast("list[Stay | Mark]", dated)
 
     def _remove_anew(self, mark: Mark, now: Now) -> None:
         """A clock that was behind has dated this mark of a removal, so the mark would go too early.
         A new mark closes the same requests."""
         shared = self._shared
-        shared.replica.mint(Removal(mark[3], None, (), mark[6]), shared.physical_ms(now))
+        shared.replica.mint(Removal(mark[PLATE], None, (), mark[CAUSES]), shared.physical_ms(now))
 
     def _record_anew(self, record: Stay | Mark, period: Period, moved_ms: int) -> bool:
         """False if the record was closed meanwhile, or has the right time."""
         replica = self._shared.replica
-        is_kept = replica.state.stays.has(record[3], dot_of(record))
+        is_kept = replica.state.stays.has(record[PLATE], dot_of(record))
         if not is_kept or abs(moved_ms) <= self._shared.settings.clock_spread_ms_max:
             return False
-        time = by_clock = max(0, record[2] + (moved_ms << 16))
+        time = by_clock = max(0, record[TIME] + from_ms(moved_ms))
         told = replica.told
         told_ms = told.pop(dot_of(record), None)
         if told_ms is not None:
@@ -171,17 +183,19 @@ class Redating:
         def moved_since_ms(since_ms: int | None) -> int:
             """The beginning of a stay moves along if this clock has dated it, too."""
             began_ms = period.since_ms + period.offset_ms
-            was_wrong = since_ms is not None and began_ms <= since_ms <= record[2] >> 16
+            was_wrong = since_ms is not None and began_ms <= since_ms <= physical_ms(record[TIME])
             has_moved = self._moved.get(dot_of(record), was_wrong)
             return moved_ms if has_moved else 0
 
         if len(record) == STAY_FIELDS:
-            since_ms = record[6][1] if record[6] is not None else None
-            is_by_entry = told_ms is None and is_corrected(record) and since_ms == record[2] >> 16
+            since_ms = record[EXTRA][EXTRA_SINCE] if record[EXTRA] is not None else None
+            is_by_entry = (
+                told_ms is None and is_corrected(record) and since_ms == physical_ms(record[TIME])
+            )
             since_by_ms = moved_ms if is_by_entry else moved_since_ms(since_ms)
             event = replica.mint_at(entry_anew(record, since_by_ms), time)
         else:
-            since_by_ms = moved_since_ms(record[8])
+            since_by_ms = moved_since_ms(record[SINCE])
             event = replica.mint_at(exit_anew(record, since_by_ms), time)
         self._moved[event.origin, event.seq] = since_by_ms != 0
         if dot_of(record) in self._shared.dating.asked:

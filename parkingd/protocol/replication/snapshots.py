@@ -18,7 +18,7 @@ from typing import Final, Protocol
 
 from parkingd.core.causal import CausalContext
 from parkingd.core.ids import Dot, Now
-from parkingd.core.records import Record
+from parkingd.core.records import ORIGIN, SEQ, Record
 from parkingd.errors import WireError
 from parkingd.protocol.base.members import ALIVE, GONE, Member
 from parkingd.protocol.base.node_context import NodeContext, from_wire
@@ -206,7 +206,7 @@ class Snapshots:
             records = unpack_records_untrusted(payload)
             receiving.records += len(records)
             if sent is not None:
-                sent.update((record[1], record[0]) for record in records)
+                sent.update((record[ORIGIN], record[SEQ]) for record in records)
             state.join_records(records)
             return
         for request, effect in unpack_requests_untrusted(payload):
@@ -261,7 +261,7 @@ class Snapshots:
             if receiving.records < header.records:
                 records = unpack_records_untrusted(payload)
                 receiving.records += len(records)
-                sent.update(((record[1], record[0]), record) for record in records)
+                sent.update(((record[ORIGIN], record[SEQ]), record) for record in records)
             yield
         own = replica.state.cut()
         for start in range(0, len(own), CHUNK_RECORDS_MAX):

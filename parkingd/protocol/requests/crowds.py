@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from parkingd.core.hybrid import COUNTER_BITS
 from parkingd.core.ids import Now
 from parkingd.protocol.api.commands import Track
 from parkingd.protocol.api.outcomes import Entry, Outcome
@@ -45,6 +46,6 @@ def track_crowd(
 
 def _recorded(new: NewCars) -> list[Outcome]:
     return [
-        Entry(plate, gate, (origin, seq), time >> 16)
+        Entry(plate, gate, (origin, seq), time >> COUNTER_BITS)
         for seq, origin, time, plate, gate, _, _ in new.record()
     ]

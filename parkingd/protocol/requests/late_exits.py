@@ -18,6 +18,7 @@ from typing import Final
 from parkingd.core.agreed import AGREED
 from parkingd.core.events import Event
 from parkingd.core.events import Exit as ExitEvent
+from parkingd.core.hybrid import from_ms, physical_ms
 from parkingd.core.ids import REQUEST_ID_BYTES, Now
 from parkingd.core.plates import UNREAD_WORDS, unreadable_key
 from parkingd.protocol.agreement.agreement import Agreement
@@ -84,7 +85,7 @@ class LateExits:
         body = ExitEvent(plate, gate, request, raw=command.plate)
         if command.time_ms is None:
             body = body._replace(causes=(self._boot,), since=now.mono_ms)
-        self._kept[request] = pack_event(Event(AGREED, 1, at_ms << 16, body))
+        self._kept[request] = pack_event(Event(AGREED, 1, from_ms(at_ms), body))
         self._save()
         dot = (self._shared.replica_id, 0)
         return Exit(plate, command.gate, MATCHED_LATER, None, dot, (WARNING_LATER,))
@@ -111,7 +112,7 @@ class LateExits:
         assert isinstance(body, ExitEvent)
 
         def decide(now: Now) -> None:
-            left_ms = self._left_ms(event.time >> 16, body, now)
+            left_ms = self._left_ms(physical_ms(event.time), body, now)
             plate = body.raw or body.plate
             self._recording.perform(RecordExit(plate, body.gate, request, left_ms), now)
             self._shared.replies.when_decided(done)

@@ -10,11 +10,12 @@ from __future__ import annotations
 
 from typing import Final
 
+from parkingd.core import hybrid
 from parkingd.core.events import FLAG_IMPORTED
-from parkingd.core.hybrid import AHEAD_MS_MAX, COUNTER_BITS
+from parkingd.core.hybrid import AHEAD_MS_MAX
 from parkingd.core.ids import HybridTime, Now
 from parkingd.core.plates import UNREAD_WORDS, unreadable_key
-from parkingd.core.records import is_of_removal, time_of
+from parkingd.core.records import SINCE, is_of_removal, time_of
 from parkingd.core.stays import VERB_EXIT, VERB_IMPORT, is_of_list
 from parkingd.protocol.api.commands import ImportRow, ImportRows
 from parkingd.protocol.api.outcomes import Failure, ImportResult, RowFailure
@@ -190,7 +191,7 @@ class Lists:
         the exit, the list also told since when the car had been inside: since a time to come."""
         latest_ms = physical_ms + AHEAD_MS_MAX
         stays = self._shared.replica.state.stays
-        is_later = stays.latest_mark_time(plate) >> COUNTER_BITS >= told_ms
+        is_later = hybrid.physical_ms(stays.latest_mark_time(plate)) >= told_ms
         return is_later or any(
-            mark[8] is None or mark[8] <= latest_ms for mark in stays.marks_of(plate)
+            mark[SINCE] is None or mark[SINCE] <= latest_ms for mark in stays.marks_of(plate)
         )

@@ -13,6 +13,7 @@ from typing import Final
 
 from parkingd.core.events import Event, Setting
 from parkingd.core.groups import group_register, group_value, is_one_group, shown_group
+from parkingd.core.hybrid import physical_ms
 from parkingd.core.ids import Dot, Now
 from parkingd.core.lot import FOUNDING_KEYS, SmallState, value_of
 from parkingd.core.registers import (
@@ -210,7 +211,7 @@ class LotSettings:
         old, reason = _audit(event)
         by = record.name_of(event.origin)
         spaces = record.spaces_of(group)
-        return SettingRow(shown_group(group), spaces, old, by, event.time >> 16, reason)
+        return SettingRow(shown_group(group), spaces, old, by, physical_ms(event.time), reason)
 
     def _row(self, key: str) -> SettingRow:
         record = self._record
@@ -221,7 +222,7 @@ class LotSettings:
             return SettingRow(shown(key), self._value(key), None, None, None, "")
         old, reason = _audit(event)
         by = record.name_of(event.origin)
-        return SettingRow(shown(key), self._value(key), old, by, event.time >> 16, reason)
+        return SettingRow(shown(key), self._value(key), old, by, physical_ms(event.time), reason)
 
     def _value(self, key: str) -> int | str:
         return value_of(self._record, key)

@@ -11,10 +11,11 @@ from typing import Final, TypeAlias
 
 from parkingd.core.events import ACCESS_ALLOWED, ACCESS_DENIED, ACCESS_NONE, Listing
 from parkingd.core.groups import is_one_group
+from parkingd.core.hybrid import physical_ms
 from parkingd.core.ids import Dot, Now
 from parkingd.core.plate_list import is_denied
 from parkingd.core.plates import UNREAD_WORDS, normalise_plate
-from parkingd.core.records import GROUP, Listed, dot_of
+from parkingd.core.records import ACCESS, GROUP, Listed, dot_of
 from parkingd.protocol.api.commands import ListPlate, ListPlates, ListRow, UnlistPlate
 from parkingd.protocol.api.outcomes import (
     Change,
@@ -99,7 +100,7 @@ class PlateListing:
         plates = replica.state.plate_list
         known = plates.of(key)
         access = ACCESS_DENIED if row.is_denied else ACCESS_ALLOWED
-        if len(known) == 1 and known[0][4:] == (access, row.until_ms, row.group, row.reason):
+        if len(known) == 1 and known[0][ACCESS:] == (access, row.until_ms, row.group, row.reason):
             return None
         if not known and len(plates.entries) + len(replica.drafts or ()) >= LISTED_MAX:
             return LIST_FULL
@@ -137,7 +138,7 @@ class PlateListing:
         _, origin, time, plate, _, until, group, reason = entry
         name = self._shared.replica.state.small.name_of(origin)
         access = "deny" if is_denied(entry) else "allow"
-        return (plate, access, until, group, reason, name, time >> 16)
+        return (plate, access, until, group, reason, name, physical_ms(time))
 
 
 def _dots(entries: tuple[Listed, ...]) -> tuple[Dot, ...]:

@@ -10,6 +10,7 @@ from __future__ import annotations
 from functools import partial
 from typing import Final
 
+from parkingd.core import hybrid
 from parkingd.core.events import (
     MATCHED_CONFLICT,
     MATCHED_EXACT,
@@ -18,9 +19,29 @@ from parkingd.core.events import (
     Event,
     Removal,
 )
-from parkingd.core.ids import HYBRID_MAX, Dot, HybridTime, Now, dot_cause, replica_hex
+from parkingd.core.ids import (
+    DOT_ORIGIN,
+    DOT_SEQ,
+    HYBRID_MAX,
+    Dot,
+    HybridTime,
+    Now,
+    dot_cause,
+    replica_hex,
+)
 from parkingd.core.plates import UNREAD_WORDS, is_unreadable, unreadable_key
-from parkingd.core.records import RequestEffect, Stay, dot_of, time_of
+from parkingd.core.records import (
+    EFFECT_PLATE,
+    EFFECT_TIME,
+    EFFECT_VERB,
+    EXTRA_FIELDS,
+    GATE,
+    PLATE,
+    RequestEffect,
+    Stay,
+    dot_of,
+    time_of,
+)
 from parkingd.core.stays import (
     VERB_CORRECT,
     VERB_ENTER,
@@ -127,7 +148,7 @@ class Recording:
             self._note_reading(command, plate, now)
             time, _, _, origin, seq, gate, *_ = effect
             gate = gate or command.gate
-            return Entry(plate, gate, (origin, seq), time >> 16, (WARNING_REPEATED,))
+            return Entry(plate, gate, (origin, seq), hybrid.physical_ms(time), (WARNING_REPEATED,))
         if not self._is_gate(command.gate):
             return self._unknown_gate(command.gate)
         at = self._told(command, plate, now)
@@ -162,7 +183,7 @@ class Recording:
         elif at is not None and any(time_of(stay) > at for stay in inside):
             # The car came again since then, and its later stay counts.
             causes = () if command.request is None else (command.request,)
-            replica.mint(Removal(plate, None, (event[:2],), causes), physical_ms)
+            replica.mint(Removal(plate, None, ((event.origin, event.seq),), causes), physical_ms)
             warnings = (WARNING_CAME_AGAIN,)
         if at is None and inside:
             self._recounting.was_gone(inside, now)  # Its last exit was not recognised.
@@ -172,7 +193,9 @@ class Recording:
                 f"{other} was read at this gate just before; if it is this car: `parkingd-ctl"
                 f" remove {other}`",
             )
-        return Entry(plate, command.gate, (event.origin, event.seq), event.time >> 16, warnings)
+        return Entry(
+            plate, command.gate, (event.origin, event.seq), hybrid.physical_ms(event.time), warnings
+        )
 
     def _exit(self, command: RecordExit, now: Now) -> Outcome:
         plate, unread = self._key_of_reading(command, now)
@@ -208,7 +231,7 @@ class Recording:
             self._recounting.left(command.request or dot_cause((event.origin, event.seq)), now)
         elif len(inside) == 1:
             self._recounting.left_as_itself(inside[0], now)
-        stay_s = _stay_s(event.time >> 16, body.since)
+        stay_s = _stay_s(hybrid.physical_ms(event.time), body.since)
         dot = (event.origin, event.seq)
         words = MATCHED_WORDS[body.matched]
         return Exit(plate, command.gate, words, stay_s, dot, tuple(warnings))
@@ -233,7 +256,7 @@ class Recording:
             return None
         dot = self._rereads.left_again(latest, command.request, now, at)
         _, _, time, _, gate, _, _, matched, since = latest
-        stay_s = _stay_s(time >> 16, since)
+        stay_s = _stay_s(hybrid.physical_ms(time), since)
         words = MATCHED_WORDS[matched]
         return Exit(plate, gate, words, stay_s, dot, (WARNING_READ_AGAIN,))
 
@@ -275,7 +298,7 @@ class Recording:
             command.request,
             stay_since_ms(stay),
             raw,
-            later=() if extra is None else extra[3:],
+            later=() if extra is None else extra[EXTRA_FIELDS:],
         )
         shared = self._shared
         if shared.common_level() >= LEVEL_OF_CORRECTED_STAYS:
@@ -286,7 +309,7 @@ class Recording:
             physical_ms = shared.physical_ms(now)
             body = body._replace(since=shared.dating.since_ms(stay))
             event = shared.replica.mint(body, physical_ms)
-        left_later = stays.latest_mark_time(new) >> 16 > stay_since_ms(stay)
+        left_later = hybrid.physical_ms(stays.latest_mark_time(new)) > stay_since_ms(stay)
         warnings = (WARNING_LEFT_LATER,) if left_later else ()
         return Change(closed, ((event.origin, event.seq),), warnings, f"{old} is now {new}")
 
@@ -309,7 +332,7 @@ class Recording:
             self._shared.replica,
             plate,
             plate,
-            misread[4],
+            misread[GATE],
             command.request,
             physical_ms=self._shared.physical_ms(now),
             at=time_of(misread),
@@ -317,9 +340,9 @@ class Recording:
             misread=misread,
         )
         warnings = (WARNING_UNMATCHED,) if body.matched == MATCHED_NONE else ()
-        stay_s = _stay_s(event.time >> 16, body.since)
+        stay_s = _stay_s(hybrid.physical_ms(event.time), body.since)
         dot = (event.origin, event.seq)
-        return Exit(plate, misread[4], MATCHED_WORDS[body.matched], stay_s, dot, warnings)
+        return Exit(plate, misread[GATE], MATCHED_WORDS[body.matched], stay_s, dot, warnings)
 
     def _remove(self, command: Remove, now: Now) -> Outcome:
         plate = key_of(self._shared, command.plate)
@@ -355,7 +378,7 @@ class Recording:
         stays = self._shared.replica.state.stays
         found = find_unmatched(stays.requests, dot)
         if found is None:
-            shown = f"{replica_hex(dot[0])}:{dot[1]}"
+            shown = f"{replica_hex(dot[DOT_ORIGIN])}:{dot[DOT_SEQ]}"
             hint = "`parkingd-ctl unmatched` lists them"
             return Failure(ErrorCode.UNKNOWN_EXIT, f"no unmatched exit {shown} is known here", hint)
         request, (time, _, left_as, *_) = found
@@ -399,8 +422,8 @@ class Recording:
         replica = self._shared.replica
         stays, request = replica.state.stays, command.request
         effect = None if request is None else stays.request_effect(request)
-        if effect is not None and is_unreadable(effect[2]):
-            return effect[2], (WARNING_UNREADABLE,)
+        if effect is not None and is_unreadable(effect[EFFECT_PLATE]):
+            return effect[EFFECT_PLATE], (WARNING_UNREADABLE,)
         came = isinstance(command, Track)
         small = replica.state.small
         if command.time_ms is None and small.reread_ms and small.is_likely:
@@ -410,7 +433,7 @@ class Recording:
         if not came:
             unread = [stay for key in stays.unreadable_plates() for stay in stays.visible(key)]
             if unread:
-                return min(unread, key=time_of)[3], (WARNING_UNREADABLE,)
+                return min(unread, key=time_of)[PLATE], (WARNING_UNREADABLE,)
         seed = request or dot_cause((replica.id, replica.own_seq + 1))
         return unreadable_key(seed), (WARNING_UNREADABLE,)
 
@@ -419,7 +442,10 @@ class Recording:
     ) -> RequestEffect | Failure | None:
         state = self._shared.replica.state
         effect = None if request is None else state.stays.request_effect(request)
-        if effect is None or effect[1:3] == (VERB_READ_AGAIN, plate):
+        if effect is None or (effect[EFFECT_VERB], effect[EFFECT_PLATE]) == (
+            VERB_READ_AGAIN,
+            plate,
+        ):
             return effect
         return repeated(state, request, verb, plate)
 
@@ -447,7 +473,7 @@ class Recording:
         stays = self._shared.replica.state.stays
         latest = max(map(time_of, stays.stays_of(plate)), default=0)
         latest = max(latest, stays.latest_mark_time(plate))
-        return latest >> 16 > physical_ms + LATE_MS
+        return hybrid.physical_ms(latest) > physical_ms + LATE_MS
 
     def _note_told(
         self, command: Track | RecordExit, event: Event, physical_ms: int, at: HybridTime | None
@@ -483,7 +509,7 @@ def _read_at(command: Track | RecordExit, at: HybridTime | None, now: Now) -> No
 def _left_before(effect: RequestEffect, plate: str, gate: int) -> Exit:
     """The answer to an exit whose request is repeated."""
     time, _, _, origin, seq, known_gate, matched, since = effect
-    stay_s = _stay_s(time >> 16, since)
+    stay_s = _stay_s(hybrid.physical_ms(time), since)
     words = MATCHED_WORDS[matched]
     return Exit(plate, known_gate or gate, words, stay_s, (origin, seq), (WARNING_REPEATED,))
 
@@ -492,16 +518,16 @@ def _came_before(stays: Stays, stay: Stay) -> int | None:
     """Wall milliseconds at which this car had come, before this stay took the place of an earlier
     one; None: no request of the last day says so."""
     left = max(
-        [time_of(m) for m in stays.marks_of(stay[3]) if time_of(m) < time_of(stay)], default=0
+        [time_of(m) for m in stays.marks_of(stay[PLATE]) if time_of(m) < time_of(stay)], default=0
     )
     came = [
-        effect[0]
+        effect[EFFECT_TIME]
         for effect in stays.requests.values()
-        if effect[2] == stay[3]
-        and effect[1] in (VERB_TRACK, VERB_ENTER, VERB_IMPORT)
-        and left < effect[0] < time_of(stay)
+        if effect[EFFECT_PLATE] == stay[PLATE]
+        and effect[EFFECT_VERB] in (VERB_TRACK, VERB_ENTER, VERB_IMPORT)
+        and left < effect[EFFECT_TIME] < time_of(stay)
     ]
-    return max(came) >> 16 if came else None
+    return hybrid.physical_ms(max(came)) if came else None
 
 
 def invalid_plate(text: str) -> Failure:
@@ -516,7 +542,7 @@ def invalid_plate(text: str) -> Failure:
 def not_inside(plate: str, dot: Dot | None = None) -> Failure:
     """The plate has no stay here; with ``dot``: it has others, but not this one."""
     if dot is not None:
-        reason = f"{plate} is inside, but has no stay {replica_hex(dot[0])}:{dot[1]}"
+        reason = f"{plate} is inside, but has no stay {replica_hex(dot[DOT_ORIGIN])}:{dot[DOT_SEQ]}"
         hint = f"`parkingd-ctl where {plate}` lists its stays"
         return Failure(ErrorCode.NOT_INSIDE, reason, hint)
     hint = "`parkingd-ctl vehicles` lists the cars that are"

@@ -21,7 +21,7 @@ from parkingd.core.hybrid import physical_ms
 from parkingd.core.ids import HybridTime, Now
 from parkingd.core.likeness import index_of, search, two_apart
 from parkingd.core.plates import bare, is_unreadable
-from parkingd.core.records import Stay
+from parkingd.core.records import EFFECT_ORIGIN, EFFECT_PLATE, Stay
 from parkingd.core.registers import recount_key
 from parkingd.core.stays import Stays, stay_since_ms
 from parkingd.core.unrecognised import (
@@ -86,7 +86,9 @@ class Search:
     def __init__(self, stays: Stays, cases: Sequence[Case]) -> None:
         self.cases = cases
         effects = ((case, stays.requests.get(case.exit or b"")) for case in cases)
-        self._plates = {case: effect[2] for case, effect in effects if effect is not None}
+        self._plates = {
+            case: effect[EFFECT_PLATE] for case, effect in effects if effect is not None
+        }
         self._found: dict[str, list[tuple[int, str]]] = {
             plate: [] for plate in self._plates.values() if not is_unreadable(plate)
         }
@@ -218,7 +220,7 @@ class Recounting:
     def _look_back(self, now: Now) -> None:
         own = self._shared.replica_id
         for request, effect in open_exits(self._shared.replica.state.stays):
-            if effect[3] == own:
+            if effect[EFFECT_ORIGIN] == own:
                 self.left(request, now)
 
     def _decide(self, case: Case, alike: Sequence[str], apart: Sequence[str], now: Now) -> None:

@@ -13,7 +13,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 
-from parkingd.core.hybrid import physical_ms
+from parkingd.core.hybrid import from_ms, physical_ms
 from parkingd.core.ids import Dot
 from parkingd.core.likeness import index_of, search
 from parkingd.core.plates import is_unreadable
@@ -59,7 +59,7 @@ class Repairs:
         """The unmatched exits that are not settled, the latest first. With ``dot``: only the exit
         of this dot."""
         state = self._shared.replica.state
-        after = max(0, physical_ms(state.clock.last) - REQUEST_MEMORY_MS) << 16
+        after = from_ms(max(0, physical_ms(state.clock.last) - REQUEST_MEMORY_MS))
         exits = unmatched_exits(state.stays.requests, after)
         if dot is not None:
             exits = [effect for effect in exits if effect_dot(effect) == dot]

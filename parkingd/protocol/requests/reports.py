@@ -23,8 +23,10 @@ from parkingd.core.events import (
     Unknown,
 )
 from parkingd.core.groups import shown_setting
+from parkingd.core.hybrid import COUNTER_BITS, from_ms, physical_ms
 from parkingd.core.ids import Now, ReplicaId, replica_hex
 from parkingd.core.plates import UNREADABLE, bare, may_be_one, normalise_plate
+from parkingd.core.records import EXTRA_RAW, ORIGIN, PLATE
 from parkingd.core.registers import HELD_KEYS, OPEN, Thresholds
 from parkingd.core.stays import stay_since_ms
 from parkingd.protocol.api.denials import kept_for
@@ -168,7 +170,7 @@ class Reports:
         """The plates of the stays that began first, the oldest first, on one page. All stays of a
         plate that is inside more than once stand together."""
         oldest = self._shared.replica.state.stays.oldest(count)
-        rows, texts = self._rows_and_texts(list(dict.fromkeys(stay[3] for stay in oldest)))
+        rows, texts = self._rows_and_texts(list(dict.fromkeys(stay[PLATE] for stay in oldest)))
         yield VehicleList(rows, self._reading_warnings(), texts)
 
     def vehicle(self, text: str) -> Vehicle | Failure:
@@ -198,9 +200,11 @@ class Reports:
         names: dict[ReplicaId, str] = {}
         rows: list[VehicleRow] = []
         if packed := state.stays.seen_packed(plates):
-            names = {origin: state.small.name_of(origin) for origin in {it[1] for it in packed}}
+            names = {
+                origin: state.small.name_of(origin) for origin in {it[ORIGIN] for it in packed}
+            }
             rows = [
-                (plate, time >> 16, gate, names[origin], origin, seq, False)
+                (plate, time >> COUNTER_BITS, gate, names[origin], origin, seq, False)
                 for seq, origin, time, plate, gate, _, _ in packed
             ]
             return tuple(rows), ()
@@ -211,7 +215,7 @@ class Reports:
             conflict = len(shown) > 1
             for stay in shown:
                 seq, origin, _, plate, gate, _, extra = stay
-                text = None if extra is None else extra[0]
+                text = None if extra is None else extra[EXTRA_RAW]
                 if text and _tells_more(text, plate):
                     texts.append((len(rows), text))
                 if origin not in names:
@@ -376,7 +380,7 @@ class Reports:
         shared = self._shared
         state = shared.replica.state
         overdue_ms = shared.clock.ageing_ms(now) - MARKS_MS - OVERDUE_MS
-        if overdue_ms <= 0 or not state.stays.oldest_marks(overdue_ms << 16, 1):
+        if overdue_ms <= 0 or not state.stays.oldest_marks(from_ms(overdue_ms), 1):
             return
         roster = state.roster.members(state.context.vector, state.small.released)
         live = {shared.replica_id, *(m.replica for m in shared.members.alive())}
@@ -431,7 +435,7 @@ def _log_row(event: Event) -> LogRow:
             detail = f"of a newer version, kind {number}"
         case _:
             pass
-    return (event.origin, event.seq, event.time >> 16, kind, plate, gate, detail)
+    return (event.origin, event.seq, physical_ms(event.time), kind, plate, gate, detail)
 
 
 def _tells_more(text: str, plate: str) -> bool:

@@ -21,11 +21,12 @@ from hashlib import blake2b
 from itertools import islice
 from typing import Final
 
+from parkingd.core import hybrid
 from parkingd.core.events import FLAG_REDATED, FLAG_REREAD, Enter, Event, Exit, Removal
 from parkingd.core.ids import REQUEST_ID_BYTES, Dot, HybridTime, Now
 from parkingd.core.likeness import folded, near, unlikeness
 from parkingd.core.plates import is_unreadable
-from parkingd.core.records import STAY_FIELDS, Mark, Stay, dot_of, time_of
+from parkingd.core.records import GATE, ORIGIN, PLATE, STAY_FIELDS, Mark, Stay, dot_of, time_of
 from parkingd.core.redating import entry_anew, exit_anew
 from parkingd.core.stays import is_of_list, stay_since_ms
 from parkingd.protocol.base.entries import requests_of
@@ -62,7 +63,7 @@ def _read_ms(known: Stay | Mark) -> int:
     """Wall milliseconds at which this car was read. A list may have told of it much later."""
     if len(known) == STAY_FIELDS and is_of_list(known):
         return stay_since_ms(known)
-    return time_of(known) >> 16
+    return hybrid.physical_ms(time_of(known))
 
 
 class Rereads:
@@ -121,19 +122,19 @@ class Rereads:
 
     def is_known(self, known: Stay | Mark | None, gate: int, now: Now, *, came: bool) -> bool:
         """Whether a reading of this moment at this gate tells the same as this stay or mark."""
-        if known is None or known[4] != gate:
+        if known is None or known[GATE] != gate:
             return False
         reread_ms = self._shared.replica.state.small.reread_ms
         if self._may_lack_events():
             reread_ms = min(reread_ms, UNSURE_MS)
-        last_ms = self._last.get((known[3], gate, came), -reread_ms)
+        last_ms = self._last.get((known[PLATE], gate, came), -reread_ms)
         since_ms = self._shared.physical_ms(now) - _read_ms(known)
         return abs(since_ms) < reread_ms or abs(now.mono_ms - last_ms) < reread_ms
 
     def came_again(self, stay: Stay, request: bytes | None, now: Now, at: HybridTime | None) -> Dot:
         """This car, which is inside, was read once more. Returns the event that stands for it.
         ``at``: when that was, if the client has repeated its request for long."""
-        self._ignore(stay[3], request, now, came=True)
+        self._ignore(stay[PLATE], request, now, came=True)
         replica, physical_ms = self._shared.replica, self._shared.physical_ms(now)
         stays = replica.state.stays
         cause = None if request is None else _cause_of(request)
@@ -145,13 +146,13 @@ class Rereads:
         flags = body.flags & ~FLAG_REDATED | FLAG_REREAD
         event = self._record(body._replace(cause=cause, flags=flags), now, at)
         if earlier:
-            replica.mint(Removal(stay[3], None, (), earlier), physical_ms)
+            replica.mint(Removal(stay[PLATE], None, (), earlier), physical_ms)
         return event.origin, event.seq
 
     def left_again(self, mark: Mark, request: bytes | None, now: Now, at: HybridTime | None) -> Dot:
         """This car, which has left, was read once more. Returns the event that stands for it.
         ``at`` is as for an entry."""
-        self._ignore(mark[3], request, now, came=False)
+        self._ignore(mark[PLATE], request, now, came=False)
         if not self._may_lack_events():
             return dot_of(mark)
         event = self._record(exit_anew(mark), now, at)
@@ -188,9 +189,9 @@ class Rereads:
             return
         shared = self._shared
         stays = shared.replica.state.stays
-        inside = [stay for stay in stays.visible(body.plate) if stay[4] == body.gate]
+        inside = [stay for stay in stays.visible(body.plate) if stay[GATE] == body.gate]
         latest = max(inside, key=lambda stay: (time_of(stay), *dot_of(stay)), default=None)
-        if latest is None or latest[1] != shared.replica_id:
+        if latest is None or latest[ORIGIN] != shared.replica_id:
             return
         # An old entry may arrive at this moment too, and ahead of its exit.
         others = (stay for stay in inside if dot_of(stay) != dot_of(latest))

@@ -13,7 +13,7 @@ from typing import Final, TypeAlias, cast
 
 from parkingd.core.events import FLAG_ADMITTED, FLAG_IMPORTED, FLAG_MERGED, Enter, Event
 from parkingd.core.ids import HybridTime, ReplicaId
-from parkingd.core.records import Stay, StayExtra
+from parkingd.core.records import EXTRA_FLAGS, EXTRA_SINCE, Stay, StayExtra
 from parkingd.core.stays import shared_extra
 from parkingd.protocol.limits import GATES_MAX
 from parkingd.protocol.wire import checks, column_checks
@@ -78,7 +78,7 @@ def entry_arrays(entries: PlainEntries) -> list[tuple[object, ...]]:
         (KIND_ENTER, time, plate, gate, cause)
         if extra is None
         else (KIND_ENTER, time, plate, gate, cause, (), *extra)[
-            : _FIELDS if extra[2] else _FIELDS - 1 - (extra[1] is None)
+            : _FIELDS if extra[EXTRA_FLAGS] else _FIELDS - 1 - (extra[EXTRA_SINCE] is None)
         ]
         for _, _, time, plate, gate, cause, extra in entries.stays
     ]

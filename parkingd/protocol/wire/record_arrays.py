@@ -26,10 +26,22 @@ from parkingd.core.groups import GROUP_LENGTH_MAX
 from parkingd.core.ids import REPLICA_MAX, SEQ_MAX
 from parkingd.core.plates import PLATE_LENGTH_MAX
 from parkingd.core.records import (
+    CAUSE,
+    CAUSES,
     EFFECT_FIELDS,
+    EXTRA,
+    EXTRA_FIELDS,
+    GATE,
     LISTED_FIELDS,
     MARK_FIELDS,
+    MATCHED,
+    ORIGIN,
+    PLATE,
+    REQUEST,
+    SEQ,
+    SINCE,
     STAY_FIELDS,
+    TIME,
     UNREAD_FIELDS,
     Listed,
     Mark,
@@ -188,20 +200,20 @@ def _unpacked(packed: object, count: int, seq: int, origin: int, time: int) -> C
 
 def _stays(columns: Columns) -> list[Stay]:
     _heads(columns)
-    column_checks.optional_binaries(columns[5], "cause")
-    if extras := [extra for extra in columns[6] if extra is not None]:
+    column_checks.optional_binaries(columns[CAUSE], "cause")
+    if extras := [extra for extra in columns[EXTRA] if extra is not None]:
         _extras(extras)
     return cast("list[Stay]", list(zip(*columns, strict=True)))
 
 
 def _marks(columns: Columns) -> list[Mark]:
     _heads(columns)
-    column_checks.optional_binaries(columns[5], "request")
-    for causes in columns[6]:
+    column_checks.optional_binaries(columns[REQUEST], "request")
+    for causes in columns[CAUSES]:
         if causes != ():
             checks.request_ids(causes, CAUSES_MAX, "causes")
-    column_checks.integers(columns[7], MATCHED_NONE, MATCHED_CONFLICT, "matched")
-    column_checks.optional_integers(columns[8], checks.WALL_MS_MAX, "since")
+    column_checks.integers(columns[MATCHED], MATCHED_NONE, MATCHED_CONFLICT, "matched")
+    column_checks.optional_integers(columns[SINCE], checks.WALL_MS_MAX, "since")
     return cast("list[Mark]", list(zip(*columns, strict=True)))
 
 
@@ -234,11 +246,11 @@ def _listed(row: object) -> Listed:
 
 def _heads(columns: Columns) -> None:
     """Check the fields that stays and marks have in common."""
-    column_checks.integers(columns[0], 1, SEQ_MAX, "seq")
-    column_checks.integers(columns[1], 1, REPLICA_MAX, "origin")
-    column_checks.integers(columns[2], 0, checks.TIME_MAX, "time")
-    column_checks.plates(columns[3])
-    column_checks.integers(columns[4], 0, GATES_MAX, "gate")
+    column_checks.integers(columns[SEQ], 1, SEQ_MAX, "seq")
+    column_checks.integers(columns[ORIGIN], 1, REPLICA_MAX, "origin")
+    column_checks.integers(columns[TIME], 0, checks.TIME_MAX, "time")
+    column_checks.plates(columns[PLATE])
+    column_checks.integers(columns[GATE], 0, GATES_MAX, "gate")
 
 
 def _effects(columns: Columns) -> list[RequestEffect]:
@@ -257,12 +269,12 @@ def _effects(columns: Columns) -> list[RequestEffect]:
 
 def _extras(values: list[object]) -> None:
     extras = cast("list[Column]", values)
-    if set(map(type, values)) != {tuple} or min(lengths := set(map(len, extras))) < 3:
+    if set(map(type, values)) != {tuple} or min(lengths := set(map(len, extras))) < EXTRA_FIELDS:
         raise checks.malformed("extra")
     raws, sinces, flags, *_ = zip(*extras, strict=False)
     column_checks.raw_plates(raws)
     column_checks.optional_integers(sinces, checks.WALL_MS_MAX, "since")
     column_checks.integers(flags, 0, FLAGS_MAX, "flags")
-    if lengths != {3}:
+    if lengths != {EXTRA_FIELDS}:
         for extra in extras:
-            checks.later_fields(extra[3:])
+            checks.later_fields(extra[EXTRA_FIELDS:])
