@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import threading
-import time
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
@@ -339,10 +338,3 @@ def running(
         yield server
     finally:
         server.stop()
-
-
-def eventually(claim: Callable[[], bool], within_s: float = 5.0) -> None:
-    deadline_s = time.monotonic() + within_s
-    while not claim():
-        assert time.monotonic() < deadline_s, "did not happen in time"
-        time.sleep(0.005)

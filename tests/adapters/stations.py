@@ -12,11 +12,11 @@ from parkingd.adapters.transport.curve import KeyPair, key_pair
 from parkingd.adapters.transport.monitor import LinkState
 from parkingd.adapters.transport.transport import Transport
 from parkingd.protocol.wire.messages import Address, Route
+from tests.polling import until_async
 
 CLUSTER = "default"
 KEYS = key_pair(bytes(range(32)))
 OTHER_KEYS = key_pair(bytes(range(32, 64)))
-DEADLINE_S = 20.0
 
 
 class Station:
@@ -100,29 +100,26 @@ def play(act: Callable[[Scene], Awaitable[None]]) -> None:
     asyncio.run(run())
 
 
-async def until(condition: Callable[[], object], what: str = "") -> None:
-    """Poll until it holds; fail after `DEADLINE_S`."""
-    end = asyncio.get_running_loop().time() + DEADLINE_S
-    while not condition():
-        assert asyncio.get_running_loop().time() < end, f"never happened: {what}"
-        await asyncio.sleep(0.002)
-
-
 async def subscribed(publisher: Station, *listeners: Station) -> None:
     """Publish until all listeners hear it: a subscription takes a moment to arrive."""
-    end = asyncio.get_running_loop().time() + DEADLINE_S
     for listener in listeners:
         listener.transport.subscribe("127.0.0.1", publisher.pub_port)
-    while not all(b"are you there" in listener.frames() for listener in listeners):
-        assert asyncio.get_running_loop().time() < end, "never subscribed"
+
+    def is_heard() -> bool:
+        if all(b"are you there" in listener.frames() for listener in listeners):
+            return True
         publisher.transport.publish(b"are you there")
-        await asyncio.sleep(0.01)
+        return False
+
+    await until_async(is_heard, "every listener has subscribed", pause_s_max=0.01)
 
 
 async def served(node: Station, client: Station, text: bytes = b"honest") -> None:
     """A request of the client is answered by a node that echoes."""
     client.transport.send(node.address, text)
-    await until(lambda: (node.address, b"answer to " + text) in client.messages, "honest answer")
+    await until_async(
+        lambda: (node.address, b"answer to " + text) in client.messages, "honest answer"
+    )
 
 
 def unused_address() -> Address:

@@ -16,15 +16,9 @@ from parkingd.adapters.client import ControlClient, Trouble
 from parkingd.adapters.control.control_wire import Reply, Request, encode_reply
 from parkingd.adapters.rundir import ControlLock, control_socket_path
 from parkingd.errors import UsageError
-from tests.adapters.control_fake import (
-    NOON,
-    NOON_MS,
-    RunningServer,
-    eventually,
-    running,
-    vehicle_rows,
-)
+from tests.adapters.control_fake import NOON, NOON_MS, RunningServer, running, vehicle_rows
 from tests.adapters.stand_in import StandIn
+from tests.polling import until
 
 
 @pytest.fixture
@@ -93,7 +87,7 @@ def test_a_daemon_that_stops_while_it_is_asked_is_noticed_before_the_time_out(
         client = ControlClient.connect(server.path, 60)
         assert isinstance(client, ControlClient)
         client.send("lot", {})
-        eventually(lambda: bool(server.node.seen))
+        until(lambda: bool(server.node.seen))
     with running(tmp_path) if is_back else nullcontext():
         trouble = client.receive(time.monotonic() + 60)
         client.close()

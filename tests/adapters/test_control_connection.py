@@ -16,8 +16,9 @@ from parkingd.adapters.control import connection as connection_module
 from parkingd.adapters.control.connection import Connection
 from parkingd.adapters.control.zmtp import CLIENT_HELLO, GREETING, Conversation, message
 from parkingd.adapters.rundir import control_socket_path
-from tests.adapters.control_fake import eventually, running
+from tests.adapters.control_fake import running
 from tests.adapters.stand_in import StandIn
+from tests.polling import until
 
 PATIENCE_S = 30
 
@@ -54,7 +55,7 @@ def test_requests_arrive_although_their_client_reads_no_answer(tmp_path, monkeyp
         with closing(ControlClient(server.path, "gary", PATIENCE_S)) as client:
             for number in range(1_000):
                 client.send("where", {"plate": f"CAR{number}"})
-            eventually(lambda: len(server.node.seen) == 1_000)
+            until(lambda: len(server.node.seen) == 1_000)
 
 
 class Listening(StandIn):
@@ -70,7 +71,7 @@ def test_the_first_request_reaches_a_router_of_libzmq(tmp_path, monkeypatch):
     daemon = Listening(control_socket_path(tmp_path, "default", "gary"))
     with closing(ControlClient(daemon.path, "gary", PATIENCE_S)) as client:
         client.send("lot", {})
-        eventually(lambda: daemon.verb == "lot")
+        until(lambda: daemon.verb == "lot")
     daemon.stop()
 
 

@@ -30,7 +30,8 @@ from parkingd.errors import ConfigError
 from parkingd.protocol.api.commands import RecordExit, Where
 from parkingd.protocol.api.outcomes import Digest, Lot
 from parkingd.protocol.limits import RAW_LENGTH_MAX
-from tests.adapters.control_fake import RunningServer, eventually, running, vehicle_rows
+from tests.adapters.control_fake import RunningServer, running, vehicle_rows
+from tests.polling import until
 
 
 @pytest.fixture
@@ -115,9 +116,9 @@ def test_answers_of_one_moment_travel_together(
     client, other = connect(server), connect(server)
     for id_ in (1, 2, 3):
         client.send(request(id_, "digest"))
-    eventually(lambda: server.server.in_flight == 3)
+    until(lambda: server.server.in_flight == 3)
     other.send(request(7, "digest"))
-    eventually(lambda: server.server.in_flight == 4)
+    until(lambda: server.server.in_flight == 4)
     answers = [(handle, Digest((), ()), True) for handle in (1, 2, 3, 4)]
     server.on_loop(lambda: server.server.reply_all(answers))
     assert answer(other).id == 7
@@ -159,7 +160,7 @@ def test_the_last_answer_gets_out_before_the_server_closes(
     with running(tmp_path) as server:
         client = connect(server)
         client.send(request(1, "leave"))
-        eventually(lambda: bool(server.node.seen))
+        until(lambda: bool(server.node.seen))
     assert answer(client).kind == "Left"
 
 
@@ -184,7 +185,7 @@ def test_pages_arrive_whole_and_in_order(server: RunningServer, connect: Connect
         if reply.last:
             break
     assert plates == [row[0] for row in server.node.rows]
-    eventually(lambda: server.server.pages_waiting == 0)
+    until(lambda: server.server.pages_waiting == 0)
 
 
 @pytest.mark.parametrize(
@@ -205,7 +206,7 @@ def test_garbage_is_counted_and_nobody_is_answered(
 ) -> None:
     client = connect(server)
     client.send_multipart(frames)
-    eventually(lambda: server.server.counters[counter] == 1)
+    until(lambda: server.server.counters[counter] == 1)
     client.send(request(2, "lot"))
     assert answer(client).id == 2
 
@@ -299,11 +300,11 @@ def test_a_handle_is_forgotten_a_second_after_its_deadline(
     server.node.silent = True
     client = connect(server)
     client.send(request(1, "lot", deadline_ms=1))
-    eventually(lambda: server.server.counters["unanswered"] == 1)
+    until(lambda: server.server.counters["unanswered"] == 1)
     assert server.server.in_flight == 0
     lot = Lot("0", 1, 0, 1, 0, "open", "local", ())
     server.on_loop(lambda: server.server.reply(1, lot))
-    eventually(lambda: server.server.counters["late"] == 1)
+    until(lambda: server.server.counters["late"] == 1)
     assert not client.poll(50)
 
 
@@ -313,10 +314,10 @@ def test_a_client_that_never_reads_is_dropped_at_its_deadline(
     server.node.rows = vehicle_rows(100_000)
     client = connect(server, RCVHWM=1)
     client.send(request(1, "vehicles", deadline_ms=300))
-    eventually(lambda: server.server.pages_waiting > 0)
+    until(lambda: server.server.pages_waiting > 0, pause_s_max=0.005)
     assert lot_is_answered(server)
-    eventually(lambda: server.server.counters["unread"] == 1)
-    eventually(lambda: server.server.pages_waiting == 0)
+    until(lambda: server.server.counters["unread"] == 1)
+    until(lambda: server.server.pages_waiting == 0)
 
 
 def test_pages_of_clients_that_never_read_are_bounded(
@@ -330,8 +331,8 @@ def test_pages_of_clients_that_never_read_are_bounded(
     for client in clients:
         for id_ in range(5):
             client.send(request(id_, "vehicles"))
-    eventually(lambda: len(server.node.seen) == 20)
-    eventually(lambda: server.server.counters["unread"] >= 4)
+    until(lambda: len(server.node.seen) == 20)
+    until(lambda: server.server.counters["unread"] >= 4)
     assert server.server.pages_waiting <= 60
     assert lot_is_answered(server)
 
@@ -341,9 +342,9 @@ def test_errors_that_nobody_reads_do_not_pile_up(server: RunningServer, connect:
     reason = "x" * 32
     for id_ in range(20_000):
         client.send(request(id_, reason))
-    eventually(lambda: server.server.counters["usage"] == 20_000, 20)
+    until(lambda: server.server.counters["usage"] == 20_000)
     assert server.server.counters["unread"] > 0
-    eventually(lambda: server.server.pages_waiting == 0)
+    until(lambda: server.server.pages_waiting == 0)
     assert lot_is_answered(server)
 
 
@@ -355,7 +356,7 @@ def test_a_client_that_disconnects_in_the_middle_of_an_answer_is_forgotten(
     client.send(request(1, "vehicles", deadline_ms=60_000))
     assert answer(client).last is False
     client.close()
-    eventually(lambda: server.server.pages_waiting == 0)
+    until(lambda: server.server.pages_waiting == 0)
     assert server.server.counters["gone"] == 1
     assert server.server.in_flight == 0
     assert lot_is_answered(server)
@@ -416,7 +417,7 @@ def test_a_request_without_a_clock_does_nothing_when_the_server_stood_still_for_
     answers = {reply.id: reply for reply in (answer(client), answer(client))}
     assert answers[2].body["code"] == "timed_out"
     assert answers[3].kind == "Exit"
-    eventually(lambda: lot_is_answered(server))
+    until(lambda: lot_is_answered(server))
 
 
 def test_the_node_is_told_when_a_client_asked_for_the_first_time(
@@ -450,7 +451,7 @@ def test_a_socket_file_that_somebody_has_deleted_is_made_again(server: RunningSe
     """Cleaners of temporary folders delete what is old."""
     for _ in range(2):
         server.path.unlink()
-        eventually(server.path.is_socket)
+        until(server.path.is_socket)
         assert stat.S_IMODE(server.path.stat().st_mode) == 0o600
         assert lot_is_answered(server)
     assert server.server.counters["bound_again"] == 2
@@ -469,4 +470,4 @@ def test_a_request_counts_whose_client_has_hung_up_at_once(server, connect):
     for id_ in range(900):
         client.send(request(id_, "lot"))
     client.close(linger=5_000)
-    eventually(lambda: len(server.node.seen) == 900)
+    until(lambda: len(server.node.seen) == 900)

@@ -13,6 +13,7 @@ from parkingd.protocol.base.saved_values import META_AGREED, META_CONTEXT, META_
 from parkingd.protocol.effects import Persist
 from parkingd.protocol.facts import Fact, Persisted
 from parkingd.protocol.wire.messages import Run
+from tests.polling import until_async
 
 OWN, OTHER = 1, 2
 CONTEXT = ((META_CONTEXT, b""),)
@@ -85,8 +86,7 @@ def test_what_others_recorded_is_kept_without_an_own_event_too(
     async def scene(storing: Storing) -> None:
         storing.of_others()
         storing.of_others()
-        while len(storing.kept) < 2:
-            await asyncio.sleep(0.005)
+        await until_async(lambda: len(storing.kept) >= 2)
         assert storing.kept == [1, 2]
 
     play(scene)

@@ -8,7 +8,6 @@ import os
 import stat
 import subprocess
 import sys
-from collections.abc import Callable
 from pathlib import Path
 
 import pytest
@@ -18,6 +17,7 @@ from parkingd.adapters.discovery.local import AddressFile, LocalSource
 from parkingd.protocol.facts import Candidate, LinkFailure
 from parkingd.protocol.limits import CANDIDATES_MAX
 from parkingd.protocol.wire.messages import Address
+from tests.polling import until_async
 
 
 @pytest.fixture(autouse=True)
@@ -49,12 +49,6 @@ def dead_pid() -> int:
     return process.pid
 
 
-async def until(holds: Callable[[], bool]) -> None:
-    async with asyncio.timeout(20):
-        while not holds():
-            await asyncio.sleep(0.005)
-
-
 def test_two_daemons_find_each_other_in_the_first_round_or_soon_after(tmp_path: Path):
     async def scenario() -> None:
         by_a: list[Candidate] = []
@@ -65,9 +59,9 @@ def test_two_daemons_find_each_other_in_the_first_round_or_soon_after(tmp_path: 
         assert by_a == []
         await b.start(by_b.append)
         assert by_b == [Candidate(Address("127.0.0.1", 7744), "local", "a")]
-        await until(lambda: by_a == [Candidate(Address("127.0.0.1", 7746), "local", "b")])
+        await until_async(lambda: by_a == [Candidate(Address("127.0.0.1", 7746), "local", "b")])
         await b.stop()
-        await until(lambda: len(by_a) == 2)
+        await until_async(lambda: len(by_a) == 2)
         assert by_a[1] == Candidate(Address("127.0.0.1", 7746), "local", "b", gone=True)
         await a.stop()
         assert list((tmp_path / "default").iterdir()) == []
@@ -129,7 +123,7 @@ def test_a_daemon_that_is_killed_is_withdrawn(tmp_path: Path):
         assert len(found) == 1
         process.kill()
         process.communicate()
-        await until(lambda: len(found) == 2)
+        await until_async(lambda: len(found) == 2)
         assert found[1].gone
         assert not path.exists()
         await source.stop()
@@ -146,7 +140,7 @@ def test_a_restart_on_another_port_withdraws_the_old_address(tmp_path: Path):
         draft = tmp_path / "draft"
         draft.write_bytes(said("b", 7750).encode())
         draft.rename(tmp_path / "b.addr")
-        await until(lambda: len(found) == 3)
+        await until_async(lambda: len(found) == 3)
         assert [(c.address.port, c.gone) for c in found] == [
             (7746, False),
             (7746, True),
@@ -177,7 +171,7 @@ def test_a_file_that_does_not_change_is_read_once(tmp_path: Path, monkeypatch: p
         (tmp_path / "c.addr").write_bytes(b"no address")
         source = Counting(tmp_path, said("a"))
         await source.start(lambda _: None)
-        await until(lambda: len(rounds) >= 10)
+        await until_async(lambda: len(rounds) >= 10)
         await source.stop()
 
     asyncio.run(scenario())
@@ -190,7 +184,7 @@ def test_the_own_file_is_put_back_when_a_cleaner_took_it(tmp_path: Path):
         await source.start(lambda _: None)
         (tmp_path / "x" / "a.addr").unlink()
         (tmp_path / "x").rmdir()
-        await until((tmp_path / "x" / "a.addr").exists)
+        await until_async((tmp_path / "x" / "a.addr").exists)
         await source.stop()
 
     asyncio.run(scenario())
@@ -290,7 +284,7 @@ def test_a_folder_that_cannot_be_used_is_a_problem_until_it_can(
         assert source.problem is not None
         assert "Not a directory" in source.problem
         in_the_way.unlink()
-        await until(lambda: source.problem is None)
+        await until_async(lambda: source.problem is None)
         assert (in_the_way / "default" / "a.addr").exists()
         await source.stop()
 

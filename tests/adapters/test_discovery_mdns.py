@@ -33,6 +33,7 @@ from parkingd.adapters.discovery.mdns import SERVICE_TYPE, MdnsSource, mdns_inte
 from parkingd.protocol.facts import Candidate, Finding, LinkFailure
 from parkingd.protocol.limits import CANDIDATES_MAX
 from parkingd.protocol.wire.messages import Address
+from tests.polling import until_async
 
 A = Announcement("default", "a", 1, 1_700_000_000_000, 7744, 7745, "c0ffee")
 B = Announcement("default", "b", 2, 1_700_000_000_000, 7746, 7747, "c0ffee")
@@ -55,12 +56,6 @@ def _port_5353() -> Iterator[None]:
     with path.open("w") as file:
         fcntl.flock(file, fcntl.LOCK_EX)
         yield
-
-
-async def until(holds: Callable[[], bool]) -> None:
-    async with asyncio.timeout(20):
-        while not holds():
-            await asyncio.sleep(0.01)
 
 
 @asynccontextmanager
@@ -112,11 +107,11 @@ def test_two_daemons_find_each_other_and_say_goodbye():
         await a.start(by_a.append)
         await b.start(by_b.append)
         at_a, at_b = Address("127.0.0.1", A.port), Address("127.0.0.1", B.port)
-        await until(lambda: Candidate(at_b, "mdns", "b") in by_a)
-        await until(lambda: Candidate(at_a, "mdns", "a") in by_b)
+        await until_async(lambda: Candidate(at_b, "mdns", "b") in by_a)
+        await until_async(lambda: Candidate(at_a, "mdns", "a") in by_b)
         assert (a.problem, b.problem) == (None, None)
         await b.stop()
-        await until(lambda: Candidate(at_b, "mdns", "b", gone=True) in by_a)
+        await until_async(lambda: Candidate(at_b, "mdns", "b", gone=True) in by_a)
         await a.stop()
         assert {candidate.name for candidate in by_a} == {"b"}
         assert {candidate.name for candidate in by_b} == {"a"}
@@ -133,11 +128,11 @@ def test_a_restart_at_the_same_address_is_not_withdrawn_when_the_old_start_expir
                 out = new_packet()
                 say(out, start.instance, text_of(start))
                 other.zeroconf.async_send(out)
-            await until(lambda: source.tracked == 2)
+            await until_async(lambda: source.tracked == 2)
             out = new_packet()
             say(out, B.instance, text_of(B), ttl=0)
             other.zeroconf.async_send(out)
-            await until(lambda: source.tracked == 1)
+            await until_async(lambda: source.tracked == 1)
             assert not any(candidate.gone for candidate in found)
 
     asyncio.run(scenario())
@@ -162,7 +157,7 @@ def test_a_node_that_belongs_elsewhere_is_proposed_as_such_and_named_in_the_log_
             for n in range(2)
         ]
         await asyncio.gather(*(source.start(lambda _: None) for source in strangers))
-        await until(lambda: len(found) == 2)
+        await until_async(lambda: len(found) == 2)
         assert {candidate.mismatch for candidate in found} == {mismatch}
         await asyncio.gather(*(source.stop() for source in strangers), a.stop())
 
@@ -206,7 +201,7 @@ def test_text_that_is_none_of_ours_proposes_nothing_and_harms_nobody():
             say(out, "nobody", text_of(B), host="0.0.0.0")
             say(out, "honest", text_of(B, name="honest"))
             other.zeroconf.async_send(out)
-            await until(lambda: any(candidate.name == "honest" for candidate in found))
+            await until_async(lambda: any(candidate.name == "honest" for candidate in found))
             named = {candidate.name for candidate in found}
             assert named <= {"honest", "b"}
             assert [c for c in found if c.name == "b" and c.address.host != "127.0.0.1"] == []
@@ -227,14 +222,14 @@ def test_a_thousand_services_are_remembered_up_to_the_bound_and_an_own_one_is_st
                     say(out, f"n{number}", text)
                 other.zeroconf.async_send(out)
                 await asyncio.sleep(0)
-            await until(lambda: source.tracked == CANDIDATES_MAX)
-            await until(lambda: source.ignored > 0)
+            await until_async(lambda: source.tracked == CANDIDATES_MAX)
+            await until_async(lambda: source.ignored > 0)
             assert source.tracked == CANDIDATES_MAX
             assert len({candidate.name for candidate in found}) == CANDIDATES_MAX
             by_b: list[Candidate] = []
             newcomer = MdnsSource(replace(B, name="late"), loopback)
             await newcomer.start(by_b.append)
-            await until(lambda: any(candidate.name == "a" for candidate in by_b))
+            await until_async(lambda: any(candidate.name == "a" for candidate in by_b))
             await newcomer.stop()
 
     asyncio.run(scenario())
@@ -253,8 +248,8 @@ def test_pointers_without_records_are_asked_about_a_few_at_a_time_and_forgotten(
                 pointer = DNSPointer(SERVICE_TYPE, const._TYPE_PTR, const._CLASS_IN, 120, name)
                 out.add_answer_at_time(pointer, 0)
             other.zeroconf.async_send(out)
-            await until(lambda: source.tracked == 40)
-            await until(lambda: source.tracked == 0)
+            await until_async(lambda: source.tracked == 40)
+            await until_async(lambda: source.tracked == 0)
 
     asyncio.run(scenario())
 
@@ -314,7 +309,7 @@ def test_multicast_that_does_not_come_back_is_told(monkeypatch: pytest.MonkeyPat
     async def scenario() -> None:
         source = MdnsSource(A, loopback)
         await source.start(lambda _: None)
-        await until(lambda: source.problem is not None)
+        await until_async(lambda: source.problem is not None)
         assert source.problem is not None
         assert "is UDP port 5353 blocked?" in source.problem
         await source.stop()
@@ -334,11 +329,11 @@ def test_a_new_address_is_announced_and_others_are_asked_for_again(
         network = before
         a, b = MdnsSource(A, lambda: network), MdnsSource(B, loopback)
         await asyncio.gather(a.start(by_a.append), b.start(by_b.append))
-        await until(lambda: bool(by_a and by_b))
+        await until_async(lambda: bool(by_a and by_b))
         by_a.clear()
         network = after
-        await until(lambda: Candidate(Address("127.0.0.2", A.port), "mdns", "a") in by_b)
-        await until(lambda: Candidate(Address("127.0.0.1", B.port), "mdns", "b") in by_a)
+        await until_async(lambda: Candidate(Address("127.0.0.2", A.port), "mdns", "a") in by_b)
+        await until_async(lambda: Candidate(Address("127.0.0.1", B.port), "mdns", "b") in by_a)
         await asyncio.gather(a.stop(), b.stop())
 
     asyncio.run(scenario())
@@ -364,7 +359,7 @@ def test_questions_go_on_while_a_member_is_missing(
         source = MdnsSource(A, loopback, lambda: is_missing)
         await source.start(lambda _: None)
         if is_missing:
-            await until(lambda: len(rounds) > 5)
+            await until_async(lambda: len(rounds) > 5)
         else:
             await asyncio.sleep(1)
         await source.stop()
@@ -387,7 +382,7 @@ def test_sockets_that_could_not_be_opened_are_tried_again(monkeypatch: pytest.Mo
         await source.start(lambda _: None)
         assert source.problem == "mDNS is off: No such device"
         monkeypatch.setattr(mdns, "AsyncZeroconf", opened)
-        await until(lambda: source.problem is None)
+        await until_async(lambda: source.problem is None)
         await source.stop()
 
     asyncio.run(scenario())

@@ -35,6 +35,7 @@ from tests.adapters.dns_stub import (
     to_another_question,
     with_id,
 )
+from tests.polling import until_async
 
 SERVICE = "_gossip._tcp.lot.test"
 
@@ -411,12 +412,6 @@ def test_a_real_name_server_is_understood(tmp_path: Path) -> None:
 # --- the source ----------------------------------------------------------------------------------
 
 
-async def until(holds: Callable[[], bool]) -> None:
-    async with asyncio.timeout(20):
-        while not holds():
-            await asyncio.sleep(0.005)
-
-
 @pytest.fixture
 def quick(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(srv, "ALONE_INTERVAL_S", 0.001)
@@ -522,7 +517,7 @@ def test_a_name_server_that_is_absent_at_the_start_is_noted_and_asked_again(
         later.append(DnsStub(port=stub.port))
         later[0].knows(SERVICE, "SRV", "0 0 7744 pod-1.test.")
         later[0].knows("pod-1.test", "A", "10.0.0.1")
-        await until(lambda: list(heard.addresses) == [at(1)])
+        await until_async(lambda: list(heard.addresses) == [at(1)])
         assert heard.failures == {}
         await asking.stop()
 
@@ -604,12 +599,12 @@ def test_an_answer_of_no_use_withdraws_nothing_and_is_shown(useless: Answer | Tr
         heard = HeartbeatNews()
         asking = source(oracle)
         await asking.start(heard)
-        await until(lambda: oracle.asked > 3 * srv.WITHDRAW_AFTER)
+        await until_async(lambda: oracle.asked > 3 * srv.WITHDRAW_AFTER)
         assert list(heard.addresses) == [at(1)]
         assert SERVICE in heard.failures
         assert all(failure.state and failure.source == "srv" for failure in heard.failures.values())
         oracle.answers.append(said(pod(1)))
-        await until(lambda: heard.failures == {})
+        await until_async(lambda: heard.failures == {})
         assert [f for f in heard.all if isinstance(f, Candidate)] == [heard.addresses[at(1)]]
         await asking.stop()
 
@@ -644,10 +639,10 @@ def test_an_address_is_withdrawn_when_several_good_answers_did_not_contain_it() 
         heard = HeartbeatNews()
         asking = source(oracle)
         await asking.start(heard)
-        await until(lambda: oracle.asked > 3 * srv.WITHDRAW_AFTER)
+        await until_async(lambda: oracle.asked > 3 * srv.WITHDRAW_AFTER)
         assert list(heard.addresses) == [at(1), at(2)], "one good answer less than it takes"
         oracle.answers.append(said(pod(2)))
-        await until(lambda: list(heard.addresses) == [at(2)])
+        await until_async(lambda: list(heard.addresses) == [at(2)])
         await asking.stop()
 
     asyncio.run(scenario())
@@ -662,7 +657,7 @@ def test_addresses_that_take_turns_do_not_flap() -> None:
         heard = HeartbeatNews()
         asking = source(oracle)
         await asking.start(heard)
-        await until(lambda: oracle.asked >= len(turns) - 1)
+        await until_async(lambda: oracle.asked >= len(turns) - 1)
         assert [finding.address for finding in heard.all if isinstance(finding, Candidate)] == [
             at(1),
             at(2),
@@ -682,7 +677,7 @@ def test_an_address_stays_while_its_target_is_named_and_cannot_be_looked_up() ->
         heard = HeartbeatNews()
         asking = source(oracle)
         await asking.start(heard)
-        await until(lambda: oracle.asked > 3 * srv.WITHDRAW_AFTER)
+        await until_async(lambda: oracle.asked > 3 * srv.WITHDRAW_AFTER)
         assert list(heard.addresses) == [at(1), at(2)]
         assert heard.failures["pod-1.test"].state == "timeout"
         await asking.stop()
@@ -762,14 +757,14 @@ def test_while_alone_it_is_asked_often_and_with_others_there_seldom(
         nonlocal alone, looked
         asking = SrvSource(SERVICE, oracle, is_alone)
         await asking.start(HeartbeatNews())
-        await until(lambda: oracle.asked > 10)
+        await until_async(lambda: oracle.asked > 10)
         alone, looked = False, 0
-        await until(lambda: looked > 2)
+        await until_async(lambda: looked > 2)
         before = oracle.asked
-        await until(lambda: looked > 50)
+        await until_async(lambda: looked > 50)
         assert oracle.asked == before
         alone = True
-        await until(lambda: oracle.asked > before + 10)
+        await until_async(lambda: oracle.asked > before + 10)
         await asking.stop()
 
     asyncio.run(scenario())
@@ -783,7 +778,7 @@ def test_with_others_there_it_is_asked_nevertheless(monkeypatch: pytest.MonkeyPa
     async def scenario() -> None:
         asking = source(oracle, alone=False)
         await asking.start(HeartbeatNews())
-        await until(lambda: oracle.asked > 5)
+        await until_async(lambda: oracle.asked > 5)
         await asking.stop()
 
     asyncio.run(scenario())
@@ -814,13 +809,13 @@ def test_a_look_up_that_hangs_is_reported_not_repeated_and_delays_no_stop(
         asking = source(hanging)
         await asking.start(heard)
         assert heard.failures[SERVICE].state == "timeout"
-        await until(lambda: len(heard.all) >= 3)
+        await until_async(lambda: len(heard.all) >= 3)
         assert asked == 1
         release.set()
-        await until(lambda: list(heard.addresses) == [at(1)])
+        await until_async(lambda: list(heard.addresses) == [at(1)])
         assert heard.failures == {}
         release.clear()
-        await until(lambda: asked == 2 or SERVICE in heard.failures)
+        await until_async(lambda: asked == 2 or SERVICE in heard.failures)
         await asking.stop()
         assert not release.is_set()
 
@@ -844,7 +839,7 @@ def test_an_answer_after_the_stop_or_after_the_loop_has_closed_is_dropped() -> N
     async def scenario() -> None:
         asking = source(hanging)
         starting = asyncio.ensure_future(asking.start(heard))
-        await until(lambda: bool(asking_threads))
+        await until_async(lambda: bool(asking_threads))
         starting.cancel()
         await asking.stop()
 
@@ -865,7 +860,7 @@ def test_the_log_has_one_line_for_each_change(caplog: pytest.LogCaptureFixture) 
     async def scenario() -> None:
         asking = source(oracle)
         await asking.start(HeartbeatNews())
-        await until(lambda: oracle.asked > 20)
+        await until_async(lambda: oracle.asked > 20)
         await asking.stop()
 
     asyncio.run(scenario())

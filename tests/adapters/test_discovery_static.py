@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import socket
 import threading
-from collections.abc import Callable
 from dataclasses import replace
 
 import pytest
@@ -14,12 +13,7 @@ from parkingd.adapters.discovery import static
 from parkingd.adapters.discovery.static import StaticSource, system_lookup
 from parkingd.protocol.facts import Candidate, Finding, LookUp
 from parkingd.protocol.wire.messages import Address
-
-
-async def until(holds: Callable[[], bool]) -> None:
-    async with asyncio.timeout(20):
-        while not holds():
-            await asyncio.sleep(0.005)
+from tests.polling import until_async
 
 
 def test_an_ip_address_is_proposed_without_asking_anybody():
@@ -97,9 +91,9 @@ def test_a_name_that_cannot_be_looked_up_is_reported_until_it_can(
         assert isinstance(failed, LookUp)
         assert (failed.question, failed.state, failed.gone) == ("lane.lan:1", state, False)
         assert str(failure.args[-1]) in failed.detail
-        await until(lambda: len(found) > 1)
+        await until_async(lambda: len(found) > 1)
         works.set()
-        await until(lambda: isinstance(found[-1], Candidate))
+        await until_async(lambda: isinstance(found[-1], Candidate))
         assert found[-2:] == [
             replace(failed, gone=True),
             Candidate(Address("10.0.0.2", 1), "static"),
@@ -132,7 +126,7 @@ def test_a_name_server_that_hangs_delays_neither_start_nor_stop_and_is_asked_onc
         assert fast == Candidate(Address("10.0.0.2", 2), "static")
         assert isinstance(slow, LookUp)
         assert (slow.question, slow.state) == ("slow:1", "timeout")
-        await until(lambda: asked.count("fast") >= 3)
+        await until_async(lambda: asked.count("fast") >= 3)
         assert asked.count("slow") == 1
         await source.stop()
 
@@ -156,7 +150,7 @@ def test_an_answer_after_the_loop_has_closed_is_dropped():
     async def scenario() -> None:
         source = StaticSource([Address("late", 1)], lookup)
         starting = asyncio.ensure_future(source.start(lambda _: None))
-        await until(lambda: any(t.name == "lookup late" for t in threading.enumerate()))
+        await until_async(lambda: any(t.name == "lookup late" for t in threading.enumerate()))
         starting.cancel()
         await source.stop()
 
@@ -182,7 +176,7 @@ def test_an_address_is_withdrawn_after_a_minute_of_answers_without_it(
         source = StaticSource([Address("lane.lan", 1)], lookup)
         await source.start(found.append)
         assert len(found) == 2
-        await until(lambda: len(found) == 3)
+        await until_async(lambda: len(found) == 3)
         assert found[2] == Candidate(Address("10.0.0.2", 1), "static", gone=True)
         assert len(answers) - 1 > static.WITHDRAW_AFTER
         await source.stop()
@@ -202,7 +196,7 @@ def test_addresses_that_take_turns_do_not_flap(monkeypatch: pytest.MonkeyPatch):
         found: list[Candidate] = []
         source = StaticSource([Address("lane.lan", 1)], lookup)
         await source.start(found.append)
-        await until(lambda: len(turns) > 3 * static.WITHDRAW_AFTER)
+        await until_async(lambda: len(turns) > 3 * static.WITHDRAW_AFTER)
         assert len(found) == 3
         assert not any(candidate.gone for candidate in found)
         await source.stop()
@@ -224,7 +218,7 @@ def test_an_answer_that_is_empty_or_cannot_be_dialled_withdraws_nothing(
         found: list[Finding] = []
         source = StaticSource([Address("lane.lan", 1)], lookup)
         await source.start(found.append)
-        await until(lambda: len(turns) > 3 * static.WITHDRAW_AFTER)
+        await until_async(lambda: len(turns) > 3 * static.WITHDRAW_AFTER)
         first, *others = found
         assert first == Candidate(Address("10.0.0.2", 1), "static")
         assert {type(other) for other in others} == {LookUp}

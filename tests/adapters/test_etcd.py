@@ -13,6 +13,7 @@ from parkingd.adapters.engine.etcd import Etcd
 from parkingd.protocol.effects import Consult
 from parkingd.protocol.facts import Consulted, LogRun, Unanswered
 from tests.adapters.etcd_fake import EtcdFake
+from tests.polling import until_async
 
 LOT = "ab" * 16
 FIRST = LogRun("0 ", "2 " + "1" * 32, 1, (b"a", b"b\0"))
@@ -43,9 +44,7 @@ def ask(
         client = Etcd(EngineAccess(addresses=addresses, **more), "garage", facts.append, ended)
         for count, question in enumerate(questions, 1):
             client.ask(question)
-            async with asyncio.timeout(5):
-                while len(facts) < count and not failures:
-                    await asyncio.sleep(0.002)
+            await until_async(lambda count=count: len(facts) >= count or failures, timeout_s=5)
         await client.close()
         assert not failures, failures
         return facts

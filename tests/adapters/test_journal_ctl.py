@@ -18,8 +18,9 @@ import pytest
 
 from parkingd.cli.commands.hooks import Hook
 from parkingd.cli.ctl import main
-from tests.adapters.control_fake import NOON, eventually
+from tests.adapters.control_fake import NOON
 from tests.adapters.journal_fake import JournalDaemon, event, journal_daemon
+from tests.polling import until
 
 PROGRAM = "import sys; from parkingd.cli.ctl import main; sys.exit(main())"
 
@@ -204,7 +205,7 @@ def test_numbers_that_go_on_are_told_from_numbers_that_were_begun_anew(
         assert ctl.stdout is not None
         assert ctl.stderr is not None
         assert json.loads(ctl.stdout.readline())["seq"] == 5
-        eventually(lambda: daemon.asked[-1]["after"] == 6)
+        until(lambda: daemon.asked[-1]["after"] == 6)
         daemon.stop()
         assert json.loads(ctl.stderr.readline())["code"] == "reconnecting"
         daemon.events[:] = kept
@@ -220,7 +221,7 @@ def test_a_reader_that_has_seen_nothing_yet_misses_nothing_of_a_journal_begun_an
 ) -> None:
     daemon.events += [event(1), event(2)]
     with start(daemon, "watch", "--type", "denied", "--json", "--count", "2") as ctl:
-        eventually(lambda: bool(daemon.asked) and daemon.asked[-1]["wait"] > 0)
+        until(lambda: bool(daemon.asked) and daemon.asked[-1]["wait"] > 0)
         daemon.stop()
         daemon.journal = "0b"
         daemon.events[:] = [event(1), event(2, "denied"), event(3), event(4, "denied")]
@@ -306,7 +307,7 @@ def test_a_run_that_hangs_is_ended_with_everything_it_has_started(
     assert run.status == 1
     assert "event 1: sh was ended after 0.5 s" in run.err
     assert "1 of 2 runs failed" in run.err
-    eventually(lambda: is_gone(int((tmp_path / "pid").read_text())))
+    until(lambda: is_gone(int((tmp_path / "pid").read_text())))
 
 
 def is_gone(pid: int) -> bool:
@@ -353,7 +354,7 @@ def test_the_end_of_a_watch_ends_the_program_that_runs(
     daemon.events.append(event(1))
     script = f"echo $$ > {tmp_path}/new; mv {tmp_path}/new {tmp_path}/pid; sleep 100"
     with start(daemon, "watch", "--from", "1", "--", "sh", "-c", script) as ctl:
-        eventually((tmp_path / "pid").exists)
+        until((tmp_path / "pid").exists)
         ctl.send_signal(number)
         _, err = ctl.communicate(timeout=20)
     assert (ctl.returncode, err) == (status, "")

@@ -21,6 +21,7 @@ from parkingd.protocol.api.command_parsing import LineFilter, ReadJournal
 from parkingd.protocol.api.outcomes import ErrorCode, Failure
 from parkingd.protocol.effects import MovedLines, Occurrence, Persist
 from parkingd.protocol.facts import Fact
+from tests.polling import until_async
 
 WALL_MS = 1_790_000_000_000
 PATIENCE_S = 20.0
@@ -64,9 +65,7 @@ class Desk:
         return handle
 
     async def answer(self, handle: int) -> dict[str, Any]:
-        async with asyncio.timeout(PATIENCE_S):
-            while handle not in self.answers:
-                await asyncio.sleep(0.002)
+        await until_async(lambda: handle in self.answers)
         found = self.answers[handle]
         assert isinstance(found, dict), found
         return found

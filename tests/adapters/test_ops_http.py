@@ -18,7 +18,7 @@ from parkingd.adapters.ops.http import CLIENTS_MAX, HEAD_BYTES_MAX, HttpServer
 from parkingd.errors import ConfigError
 from parkingd.protocol.wire.messages import Address
 from tests.adapters.ops_stage import ANY_PORT, BIG, Client, Running, answer, running
-from tests.daemon.harness import until
+from tests.polling import until
 
 
 @pytest.fixture

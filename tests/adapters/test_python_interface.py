@@ -26,10 +26,11 @@ from parkingd.adapters.documents.document_values import rfc3339
 from parkingd.adapters.rundir import control_socket_path
 from parkingd.client import answers
 from parkingd.protocol.api.commands import AskToEnter, Remove, SetThreshold, Track
-from tests.adapters.control_fake import NOON_MS, RunningServer, eventually, running
+from tests.adapters.control_fake import NOON_MS, RunningServer, running
 from tests.adapters.journal_fake import JournalDaemon, event, journal_daemon
 from tests.adapters.stand_in import StandIn
 from tests.docs.objects import kinds
+from tests.polling import until
 
 NOON = datetime.fromtimestamp(NOON_MS / 1_000, UTC)
 SHOWN = [json.loads(body) for body in re.findall(r"```json\n(.*?)```", kinds(), re.DOTALL)]
@@ -325,7 +326,7 @@ def test_a_reader_that_waits_for_events_is_let_go_when_the_car_park_is_closed(
 ) -> None:
     with ThreadPoolExecutor(1) as thread:
         told = thread.submit(list, reader.watch(after=0))
-        eventually(lambda: bool(journal.asked))
+        until(lambda: bool(journal.asked))
         reader.close()
         assert told.result(5) == []
     with pytest.raises(parkingd.NoAnswer, match="closed"):

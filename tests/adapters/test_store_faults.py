@@ -37,6 +37,7 @@ from parkingd.protocol.facts import (
     StorageSlow,
 )
 from parkingd.protocol.wire.messages import Run
+from tests.polling import until
 
 WALL_MS = 1_790_000_000_000
 PATIENCE_S = 20.0
@@ -145,13 +146,6 @@ def started(path: Path) -> StoredState:
     node = Node(path)
     node.close()
     return node.state
-
-
-def wait_until(condition: Callable[[], bool]) -> None:
-    deadline = time.monotonic() + PATIENCE_S
-    while not condition():
-        assert time.monotonic() < deadline
-        time.sleep(0.002)
 
 
 @pytest.fixture
@@ -324,7 +318,7 @@ def test_parts_that_had_reached_the_disk_are_void_without_the_last(tmp_path: Pat
     before = wal.stat().st_size
     for part in large_parts():
         node.store.submit(part)
-    wait_until(lambda: wal.stat().st_size > before + 1_000_000)
+    until(lambda: wal.stat().st_size > before + 1_000_000, pause_s_max=0.002)
     left = [(file, file.read_bytes()) for file in (path / "parkingd.db", wal)]
     node.close()
     for file, content in left:

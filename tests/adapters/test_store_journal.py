@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import queue
 import sqlite3
-import time
 from collections.abc import Iterator
 from contextlib import closing
 from pathlib import Path
@@ -20,6 +19,7 @@ from parkingd.errors import StorageError
 from parkingd.protocol.api.command_parsing import LineFilter
 from parkingd.protocol.effects import MovedLines, Occurrence, Persist
 from parkingd.protocol.facts import Fact, Persisted
+from tests.polling import until
 
 WALL_MS = 1_790_000_000_000
 PATIENCE_S = 20.0
@@ -191,9 +191,7 @@ def test_what_is_too_old_goes_commit_by_commit_until_nothing_is_left_of_it(
     monkeypatch.setattr(journal_table, "LINES_FORGOTTEN_MAX", 10)
     node.commit(Persist(journal=(*OLD, YOUNG[0], LATE, YOUNG[1]), token=1))
     node.commit(Persist(journal_before=WALL_MS, token=2))
-    deadline_s = time.monotonic() + PATIENCE_S
-    while node.lines() != YOUNG:
-        assert time.monotonic() < deadline_s, node.lines()
+    until(lambda: node.lines() == YOUNG, lambda: f"only the young lines are left: {node.lines()}")
     found = node.read(LineQuery(0, 98, 10, LineFilter(plate="NOBODY")))
     assert isinstance(found, LineSlice)
     assert found.oldest == 96

@@ -28,8 +28,9 @@ from parkingd.cli.top.model import (
     after,
 )
 from parkingd.cli.top.reading import Stay
-from tests.adapters.control_fake import NOON, NOON_MS, eventually
+from tests.adapters.control_fake import NOON, NOON_MS
 from tests.adapters.stand_in import StandIn
+from tests.polling import until
 
 
 class ScriptedDaemon(StandIn):
@@ -177,8 +178,8 @@ def follows(after: int) -> dict[str, int]:
 
 def test_looks_come_again_and_again_and_roots_beside_them(path: Path) -> None:
     with scripted(path), listening(path) as listener:
-        eventually(listener.heard(Polled, 3))
-        eventually(listener.heard(Compared))
+        until(listener.heard(Polled, 3))
+        until(listener.heard(Compared))
         assert listener.woken.is_set()
         assert listener.model.node == "gary"
         assert [gate.owner for gate in listener.model.gates] == ["gary"]
@@ -188,7 +189,7 @@ def test_a_node_that_is_not_ready_yet_is_shown_without_gates(path: Path) -> None
     with scripted(path) as daemon:
         daemon.refused.add("gates")
         with listening(path) as listener:
-            eventually(listener.heard(Polled, 2))
+            until(listener.heard(Polled, 2))
             assert listener.model.gates == ()
             assert listener.model.lost is None
 
@@ -196,19 +197,19 @@ def test_a_node_that_is_not_ready_yet_is_shown_without_gates(path: Path) -> None
 @pytest.mark.parametrize("kind", ["member_suspect", "gate_claimed"])
 def test_what_changes_members_or_gates_is_looked_at_at_once(path: Path, kind: str) -> None:
     with scripted(path) as daemon, listening(path, interval_s=3_600) as listener:
-        eventually(listener.heard(Polled))
-        eventually(listener.heard(Told))
+        until(listener.heard(Polled))
+        until(listener.heard(Told))
         daemon.tell(event(1, kind))
-        eventually(listener.heard(Polled, 2))
+        until(listener.heard(Polled, 2))
 
 
 def test_events_are_passed_on_as_they_are_told(path: Path) -> None:
     with scripted(path) as daemon, listening(path) as listener:
-        eventually(listener.heard(Told))
+        until(listener.heard(Told))
         daemon.tell(event(1), event(2))
-        eventually(listener.heard(Told, 2))
+        until(listener.heard(Told, 2))
         daemon.tell(event(3, "exited"), missed=7)
-        eventually(listener.heard(Told, 3))
+        until(listener.heard(Told, 3))
         assert listener.events() == [1, 2, 3]
         assert listener.model.events_missed == 7
         assert listener.model.last_cars[1].plate == "CAR3"
@@ -218,8 +219,8 @@ def test_a_daemon_that_knows_no_events_is_asked_for_them_once(path: Path) -> Non
     with scripted(path) as daemon:
         daemon.tells_events = False
         with listening(path) as listener:
-            eventually(listener.heard(TellsNothing))
-            eventually(listener.heard(Polled, 5))
+            until(listener.heard(TellsNothing))
+            until(listener.heard(Polled, 5))
             asked = [verb for verb, _ in daemon.asked].count("journal")
             assert asked == 2, "one to follow the events, one to count the cars"
             assert listener.model.no_events_reason == "no verb 'journal'"
@@ -230,9 +231,9 @@ def test_the_cars_of_the_day_are_counted_and_the_longest_stays_listed(path: Path
         daemon.stays = [["CAR1", NOON_MS, 1, "gary", 1, 2, False]]
         daemon.tell(event(1) | {"time": rfc3339(wall_ms() - 60_000)})
         with listening(path) as listener:
-            eventually(listener.heard(Listed))
+            until(listener.heard(Listed))
             daemon.tell(event(2) | {"time": rfc3339(wall_ms())})
-            eventually(listener.heard(Counted, 2))
+            until(listener.heard(Counted, 2))
             model = listener.model
             assert model.traffic is not None
             assert model.traffic.gates == ((1, 2, 0, 2, 0),)
@@ -242,7 +243,7 @@ def test_the_cars_of_the_day_are_counted_and_the_longest_stays_listed(path: Path
 def test_an_older_daemon_that_cannot_list_the_longest_stays_is_said_to_be_one(path: Path) -> None:
     with scripted(path) as daemon, listening(path) as listener:
         daemon.tell(event(1))
-        eventually(listener.heard(Listed))
+        until(listener.heard(Listed))
         assert listener.model.tells_stays is False
 
 
@@ -251,16 +252,16 @@ def test_a_daemon_that_ends_is_lost_and_found_again_and_its_events_go_on(path: P
     try:
         with listening(path) as listener:
             daemon.tell(event(8), event(9))
-            eventually(lambda: listener.heard(Told)() and listener.events() == [8, 9])
-            eventually(listener.heard(Polled))
+            until(lambda: listener.heard(Told)() and listener.events() == [8, 9])
+            until(listener.heard(Polled))
             daemon.stop()
-            eventually(listener.heard(Lost))
+            until(listener.heard(Lost))
             assert listener.model.lost is not None
             daemon = ScriptedDaemon(path, incarnation=2, last=9)
-            eventually(lambda: ("journal", follows(9)) in daemon.asked, within_s=15)
+            until(lambda: ("journal", follows(9)) in daemon.asked)
             daemon.tell(event(10))
-            eventually(lambda: listener.heard(Told)() and 10 in listener.events(), 15)
-            eventually(lambda: listener.heard(Polled)() and listener.model.lost is None, 15)
+            until(lambda: listener.heard(Told)() and 10 in listener.events())
+            until(lambda: listener.heard(Polled)() and listener.model.lost is None)
             assert listener.events() == [8, 9, 10]
     finally:
         daemon.stop()
@@ -271,12 +272,12 @@ def test_a_daemon_that_lost_its_disk_counts_anew(path: Path) -> None:
     try:
         with listening(path) as listener:
             daemon.tell(event(8))
-            eventually(lambda: listener.heard(Told)() and listener.events() == [8])
+            until(lambda: listener.heard(Told)() and listener.events() == [8])
             daemon.stop()
-            eventually(listener.heard(Lost))
+            until(listener.heard(Lost))
             daemon = ScriptedDaemon(path, incarnation=2, journal="0b")
             daemon.tell(event(1), event(9))
-            eventually(lambda: listener.heard(Told)() and listener.events() == [8, 1, 9], 15)
+            until(lambda: listener.heard(Told)() and listener.events() == [8, 1, 9])
     finally:
         daemon.stop()
 
@@ -287,29 +288,29 @@ def test_a_restart_that_nobody_saw_is_noticed_and_what_it_can_tell_is_asked_anew
     with scripted(path) as daemon:
         daemon.tells_events = False
         with listening(path, interval_s=3_600) as listener:
-            eventually(listener.heard(TellsNothing))
+            until(listener.heard(TellsNothing))
             daemon.stop()
             daemon.tells_events = True
             daemon.tell(event(1))
             daemon.start()
-            eventually(lambda: ("journal", follows(1)) in daemon.asked)
+            until(lambda: ("journal", follows(1)) in daemon.asked)
             asked = len(daemon.asked)
             daemon.stop()
             daemon.start()
-            eventually(lambda: ("journal", follows(1)) in daemon.asked[asked:])
+            until(lambda: ("journal", follows(1)) in daemon.asked[asked:])
             assert listener.heard(Told)()
             assert listener.events() == [1]
 
 
 def test_a_daemon_that_does_not_answer_is_not_lost(path: Path) -> None:
     with scripted(path) as daemon, listening(path, timeout_s=0.3) as listener:
-        eventually(listener.heard(Polled))
+        until(listener.heard(Polled))
         daemon.silent |= {"status", "members", "gates", "digest"}
         asked = len(daemon.asked)
-        eventually(lambda: [verb for verb, _ in daemon.asked[asked:]].count("status") >= 2, 15)
+        until(lambda: [verb for verb, _ in daemon.asked[asked:]].count("status") >= 2)
         daemon.silent.clear()
         looks = sum(isinstance(each, Polled) for each in listener.messages)
-        eventually(listener.heard(Polled, looks + 1), within_s=15)
+        until(listener.heard(Polled, looks + 1))
         assert not any(isinstance(each, Lost) for each in listener.messages)
 
 
@@ -317,7 +318,7 @@ def test_roots_that_take_long_keep_nobody_waiting(path: Path) -> None:
     with scripted(path) as daemon:
         daemon.silent.add("digest")
         with listening(path) as listener:
-            eventually(listener.heard(Polled, 5))
+            until(listener.heard(Polled, 5))
             assert not any(isinstance(each, Compared) for each in listener.messages)
 
 
@@ -336,7 +337,7 @@ def test_a_bug_in_a_thread_shows_where_the_messages_are_taken(path: Path) -> Non
         try:
             assert raised.wait(5)
             with pytest.raises(ValueError, match="a bug"):
-                eventually(lambda: bool(feed.take()))
+                until(lambda: bool(feed.take()))
         finally:
             feed.stop()
             threading.excepthook = hook

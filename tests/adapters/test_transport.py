@@ -33,16 +33,16 @@ from tests.adapters.stations import (
     play,
     served,
     subscribed,
-    until,
     unused_address,
 )
+from tests.polling import until_async
 
 
 def test_a_request_is_answered_along_its_route() -> None:
     async def act(scene: Scene) -> None:
         node, client = scene.station(echo=True).bind(), scene.station()
         assert client.transport.send(node.address, b"hello")
-        await until(lambda: client.messages)
+        await until_async(lambda: client.messages)
         [(route, request)] = node.messages
         assert isinstance(route, Route)
         assert route.host == "127.0.0.1"
@@ -67,7 +67,7 @@ def test_a_node_on_all_interfaces_is_reached_by_either_family_and_names_the_real
             hosts.append("::1")
         for host in hosts:
             client.transport.send(Address(host, node.port), host.encode())
-        await until(lambda: len(client.messages) == len(hosts))
+        await until_async(lambda: len(client.messages) == len(hosts))
         for route, request in node.messages:
             assert isinstance(route, Route)
             assert route.host == request.decode()
@@ -80,7 +80,7 @@ def test_two_spellings_of_an_address_are_one_link() -> None:
         node, client = scene.station().bind(), scene.station()
         client.transport.send(Address("127.0.0.1", node.port), b"one")
         client.transport.send(Address("::ffff:127.0.0.1", node.port), b"two")
-        await until(lambda: node.frames() == [b"one", b"two"])
+        await until_async(lambda: node.frames() == [b"one", b"two"])
         assert len({link for link, _ in node.messages}) == 1
 
     play(act)
@@ -95,7 +95,7 @@ def test_what_is_published_is_heard_once_however_often_one_subscribes() -> None:
         before = len(client.messages)
         assert node.transport.publish(b"news")
         assert node.transport.publish(b"end")
-        await until(lambda: b"end" in client.frames())
+        await until_async(lambda: b"end" in client.frames())
         assert client.messages[before:][-2:] == [(None, b"news"), (None, b"end")]
         assert client.frames().count(b"news") == 1
 
@@ -109,7 +109,7 @@ def test_a_frame_of_the_greatest_size_passes_both_ways() -> None:
         chunk = b"x" * (CHUNK_FRAME_BYTES_MAX - len(b"answer to "))
         await served(node, client, chunk)
         node.transport.publish(b"y" * CHUNK_FRAME_BYTES_MAX)
-        await until(lambda: client.messages[-1][1] == b"y" * CHUNK_FRAME_BYTES_MAX)
+        await until_async(lambda: client.messages[-1][1] == b"y" * CHUNK_FRAME_BYTES_MAX)
 
     play(act)
 
@@ -119,7 +119,7 @@ def test_the_first_frames_wait_for_the_handshake_and_a_fifth_is_lost_at_once() -
         node, client = scene.station().bind(), scene.station()
         sent = [client.transport.send(node.address, bytes([number])) for number in range(5)]
         assert sent == [True, True, True, True, False]
-        await until(lambda: len(node.messages) == 4)
+        await until_async(lambda: len(node.messages) == 4)
         assert node.frames() == [bytes([number]) for number in range(4)]
         assert client.counted("dropped_waiting") == 1
 
@@ -130,7 +130,7 @@ def test_what_was_sent_to_an_absent_peer_reaches_nobody_later() -> None:
     async def act(scene: Scene) -> None:
         client, absent = scene.station(), unused_address()
         assert client.transport.send(absent, b"stale")
-        await until(lambda: LinkState.REFUSED in client.states(absent))
+        await until_async(lambda: LinkState.REFUSED in client.states(absent))
         node = scene.station(echo=True).bind(absent.port)
         await served(node, client)
         assert node.frames() == [b"honest"]
@@ -144,9 +144,9 @@ def test_a_frame_that_waited_too_long_is_not_sent(monkeypatch: pytest.MonkeyPatc
         monkeypatch.setattr(dealers, "WAITING_S", -1.0)
         node, client = scene.station().bind(), scene.station()
         client.transport.send(node.address, b"stale")
-        await until(lambda: client.links)
+        await until_async(lambda: client.links)
         client.transport.send(node.address, b"fresh")
-        await until(lambda: node.messages)
+        await until_async(lambda: node.messages)
         assert node.frames() == [b"fresh"]
         assert client.counted("dropped_expired") == 1
 
@@ -174,17 +174,17 @@ def test_nothing_is_lost_silently_when_both_sides_send_in_bursts() -> None:
         node.on_message = answer_soon
         node.bind()
         client.transport.send(node.address, b"first")
-        await until(lambda: client.messages)
+        await until_async(lambda: client.messages)
         sent = [b"first"]
         for number in range(burst):
             frame = str(number).encode()
             while not client.transport.send(node.address, frame):
                 await asyncio.sleep(0)
             sent.append(frame)
-        await until(lambda: len(node.messages) == len(sent), "all requests")
+        await until_async(lambda: len(node.messages) == len(sent), "all requests")
         lost = node.transport.counters.dropped
-        await until(lambda: answered + lost["full"] == len(sent), "an attempt to answer each")
-        await until(lambda: len(client.messages) == answered, "all answers")
+        await until_async(lambda: answered + lost["full"] == len(sent), "an attempt to answer each")
+        await until_async(lambda: len(client.messages) == answered, "all answers")
         assert node.frames() == sent
         assert answered > burst / 2
 
@@ -215,7 +215,7 @@ def test_a_flood_on_one_socket_leaves_the_loop_its_turns() -> None:
             node.transport.publish(b"x")
         next_turn()
         received = client.transport.counters
-        await until(lambda: received.messages_in >= 1_500)
+        await until_async(lambda: received.messages_in >= 1_500)
         turn[-1].cancel()
         assert 0 < most <= 256
 
@@ -226,11 +226,11 @@ def test_only_a_port_where_nobody_listens_is_refused() -> None:
     async def act(scene: Scene) -> None:
         client, absent = scene.station(), unused_address()
         client.transport.send(absent, b"x")
-        await until(lambda: client.links)
+        await until_async(lambda: client.links)
         assert client.links == [(absent, LinkState.REFUSED)]
         assert LinkState.REFUSED.failure is LinkFailure.REFUSED
         client.transport.probe(absent)
-        await until(lambda: client.links[1:])
+        await until_async(lambda: client.links[1:])
         assert client.links[1:] == [(absent, LinkState.REFUSED)]
 
     play(act)
@@ -246,7 +246,7 @@ def test_a_machine_that_does_not_answer_is_a_timeout() -> None:
                 filler.connect_ex(("127.0.0.1", address.port))
             client = scene.station()
             client.transport.send(address, b"x")
-            await until(lambda: client.links)
+            await until_async(lambda: client.links)
             for filler in fillers:
                 filler.close()
             assert client.links == [(address, LinkState.TIMEOUT)]
@@ -258,7 +258,7 @@ def test_probing_a_living_node_says_nothing() -> None:
     async def act(scene: Scene) -> None:
         node, client = scene.station(echo=True).bind(), scene.station()
         client.transport.probe(node.address)
-        await until(lambda: node.refused == ["unfinished"])
+        await until_async(lambda: node.refused == ["unfinished"])
         await served(node, client)
         assert client.links == [(node.address, LinkState.CONNECTED)]
 
@@ -271,7 +271,7 @@ def test_a_peer_that_restarts_is_heard_and_reached_again() -> None:
         await subscribed(node, client)
         await served(node, client)
         node.transport.close()
-        await until(lambda: LinkState.REFUSED in client.states(node.address))
+        await until_async(lambda: LinkState.REFUSED in client.states(node.address))
         assert client.states(node.address)[:2] == [LinkState.CONNECTED, LinkState.DISCONNECTED]
         client.messages.clear()
         again = scene.station(echo=True).bind(node.port)
@@ -286,7 +286,7 @@ def test_a_subscription_alone_notices_that_its_peer_died() -> None:
         node, client = scene.station().bind(), scene.station()
         await subscribed(node, client)
         node.transport.close()
-        await until(lambda: LinkState.REFUSED in client.states(node.address))
+        await until_async(lambda: LinkState.REFUSED in client.states(node.address))
         assert client.states(node.address) == [LinkState.DISCONNECTED, LinkState.REFUSED]
 
     play(act)
@@ -298,7 +298,7 @@ def test_a_subscription_survives_a_stranger_on_the_peers_port() -> None:
         await subscribed(node, client)
         node.transport.close()
         stranger = scene.station(OTHER_KEYS).bind(node.port)
-        await until(lambda: "auth" in stranger.refused)
+        await until_async(lambda: "auth" in stranger.refused)
         stranger.transport.close()
         client.messages.clear()
         again = scene.station().bind(node.port)
@@ -322,7 +322,7 @@ def test_a_subscription_survives_another_protocol_on_the_peers_port() -> None:
             writer.close()
 
         async with await asyncio.start_server(speak_http, "127.0.0.1", node.pub_port):
-            await until(lambda: came)
+            await until_async(lambda: came)
         client.messages.clear()
         again = scene.station().bind(node.port)
         await subscribed(again, client)
@@ -339,9 +339,9 @@ def test_after_disconnect_nothing_is_heard_and_nothing_reported() -> None:
         client.transport.disconnect(node.address, node.pub_port)
         client.transport.disconnect(node.address, node.pub_port)
         node.transport.publish(b"news")
-        await until(lambda: b"news" in witness.frames())
+        await until_async(lambda: b"news" in witness.frames())
         node.transport.close()
-        await until(lambda: LinkState.REFUSED in witness.states(node.address))
+        await until_async(lambda: LinkState.REFUSED in witness.states(node.address))
         assert len(client.messages) == heard
         assert client.links == links
 
@@ -369,11 +369,11 @@ def test_an_answer_along_a_route_that_is_gone_is_counted() -> None:
     async def act(scene: Scene) -> None:
         node, client = scene.station().bind(), scene.station()
         client.transport.send(node.address, b"hello")
-        await until(lambda: node.messages)
+        await until_async(lambda: node.messages)
         route = node.messages[0][0]
         assert isinstance(route, Route)
         client.transport.close()
-        await until(lambda: not node.transport.answer(route, b"too late"))
+        await until_async(lambda: not node.transport.answer(route, b"too late"))
         assert node.counted("dropped_gone") == 1
 
     play(act)
@@ -387,14 +387,14 @@ def test_the_last_words_leave_before_close_returns(monkeypatch: pytest.MonkeyPat
         node, leaver = scene.station().bind(), scene.station().bind()
         await subscribed(leaver, node)
         leaver.transport.send(node.address, b"hello")
-        await until(lambda: b"hello" in node.frames())
+        await until_async(lambda: b"hello" in node.frames())
         said = [str(number).encode().zfill(50_000) for number in range(100)]
         for frame in said:
             assert leaver.transport.send(node.address, b"sent " + frame)
             assert leaver.transport.publish(b"published " + frame)
         leaver.transport.close()
         heard = node.transport.counters
-        await until(lambda: heard.bytes_in > 2 * 100 * 50_000)
+        await until_async(lambda: heard.bytes_in > 2 * 100 * 50_000)
         for prefix in (b"sent ", b"published "):
             assert [f for f in node.frames() if f.startswith(prefix)] == [prefix + f for f in said]
 
@@ -411,14 +411,14 @@ def test_the_last_answers_leave_before_close_returns(monkeypatch: pytest.MonkeyP
             dealer.setsockopt(zmq.RECONNECT_IVL, 1_000)
             dealer.connect(f"tcp://{leaver.address}")
             dealer.send(b"hello")
-            await until(lambda: leaver.messages)
+            await until_async(lambda: leaver.messages)
             route = leaver.messages[0][0]
             assert isinstance(route, Route)
             said = [str(number).encode().zfill(5_000) for number in range(100)]
             for frame in said:
                 assert leaver.transport.answer(route, frame)
             leaver.transport.close()
-            await until(lambda: dealer.poll(0))
+            await until_async(lambda: dealer.poll(0))
             heard = []
             while len(heard) < len(said) and dealer.poll(5_000):
                 heard.append(dealer.recv())
@@ -459,8 +459,8 @@ def test_a_transport_may_be_closed_from_its_own_callback() -> None:
         client.on_message = close
         client.transport.send(node.address, b"1")
         client.transport.send(node.address, b"2")
-        await until(lambda: closed)
-        await until(lambda: len(node.messages) == 2)
+        await until_async(lambda: closed)
+        await until_async(lambda: len(node.messages) == 2)
         assert closed == [b"answer to 1"]
 
     play(act)
@@ -475,7 +475,7 @@ def test_an_exception_in_a_callback_reaches_the_loops_handler() -> None:
 
         node.on_message = break_down
         client.transport.send(node.address, b"x")
-        await until(lambda: scene.exceptions)
+        await until_async(lambda: scene.exceptions)
         assert str(scene.exceptions.pop()["exception"]) == "a bug"
 
     play(act)
@@ -649,14 +649,14 @@ def test_a_burst_to_a_peer_that_does_not_read_is_bounded_and_counted() -> None:
         node, client = scene.station(), scene.station()
         node.bind()
         client.transport.send(node.address, b"hello")
-        await until(lambda: client.links)
+        await until_async(lambda: client.links)
         frame = bytes(CHUNK_FRAME_BYTES_MAX)
         sent = 0  # nobody takes its turn in this loop: the node does not read
         while sent < 2_000 and client.transport.send(node.address, frame):
             sent += 1
         assert sent < 2_000
         assert client.counted("dropped_full") == 1
-        await until(lambda: len(node.messages) == sent + 1)
+        await until_async(lambda: len(node.messages) == sent + 1)
 
     play(act)
 

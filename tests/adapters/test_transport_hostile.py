@@ -35,8 +35,8 @@ from tests.adapters.stations import (
     play,
     served,
     subscribed,
-    until,
 )
+from tests.polling import until_async
 
 PAGE_BYTES = os.sysconf("SC_PAGE_SIZE")
 MIB = 1024 * 1024
@@ -85,10 +85,10 @@ def test_another_cookie_is_refused_on_both_sides_and_named() -> None:
         node, stranger = scene.station().bind(), scene.station(OTHER_KEYS).bind()
         node.transport.send(stranger.address, b"secret of the node")
         stranger.transport.send(node.address, b"secret of the stranger")
-        await until(lambda: node.links and stranger.links)
+        await until_async(lambda: node.links and stranger.links)
         assert node.links == [(stranger.address, LinkState.OTHER_COOKIE)]
         assert stranger.links == [(node.address, LinkState.OTHER_COOKIE)]
-        await until(lambda: "auth" in node.refused and "auth" in stranger.refused)
+        await until_async(lambda: "auth" in node.refused and "auth" in stranger.refused)
         assert node.messages == stranger.messages == []
 
     play(act)
@@ -102,7 +102,7 @@ def test_another_cookie_hears_nothing_that_is_published() -> None:
             scene.station(),
         )
         stranger.transport.subscribe("127.0.0.1", node.pub_port)
-        await until(lambda: "auth" in node.refused)
+        await until_async(lambda: "auth" in node.refused)
         await subscribed(node, member)
         assert stranger.messages == []
 
@@ -118,7 +118,7 @@ def test_a_stranger_knocks_once_for_each_message_and_not_for_ever() -> None:
         )
         for attempt in range(3):
             stranger.transport.send(node.address, b"let me in")
-            await until(lambda expected=attempt + 1: len(stranger.links) == expected)
+            await until_async(lambda expected=attempt + 1: len(stranger.links) == expected)
         for number in range(20):
             await served(node, member, str(number).encode())
         assert node.refused.count("auth") == 3
@@ -134,7 +134,7 @@ def test_a_client_that_knows_only_the_public_key_is_turned_away_by_the_doorkeepe
         with knocking(context, OTHER_KEYS.public_z85, OTHER_KEYS.secret_z85) as dealer:
             dealer.setsockopt(zmq.CURVE_SERVERKEY, KEYS.public_z85)
             dealer.connect(f"tcp://127.0.0.1:{node.port}")
-            await until(lambda: "auth" in node.refused)
+            await until_async(lambda: "auth" in node.refused)
             assert not dealer.poll(0, zmq.POLLOUT)
         await served(node, member)
         assert node.frames() == [b"honest"]
@@ -166,11 +166,11 @@ def test_a_client_without_encryption_is_refused(context: Context) -> None:
             plain.setsockopt(zmq.LINGER, 0)
             plain.connect(f"tcp://127.0.0.1:{node.port}")
             plain.send(b"x", zmq.NOBLOCK)
-            await until(lambda: len(node.refused) == 1)
+            await until_async(lambda: len(node.refused) == 1)
         with context.socket(zmq.SUB) as plain:
             plain.setsockopt(zmq.SUBSCRIBE, b"")
             plain.connect(f"tcp://127.0.0.1:{node.pub_port}")
-            await until(lambda: len(node.refused) == 2)
+            await until_async(lambda: len(node.refused) == 2)
             await subscribed(node, member)
             assert not plain.poll(0)
         await served(node, member)
@@ -197,7 +197,7 @@ def test_a_node_is_not_mistaken_for_what_else_may_listen(context: Context) -> No
                 addresses = (silent, http, Address("127.0.0.1", port))
                 for address in addresses:
                     member.transport.send(address, b"x")
-                await until(lambda: len(member.links) == len(addresses))
+                await until_async(lambda: len(member.links) == len(addresses))
                 for address in addresses:
                     assert member.states(address) == [LinkState.PROTOCOL_VERSION]
                 assert not plain.poll(0)
@@ -211,7 +211,7 @@ def test_a_listener_that_accepts_and_says_nothing_is_a_timeout() -> None:
             address = Address("127.0.0.1", mute.getsockname()[1])
             member = scene.station()
             member.transport.send(address, b"x")
-            await until(lambda: member.links)
+            await until_async(lambda: member.links)
             assert member.links == [(address, LinkState.TIMEOUT)]
 
     play(act)
@@ -224,7 +224,7 @@ def test_a_silent_connection_is_dropped_and_others_are_served_meanwhile() -> Non
         halfway.send(GREETING[:10])
         await served(node, member)
         await asyncio.gather(cut(silent), cut(halfway))
-        await until(lambda: node.refused.count("silent") == 2)
+        await until_async(lambda: node.refused.count("silent") == 2)
 
     play(act)
 
@@ -288,7 +288,7 @@ def test_a_storm_of_strangers_is_counted_and_an_honest_peer_is_served() -> None:
             for connection in [dial(node) for _ in range(50)]:
                 connection.close()
             await served(node, member)
-        await until(lambda: node.counted("refused_unfinished") == 250)
+        await until_async(lambda: node.counted("refused_unfinished") == 250)
 
     play(act)
 
@@ -299,9 +299,9 @@ def test_a_frame_over_the_limit_is_not_delivered(context: Context) -> None:
         with knocking(context) as insider:
             await admitted(insider, node)
             insider.send(b"small")
-            await until(lambda: node.messages)
+            await until_async(lambda: node.messages)
             insider.send(bytes(4 * CHUNK_FRAME_BYTES_MAX))
-            await until(lambda: not insider.poll(0, zmq.POLLOUT))
+            await until_async(lambda: not insider.poll(0, zmq.POLLOUT))
         await served(node, member)
         assert node.frames() == [b"small", b"honest"]
 
@@ -316,7 +316,7 @@ def test_a_message_of_several_frames_is_counted_and_dropped_whole(context: Conte
             for count in (2, 3, 500):
                 insider.send_multipart([b"part"] * count)
             insider.send(b"single")
-            await until(lambda: node.messages)
+            await until_async(lambda: node.messages)
         await served(node, member)
         assert node.frames() == [b"single", b"honest"]
         assert node.refused == ["multipart"] * 3
@@ -337,18 +337,18 @@ def test_several_frames_in_an_answer_or_on_pub_are_dropped_too(context: Context)
             address = Address("127.0.0.1", router.bind_to_random_port("tcp://127.0.0.1"))
             member.transport.send(address, b"hello")
             member.transport.subscribe("127.0.0.1", pub.bind_to_random_port("tcp://127.0.0.1"))
-            await until(lambda: admit() and router.poll(0))
+            await until_async(lambda: admit() and router.poll(0))
             route, _ = router.recv_multipart()
             router.send_multipart([route, b"one", b"two"])
             router.send_multipart([route, b"whole"])
-            await until(lambda: (address, b"whole") in member.messages)
+            await until_async(lambda: (address, b"whole") in member.messages)
 
             def published() -> bool:
                 pub.send_multipart([b"one", b"two"])
                 pub.send(b"heard")
                 return b"heard" in member.frames()
 
-            await until(lambda: admit() and published())
+            await until_async(lambda: admit() and published())
         assert set(member.frames()) == {b"whole", b"heard"}
         assert member.counted("refused_multipart") >= 2
         assert set(member.refused_of) == {str(address), "127.0.0.1"}
@@ -365,7 +365,7 @@ def test_a_peer_that_chooses_its_routing_id_is_refused(context: Context) -> None
             impostor.setsockopt(zmq.ROUTING_ID, b"gary")
             await admitted(impostor, node)
             impostor.send(b"I am Gary")
-            await until(lambda: node.refused == ["routing_id"])
+            await until_async(lambda: node.refused == ["routing_id"])
             assert node.refused_of == ["127.0.0.1"]
         await served(node, member)
         assert node.frames() == [b"honest"]
@@ -382,7 +382,7 @@ def test_addresses_that_lead_nowhere_end_in_a_report() -> None:
         for host in nowhere:
             member.transport.send(Address(host, 1), b"x")
             member.transport.subscribe(host, 1)
-        await until(lambda: {address.host for address, _ in member.links} == set(nowhere))
+        await until_async(lambda: {address.host for address, _ in member.links} == set(nowhere))
         assert {state for _, state in member.links} <= {LinkState.REFUSED, LinkState.TIMEOUT}
 
     play(act)
@@ -395,7 +395,7 @@ def test_a_subscriber_that_never_reads_holds_up_nobody(context: Context) -> None
             stuck.setsockopt(zmq.RCVHWM, 1)
             stuck.setsockopt(zmq.RCVBUF, 4_096)
             stuck.connect(f"tcp://127.0.0.1:{node.pub_port}")
-            await until(lambda: node.transport.publish(b"x") and stuck.poll(0))
+            await until_async(lambda: node.transport.publish(b"x") and stuck.poll(0))
             await subscribed(node, member)
             for number in range(3_000):
                 node.transport.publish(bytes(1_000))
@@ -427,7 +427,7 @@ def knocking(
 async def admitted(dealer: Socket, node: Station) -> None:
     """Connect and wait for the handshake; the node answers it from this loop."""
     dealer.connect(f"tcp://127.0.0.1:{node.port}")
-    await until(lambda: dealer.poll(0, zmq.POLLOUT), "admission")
+    await until_async(lambda: dealer.poll(0, zmq.POLLOUT), "admission")
 
 
 @contextlib.contextmanager

@@ -4,8 +4,6 @@ A `Cluster` is a home, a runtime directory with a short path (a control socket's
 and the daemons started there. Each writes its log to a file, and `close` insists that no log ever
 held a traceback. `ctl` runs parkingd-ctl within this process: the same code in a tenth of the
 time; `ctl_process` runs the command itself. So does `run_here` with parkingd, and `run`.
-
-Nothing sleeps for a while and hopes: `until` polls with a deadline.
 """
 
 from __future__ import annotations
@@ -19,17 +17,15 @@ import signal
 import subprocess
 import sys
 import tempfile
-import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import redirect_stderr, redirect_stdout
 from pathlib import Path
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
 from parkingd.adapters.client import ControlClient
 from parkingd.cli.ctl import main as ctl_main
 from parkingd.cli.parkingd import main as daemon_main
-
-ValueT = TypeVar("ValueT")
+from tests.polling import until
 
 COMMAND = (sys.executable, "-m", "parkingd")
 CTL_COMMAND = (
@@ -39,7 +35,6 @@ CTL_COMMAND = (
 )
 PATIENCE_S = 15.0
 """Everything here takes a tenth of that on an idle machine."""
-POLL_S = 0.05
 
 _living: set[subprocess.Popen[bytes]] = set()
 
@@ -48,15 +43,6 @@ _living: set[subprocess.Popen[bytes]] = set()
 def _end_all() -> None:
     for process in _living:
         process.kill()
-
-
-def until(condition: Callable[[], ValueT], what: str, timeout_s: float = PATIENCE_S) -> ValueT:
-    """The first true value of ``condition``; AssertionError when there is none in time."""
-    deadline_s = time.monotonic() + timeout_s
-    while not (value := condition()):
-        assert time.monotonic() < deadline_s, f"not within {timeout_s} s: {what}"
-        time.sleep(POLL_S)
-    return value
 
 
 def with_clock_ahead(seconds: int) -> tuple[str, ...]:
@@ -185,13 +171,15 @@ class Daemon:
         timeout_s: float = PATIENCE_S,
     ) -> dict[str, Any]:
         """The first status for which this holds."""
-        deadline_s = time.monotonic() + timeout_s
-        while True:
+        status: dict[str, Any] = {}
+
+        def is_shown() -> object:
+            nonlocal status
             status = self.read("status")
-            if holds(status):
-                return status
-            assert time.monotonic() < deadline_s, f"{self.name}: no {what}: {status}"
-            time.sleep(POLL_S)
+            return holds(status)
+
+        until(is_shown, lambda: f"{self.name} shows {what}: {status}", timeout_s)
+        return status
 
     @property
     def port(self) -> int:

@@ -20,7 +20,8 @@ from hypothesis import strategies as st
 from parkingd.adapters.api.openapi import STATUS_OF_CODE
 from parkingd.adapters.api.service import BODY_BYTES_MAX
 from parkingd.adapters.api.verbs import ROLES, VERBS
-from tests.daemon.harness import Cluster, Daemon, until
+from tests.daemon.harness import Cluster, Daemon
+from tests.polling import until
 
 PATIENCE_S = 15.0
 TOKENS = {role: f"{role}-0123456789abcdef" for role in ROLES}

@@ -10,6 +10,7 @@ from typing import Any
 from parkingd.adapters.client import ControlClient, Trouble
 from parkingd.adapters.control.control_wire import Reply
 from tests.daemon.harness import Cluster
+from tests.polling import until
 
 PATIENCE_S = 20.0
 DAY_MS = 24 * 3_600_000
@@ -79,9 +80,8 @@ def test_events_are_followed_over_a_restart_and_old_ones_are_forgotten_at_the_st
     assert old == entered["seq"]
     gary = cluster.start("gary", "--journal-days", "7")
     client = gary.client()
-    deadline_s = time.monotonic() + PATIENCE_S
-    while (kept := read(client, after=0))["missed"] != old:
-        assert time.monotonic() < deadline_s, kept
+    until(lambda: read(client, after=0)["missed"] == old, "the old lines are deleted")
+    kept = read(client, after=0)
     assert kept["items"][0]["seq"] == old + 1
     assert kept["last"] >= last
     assert read(client, after=old - 1)["missed"] == 1

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from tests.daemon.harness import Daemon, until
+from tests.daemon.harness import Daemon
+from tests.polling import until
 
 
 def test_a_list_from_a_file_decides_at_every_gate(trio: tuple[Daemon, ...], tmp_path: Path) -> None:

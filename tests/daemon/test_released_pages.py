@@ -13,8 +13,9 @@ from typing import Any, Final
 
 from prometheus_client.parser import text_string_to_metric_families
 
-from tests.daemon.harness import Cluster, Daemon, until
+from tests.daemon.harness import Cluster, Daemon
 from tests.daemon.test_control_versions import reads_like
+from tests.polling import until
 from tests.watching.test_ops import get
 
 GOLDEN: Final = Path(__file__).parents[1] / "golden/0.1.0/ops.json"

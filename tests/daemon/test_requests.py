@@ -12,7 +12,8 @@ import zmq
 
 from parkingd.adapters.clock import boot_ms
 from parkingd.adapters.control.control_wire import Request, decode_reply, encode_request
-from tests.daemon.harness import Cluster, Daemon, agree, ctl_plain, until
+from tests.daemon.harness import Cluster, Daemon, agree, ctl_plain
+from tests.polling import until
 
 Trio = tuple[Daemon, ...]
 

@@ -23,8 +23,8 @@ from tests.daemon.harness import (
     Daemon,
     ctl_plain,
     run_here,
-    until,
 )
+from tests.polling import until
 
 
 @pytest.mark.parametrize(

@@ -14,7 +14,7 @@ import tempfile
 from pathlib import Path
 from typing import Any, Final
 
-from tests.daemon.harness import until
+from tests.polling import until
 
 PROGRAM: Final = "chromium"
 FLAGS: Final = (

@@ -24,7 +24,7 @@ from typing import Final
 
 import pytest
 
-from tests.daemon.harness import until
+from tests.polling import until
 
 ROOT: Final = Path(__file__).parents[2]
 LOCK: Final = ROOT / "requirements.lock"

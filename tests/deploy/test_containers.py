@@ -7,9 +7,9 @@ import threading
 
 import pytest
 
-from tests.daemon.harness import until
 from tests.deploy.engine import Engine
 from tests.deploy.pods import Pod, Pods
+from tests.polling import until
 
 pytestmark = pytest.mark.timeout(900)
 

@@ -13,8 +13,8 @@ import pytest
 from packaging.requirements import Requirement
 from packaging.version import Version
 
-from tests.daemon.harness import until
 from tests.deploy.engine import LOCK, ROOT, Engine, download, tool
+from tests.polling import until
 
 pytestmark = pytest.mark.timeout(900)
 """The first test makes the image."""

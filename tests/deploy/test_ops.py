@@ -10,11 +10,11 @@ from typing import Any
 
 import pytest
 
-from tests.daemon.harness import until
 from tests.deploy.engine import ROOT, Engine
 from tests.deploy.pods import Pod, Pods
 from tests.deploy.rendering import CHART
 from tests.deploy.zone import ZONE
+from tests.polling import until
 
 pytestmark = pytest.mark.timeout(900)
 

@@ -9,9 +9,10 @@ from pathlib import Path
 
 import pytest
 
-from tests.daemon.harness import Cluster, Daemon, until
+from tests.daemon.harness import Cluster, Daemon
 from tests.deploy.browser import PROGRAM, Browser
 from tests.deploy.office import SCREENS, open_office, url
+from tests.polling import until
 
 pytestmark = [
     pytest.mark.timeout(300),

@@ -11,8 +11,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.daemon.harness import until
 from tests.deploy.engine import BUILD_S, DOWNLOAD_RETRIES, ROOT, Engine
+from tests.polling import until
 
 pytestmark = pytest.mark.timeout(900)
 

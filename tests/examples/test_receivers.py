@@ -20,7 +20,8 @@ import pytest
 from parkingd.adapters.clock import wall_ms
 from parkingd.adapters.documents.document_values import rfc3339
 from tests.adapters.journal_fake import event, journal_daemon
-from tests.daemon.harness import Cluster, Daemon, until
+from tests.daemon.harness import Cluster, Daemon
+from tests.polling import until
 from tests.ports import free_port
 
 EXAMPLES = Path(__file__).parents[2] / "examples"

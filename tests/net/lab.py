@@ -16,8 +16,9 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any, Final
 
-from tests.daemon.harness import Cluster, Daemon, agree, until
+from tests.daemon.harness import Cluster, Daemon, agree
 from tests.net.network import Machine, Network
+from tests.polling import until
 
 COOKIE: Final = "one for all machines"
 PORT: Final = 7744

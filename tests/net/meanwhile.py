@@ -15,8 +15,9 @@ from pathlib import Path
 from typing import Any, Final, Self
 
 from parkingd.adapters.client import ControlClient, Trouble
-from tests.daemon.harness import Daemon, plate_numbers, until
+from tests.daemon.harness import Daemon, plate_numbers
 from tests.net.lab import PATIENCE_S, Document
+from tests.polling import until
 
 LOOK_S: Final = 0.05
 """Between two looks of a watch."""

@@ -12,8 +12,8 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Final
 
-from tests.daemon.harness import until
 from tests.net.network import Machine
+from tests.polling import until
 
 PROGRAM: Final = "dnsmasq"
 PACKAGE: Final = "dnsmasq-base"

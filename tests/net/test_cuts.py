@@ -6,7 +6,7 @@ import json
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from tests.daemon.harness import Daemon, agree, until
+from tests.daemon.harness import Daemon, agree
 from tests.net.lab import (
     GATES,
     PATIENCE_S,
@@ -21,6 +21,7 @@ from tests.net.lab import (
     whole,
 )
 from tests.net.meanwhile import Watch
+from tests.polling import until
 from tests.strong.clients import rush
 
 CONTESTED = f"contested: gates {', '.join(map(str, range(1, GATES + 1)))} had two owners"

@@ -9,10 +9,11 @@ from pathlib import Path
 
 import pytest
 
-from tests.daemon.harness import agree, until
+from tests.daemon.harness import agree
 from tests.net.lab import PATIENCE_S, PORT, NetLab, served_once, shared_out, whole
 from tests.net.meanwhile import Watch
 from tests.net.nameserver import PACKAGE, SERVICE, NameServer, is_installed
+from tests.polling import until
 
 PODS = ("pod-0", "pod-1", "pod-2")
 GATES = 4

@@ -9,9 +9,10 @@ import subprocess
 from pathlib import Path
 
 from parkingd.adapters.keys import DEFAULT_FILE
-from tests.daemon.harness import Daemon, ctl_plain, until
+from tests.daemon.harness import Daemon, ctl_plain
 from tests.net.lab import PATIENCE_S, NetLab
 from tests.net.network import Machine
+from tests.polling import until
 
 PAGE = (Path(__file__).parents[2] / "docs/tutorial-two-machines.md").read_text(encoding="utf-8")
 

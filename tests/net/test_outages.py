@@ -10,7 +10,7 @@ from contextlib import closing
 import pytest
 
 from parkingd.adapters.client import Trouble
-from tests.daemon.harness import agree, until
+from tests.daemon.harness import agree
 from tests.net.lab import (
     GATES,
     PATIENCE_S,
@@ -26,6 +26,7 @@ from tests.net.lab import (
     whole,
 )
 from tests.net.meanwhile import Watch
+from tests.polling import until
 
 FREEZE_S = 3.5
 """Longer than any time after which a silent member is given up."""

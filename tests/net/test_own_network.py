@@ -9,9 +9,10 @@ from collections.abc import Callable
 
 import pytest
 
-from tests.daemon.harness import Daemon, until
+from tests.daemon.harness import Daemon
 from tests.net.lab import PATIENCE_S, PORT, NetLab, last
 from tests.net.network import Machine, run
+from tests.polling import until
 
 Setup = Callable[[Machine, int], None]
 """Gives the machine with this number its network."""

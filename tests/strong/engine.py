@@ -11,8 +11,8 @@ from base64 import b64encode
 from pathlib import Path
 from typing import Any
 
-from tests.daemon.harness import until
 from tests.net.network import Machine, run
+from tests.polling import until
 from tests.ports import free_port
 
 ELECTION_S = 40.0

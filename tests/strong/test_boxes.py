@@ -10,9 +10,9 @@ from uuid import uuid4
 import pytest
 
 from parkingd.adapters.client import Trouble
-from tests.daemon.harness import until
 from tests.net.lab import PATIENCE_S, NetLab, last, shared_out, taken_over, whole
 from tests.net.network import refusal
+from tests.polling import until
 from tests.strong.clients import persist, rush
 from tests.strong.engine import BoxedMember, EtcdCluster
 from tests.strong.test_histories import check_history

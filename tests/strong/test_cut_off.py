@@ -7,7 +7,8 @@ import time
 from uuid import uuid4
 
 from parkingd.adapters.client import Trouble
-from tests.daemon.harness import Cluster, Daemon, until
+from tests.daemon.harness import Cluster, Daemon
+from tests.polling import until
 from tests.strong.engine import ELECTION_S, EtcdCluster
 from tests.strong.test_rush import NAMES, start
 

@@ -10,8 +10,9 @@ import urllib.error
 from pathlib import Path
 
 from parkingd.adapters.client import Trouble
-from tests.daemon.harness import Cluster, Daemon, until
+from tests.daemon.harness import Cluster, Daemon
 from tests.net.lab import frozen
+from tests.polling import until
 from tests.strong.clients import persist
 from tests.strong.engine import EtcdCluster, EtcdMember
 from tests.strong.test_rush import start, start_all

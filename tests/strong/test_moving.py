@@ -5,7 +5,8 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
-from tests.daemon.harness import Cluster, Daemon, ctl_plain, until
+from tests.daemon.harness import Cluster, Daemon, ctl_plain
+from tests.polling import until
 from tests.strong.engine import EtcdCluster
 
 NAMES = ("larry", "gary", "harry")

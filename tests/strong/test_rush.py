@@ -9,7 +9,8 @@ from collections.abc import Callable
 
 import pytest
 
-from tests.daemon.harness import Cluster, Daemon, until
+from tests.daemon.harness import Cluster, Daemon
+from tests.polling import until
 from tests.strong.clients import GIVE_UP_S, Told, rush
 from tests.strong.engine import EtcdCluster
 

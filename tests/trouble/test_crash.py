@@ -7,7 +7,8 @@ import threading
 from typing import Any
 
 from parkingd.adapters.client import Trouble
-from tests.daemon.harness import Cluster, Daemon, agree, plate_numbers, until
+from tests.daemon.harness import Cluster, Daemon, agree, plate_numbers
+from tests.polling import until
 
 CARS_BEFORE_THE_KILL = 300
 

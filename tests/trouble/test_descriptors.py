@@ -10,7 +10,8 @@ from contextlib import ExitStack, closing, contextmanager
 import pytest
 
 from parkingd.adapters.client import Trouble
-from tests.daemon.harness import agree, until
+from tests.daemon.harness import agree
+from tests.polling import until
 
 pytestmark = pytest.mark.skipif(
     not hasattr(resource, "prlimit"), reason="only Linux limits other processes"

@@ -14,8 +14,9 @@ from contextlib import suppress
 
 import pytest
 
-from tests.daemon.harness import COMMAND, Cluster, Daemon, until
+from tests.daemon.harness import COMMAND, Cluster, Daemon
 from tests.net.network import Network, refusal
+from tests.polling import until
 
 FOUND_S = 15.0
 """The aim is 2 s; this leaves room for a machine that runs other tests."""

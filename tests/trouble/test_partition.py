@@ -9,7 +9,8 @@ from typing import Any
 import pytest
 
 from parkingd.protocol.requests.rereads import AT_ONCE_MS
-from tests.daemon.harness import Cluster, Daemon, agree, until
+from tests.daemon.harness import Cluster, Daemon, agree
+from tests.polling import until
 from tests.trouble.cable import Cable
 
 

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from tests.daemon.harness import Cluster, until
+from tests.daemon.harness import Cluster
+from tests.polling import until
 
 
 def test_a_node_that_is_told_of_one_peer_finds_all(cluster: Cluster) -> None:

@@ -9,7 +9,8 @@ from typing import Any
 import pytest
 
 from tests.adapters.dns_stub import DnsStub, code, records_of, silence
-from tests.daemon.harness import Cluster, Daemon, agree, until
+from tests.daemon.harness import Cluster, Daemon, agree
+from tests.polling import until
 
 SERVICE = "_gossip._tcp.lot.test"
 NAMES = ("gary", "diane", "joe")

@@ -14,7 +14,8 @@ from typing import Protocol
 
 import pytest
 
-from tests.daemon.harness import Answer, Cluster, Daemon, agree, plate_numbers, until
+from tests.daemon.harness import Answer, Cluster, Daemon, agree, plate_numbers
+from tests.polling import until
 
 
 class Disk(Protocol):

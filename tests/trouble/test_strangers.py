@@ -11,7 +11,8 @@ import pytest
 import zmq
 
 from parkingd.protocol.wire.messages import Hello, Refused
-from tests.daemon.harness import Cluster, Daemon, until
+from tests.daemon.harness import Cluster, Daemon
+from tests.polling import until
 from tests.trouble.impostor import NAME, Impostor
 
 COOKIE = "the cookie of these tests"

@@ -9,7 +9,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.daemon.harness import COMMAND, PATIENCE_S, Cluster, Daemon, until
+from tests.daemon.harness import COMMAND, PATIENCE_S, Cluster, Daemon
+from tests.polling import until
 from tests.ports import free_port
 
 WATCHDOG_USEC = 1_000_000

@@ -15,7 +15,8 @@ from typing import Final
 
 import pytest
 
-from tests.daemon.harness import COMMAND, Cluster, Daemon, until
+from tests.daemon.harness import COMMAND, Cluster, Daemon
+from tests.polling import until
 from tests.upgrade.answers import Said, lost
 from tests.upgrade.release import ROOT, Release
 

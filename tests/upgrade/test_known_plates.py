@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from tests.daemon.harness import Cluster, agree, until
+from tests.daemon.harness import Cluster, agree
+from tests.polling import until
 from tests.upgrade.release import Release
 
 pytestmark = pytest.mark.timeout(600)

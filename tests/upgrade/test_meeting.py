@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from tests.daemon.harness import COMMAND, Cluster, until
+from tests.daemon.harness import COMMAND, Cluster
 from tests.net.lab import PATIENCE_S, served_once, whole
+from tests.polling import until
 from tests.trouble.cable import Cable
 from tests.upgrade.release import Release
 

@@ -5,7 +5,8 @@ from __future__ import annotations
 
 import pytest
 
-from tests.daemon.harness import Cluster, Daemon, agree, until
+from tests.daemon.harness import Cluster, Daemon, agree
+from tests.polling import until
 from tests.upgrade.release import Release
 
 pytestmark = pytest.mark.timeout(600)

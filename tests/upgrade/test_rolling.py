@@ -7,8 +7,9 @@ from collections.abc import Sequence
 
 import pytest
 
-from tests.daemon.harness import COMMAND, Cluster, Daemon, until
+from tests.daemon.harness import COMMAND, Cluster, Daemon
 from tests.net.lab import PATIENCE_S, served_once, whole
+from tests.polling import until
 from tests.upgrade.release import Release
 from tests.upgrade.traffic import Traffic
 

@@ -13,9 +13,10 @@ from collections.abc import Generator, Iterator, Sequence
 from contextlib import ExitStack, closing, contextmanager
 from typing import Any, Final
 
-from tests.daemon.harness import Daemon, plate_numbers, until
+from tests.daemon.harness import Daemon, plate_numbers
 from tests.net.lab import PATIENCE_S
 from tests.net.meanwhile import CAR_S, Caller, Workers
+from tests.polling import until
 
 PARKED_MAX: Final = 10
 """So many cars of a lane stay inside: with one more the oldest leaves."""

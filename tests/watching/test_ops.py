@@ -12,7 +12,8 @@ from typing import Any
 import pytest
 from prometheus_client.parser import text_string_to_metric_families
 
-from tests.daemon.harness import COMMAND, Cluster, Daemon, agree, until
+from tests.daemon.harness import COMMAND, Cluster, Daemon, agree
+from tests.polling import until
 
 PATIENCE_S = 10.0
 

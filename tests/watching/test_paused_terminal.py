@@ -5,7 +5,8 @@ from __future__ import annotations
 import os
 import subprocess
 
-from tests.daemon.harness import COMMAND, Cluster, Daemon, until
+from tests.daemon.harness import COMMAND, Cluster, Daemon
+from tests.polling import until
 
 PAUSE = b"\x13"
 """Ctrl-S."""

@@ -4,24 +4,14 @@ from __future__ import annotations
 
 import json
 import ssl
-import time
 import urllib.request
-from collections.abc import Callable
 from typing import Any, Final
 
 ANSWER_S: Final = 30.0
 
-LOOK_S: Final = 0.5
+POLL_S: Final = 0.5
 
 Object = dict[str, Any]
-
-
-def wait_until(condition: Callable[[], object], what: str, timeout_s: float) -> None:
-    """Look twice a second; AssertionError when it does not hold in time."""
-    deadline_s = time.monotonic() + timeout_s
-    while not condition():
-        assert time.monotonic() < deadline_s, f"not within {timeout_s:.0f} s: {what}"
-        time.sleep(LOOK_S)
 
 
 class Api:

@@ -21,8 +21,9 @@ from pathlib import Path
 from typing import Final
 
 from tests.deploy.kubernetes import programs
-from tests.deploy.kubernetes.api import Api, wait_until
+from tests.deploy.kubernetes.api import POLL_S, Api
 from tests.deploy.kubernetes.image import IMAGE, PAUSE
+from tests.polling import until
 
 HERE: Final = "10.250.0.1"
 NODES: Final = ("minikube", "minikube-m02")
@@ -199,7 +200,7 @@ class Cluster:
             assert status is None, f"{name} ended with {status}: {self.log(name)}"
             return is_ready()
 
-        wait_until(look, f"{name} is ready", START_S)
+        until(look, f"{name} is ready", START_S, pause_s_max=POLL_S)
 
     def log(self, name: str) -> str:
         """The end of what a program wrote."""

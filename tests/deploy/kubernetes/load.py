@@ -15,7 +15,8 @@ from pathlib import Path
 from typing import Any, Final
 
 from parkingd.adapters.client import ControlClient, Trouble
-from tests.deploy.kubernetes.api import wait_until
+from tests.deploy.kubernetes.api import POLL_S
+from tests.polling import until
 
 GATES: Final = (1, 2, 3, 4)
 PAUSE_S: Final = 0.3
@@ -143,7 +144,7 @@ def wait_for_one_record(names: list[str], inside: set[str]) -> None:
         return len(roots) == 1
 
     try:
-        wait_until(is_one, "one record with every car", SETTLE_S)
+        until(is_one, "one record with every car", SETTLE_S, pause_s_max=POLL_S)
     except AssertionError as error:
         raise AssertionError(f"{error}: {seen}") from None
 

@@ -15,12 +15,13 @@ from typing import Any, Final
 import yaml
 
 from tests.deploy.kubernetes import programs
-from tests.deploy.kubernetes.api import wait_until
+from tests.deploy.kubernetes.api import POLL_S
 from tests.deploy.kubernetes.cluster import NODES, Cluster
 from tests.deploy.kubernetes.load import Load, pods, wait_for_one_record
 from tests.deploy.kubernetes.manual import Manual
 from tests.deploy.kubernetes.volumes import VOLUMES
 from tests.deploy.rendering import CHART
+from tests.polling import until
 
 STATEFULSET: Final = "/apis/apps/v1/namespaces/parking/statefulsets/parkingd"
 CLAIMS: Final = "/api/v1/namespaces/parking/persistentvolumeclaims"
@@ -101,7 +102,7 @@ class Procedures:
 
     def _holds(self, nodes: int, inside: set[str]) -> None:
         names = [f"parkingd-{number}" for number in range(nodes)]
-        wait_until(lambda: sorted(pods()) == names, f"only {names} run", READY_S)
+        until(lambda: sorted(pods()) == names, f"only {names} run", READY_S, pause_s_max=POLL_S)
         wait_for_one_record(names, inside)
         print(f"   {nodes} nodes hold one record with all {len(inside)} cars", flush=True)
 
@@ -138,7 +139,7 @@ class Procedures:
         self._load.go_on()
         self._manual.follow("Scale", 0, ("count: 5", "count: 3"))
         self._load.rest()
-        wait_until(lambda: len(pods()) == 3, "two pods have left", READY_S)
+        until(lambda: len(pods()) == 3, "two pods have left", READY_S, pause_s_max=POLL_S)
         self._manual.follow("Scale", 2)
         self._holds(3, self._load.inside)
         assert self._claims() == {f"data-parkingd-{number}" for number in range(3)}
@@ -189,7 +190,7 @@ class Procedures:
 
     def _take_away(self) -> None:
         self._manual.follow("Take it all away and keep the cars")
-        wait_until(lambda: not pods(), "all pods are gone", READY_S)
+        until(lambda: not pods(), "all pods are gone", READY_S, pause_s_max=POLL_S)
         self._manual.type(f"kubectl apply -k {OVERLAY}")
         self._holds(3, self._load.inside | {"ABC123"})
 
@@ -197,7 +198,12 @@ class Procedures:
         """Every volume goes with the namespace, and a list of the cars is what is left."""
         self._manual.follow("Back up and restore", 1)
         self._manual.type("kubectl delete namespace parking")
-        wait_until(lambda: not self._cluster.api.items(VOLUMES), "all volumes are gone", READY_S)
+        until(
+            lambda: not self._cluster.api.items(VOLUMES),
+            "all volumes are gone",
+            READY_S,
+            pause_s_max=POLL_S,
+        )
         self._manual.follow(MINIKUBE)
         self._holds(3, set())
         self._manual.follow("Back up and restore", 2)
@@ -216,7 +222,7 @@ class Procedures:
     def _helm(self, version: str) -> None:
         self._manual.use(programs.FOLDER / version)
         print(f"   {self._manual.type('helm version --short').strip()}", flush=True)
-        wait_until(lambda: not pods(), "all pods are gone", READY_S)
+        until(lambda: not pods(), "all pods are gone", READY_S, pause_s_max=POLL_S)
         assert_said(self._manual.follow(HELM), "hold the same record")
         self._holds(3, self._load.inside | {"ABC123"})
         self._under_load(lambda: self._manual.follow("Scale", 1), nodes=5)

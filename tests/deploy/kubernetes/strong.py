@@ -5,7 +5,7 @@ from __future__ import annotations
 import shutil
 from pathlib import Path
 
-from tests.deploy.kubernetes.api import wait_until
+from tests.deploy.kubernetes.api import POLL_S
 from tests.deploy.kubernetes.cluster import Cluster
 from tests.deploy.kubernetes.load import ask
 from tests.deploy.kubernetes.procedures import (
@@ -17,6 +17,7 @@ from tests.deploy.kubernetes.procedures import (
     Procedures,
     assert_said,
 )
+from tests.polling import until
 
 APPLY = (f"kubectl apply -k {OVERLAY}", "kubectl -n parking rollout status statefulset/parkingd")
 MEMBER = "parkingd-etcd-1"
@@ -49,7 +50,7 @@ class StrongProcedures(Procedures):
         self._load.go_on()
         shutil.rmtree(self._volumes / "parking" / f"data-{MEMBER}" / "member")
         self._manual.type(f"kubectl -n parking delete pod {MEMBER}")
-        wait_until(self._is_refused, f"{MEMBER} is refused", READY_S)
+        until(self._is_refused, f"{MEMBER} is refused", READY_S, pause_s_max=POLL_S)
         self._manual.follow(MAJORITY, 1)
         self._is_whole()
 

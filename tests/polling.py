@@ -1,0 +1,55 @@
+"""Polling with a deadline: the one way in which a test waits for a process, a thread or a task."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Callable, Iterator
+from typing import Final, TypeAlias, TypeVar
+
+ValueT = TypeVar("ValueT")
+Description: TypeAlias = str | Callable[[], str]
+"""What is awaited. A function is called at the deadline, so it can show the last state."""
+
+TIMEOUT_S: Final = 20.0
+"""More than ten times what a usual wait takes on an idle machine."""
+FIRST_PAUSE_S: Final = 0.002
+
+
+def until(
+    condition: Callable[[], ValueT],
+    what: Description = "the condition holds",
+    timeout_s: float = TIMEOUT_S,
+    *,
+    pause_s_max: float = 0.05,
+) -> ValueT:
+    """The first true value of ``condition``. Raises AssertionError at the deadline."""
+    pauses = _pauses(what, timeout_s, time.monotonic() + timeout_s, pause_s_max)
+    while not (value := condition()):
+        time.sleep(next(pauses))
+    return value
+
+
+async def until_async(
+    condition: Callable[[], ValueT],
+    what: Description = "the condition holds",
+    timeout_s: float = TIMEOUT_S,
+    *,
+    pause_s_max: float = 0.005,
+) -> ValueT:
+    """`until` for a coroutine: the event loop runs during the pauses."""
+    pauses = _pauses(what, timeout_s, time.monotonic() + timeout_s, pause_s_max)
+    while not (value := condition()):
+        await asyncio.sleep(next(pauses))
+    return value
+
+
+def _pauses(
+    what: Description, timeout_s: float, deadline_s: float, pause_s_max: float
+) -> Iterator[float]:
+    """Exponential backoff until the deadline."""
+    pause_s = FIRST_PAUSE_S
+    while time.monotonic() < deadline_s:
+        yield pause_s
+        pause_s = min(2 * pause_s, pause_s_max)
+    raise AssertionError(f"not within {timeout_s:g} s: {what() if callable(what) else what}")
