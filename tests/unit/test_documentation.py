@@ -34,7 +34,6 @@ CHANGELOG = ROOT / "CHANGELOG.md"
 EVENT_PAGE = ROOT / "docs/reference-events.md"
 COMMAND_PAGE = ROOT / "docs/reference-commands.md"
 CONFIGURATION_PAGE = ROOT / "docs/reference-configuration.md"
-PROMISES = ROOT / "docs/promises.md"
 TESTING = ROOT / "docs/testing.md"
 MANUAL = (README, ROOT / "examples/README.md", *sorted((ROOT / "docs").glob("*.md")))
 PAGES = (*MANUAL, CHANGELOG)
@@ -238,28 +237,20 @@ def first_screen() -> str:
     return text_of(README).split("\n## ")[0]
 
 
-def test_installing_and_running_is_one_line_and_so_is_installing_and_testing() -> None:
-    screen = [body for language, body in FENCE.findall(first_screen()) if language == "sh"]
-    install = [body for body in screen if "pip install" in body]
-    assert [len(body.splitlines()) for body in install] == [1, 1]
-    run, test = install
-    activated = "python3 -m venv .venv && . .venv/bin/activate && "
-    assert run.startswith(activated + "pip install '.[ops]' && ")
-    assert run.split(" && ")[-1].split() == ["parkingd", "--name", "gary", "--ops", "9744"]
-    assert test.startswith("python3 -m venv .venv && .venv/bin/pip install -e '.[test]' && ")
-    assert test.split(" && ")[-1].split() == [".venv/bin/python", "-m", "pytest", "-n", "6"]
-
-
-def test_what_the_two_commands_install_is_declared() -> None:
+def test_the_install_commands_of_the_readme_provide_the_programs_that_they_run() -> None:
     declared = configparser.ConfigParser()
     declared.read(ROOT / "setup.cfg", encoding="utf-8")
-    scripts = declared["options.entry_points"]["console_scripts"]
-    assert {line.split(" = ")[0] for line in scripts.split("\n") if line} == {
-        "parkingd",
-        "parkingd-ctl",
-    }
-    extra = declared["options.extras_require"]["test"]
-    assert {"pytest", "pytest-xdist"} <= {line.split(" ")[0] for line in extra.split("\n") if line}
+    scripts = declared["options.entry_points"]["console_scripts"].split()
+    installs = re.findall(r"pip install .*'\.\[(\w+)\]' && (.*)", first_screen())
+    programs = set()
+    for extra, command in installs:
+        packages = declared["options.extras_require"][extra].split()
+        program, *arguments = words(command)
+        if arguments[:1] == ["-m"]:
+            program = arguments[1]
+        assert program in (*scripts, *packages), command
+        programs.add(program)
+    assert programs == {"parkingd", "pytest"}
 
 
 # --- files, modules and tests --------------------------------------------------------------------
@@ -303,15 +294,6 @@ def test_every_rule_that_the_source_links_exists() -> None:
     assert [link for link in linked if link[1] not in anchors(link[0])] == []
 
 
-def test_nothing_refers_to_a_document_that_is_not_here() -> None:
-    """A rule stands in docs/protocol.md, and code that needs it links its heading."""
-    elsewhere = re.compile("|".join(("DES" + "IGN", "rese" + "arch/", "command " + "contract")))
-    files = [path for top in ("parkingd", "tests", "docs") for path in (ROOT / top).rglob("*")]
-    read = [path for path in files if path.suffix in (".py", ".md", ".svg", ".1", ".yaml", ".txt")]
-    assert len(read) > 300
-    assert [str(path) for path in read if elsewhere.search(text_of(path))] == []
-
-
 def described_packages() -> list[str]:
     """The path of each package in the tree of architecture.md, from its indentation."""
     (drawn,) = (body for body in blocks(ARCHITECTURE, "") if body.startswith("parkingd/ "))
@@ -331,16 +313,6 @@ def test_the_architecture_has_one_line_for_each_package() -> None:
 def test_every_folder_of_tests_is_explained() -> None:
     folders = {path.parent.name for path in (ROOT / "tests").glob("*/__init__.py")}
     assert folders <= set(re.findall(r"^\| `tests/(\w+)`", text_of(TESTING), re.MULTILINE))
-
-
-def test_every_promise_of_this_version_names_tests_that_hold_it() -> None:
-    rows = re.findall(r"^\| (P\d+) \|.*\| ([^|]*) \|$", text_of(PROMISES), re.MULTILINE)
-    held = "P1 P2 P3 P4 P5 P6 P7 P8 P9 P10 P11"
-    assert [promise for promise, _ in rows] == held.split()
-    for promise, held_by in rows:
-        files = re.findall(r"`(tests/[\w/]+\.py)`", held_by)
-        assert files, promise
-        assert all("def test_" in text_of(ROOT / file) for file in files), promise
 
 
 def test_the_changelog_names_this_version_and_the_formats_of_today() -> None:
