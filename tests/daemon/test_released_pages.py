@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import json
 import re
+import socket
 from pathlib import Path
 from typing import Any, Final
 
@@ -39,6 +40,9 @@ def test_every_page_metric_and_variable_of_the_release_is_there(cluster: Cluster
         daemon.wait_for("members=2", "synced", "gates=4")
     for line in RELEASED["asked"]:
         gary.ctl(*line.split())
+    # The metric of refused messages has a sample only after a refusal.
+    with socket.create_connection(("127.0.0.1", gary.port)) as stranger:
+        stranger.sendall(b"this is not ZMTP\n" * 8)
     served = {(name, tuple(labels)) for name, labels in pages.pop("/metrics")["content"]}
     until(lambda: served <= metrics(gary), f"all of {sorted(served - metrics(gary))} are there")
     for path, page in pages.items():
