@@ -32,6 +32,7 @@ from parkingd.adapters.invitation import ADDRESSES_MAX, Invitation
 from parkingd.adapters.keys import derive_keys, guess_warnings
 from parkingd.adapters.ops.extra import require_extra
 from parkingd.adapters.ops.scrape import DaemonView
+from parkingd.adapters.request_errors import fail_request
 from parkingd.adapters.rundir import ControlLock
 from parkingd.adapters.sdnotify import ServiceManager
 from parkingd.adapters.storage.current_store import PATIENCE_S, CurrentStore
@@ -63,7 +64,7 @@ from parkingd.execution import MANAGER_HANDLE, OWN_HANDLE, EffectExecutor, Show
 from parkingd.protocol.api.commands import Command, Leave, ReadStatus, Track
 from parkingd.protocol.api.outcomes import TOO_LATE
 from parkingd.protocol.base.members import MemberState
-from parkingd.protocol.effects import StoredState
+from parkingd.protocol.effects import Reply, StoredState
 from parkingd.protocol.facts import (
     ConnectionFailed,
     DescriptorsScarce,
@@ -511,7 +512,11 @@ class Daemon:
     def _submit_tracks(self) -> None:
         if self._tracks:
             tracks, self._tracks = self._tracks, []
-            self._node.submit_tracks(tracks, read_now())
+            head = self._node.applied_seq
+            try:
+                self._node.submit_tracks(tracks, read_now())
+            except Exception as error:  # noqa: BLE001 - see `_fail_requests`
+                self._fail_requests([handle for handle, _, _ in tracks], head, error)
 
     def _add_counters(self) -> None:
         """Add the counters of the sockets to those of the node, so that the status shows both."""
@@ -528,7 +533,24 @@ class Daemon:
             self._add_counters()
         elif isinstance(command, Leave):
             self._manager.stopping()
-        self._node.submit(handle, command, until_ms, now)
+        head = self._node.applied_seq
+        try:
+            self._node.submit(handle, command, until_ms, now)
+        except Exception as error:  # noqa: BLE001 - see `_fail_requests`
+            self._fail_requests([handle], head, error)
+
+    def _fail_requests(self, handles: list[int], head: int, error: Exception) -> None:
+        """The node has raised an exception while it served these requests; ``head`` was its
+        `applied_seq` before.
+
+        If the node had begun to apply an event, its state in memory may be half changed and must
+        not be replicated. Only then does the daemon end; its next start loads the state from disk.
+        """
+        if self._node.applied_seq != head or OWN_HANDLE in handles:
+            self._ending.finish(error)
+            return
+        failure = fail_request("node", error)
+        self._executor.reply([Reply(handle, failure) for handle in handles])
 
     # --- effects -------------------------------------------------------------------------
 

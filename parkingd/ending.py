@@ -3,8 +3,9 @@
 The first signal asks the node to leave, and a second signal ends the daemon at once. Before any
 other node can know of this one, there is nothing to leave, and the first signal ends the daemon.
 
-An exception in a callback, a task or a thread is a bug: it stops the loop and ends the process
-with its traceback reported by the command, because half a daemon is worse than none.
+An exception that leaves a callback, a task or a thread is a bug. It stops the loop and ends the
+process with a crash report, because a daemon that works in part is worse than one that restarts.
+An exception while one request is served does not get here: see `adapters.request_errors`.
 """
 
 from __future__ import annotations

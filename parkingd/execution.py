@@ -93,7 +93,7 @@ class EffectExecutor:
                 case _:
                     assert_never(outgoing)
         if effects.replies:
-            self._reply(effects.replies)
+            self.reply(effects.replies)
         self._tell(effects)
         if effects.consult is not None:
             assert self._engine is not None, "only a node in the mode `strong` asks a majority"
@@ -116,8 +116,8 @@ class EffectExecutor:
         if batch.journal_before is not None:
             self._journal.forget(batch.journal_before)
 
-    def _reply(self, replies: Sequence[Reply]) -> None:
-        """The handles of the control socket's clients are above 0."""
+    def reply(self, replies: Sequence[Reply]) -> None:
+        """Pass each reply to the part that asked. The control socket has the handles above 0."""
         of_clients = [reply for reply in replies if reply.handle > 0]
         self._control.reply_all(of_clients)
         for reply in replies if len(of_clients) < len(replies) else ():

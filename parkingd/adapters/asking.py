@@ -16,7 +16,7 @@ from parkingd.adapters.client import CODE_DAEMON_STOPPED, CODE_TIMED_OUT
 from parkingd.errors import UsageError
 
 STORAGE_FAILED: Final = "storage_failed"
-SAID: Final = frozenset({STORAGE_FAILED, "no_majority"})
+SAID: Final = frozenset({STORAGE_FAILED, "no_majority", "internal_error"})
 """With one of these codes the daemon has said itself that the outcome is not known."""
 UNCERTAIN: Final = frozenset({CODE_TIMED_OUT, CODE_DAEMON_STOPPED, *SAID})
 """After one of these codes no program can know whether its request was recorded."""

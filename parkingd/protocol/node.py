@@ -165,6 +165,12 @@ class Node:
         return self._shared.replica.own_seq
 
     @property
+    def applied_seq(self) -> int:
+        """The last own event that the node has begun to apply. It is greater than `own_seq` only
+        if an exception has interrupted that."""
+        return self.state.context.highest(self.replica_id)
+
+    @property
     def durable_seq(self) -> int:
         """Own head on disk."""
         return self._shared.replica.durable_seq

@@ -33,6 +33,7 @@ STATUS_OF_CODE: Final = {
     "old_member": 409,
     "still_inside": 409,
     "request_reused": 422,
+    "internal_error": 500,
     "daemon_stopped": 503,
     "draining": 503,
     "engine_full": 503,

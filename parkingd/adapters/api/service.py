@@ -29,7 +29,7 @@ from parkingd.adapters.api.verbs import EVENTS, VERBS, Verb
 from parkingd.adapters.client import Trouble
 from parkingd.adapters.discovery.addresses import is_loopback
 from parkingd.adapters.documents.document_values import Document
-from parkingd.adapters.ops.http import METHODS, HttpServer, Request, Response, Room
+from parkingd.adapters.ops.http import CLOSE, METHODS, HttpServer, Request, Response, Room
 from parkingd.errors import ConfigError, UsageError
 from parkingd.protocol.wire.messages import Address
 
@@ -69,7 +69,7 @@ class ApiService:
         ended: Callable[[asyncio.Task[None]], None],
         cameras: Iterable[Camera] = (),
     ) -> None:
-        """``control``: the path of the daemon's control socket. ``ended`` hears of every task."""
+        """``control``: the path of the daemon's control socket. ``ended``: see `HttpServer`."""
         self._node = node
         self._is_private = tls is not None or is_loopback(address.host)
         self._leaving: set[asyncio.Task[Any]] = set()
@@ -85,6 +85,9 @@ class ApiService:
             clients_max=CLIENTS_MAX,
             room=self._room,
             tls=tls,
+            failed=lambda why: self._answers.refusal(
+                Trouble(why.code, why.reason, why.hint), (CLOSE,)
+            ),
         )
         self._threads = ThreadPoolExecutor(CLIENTS_MAX, "api")
         self._following = ThreadPoolExecutor(CLIENTS_MAX, "api events")

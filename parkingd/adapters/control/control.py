@@ -41,10 +41,13 @@ from parkingd.adapters.control.control_wire import (
 from parkingd.adapters.control.lateness import LOOK_MS, Lateness, asked_ms
 from parkingd.adapters.control.listener import Client, Listener
 from parkingd.adapters.documents.documents import to_wire
+from parkingd.adapters.request_errors import fail_request
 from parkingd.errors import ConfigError, UsageError, WireError
 from parkingd.protocol.api.command_parsing import DIRECT_VERBS, Direct, parse_command, parse_direct
 from parkingd.protocol.api.commands import Command
 from parkingd.protocol.api.outcomes import TOO_LATE, ErrorCode, Failure, Outcome
+
+ENTRANCE: Final = "control socket"
 
 IN_FLIGHT_MAX: Final = 1_024
 """Requests that wait for an answer, over all clients."""
@@ -149,7 +152,11 @@ class ControlServer:
         together: dict[Client, list[_Page]] = {}
         for handle, outcome, last in answers:
             if (request := self._asked(handle, last)) is not None:
-                kind, body = to_wire(outcome)
+                try:
+                    kind, body = to_wire(outcome)
+                except Exception as error:  # noqa: BLE001 - see `request_errors`
+                    (kind, body), last = to_wire(fail_request(ENTRANCE, error)), True
+                    self._in_flight.pop(handle, None)
                 together.setdefault(request[0], []).append((request, kind, body, last))
         for client, pages in together.items():
             self._answer(client, pages)
@@ -173,14 +180,14 @@ class ControlServer:
         client that has not taken its last ones."""
         together: list[_Page] = []
         frames: list[bytes] = []
-        size, node, at_ms = 0, self._node, wall_ms()
+        size, at_ms = 0, wall_ms()
         for page in pages:
             (_, id_, _), kind, body, last = page
             if client in self._queues or not last:
                 self._enqueue(page, None)
                 self._plan_pump()
                 continue
-            frame = encode_reply((id_, True, kind, node, at_ms, body))
+            frame = self._encode(id_, kind, body, at_ms)
             together.append(page)
             frames.append(frame)
             size += len(frame)
@@ -277,6 +284,8 @@ class ControlServer:
                 self._on_command(self._admit((client, id_, until_ms)), command, until_ms)
         except UsageError as error:
             self._refuse(client, id_, Failure(ErrorCode.USAGE, str(error), error.hint))
+        except Exception as error:  # noqa: BLE001 - see `request_errors`
+            self._refuse(client, id_, fail_request(ENTRANCE, error))
 
     def _admit(self, request: _InFlight) -> int:
         handle = next(self._handles)
@@ -287,11 +296,17 @@ class ControlServer:
         """Answer without a handle. Never queued: a flood of nonsense must not make pages wait."""
         self.counters[failure.code] += 1
         kind, body = to_wire(failure)
-        if not self._send(client, self._encode(id_, kind, body)):
+        if not self._send(client, self._encode(id_, kind, body, wall_ms())):
             self.counters["unread"] += 1
 
-    def _encode(self, id_: int, kind: str, body: dict[str, Any], last: bool = True) -> bytes:
-        return encode_reply((id_, last, kind, self._node, wall_ms(), body))
+    def _encode(
+        self, id_: int, kind: str, body: dict[str, Any], at_ms: int, last: bool = True
+    ) -> bytes:
+        try:
+            return encode_reply((id_, last, kind, self._node, at_ms, body))
+        except Exception as error:  # noqa: BLE001 - see `request_errors`
+            kind, body = to_wire(fail_request(ENTRANCE, error))
+            return encode_reply((id_, True, kind, self._node, at_ms, body))
 
     def _send(self, client: Client, *frames: bytes) -> bool:
         """Send these frames as one message. False when the socket has no room for this client; a
@@ -334,7 +349,7 @@ class ControlServer:
         """True if the client took its first page and has more."""
         if queue.frame is None:
             (_, id_, _), kind, body, last = queue.pages[0]
-            queue.frame = self._encode(id_, kind, body, last)
+            queue.frame = self._encode(id_, kind, body, wall_ms(), last)
         if not self._send(client, queue.frame) or client not in self._queues:
             return False
         queue.frame = None

@@ -14,7 +14,8 @@ A server takes bodies of requests, and other methods than GET and HEAD, only if 
 
 Invariants: nothing that a client sends raises here or grows memory without a bound; a client that
 is slow to ask or to read is let go. Having no descriptor left for one more connection is waited
-out; any exception that leaves a task is a bug.
+out. An unexpected exception while a client is served costs that client its request (status 500) and
+its connection; only a failure of the listener ends the server.
 
 Source: RFC 9112.
 """
@@ -37,7 +38,9 @@ from typing import Final
 
 import h11
 
+from parkingd.adapters.request_errors import fail_request
 from parkingd.errors import ConfigError
+from parkingd.protocol.api.outcomes import Failure
 from parkingd.protocol.wire.messages import Address
 
 CLIENTS_MAX: Final = 16
@@ -140,8 +143,10 @@ class HttpServer:
         clients_max: int = CLIENTS_MAX,
         room: Callable[[Request], Room] | None = None,
         tls: ssl.SSLContext | None = None,
+        failed: Callable[[Failure], Response] = lambda failure: _refusal(500, failure.reason),
     ) -> None:
-        """``ended`` is told of every task that has ended, with its exception if it had a bug.
+        """``ended`` is called when the task that accepts connections ends. ``failed`` makes the
+        response to a request that raised an exception.
         ``flag``: what asked for this server, for error messages. ``room``: how large a body may be,
         from the head of its request; None: no request may have one, and only GET and HEAD are
         answered."""
@@ -149,6 +154,8 @@ class HttpServer:
         self._clients_max = clients_max
         self._room = room
         self._tls = tls
+        self._flag = flag
+        self._failed = failed
         self._answer = answer
         self._ended = ended
         self._clients: dict[asyncio.Task[None], float] = {}
@@ -204,7 +211,8 @@ class HttpServer:
     def _client_ended(self, connection: socket.socket, client: asyncio.Task[None]) -> None:
         connection.close()
         self._clients.pop(client, None)
-        self._ended(client)
+        if not client.cancelled() and isinstance(error := client.exception(), Exception):
+            fail_request(self._flag, error)  # A part of the response may have been sent.
 
     def _is_busy(self) -> None:
         """The client of the running task has asked something, or has taken its answer."""
@@ -231,18 +239,21 @@ class HttpServer:
         wire = h11.Connection(h11.SERVER, max_incomplete_event_size=HEAD_BYTES_MAX)
         wait_s = HEAD_S
         while True:
+            request = None
             try:
-                request = await _next_request(wire, reader, wait_s)
-                if request is not None and request.has_body and self._room is not None:
+                if (request := await _next_request(wire, reader, wait_s)) is None:
+                    return
+                if request.has_body and self._room is not None:
                     request = await _with_body(wire, request, reader, writer, self._room(request))
+                self._is_busy()
+                response = await self._respond(request)
             except h11.RemoteProtocolError as error:
-                refusal = _refusal(error.error_status_hint, _QUOTED.sub("", str(error)))
-                await _write(wire, writer, refusal, is_head=False)
-                return
-            if request is None:
-                return
-            self._is_busy()
-            response, is_head = await self._respond(request), request.method == "HEAD"
+                response = _refusal(error.error_status_hint, _QUOTED.sub("", str(error)))
+            except Exception as error:
+                if writer.is_closing():
+                    raise OSError("the client has closed the connection") from error
+                response = self._failed(fail_request(self._flag, error))
+            is_head = request is not None and request.method == "HEAD"
             await _write(wire, writer, response, is_head=is_head)
             if response.stream is not None and not is_head:
                 await self._stream(wire, writer, response.stream)

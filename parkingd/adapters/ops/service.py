@@ -66,7 +66,7 @@ class OpsService:
         ended: Callable[[asyncio.Task[None]], None],
     ) -> None:
         """``submit(handle, command, deadline_ms)`` asks the node, and ``journal(handle,
-        question, answers)`` the journal; ``ended`` hears of every task."""
+        question, answers)`` the journal; ``ended``: see `HttpServer`."""
         self.node = name
         self.tally = Tally()
         self.daemon = daemon

@@ -27,6 +27,7 @@ from itertools import islice
 from typing import Final, Protocol
 
 from parkingd.adapters.documents.document_values import Document, dot_document, rfc3339
+from parkingd.adapters.request_errors import fail_request
 from parkingd.adapters.storage.journal_table import LineQuery, LineSlice
 from parkingd.core.ids import replica_hex
 from parkingd.core.plates import may_be_one
@@ -269,9 +270,14 @@ class JournalReader:
 
     def _answer(self, reader: _Reader, next_: int | None = None) -> None:
         self._drop(reader)
+        try:
+            items = [line_document(line) for line in reader.found]
+        except Exception as error:  # noqa: BLE001 - see `request_errors`
+            reader.answers.reply(reader.handle, fail_request("journal", error))
+            return
         moved = [[line.seq, by_ms] for line in reader.found if (by_ms := _moved_ms(line))]
         body = {
-            "items": [line_document(line) for line in reader.found],
+            "items": items,
             "next": reader.position if next_ is None else next_,
             "missed": reader.missed or 0,
             "last": self._last,

@@ -31,6 +31,7 @@ from pathlib import Path
 from queue import Empty, SimpleQueue
 from typing import Final, TypeAlias, assert_never
 
+from parkingd.adapters.request_errors import fail_request
 from parkingd.adapters.storage.counts_table import Counts
 from parkingd.adapters.storage.data_dir import (
     DataDir,
@@ -362,10 +363,8 @@ class SqliteStore:
     def _read(self, query: LineQuery) -> LineSlice | StorageError:
         try:
             return self._database.read_lines(query)
-        except _MISUSE:
-            raise
-        except sqlite3.Error as error:
-            return StorageError(f"cannot read the journal: {error}")
+        except Exception as error:  # noqa: BLE001 - see `request_errors`
+            return _failed_query("read the journal", error)
 
     def _count(self, job: _Count) -> None:
         """Answer with the counts when all lines have been counted; until then let others go
@@ -376,11 +375,9 @@ class SqliteStore:
                 self._jobs.append(job)
                 return
             found = self._database.read_counts(job.since_ms)
-        except _MISUSE:
-            raise
-        except sqlite3.Error as error:
+        except Exception as error:  # noqa: BLE001 - see `request_errors`
             self._database.roll_back()
-            found = StorageError(f"cannot count the cars: {error}")
+            found = _failed_query("count the cars", error)
         job.on_done(found)
 
     def _forget(self, before_ms: int) -> None:
@@ -425,6 +422,14 @@ class SqliteStore:
         if self._ended:
             raise StorageError("the daemon stopped before the backup was made")
         self._pace.begin()
+
+
+def _failed_query(what: str, error: Exception) -> StorageError:
+    """The error for a client whose query of the database has raised this exception."""
+    if isinstance(error, sqlite3.Error) and not isinstance(error, _MISUSE):
+        return StorageError(f"cannot {what}: {error}")
+    failure = fail_request("database", error)
+    return StorageError(failure.reason, failure.hint)
 
 
 class EphemeralStore:

@@ -430,6 +430,7 @@ class ErrorCode:
     NO_MAJORITY = "no_majority"
     ENGINE_FULL = "engine_full"
     ENGINE_LOST = "engine_lost"
+    INTERNAL_ERROR = "internal_error"
 
 
 @dataclass(frozen=True, slots=True)

@@ -1,0 +1,102 @@
+"""An exception while one request is served fails that request, and the node goes on."""
+
+from __future__ import annotations
+
+import socket
+
+import pytest
+
+from tests.daemon.harness import COMMAND, PATIENCE_S
+from tests.daemon.test_api import Api, address, tokens
+from tests.watching.test_ops import get
+
+BROKEN_ONCE = """
+import importlib, sys
+from parkingd.cli.parkingd import main
+module, _, path = "{target}".partition(":")
+owner = importlib.import_module(module)
+*classes, name = path.split(".")
+for each in classes:
+    owner = getattr(owner, each)
+real = getattr(owner, name)
+def broken(*values, **keywords):
+    if "{trigger}" not in repr([getattr(value, "target", value) for value in values]):
+        return real(*values, **keywords)
+    setattr(owner, name, real)
+    raise KeyError("SECRET1")
+setattr(owner, name, broken)
+sys.exit(main(sys.argv[1:]))
+"""
+"""A daemon in which the first call of ``target`` with ``trigger`` in its arguments raises."""
+
+
+def start_broken(cluster, target, trigger=""):
+    program = (COMMAND[0], "-c", BROKEN_ONCE.format(target=target, trigger=trigger))
+    flags = ("--ops", 0, "--api", 0, "--api-tokens", tokens(cluster))
+    return cluster.start("gary", *flags, command=program)
+
+
+def assert_logged_once_and_serving(daemon):
+    (line,) = daemon.told("request_failed")
+    assert line["exception"] == "KeyError"
+    assert "SECRET1" not in daemon.said()
+    assert Api(daemon).ask("POST", "/v1/enter", {"plate": "B2", "gate": 1})[0] == 200
+
+
+@pytest.mark.parametrize("length", [5, 20_000], ids=["body is missing", "body is too large"])
+def test_a_head_request_with_a_bad_body_is_refused_without_a_body(cluster, length):
+    gary = cluster.start("gary", "--api", 0, "--api-tokens", tokens(cluster))
+    head = f"HEAD /v1/lot HTTP/1.1\r\nHost: lane\r\nContent-Length: {length}\r\n\r\n".encode()
+    with socket.create_connection(address(gary), PATIENCE_S) as client:
+        client.sendall(head + b"x" * (length - 5))
+        client.shutdown(socket.SHUT_WR)
+        response = client.makefile("rb").read()
+    assert response.startswith(b"HTTP/1.1 400" if length == 5 else b"HTTP/1.1 413")
+    assert response.endswith(b"\r\n\r\n")
+    assert Api(gary).ask("GET", "/v1/lot")[0] == 200
+    assert gary.events("request_failed") == []
+
+
+@pytest.mark.parametrize(
+    ("target", "trigger"),
+    [
+        ("parkingd.adapters.api.service:ApiService._room", "track"),
+        ("parkingd.adapters.api.answers:Answers.ask", "track"),
+        ("parkingd.adapters.control.control:parse_command", "track"),
+        ("parkingd.protocol.node:Node.submit_tracks", "A1"),
+        ("parkingd.adapters.control.control:to_wire", "A1"),
+        ("parkingd.adapters.control.control:encode_reply", "A1"),
+    ],
+)
+def test_an_exception_on_the_way_of_a_request_gives_status_500(cluster, target, trigger):
+    gary = start_broken(cluster, target, trigger)
+    status, error = Api(gary).ask("POST", "/v1/track", {"plate": "A1", "gate": 1})
+    assert (status, error["code"]) == (500, "internal_error")
+    assert_logged_once_and_serving(gary)
+
+
+@pytest.mark.parametrize(
+    ("target", "trigger", "words"),
+    [
+        ("parkingd.protocol.node:Node.submit", "ReadVehicles", ("vehicles",)),
+        ("parkingd.adapters.storage.journal:line_document", "", ("log",)),
+        ("parkingd.adapters.storage.database:Database.read_counts", "", ("report",)),
+    ],
+)
+def test_an_exception_in_a_query_fails_only_that_query(cluster, target, trigger, words):
+    gary = start_broken(cluster, target, trigger)
+    gary.ctl(*words)
+    assert_logged_once_and_serving(gary)
+    assert gary.ctl(*words).status == 0
+
+
+def test_an_exception_on_the_ops_port_gives_status_500(cluster):
+    gary = start_broken(cluster, "parkingd.adapters.ops.routes:Routes.answer", "/metrics")
+    assert get(gary, "/metrics").status == 500
+    assert_logged_once_and_serving(gary)
+
+
+def test_a_node_whose_state_is_half_changed_ends_instead_of_replicating_it(cluster):
+    gary = start_broken(cluster, "parkingd.core.state:LotState._take_effect", "A1")
+    gary.ctl("exit", "A1", 1, timeout_s=2)
+    assert gary.wait() == 70
