@@ -1,23 +1,24 @@
-"""The tables of the wire protocol, from the classes that travel."""
+"""The tables of the wire protocol, generated from the layouts and the limits."""
 
 from __future__ import annotations
 
-import dataclasses
 import inspect
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator, Mapping
 
-from parkingd.core import events
+from parkingd.core.events import Enter
 from parkingd.protocol import limits
-from parkingd.protocol.wire.event_arrays import _PACK, KIND_ENTER
-from parkingd.protocol.wire.message_arrays import KIND_OF
+from parkingd.protocol.wire import event_arrays, message_arrays
+
+ENTER_REQUIRED = len(Enter._fields) - len(Enter._field_defaults)
 
 
 def tables() -> str:
     """Messages, events and bounds."""
-    messages = ((kind, cls, _fields(cls)) for cls, kind in KIND_OF.items())
-    kinds = {cls: kind for cls, (kind, _) in _PACK.items()} | {events.Enter: KIND_ENTER}
-    bodies = ((kind, cls, cls._fields) for cls, kind in kinds.items())
+    messages, events = (
+        {kind: (it.cls, it.required) for kind, it in table.LAYOUTS.items()}
+        for table in (message_arrays, event_arrays)
+    )
     return "\n".join(
         [
             "## Messages",
@@ -26,7 +27,7 @@ def tables() -> str:
             "",
             "## Events",
             "",
-            *_table(bodies),
+            *_table(events | {event_arrays.KIND_ENTER: (Enter, ENTER_REQUIRED)}),
             "",
             "## Bounds",
             "",
@@ -37,29 +38,24 @@ def tables() -> str:
     )
 
 
-def _fields(cls: type) -> tuple[str, ...]:
-    if dataclasses.is_dataclass(cls):
-        return tuple(field.name for field in dataclasses.fields(cls))
-    names: tuple[str, ...] = cls._fields  # type: ignore[attr-defined]
-    return names
+def _table(kinds: Mapping[int, tuple[type, int]]) -> Iterator[str]:
+    """One row for each kind, from its class and its number of required fields."""
+    yield "| kind | name | meaning | required fields | optional fields |"
+    yield "|---|---|---|---|---|"
+    for kind, (cls, required) in sorted(kinds.items()):
+        names = [f"`{name}`" for name in inspect.signature(cls).parameters]
+        fields = f"{', '.join(names[:required])} | {', '.join(names[required:])}"
+        yield f"| {kind} | `{cls.__name__}` | {_summary(inspect.getdoc(cls) or '')} | {fields} |"
 
 
-def _table(rows: Iterable[tuple[int, type, tuple[str, ...]]]) -> Iterator[str]:
-    yield "| kind | name | says | fields |"
-    yield "|---|---|---|---|"
-    for kind, cls, fields in sorted(rows, key=lambda row: row[0]):
-        named = ", ".join(f"`{field}`" for field in fields)
-        yield f"| {kind} | `{cls.__name__}` | {_said(inspect.getdoc(cls) or '')} | {named} |"
-
-
-def _said(text: str) -> str:
+def _summary(text: str) -> str:
     """The first paragraph, on one line, as Markdown."""
     first = " ".join(text.split("\n\n")[0].split())
     return first.replace("``", "`").replace("|", "\\|")
 
 
 def _bounds() -> Iterator[str]:
-    """Every constant of `limits`, with what its file says under it."""
+    """Every constant of `limits`, with its docstring."""
     source = inspect.getsource(limits)
-    for name, said in re.findall(r'^(\w+): Final = .*\n(?:"""((?:.|\n)*?)""")?', source, re.M):
-        yield f"| `{name}` | {getattr(limits, name):,} | {_said(said)} |"
+    for name, text in re.findall(r'^(\w+): Final = .*\n(?:"""((?:.|\n)*?)""")?', source, re.M):
+        yield f"| `{name}` | {getattr(limits, name):,} | {_summary(text)} |"

@@ -18,7 +18,7 @@ from parkingd.protocol.limits import BEATS_EVERY_MAX, EPOCH_SEEN_MAX, GATES_MAX,
 from parkingd.protocol.wire import messages as msg
 from parkingd.protocol.wire.checks import INCARNATION_MAX, NONCE_MAX, TIME_MAX, WALL_MS_MAX
 from parkingd.protocol.wire.codec import pack_rows
-from parkingd.protocol.wire.event_arrays import _UNPACK, KIND_ENTER, KIND_MAX
+from parkingd.protocol.wire.event_arrays import KIND_ENTER, KIND_MAX, LAYOUTS
 
 NAME_LETTERS = string.ascii_letters + string.digits
 
@@ -173,7 +173,7 @@ bodies: dict[type, st.SearchStrategy[ev.Body]] = {
 events = st.builds(ev.Event, replicas, seqs, times, st.one_of(*bodies.values()))
 
 
-UNKNOWN_KINDS = sorted(set(range(1, KIND_MAX + 1)) - {KIND_ENTER, *_UNPACK})
+UNKNOWN_KINDS = sorted(set(range(1, KIND_MAX + 1)) - {KIND_ENTER, *LAYOUTS})
 
 
 @st.composite

@@ -20,6 +20,7 @@ from parkingd.protocol.api.commands import Correct, ReadDigest
 from parkingd.protocol.api.outcomes import Change, Digest
 from parkingd.protocol.limits import CHUNK_FRAME_BYTES_MAX
 from parkingd.protocol.wire import event_arrays
+from parkingd.protocol.wire.layout import SEQ, layout
 from parkingd.protocol.wire.messages import SnapshotChunk, SnapshotTrailer
 from tests.unit.scripted import Box, Stage
 from tests.unit.watching import warnings
@@ -42,7 +43,8 @@ def mint_later(box: Box, kind: int, *fields: object) -> Dot:
 
 def know(patch: pytest.MonkeyPatch, kind: int, body: Callable[[Any, int], Body]) -> None:
     """From here on every node that starts knows this kind of event."""
-    patch.setitem(event_arrays._UNPACK, kind, (1, body))
+    one_field = layout(Capacity, 1, delta=SEQ)
+    patch.setitem(event_arrays.LAYOUTS, kind, one_field._replace(unpack=body))
 
 
 def upgrade(box: Box) -> None:

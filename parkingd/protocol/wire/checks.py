@@ -102,11 +102,6 @@ def binary(value: object, length: int, what: str) -> bytes:
     raise malformed(what)
 
 
-def optional_binary(value: object, length: int, what: str) -> bytes | None:
-    """As `binary`, or None."""
-    return None if value is None else binary(value, length, what)
-
-
 def array(value: object, length_max: int, what: str) -> tuple[object, ...]:
     """An array of at most ``length_max`` items."""
     if type(value) is tuple and len(value) <= length_max:

@@ -37,13 +37,12 @@ from parkingd.protocol.limits import (
 from parkingd.protocol.wire import checks
 from parkingd.protocol.wire.event_arrays import event_fields, event_of
 from parkingd.protocol.wire.message_arrays import (
-    FIELDS_OF,
     KIND_DELTA,
     KIND_OF,
     KIND_PULL_REPLY,
     KIND_SNAPSHOT_CHUNK,
     KIND_SNAPSHOT_HEADER,
-    MESSAGE_OF,
+    LAYOUTS,
 )
 from parkingd.protocol.wire.messages import WIRE_VERSION, Message
 from parkingd.protocol.wire.part_arrays import (
@@ -111,7 +110,7 @@ def encode(
 ) -> bytes:
     """The frame of a message. Raises ValueError if it is over the limit of its kind."""
     kind = KIND_OF[type(message)]
-    body = FIELDS_OF[kind](message)
+    body = LAYOUTS[kind].pack(message, 0)
     frame = _pack((WIRE_VERSION, kind, cluster, name, replica, incarnation, body))
     if len(frame) > DEFLATE_FROM_BYTES and kind in _DEFLATED:
         place, inflated_max = _DEFLATED[kind]
@@ -139,11 +138,11 @@ def decode_untrusted(frame: bytes, *, cluster: str) -> Decoded:
         raise
     fields = checks.fields(envelope, _ENVELOPE_FIELDS, "envelope")
     _, kind, of_cluster, name, replica, incarnation, array = fields[:_ENVELOPE_FIELDS]
-    if of_cluster != cluster or type(kind) is not int or kind not in MESSAGE_OF:
+    if of_cluster != cluster or type(kind) is not int or kind not in LAYOUTS:
         _refuse_by_head(frame, cluster)
         raise checks.malformed("envelope")
-    count_min, message_of = MESSAGE_OF[kind]
-    body = checks.fields(array, count_min, "body")
+    layout = LAYOUTS[kind]
+    body = checks.fields(array, layout.required, "body")
     if kind in _DEFLATED:
         place, inflated_max = _DEFLATED[kind]
         deflated = body[place]
@@ -154,7 +153,7 @@ def decode_untrusted(frame: bytes, *, cluster: str) -> Decoded:
         checks.name(name),
         checks.replica_id(replica),
         checks.integer(incarnation, 0, checks.INCARNATION_MAX, "incarnation"),
-        message_of(body),
+        layout.unpack(body, 0),
     )
 
 
@@ -357,7 +356,7 @@ def _refuse_by_head(frame: bytes, cluster: str) -> None:
         raise checks.malformed("envelope")
     if head[2] != cluster:
         raise WireError("other_cluster", checks.text(head[2], "cluster"))
-    if type(head[1]) is int and head[1] not in MESSAGE_OF:
+    if type(head[1]) is int and head[1] not in LAYOUTS:
         raise WireError("unknown_kind", str(head[1]))
 
 

@@ -1,42 +1,22 @@
-"""Events as arrays: [kind, time, *fields of the body]. The dot is not in it, because the run says
-it.
+"""The table of event layouts. An event is the array [kind, time, *fields of the body].
 
-Covers are flat, [origin, seq, ...], and an origin of 0 stands for the event's own origin, because
-most events close what their own origin created. Default values at the end are left out, so a plain
-enter takes 39 bytes. An event is passed on as the bytes in which it came. Fields that a later
-version has appended are ignored here and travel on; those of an entry are kept with its stay too.
-An event of a kind that this version does not know is `Unknown`."""
+The dot is not in the array: it follows from the run that carries the event. Covers are flat,
+[origin, seq, ...], and the origin 0 stands for the origin of the event, because most events close
+records of their own origin. Trailing defaults are omitted, so a plain entry takes 39 bytes. Most
+events are entries, so the layout of `Enter` is written by hand for speed.
+
+A node forwards an event as the bytes that it received, so fields appended by a later version reach
+the other nodes. Those of an entry or a correction are also stored with the stay. An event of an
+unknown kind has the body `Unknown`.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from typing import Final, TypeAlias, cast
+from typing import Final
 
-from parkingd.core.causal import Span
-from parkingd.core.events import (
-    ACCESS_DENIED,
-    ACCESS_NONE,
-    MATCHED_CONFLICT,
-    MATCHED_NONE,
-    Body,
-    Capacity,
-    Claim,
-    Correction,
-    Enter,
-    Event,
-    Exit,
-    Found,
-    Freeze,
-    Join,
-    Listing,
-    Removal,
-    Seal,
-    Setting,
-    Transfer,
-    Unknown,
-)
-from parkingd.core.groups import GROUP_LENGTH_MAX
-from parkingd.core.ids import REQUEST_ID_BYTES, SEQ_MAX, Dot, ReplicaId
+from parkingd.core import events
+from parkingd.core.events import Body, Enter, Event, Seal, Unknown
+from parkingd.core.ids import REQUEST_ID_BYTES, ReplicaId
 from parkingd.core.registers import is_key
 from parkingd.protocol.limits import (
     CAUSES_MAX,
@@ -46,40 +26,120 @@ from parkingd.protocol.limits import (
     SPACES_MAX,
 )
 from parkingd.protocol.wire import checks
-
-Fields: TypeAlias = tuple[object, ...]
+from parkingd.protocol.wire.layout import (
+    BOOLEAN,
+    GROUP,
+    INCARNATION,
+    LATER,
+    LOT,
+    REQUEST,
+    SEQ,
+    TEXT,
+    WALL_MS,
+    Fields,
+    Layout,
+    checked,
+    dots,
+    flat_dots,
+    flat_spans,
+    integer,
+    layout,
+    optional,
+)
 
 FLAGS_MAX: Final = 255
 SETTING_MAX: Final = 2**63 - 1
 
-KIND_JOIN: Final = 1
-KIND_FOUND: Final = 2
 KIND_ENTER: Final = 3
-KIND_EXIT: Final = 4
-KIND_REMOVAL: Final = 5
-KIND_CORRECTION: Final = 6
-KIND_CLAIM: Final = 7
-KIND_SETTING: Final = 8
-KIND_CAPACITY: Final = 9
-KIND_TRANSFER: Final = 10
-KIND_FREEZE: Final = 11
-KIND_SEAL: Final = 12
-KIND_LISTING: Final = 64
 KIND_MAX: Final = 255
+
+
+def _register_key(value: object) -> str:
+    key = checks.text(value, "key")
+    if not is_key(key):
+        raise checks.malformed("key")
+    return key
+
+
+def _register_value(value: object) -> int | str:
+    if type(value) is str:
+        return checks.text(value, "value")
+    return checks.integer(value, -SETTING_MAX, SETTING_MAX, "value")
+
+
+NAME: Final = checked(checks.name)
+REPLICA: Final = checked(checks.replica_id)
+PLATE: Final = checked(checks.plate)
+RAW: Final = checked(checks.raw_plate)
+GATE: Final = integer(0, GATES_MAX)
+FLAGS: Final = integer(0, FLAGS_MAX)
+COVERS: Final = dots(COVERS_MAX)
+CAUSES: Final = checked(lambda item: checks.request_ids(item, CAUSES_MAX, "causes"))
+VALUE: Final = checked(_register_value)
+
+LAYOUTS: Final[dict[int, Layout[Body]]] = {
+    1: layout(events.Join, 2, name=NAME, ephemeral=BOOLEAN),
+    2: layout(
+        events.Found, 4,
+        lot=LOT, spaces=integer(0, SPACES_MAX), gates=integer(1, GATES_MAX), admission=NAME,
+    ),
+    4: layout(
+        events.Exit, 6,
+        plate=PLATE, gate=GATE, request=optional(REQUEST), covers=COVERS, causes=CAUSES,
+        matched=integer(events.MATCHED_NONE, events.MATCHED_CONFLICT), since=optional(WALL_MS),
+        raw=RAW, flags=FLAGS,
+    ),
+    5: layout(
+        events.Removal, 3,
+        plate=PLATE, request=optional(REQUEST), covers=COVERS, causes=CAUSES, reason=TEXT,
+    ),
+    6: layout(
+        events.Correction, 9,
+        old_plate=PLATE, covers=COVERS, plate=PLATE, gate=GATE, cause=REQUEST,
+        request=optional(REQUEST), since=WALL_MS, raw=RAW, flags=FLAGS, made=optional(WALL_MS),
+        later=LATER,
+    ),
+    7: layout(
+        events.Claim, 6,
+        gate=GATE, epoch=SEQ, owner=NAME, incarnation=INCARNATION, phase=integer(0, 1),
+        target=optional(NAME),
+    ),
+    8: layout(
+        events.Setting, 3,
+        key=checked(_register_key), value=VALUE, request=optional(REQUEST), reason=TEXT,
+        old=optional(VALUE),
+    ),
+    9: layout(events.Capacity, 1, delta=integer(-SPACES_MAX, SPACES_MAX)),
+    10: layout(events.Transfer, 2, to=REPLICA, total=SEQ),
+    11: layout(events.Freeze, 1, replica=REPLICA),
+    12: layout(
+        events.Seal, 3,
+        replica=REPLICA, upto=SEQ,
+        intervals=checked(lambda item: checks.intervals(item, 0, INTERVALS_MAX), flat_spans),
+    ),
+    64: layout(
+        events.Listing, 3,
+        plate=PLATE, access=integer(events.ACCESS_NONE, events.ACCESS_DENIED), covers=COVERS,
+        until=optional(WALL_MS), group=GROUP, reason=TEXT,
+    ),
+}  # fmt: skip
+"""The layout of every kind except `KIND_ENTER`. A kind number is never reused."""
+
+_KIND_OF: Final = {it.cls: kind for kind, it in LAYOUTS.items()}
 
 
 def event_fields(event: Event) -> Fields:
     """The array of an event, ready to be packed."""
     origin, _, time, body = event
-    if type(body) is Enter:  # nine of ten events
+    if type(body) is Enter:
         return _enter_fields(origin, time, body)
     assert not isinstance(body, Unknown), "an unknown event is packed already"
-    kind, pack = _PACK[type(body)]
-    return (kind, time, *pack(body, origin))
+    kind = _KIND_OF[type(body)]
+    return (kind, time, *LAYOUTS[kind].pack(body, origin))
 
 
 def event_of(origin: ReplicaId, seq: int, array: object, packed: bytes) -> Event:
-    """The event with this dot, from its unpacked array and from the bytes of that array. Raises
+    """The event with this dot, from its unpacked array and the bytes of that array. Raises
     WireError."""
     fields = checks.fields(array, 2, "event")
     kind = fields[0]
@@ -89,22 +149,12 @@ def event_of(origin: ReplicaId, seq: int, array: object, packed: bytes) -> Event
     if kind == KIND_ENTER and type(kind) is int:
         return Event(origin, seq, time, _enter(fields, origin))
     kind = checks.integer(kind, 1, KIND_MAX, "event kind")
-    if kind not in _UNPACK:
+    if (known := LAYOUTS.get(kind)) is None:
         return Event(origin, seq, time, Unknown(kind, packed))
-    count_min, body = _UNPACK[kind]
-    return Event(origin, seq, time, body(checks.fields(fields, count_min + 2, "event")[2:], origin))
-
-
-def flat_dots(dots: tuple[Dot, ...], own: ReplicaId = 0) -> tuple[int, ...]:
-    """The flat form of dots; see `checks.dots`."""
-    if not dots:
-        return ()
-    return tuple([n for origin, seq in dots for n in (0 if origin == own else origin, seq)])
-
-
-def flat_spans(spans: tuple[Span, ...]) -> tuple[int, ...]:
-    """The flat form of intervals; see `checks.intervals`."""
-    return tuple([number for span in spans for number in span]) if spans else ()
+    body = known.unpack(checks.fields(fields[2:], known.required, "event"), origin)
+    if type(body) is Seal:  # The only bound that depends on another field.
+        checks.intervals(flat_spans(body.intervals), body.upto, INTERVALS_MAX)
+    return Event(origin, seq, time, body)
 
 
 def _enter_fields(origin: ReplicaId, time: int, body: Enter) -> Fields:
@@ -124,8 +174,8 @@ def _enter_fields(origin: ReplicaId, time: int, body: Enter) -> Fields:
 
 
 _PLAIN: Final = ((), None, None)
-"""Covers, raw and since of an entry that has no other optional field than its flags. Imports and
-admissions make such entries."""
+"""The covers, raw and since of an entry whose only optional field is its flags. Imports and
+admissions create such entries."""
 
 
 def _enter(fields: Fields, origin: ReplicaId) -> Enter:
@@ -149,243 +199,7 @@ def _enter(fields: Fields, origin: ReplicaId) -> Enter:
         cause,
         checks.dots(fields[5], COVERS_MAX, origin),
         checks.raw_plate(fields[6]) if count > 6 else None,
-        _since(fields[7]) if count > 7 else None,
+        checks.optional_integer(fields[7], 0, checks.WALL_MS_MAX, "since") if count > 7 else None,
         checks.integer(fields[8], 0, FLAGS_MAX, "flags") if count > 8 else 0,
         checks.later_fields(fields[9:]),
     )
-
-
-def _since(value: object) -> int | None:
-    return checks.optional_integer(value, 0, checks.WALL_MS_MAX, "since")
-
-
-def _request(value: object) -> bytes | None:
-    return checks.optional_binary(value, REQUEST_ID_BYTES, "request")
-
-
-def _gate(value: object) -> int:
-    return checks.integer(value, 0, GATES_MAX, "gate")
-
-
-def _join_fields(body: Join, _: ReplicaId) -> Fields:
-    return (body.name, body.ephemeral)
-
-
-def _join(fields: Fields, _: ReplicaId) -> Join:
-    return Join(checks.name(fields[0]), checks.boolean(fields[1], "ephemeral"))
-
-
-def _found_fields(body: Found, _: ReplicaId) -> Fields:
-    return (body.lot, body.spaces, body.gates, body.admission)
-
-
-def _found(fields: Fields, _: ReplicaId) -> Found:
-    return Found(
-        checks.binary(fields[0], 16, "lot"),
-        checks.integer(fields[1], 0, SPACES_MAX, "spaces"),
-        checks.integer(fields[2], 1, GATES_MAX, "gates"),
-        checks.name(fields[3], "admission"),
-    )
-
-
-def _exit_fields(body: Exit, origin: ReplicaId) -> Fields:
-    plate, gate, request, covers, causes, matched, since, raw, flags = body
-    head = (plate, gate, request, flat_dots(covers, origin), causes, matched)
-    if flags:
-        return (*head, since, raw, flags)
-    if raw is not None:
-        return (*head, since, raw)
-    return (*head, since) if since is not None else head
-
-
-def _exit(fields: Fields, origin: ReplicaId) -> Exit:
-    return Exit(
-        checks.plate(fields[0]),
-        _gate(fields[1]),
-        _request(fields[2]),
-        checks.dots(fields[3], COVERS_MAX, origin),
-        checks.request_ids(fields[4], CAUSES_MAX, "causes"),
-        checks.integer(fields[5], MATCHED_NONE, MATCHED_CONFLICT, "matched"),
-        _since(fields[6]) if len(fields) > 6 else None,
-        checks.raw_plate(fields[7]) if len(fields) > 7 else None,
-        checks.integer(fields[8], 0, FLAGS_MAX, "flags") if len(fields) > 8 else 0,
-    )
-
-
-def _removal_fields(body: Removal, origin: ReplicaId) -> Fields:
-    head = (body.plate, body.request, flat_dots(body.covers, origin))
-    if body.reason:
-        return (*head, body.causes, body.reason)
-    return (*head, body.causes) if body.causes else head
-
-
-def _removal(fields: Fields, origin: ReplicaId) -> Removal:
-    return Removal(
-        checks.plate(fields[0]),
-        _request(fields[1]),
-        checks.dots(fields[2], COVERS_MAX, origin),
-        checks.request_ids(fields[3], CAUSES_MAX, "causes") if len(fields) > 3 else (),
-        checks.text(fields[4], "reason") if len(fields) > 4 else "",
-    )
-
-
-def _correction_fields(body: Correction, origin: ReplicaId) -> Fields:
-    made = (body.made,) if body.made is not None or body.later else ()
-    return (
-        body.old_plate,
-        flat_dots(body.covers, origin),
-        body.plate,
-        body.gate,
-        body.cause,
-        body.request,
-        body.since,
-        body.raw,
-        body.flags,
-        *made,
-        *body.later,
-    )
-
-
-def _correction(fields: Fields, origin: ReplicaId) -> Correction:
-    return Correction(
-        checks.plate(fields[0]),
-        checks.dots(fields[1], COVERS_MAX, origin),
-        checks.plate(fields[2]),
-        _gate(fields[3]),
-        checks.binary(fields[4], REQUEST_ID_BYTES, "cause"),
-        _request(fields[5]),
-        checks.integer(fields[6], 0, checks.WALL_MS_MAX, "since"),
-        checks.raw_plate(fields[7]),
-        checks.integer(fields[8], 0, FLAGS_MAX, "flags"),
-        _since(fields[9]) if len(fields) > 9 else None,
-        checks.later_fields(fields[10:]),
-    )
-
-
-def _claim_fields(body: Claim, _: ReplicaId) -> Fields:
-    return (body.gate, body.epoch, body.owner, body.incarnation, body.phase, body.target)
-
-
-def _claim(fields: Fields, _: ReplicaId) -> Claim:
-    return Claim(
-        _gate(fields[0]),
-        checks.integer(fields[1], 0, SEQ_MAX, "epoch"),
-        checks.name(fields[2], "owner"),
-        checks.integer(fields[3], 0, checks.INCARNATION_MAX, "incarnation"),
-        checks.integer(fields[4], 0, 1, "phase"),
-        None if fields[5] is None else checks.name(fields[5], "target"),
-    )
-
-
-def _setting_fields(body: Setting, _: ReplicaId) -> Fields:
-    head = (body.key, body.value, body.request)
-    if body.old is not None:
-        return (*head, body.reason, body.old)
-    return (*head, body.reason) if body.reason else head
-
-
-def _setting(fields: Fields, _: ReplicaId) -> Setting:
-    key = checks.text(fields[0], "key")
-    if not is_key(key):
-        raise checks.malformed("key")
-    old = fields[4] if len(fields) > 4 else None
-    return Setting(
-        key,
-        _value(fields[1], "value"),
-        _request(fields[2]),
-        checks.text(fields[3], "reason") if len(fields) > 3 else "",
-        None if old is None else _value(old, "old"),
-    )
-
-
-def _value(value: object, what: str) -> int | str:
-    if type(value) is str:
-        return checks.text(value, what)
-    return checks.integer(value, -SETTING_MAX, SETTING_MAX, what)
-
-
-def _capacity_fields(body: Capacity, _: ReplicaId) -> Fields:
-    return (body.delta,)
-
-
-def _capacity(fields: Fields, _: ReplicaId) -> Capacity:
-    return Capacity(checks.integer(fields[0], -SPACES_MAX, SPACES_MAX, "delta"))
-
-
-def _transfer_fields(body: Transfer, _: ReplicaId) -> Fields:
-    return (body.to, body.total)
-
-
-def _transfer(fields: Fields, _: ReplicaId) -> Transfer:
-    return Transfer(checks.replica_id(fields[0]), checks.integer(fields[1], 0, SEQ_MAX, "total"))
-
-
-def _freeze_fields(body: Freeze, _: ReplicaId) -> Fields:
-    return (body.replica,)
-
-
-def _freeze(fields: Fields, _: ReplicaId) -> Freeze:
-    return Freeze(checks.replica_id(fields[0]))
-
-
-def _seal_fields(body: Seal, _: ReplicaId) -> Fields:
-    return (body.replica, body.upto, flat_spans(body.intervals))
-
-
-def _seal(fields: Fields, _: ReplicaId) -> Seal:
-    upto = checks.integer(fields[1], 0, SEQ_MAX, "upto")
-    return Seal(
-        checks.replica_id(fields[0]), upto, checks.intervals(fields[2], upto, INTERVALS_MAX)
-    )
-
-
-def _listing_fields(body: Listing, origin: ReplicaId) -> Fields:
-    head = (body.plate, body.access, flat_dots(body.covers, origin))
-    if body.reason:
-        return (*head, body.until, body.group, body.reason)
-    if body.group:
-        return (*head, body.until, body.group)
-    return (*head, body.until) if body.until is not None else head
-
-
-def _listing(fields: Fields, origin: ReplicaId) -> Listing:
-    return Listing(
-        checks.plate(fields[0]),
-        checks.integer(fields[1], ACCESS_NONE, ACCESS_DENIED, "access"),
-        checks.dots(fields[2], COVERS_MAX, origin),
-        checks.optional_integer(fields[3], 0, checks.WALL_MS_MAX, "until")
-        if len(fields) > 3
-        else None,
-        checks.text(fields[4], "group", GROUP_LENGTH_MAX) if len(fields) > 4 else "",
-        checks.text(fields[5], "reason") if len(fields) > 5 else "",
-    )
-
-
-_PACK: Final[dict[type, tuple[int, Callable[[Body, ReplicaId], Fields]]]] = {}
-_UNPACK: Final[dict[int, tuple[int, Callable[[Fields, ReplicaId], Body]]]] = {}
-
-
-def _register(
-    kind: int,
-    body: type,
-    count_min: int,
-    pack: object,
-    unpack: Callable[[Fields, ReplicaId], Body],
-) -> None:
-    """Add a kind of event. ``pack`` is only called with a body of the type ``body``."""
-    _PACK[body] = (kind, cast("Callable[[Body, ReplicaId], Fields]", pack))
-    _UNPACK[kind] = (count_min, unpack)
-
-
-_register(KIND_JOIN, Join, 2, _join_fields, _join)
-_register(KIND_FOUND, Found, 4, _found_fields, _found)
-_register(KIND_EXIT, Exit, 6, _exit_fields, _exit)
-_register(KIND_REMOVAL, Removal, 3, _removal_fields, _removal)
-_register(KIND_CORRECTION, Correction, 9, _correction_fields, _correction)
-_register(KIND_CLAIM, Claim, 6, _claim_fields, _claim)
-_register(KIND_SETTING, Setting, 3, _setting_fields, _setting)
-_register(KIND_CAPACITY, Capacity, 1, _capacity_fields, _capacity)
-_register(KIND_TRANSFER, Transfer, 2, _transfer_fields, _transfer)
-_register(KIND_FREEZE, Freeze, 1, _freeze_fields, _freeze)
-_register(KIND_SEAL, Seal, 3, _seal_fields, _seal)
-_register(KIND_LISTING, Listing, 3, _listing_fields, _listing)

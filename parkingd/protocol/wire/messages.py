@@ -319,9 +319,8 @@ class RootAnswer:
 
 
 class FreezeReport(NamedTuple):
-    """The sender has the freeze of a replica that is being forgotten, and says how many of its
-    events it holds. It takes further events of that replica only from other members that report
-    too."""
+    """Only version 0.1.0 creates it; later versions ignore it. The sender has received the `Freeze`
+    of a replica, and reports which events of that replica it holds."""
 
     held: Part
     waited: tuple[ReplicaId, ...]

@@ -1,7 +1,8 @@
-"""Parts that several messages carry, as arrays: contexts, runs of events, addresses, single fields.
+"""Structured values inside messages, as arrays: causal contexts, runs of events, addresses.
 
-Contexts are arrays of [origin, upto, first, last, first, last, ...], ascending by origin. Functions
-that check an untrusted value raise WireError and nothing else.
+A context is an array of [origin, upto, first, last, first, last, ...], in ascending order of
+origin. A function that validates an untrusted value raises WireError and no other exception. Named
+tuples, such as runs and fencing tokens, are their own wire form and need no writer.
 """
 
 from __future__ import annotations
@@ -10,33 +11,30 @@ from collections.abc import Iterable
 from typing import Final, cast
 
 from parkingd.core.causal import Part
+from parkingd.core.gates import SCORE_MAX, FencingToken
 from parkingd.core.ids import REPLICA_MAX, SEQ_MAX, Dot, ReplicaId
-from parkingd.protocol.limits import EVENT_BYTES_MAX, GATES_MAX, INTERVALS_MAX, REPLICAS_MAX
+from parkingd.protocol.limits import (
+    CHUNK_BYTES_MAX,
+    EPOCH_SEEN_MAX,
+    EVENT_BYTES_MAX,
+    GATES_MAX,
+    INTERVALS_MAX,
+    REPLICAS_MAX,
+)
 from parkingd.protocol.wire import checks
-from parkingd.protocol.wire.event_arrays import Fields, flat_spans
+from parkingd.protocol.wire.layout import Fields, flat_spans
 from parkingd.protocol.wire.messages import PORT_MAX, Address, ContextWire, Run, Whereabouts
 
-LOT_BYTES: Final = 16
 ROOT_BYTES_MAX: Final = 32
 ARRAY_LENGTH_MAX: Final = 4_096
-"""The greatest length of any array in a frame: as many as a vector may name replicas. Arrays inside
-arrays take at most 32 MB for a moment, whatever lengths the bytes claim."""
-
-
-def nonce(value: object) -> int:
-    """The number that an answer repeats, so that the asking node knows which question it
-    answers."""
-    return checks.integer(value, 0, checks.NONCE_MAX, "nonce")
+"""The maximum length of any array in a frame: the number of replicas that a vector may name. Nested
+arrays then take at most 32 MB while they are decoded, whatever lengths the bytes declare."""
+GAPS_MAX: Final = ARRAY_LENGTH_MAX // 3
 
 
 def port(value: object) -> int:
     """A TCP port; 0: none."""
     return checks.integer(value, 0, PORT_MAX, "port")
-
-
-def lot(value: object) -> bytes:
-    """The id of a lot."""
-    return checks.binary(value, LOT_BYTES, "lot")
 
 
 def root(value: object) -> bytes:
@@ -83,13 +81,13 @@ def part(value: object) -> Part:
 
 
 def address(value: object) -> Address:
-    """Where a ROUTER listens."""
+    """The address of a ROUTER socket."""
     fields = checks.fields(value, 2, "peer")
     return Address(checks.text(fields[0], "peer"), port(fields[1]))
 
 
 def whereabouts(value: object) -> Whereabouts:
-    """Where a member was last met."""
+    """The last known address of a member."""
     name, replica, incarnation, host, port_ = checks.fields(value, 5, "away")[:5]
     return Whereabouts(
         checks.name(name),
@@ -100,17 +98,10 @@ def whereabouts(value: object) -> Whereabouts:
     )
 
 
-def last_dot(value: object) -> Dot | None:
-    """The last event of a replica, or None. Seq 0: it has made none."""
-    if value is None:
-        return None
+def last_dot(value: object) -> Dot:
+    """The dot of the last event of a replica. Its seq is 0 if the replica has no event."""
     replica, seq = checks.fields(value, 2, "dot")[:2]
     return checks.replica_id(replica), checks.integer(seq, 0, SEQ_MAX, "seq")
-
-
-def replicas(value: object) -> tuple[ReplicaId, ...]:
-    """Replica ids, in the order given."""
-    return tuple(map(checks.replica_id, checks.array(value, REPLICAS_MAX, "replicas")))
 
 
 def gate(value: object) -> int:
@@ -118,22 +109,13 @@ def gate(value: object) -> int:
     return checks.integer(value, 1, GATES_MAX, "gate")
 
 
-def epoch(value: object) -> int:
-    """The epoch of a claim; 0: no claim."""
-    return checks.integer(value, 0, SEQ_MAX, "epoch")
-
-
 def owner(value: object) -> str:
-    """The name of an owner, or an empty text: none is known."""
+    """The name of the owner of a gate; empty if no owner is known."""
     return "" if value == "" else checks.name(value)
 
 
-def runs(value: object) -> tuple[Run, ...]:
-    """Runs of packed events, none of them empty."""
-    return tuple(map(_run, checks.array(value, REPLICAS_MAX, "runs")))
-
-
-def _run(value: object) -> Run:
+def run(value: object) -> Run:
+    """A run of at least one packed event."""
     fields = checks.fields(value, 3, "run")
     packed = events(fields[2])
     if not packed:
@@ -154,3 +136,40 @@ def events(value: object) -> tuple[bytes, ...]:
     if max(map(len, found), default=0) > EVENT_BYTES_MAX:
         raise checks.malformed("event")
     return found
+
+
+def gap_fields(gaps: tuple[tuple[ReplicaId, int, int], ...]) -> Fields:
+    """The flat form of gaps: [origin, first, last, origin, first, last, ...]."""
+    return tuple([number for gap in gaps for number in gap])
+
+
+def gaps(value: object) -> tuple[tuple[ReplicaId, int, int], ...]:
+    """Ranges of missing events, from their flat form."""
+    flat = checks.array(value, 3 * GAPS_MAX, "gaps")
+    if len(flat) % 3:
+        raise checks.malformed("gaps")
+    found = []
+    for index in range(0, len(flat), 3):
+        first = checks.integer(flat[index + 1], 1, SEQ_MAX, "gaps")
+        last = checks.integer(flat[index + 2], first, SEQ_MAX, "gaps")
+        found.append((checks.replica_id(flat[index]), first, last))
+    return tuple(found)
+
+
+def chunk(value: object) -> bytes:
+    """The packed records of a snapshot chunk. They are wrapped in an array, because a bare binary
+    in this position means a deflated array."""
+    records = checks.fields(value, 1, "records")[0]
+    if type(records) is not bytes or len(records) > CHUNK_BYTES_MAX:
+        raise checks.malformed("records")
+    return records
+
+
+def fencing_token(value: object) -> FencingToken:
+    """A fencing token that a barrier has seen."""
+    epoch, score, owner = checks.fields(value, 3, "fence")[:3]
+    return FencingToken(
+        checks.integer(epoch, 0, EPOCH_SEEN_MAX, "epoch"),
+        checks.integer(score, 0, SCORE_MAX, "score"),
+        checks.name(owner, "owner"),
+    )

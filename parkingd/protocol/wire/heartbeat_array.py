@@ -1,0 +1,106 @@
+"""The heartbeat as an array.
+
+Most frames are heartbeats, so this layout is written by hand for speed. Unlike a layout from the
+table, it writes ``every``, ``watchers`` and ``calls`` together, and only if ``every`` is above 1.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Final
+
+from parkingd.core.ids import SEQ_MAX, ReplicaId
+from parkingd.protocol.limits import (
+    BEATS_EVERY_MAX,
+    DISPUTES_MAX,
+    GATES_MAX,
+    SUSPICIONS_MAX,
+    WATCHERS_MAX,
+)
+from parkingd.protocol.wire import checks
+from parkingd.protocol.wire import part_arrays as parts
+from parkingd.protocol.wire.layout import Fields, Layout
+from parkingd.protocol.wire.messages import Heartbeat, Suspicion
+
+
+def _pack(message: Heartbeat, _: ReplicaId) -> Fields:
+    beat, head, wall, refutation, leaving, suspicions, gates, contested, is_clock_wrong = message[
+        :9
+    ]
+    flat = _flat(gates) if gates else gates
+    fields = (beat, head, wall, refutation, leaving, suspicions, flat)
+    if message.every > 1:
+        later = (message.every, message.watchers, message.calls)
+        return (*fields, _flat(contested), is_clock_wrong, *later)
+    if is_clock_wrong:
+        return (*fields, _flat(contested), True)
+    return (*fields, _flat(contested)) if contested else fields
+
+
+def _unpack(fields: Fields, _: ReplicaId) -> Heartbeat:
+    integer = checks.integer
+    beat, head, wall, refutation, leaving, suspicions, gates = fields[:7]
+    return Heartbeat(
+        integer(beat, 0, SEQ_MAX, "beat"),
+        integer(head, 0, SEQ_MAX, "head"),
+        integer(wall, 0, checks.WALL_MS_MAX, "wall"),
+        integer(refutation, 0, SEQ_MAX, "refutation"),
+        checks.boolean(leaving, "leaving"),
+        _suspicions(suspicions) if suspicions != () else (),
+        _served_gates(gates) if gates != () else (),
+        _contested_gates(fields[7]) if len(fields) > 7 else (),
+        checks.boolean(fields[8], "clock") if len(fields) > 8 else False,
+        integer(fields[9], 1, BEATS_EVERY_MAX, "every") if len(fields) > 9 else 1,
+        _watchers(fields[10]) if len(fields) > 10 else (),
+        integer(fields[11], 0, SEQ_MAX, "calls") if len(fields) > 11 else 0,
+    )
+
+
+def _watchers(value: object) -> tuple[str, ...]:
+    return tuple(map(checks.name, checks.array(value, WATCHERS_MAX, "watchers")))
+
+
+def _flat(pairs: Iterable[tuple[int, int | str]]) -> Fields:
+    return tuple([value for pair in pairs for value in pair])
+
+
+def _contested_gates(value: object) -> tuple[tuple[int, str], ...]:
+    flat = checks.array(value, 2 * DISPUTES_MAX, "contested")
+    if len(flat) % 2:
+        raise checks.malformed("contested")
+    pairs = zip(flat[::2], flat[1::2], strict=True)
+    return tuple([(parts.gate(gate), checks.name(name)) for gate, name in pairs])
+
+
+def _served_gates(value: object) -> tuple[tuple[int, int], ...] | None:
+    if value is None:
+        return None
+    flat = checks.array(value, 2 * GATES_MAX, "gates")
+    if len(flat) % 2:
+        raise checks.malformed("gates")
+    served = []
+    for index in range(0, len(flat), 2):
+        gate, epoch = flat[index], flat[index + 1]
+        if type(gate) is not int or not 1 <= gate <= GATES_MAX:
+            raise checks.malformed("gate")
+        if type(epoch) is not int or not 0 <= epoch <= SEQ_MAX:
+            raise checks.malformed("epoch")
+        served.append((gate, epoch))
+    return tuple(served)
+
+
+def _suspicions(value: object) -> tuple[Suspicion, ...]:
+    return tuple(map(_suspicion, checks.array(value, SUSPICIONS_MAX, "suspicions")))
+
+
+def _suspicion(value: object) -> Suspicion:
+    name, incarnation, refutation, refused = checks.fields(value, 4, "suspicion")[:4]
+    return Suspicion(
+        checks.name(name),
+        checks.integer(incarnation, 0, checks.INCARNATION_MAX, "incarnation"),
+        checks.integer(refutation, 0, SEQ_MAX, "refutation"),
+        checks.boolean(refused, "refused"),
+    )
+
+
+HEARTBEAT: Final = Layout(Heartbeat, 7, _pack, _unpack)

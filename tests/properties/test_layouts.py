@@ -1,0 +1,43 @@
+"""The tables of layouts: they are complete, and a refusal names the invalid field."""
+
+from __future__ import annotations
+
+from typing import get_args
+
+import msgpack
+import pytest
+
+from parkingd.core.events import Body, Enter, Seal, Transfer
+from parkingd.errors import WireError
+from parkingd.protocol.wire.codec import unpack_event_untrusted
+from parkingd.protocol.wire.event_arrays import KIND_ENTER, LAYOUTS
+from parkingd.protocol.wire.layout import SEQ, layout
+
+
+def unpack(kind: int, *fields: object) -> object:
+    return unpack_event_untrusted(1, 1, msgpack.packb((kind, 1, *fields))).body
+
+
+def test_every_event_class_except_enter_has_exactly_one_layout() -> None:
+    classes = [Enter, *(it.cls for it in LAYOUTS.values())]
+    assert sorted(classes, key=str) == sorted(get_args(Body), key=str)
+    assert KIND_ENTER not in LAYOUTS
+
+
+@pytest.mark.parametrize("names", [("to",), ("total", "to"), ("to", "total", "more")])
+def test_a_layout_must_list_the_fields_of_its_class_in_order(names: tuple[str, ...]) -> None:
+    with pytest.raises(AssertionError, match="Transfer"):
+        layout(Transfer, 1, **dict.fromkeys(names, SEQ))
+
+
+@pytest.mark.parametrize(("fields", "name"), [((0, 5), "to"), ((7, -1), "total")])
+def test_a_refusal_names_the_invalid_field(fields: tuple[int, int], name: str) -> None:
+    with pytest.raises(WireError) as refusal:
+        unpack(10, *fields)
+    assert (refusal.value.reason, refusal.value.detail) == ("malformed", name)
+
+
+def test_the_intervals_of_a_seal_must_not_touch_its_contiguous_part() -> None:
+    assert unpack(12, 7, 300, (302, 305)) == Seal(7, 300, ((302, 305),))
+    with pytest.raises(WireError, match="malformed"):
+        unpack(12, 7, 300, (301, 305))
