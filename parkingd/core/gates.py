@@ -6,11 +6,12 @@ fence: the epoch, then a score that every node computes alike, then the owner's 
 depends on the incarnation too, so that two incarnations never use the same fence, not even when
 both have one name and the first lost its disk.
 
-The plan is a pure function of the present owners and the living nodes (docs/protocol.md#gates; it
-moves fewer gates than plain, ring and bounded-load hashing do). Living owners keep their gates, and
-orphans go to the least loaded node. Then one gate at a time moves from the most to the least loaded
-node while these differ by more than one gate. Ties are broken by highest random weight (Thaler and
-Ravishankar, 1998), so the order of the inputs does not matter.
+The plan is a pure function of the present owners and the living nodes
+(docs/protocol-membership.md#gates; it moves fewer gates than plain, ring and bounded-load hashing
+do). Living owners keep their gates, and orphans go to the least loaded node. Then one gate at a
+time moves from the most to the least loaded node while these differ by more than one gate. Ties are
+broken by highest random weight (Thaler and Ravishankar, 1998), so the order of the inputs does not
+matter.
 """
 
 from __future__ import annotations

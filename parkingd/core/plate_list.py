@@ -1,10 +1,10 @@
 """The list of known plates: season tickets, staff, and plates that may not come in.
 
-How it works (docs/protocol.md#known-plates). Each change of the list is one event. It names the
-entries of its plate that its node knew, and replaces them; an event that takes a plate off the list
-leaves nothing in their place. So the list needs no marks of what is gone, and which entries are
-there is a pure function of the events seen. When two nodes that cannot hear each other have put one
-plate on the list, both entries stay, and the later one counts.
+How it works (docs/protocol-cars.md#known-plates). Each change of the list is one event. It names
+the entries of its plate that its node knew, and replaces them; an event that takes a plate off the
+list leaves nothing in their place. So the list needs no marks of what is gone, and which entries
+are there is a pure function of the events seen. When two nodes that cannot hear each other have put
+one plate on the list, both entries stay, and the later one counts.
 
 An entry is kept under the key of its plate. It counts for each key that may be the same car: one
 text, and not two regions.

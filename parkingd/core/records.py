@@ -1,8 +1,8 @@
 """Records: what is kept of the cars, as exact tuples so that a million of them fit.
 
 A stay is one car inside; a mark is what an exit leaves until every member has seen it
-(docs/protocol.md#stays-and-exit-marks). An unread event is an event of a kind that this version
-does not know (see `unknown`). An entry of the list of known plates is a record too (see
+(docs/protocol-cars.md#stays-and-exit-marks). An unread event is an event of a kind that this
+version does not know (see `unknown`). An entry of the list of known plates is a record too (see
 `plate_list`). All begin with their dot, the seq first: tuples of one origin then compare by age.
 From a remembered request the node answers a request whose id is repeated (P9).
 

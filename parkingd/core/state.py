@@ -3,7 +3,7 @@
 `apply` is the delta join: it adds to the context exactly the dot of the event it was given,
 never a vector (merging a full context with a part of the entries is how the Elixir library loses
 data). `join_snapshot_*` is the causal join with a frozen state: the only place where a whole
-context is merged, after all of its entries (docs/protocol.md#snapshots).
+context is merged, after all of its entries (docs/protocol-replication.md#snapshots).
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 """Stays and exit marks: which cars are inside, as a pure function of the events seen.
 
-How it works (docs/protocol.md#stays-and-exit-marks; the causal context is the construction of
+How it works (docs/protocol-cars.md#stays-and-exit-marks; the causal context is the construction of
 Almeida, Shoker and Baquero 2018 with the context hoisted to node level). An enter creates a stay.
 Any event may cover dots: covered stays and marks are gone. An exit leaves a mark. A stay is a
 *candidate* when it is later than the latest mark of its plate and its cause was not closed by an

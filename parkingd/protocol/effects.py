@@ -4,7 +4,7 @@ happen.
 The order is (1) persist, (2) publish and send, (3) reply, (4) notify, (5) consult. Durability rests
 on it: in (2) and (3) the node names no own event before `Persisted` has covered that event. So a
 program that carries out the effects in this order may crash between any two steps and breaks no
-promise. See docs/protocol.md#driving-a-node."""
+promise. See docs/protocol-versions.md#driving-a-node."""
 
 from __future__ import annotations
 

@@ -1,8 +1,8 @@
 """The ground truth: every event that was ever minted, and what a set of events must show.
 
-The reference function is docs/protocol.md#stays-and-exit-marks written down as plainly as possible,
-over indexes of all events, with no early set, no collection and no incremental counters. A view
-of a replica must equal it for the events of that replica's own context, at every step.
+The reference function is docs/protocol-cars.md#stays-and-exit-marks written down as plainly as
+possible, over indexes of all events, with no early set, no collection and no incremental counters.
+A view of a replica must equal it for the events of that replica's own context, at every step.
 
 Events enter when their origin hands them to its disk. A crash takes back what the disk did not
 keep: such a dot never existed, because nothing may name it before it is committed.

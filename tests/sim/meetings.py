@@ -1,6 +1,6 @@
 """Two records that meet: whose settings hold.
 
-Each group of the world `lots` founds its record with other settings. Docs/protocol.md says which
+Each group of the world `lots` founds its record with other settings. The protocol says which
 hold afterwards; here only the plain case is judged: one record knows more nodes than the other, and
 is not much the smaller one in events. Nobody types or configures these settings. A node that ends
 forgets that it has met another record: when all nodes of a record have ended since, nothing is

@@ -1,7 +1,7 @@
 """Which node serves which gate: what the plan moves and leaves, and the order of the tokens.
 
-The rules are those of docs/protocol.md#gates. The plan is a pure function, so they are stated for
-all shares of gates and all sets of living nodes.
+The rules are those of docs/protocol-membership.md#gates. The plan is a pure function, so they are
+stated for all shares of gates and all sets of living nodes.
 """
 
 from __future__ import annotations

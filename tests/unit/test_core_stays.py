@@ -1,6 +1,6 @@
 """Which cars are inside: each pair of entry, exit and repair, seen and not seen by each other.
 
-The rules are those of docs/protocol.md#stays-and-exit-marks. ``a -> b`` is written as one
+The rules are those of docs/protocol-cars.md#stays-and-exit-marks. ``a -> b`` is written as one
 site doing both, ``a || b`` as two sites that hear of each other afterwards.
 """
 

@@ -10,7 +10,7 @@ Invariants: files are untrusted (bounded in size and number, regular files only,
 checked); nothing here raises for a folder that cannot be used, ``problem`` says what is wrong
 and the next round tries again; what is withdrawn was proposed before.
 
-Source: docs/protocol.md#discovery.
+Source: docs/protocol-membership.md#discovery.
 """
 
 from __future__ import annotations

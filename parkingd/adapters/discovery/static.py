@@ -9,7 +9,7 @@ of good answers did not contain it (a name that answers with some of its address
 not make them flap); nothing here raises for a name that cannot be resolved: that is reported as a
 `LookUp`, for `discover`, and logged when it is new.
 
-Source: docs/protocol.md#discovery.
+Source: docs/protocol-membership.md#discovery.
 """
 
 from __future__ import annotations

@@ -2,8 +2,8 @@
 
 libzmq reports a refused connection and one that timed out with the same event, and a listener
 that hangs up looks the same whatever it is. Both matter: only a refusal is evidence that a process
-has died (docs/protocol.md#membership), and only a peer that speaks CURVE can be said to have
-another cookie.
+has died (docs/protocol-membership.md#membership), and only a peer that speaks CURVE can be said to
+have another cookie.
 So we connect once, send the greeting of ZMTP 3.1 and read theirs. ZMTP: RFC 37, section 2.
 """
 

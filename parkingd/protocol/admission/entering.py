@@ -14,7 +14,7 @@ the lost claim may still be serving.
 
 Only effects are remembered: a car that was denied may ask again. An admission is answered when it
 is on disk. If the gate was lost meanwhile, the answer carries the fence of the greatest claim that
-is known by then, and never an older one. See docs/protocol.md#admission."""
+is known by then, and never an older one. See docs/protocol-admission.md#admission."""
 
 from __future__ import annotations
 

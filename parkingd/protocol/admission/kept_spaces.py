@@ -8,7 +8,7 @@ the lot gets at most one car too many for each owner of a gate, of the cars that
 Nothing is kept for a member whose machine refuses connections, that said goodbye, or that
 `members forget` has let go: no process admits cars there. What is kept is on disk, since a node
 that restarts while it is cut off must not give the same spaces away again. The clauses, and what
-each of them prevents, are in docs/protocol.md#fair-shares.
+each of them prevents, are in docs/protocol-admission.md#fair-shares.
 """
 
 from __future__ import annotations

@@ -1,10 +1,10 @@
 """One node's copy of the lot with its log and its disk: minting, applying, what is durable.
 
-How it works (docs/protocol.md#durability). An own event is applied when it is minted, so that the
-next decision sees it, but it is *shown* to no client and no other node before `Persisted` covers
-it: `shown_context` and every reply, delta, snapshot and head are cut at `durable_seq`. A remote
-event is applied at once and goes to the disk with the next batch; the vector that a committed
-batch covers is the durable vector that collection may rely on.
+How it works (docs/protocol-replication.md#durability). An own event is applied when it is minted,
+so that the next decision sees it, but it is *shown* to no client and no other node before
+`Persisted` covers it: `shown_context` and every reply, delta, snapshot and head are cut at
+`durable_seq`. A remote event is applied at once and goes to the disk with the next batch; the
+vector that a committed batch covers is the durable vector that collection may rely on.
 
 Everything that changed since the last `take_batch` is one `Persist`; batches commit first in,
 first out, each with the context that covers it and the highest hybrid time seen.

@@ -3,7 +3,7 @@
 The greatest claim to a gate says which node serves it (`core.gates`). A node also knows since when
 it has that claim, whether the owner's heartbeats name the gate, which greater claims exist that
 have not arrived (`unseen_claims`), and which gates two nodes have served at once (`disputes`).
-`serving` acts on all that. The rules are in docs/protocol.md#gates."""
+`serving` acts on all that. The rules are in docs/protocol-membership.md#gates."""
 
 from __future__ import annotations
 

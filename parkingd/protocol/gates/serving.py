@@ -18,7 +18,7 @@ for so long that other nodes may serve its gates stops serving first, and exchan
 on.
 
 A claim is shown to nobody, and nothing done under it is answered, before it is on disk. The states
-of a gate are in docs/protocol.md#gates.
+of a gate are in docs/protocol-membership.md#gates.
 """
 
 from __future__ import annotations

@@ -1,8 +1,8 @@
 """Which members are alive: suspicion, confirmation, refutation, refused connections, own pauses.
 
-How it works (docs/protocol.md#membership; the ideas are those of SWIM, Das, Gupta and Motivala
-2002, sections 4.2 and 4.3, and of Lifeguard, Dadgar et al. 2018, with a full mesh of heartbeats in
-place of probes). Each node judges for itself; death is never copied from others:
+How it works (docs/protocol-membership.md#membership; the ideas are those of SWIM, Das, Gupta and
+Motivala 2002, sections 4.2 and 4.3, and of Lifeguard, Dadgar et al. 2018, with a full mesh of
+heartbeats in place of probes). Each node judges for itself; death is never copied from others:
 
     alive -> suspect    1 s of silence, or its machine refused a connection; told in the heartbeat
     suspect -> dead     2 s of silence, and 3 witnesses (all, if there are fewer) have said within

@@ -1,6 +1,6 @@
 """Two nodes of one name: which may keep it, which serves no gates meanwhile, and what people see.
 
-A name belongs to the node that lives under it. How it works (docs/protocol.md#names):
+A name belongs to the node that lives under it. How it works (docs/protocol-membership.md#names):
 
     newcomer     a node that is told at its start that its name is taken. It founds no lot and
                  serves nothing. It asks again for a while, because the holder may be dead, and

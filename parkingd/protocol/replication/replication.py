@@ -1,8 +1,9 @@
 """Replication: push with gap repair, and anti-entropy.
 
-How it works (docs/protocol.md#replication). Each origin publishes its own events in order, as soon
-as they are durable, and its heartbeats carry its head. When a node sees that events of an origin
-are missing, it asks for them after 20-50 ms: the origin if that lives, else any other member.
+How it works (docs/protocol-replication.md#replication). Each origin publishes its own events in
+order, as soon as they are durable, and its heartbeats carry its head. When a node sees that events
+of an origin are missing, it asks for them after 20-50 ms: the origin if that lives, else any other
+member.
 
 Every two seconds a node asks one random member for everything that is missing. Its `Pull` names the
 events that the node holds. The `PullReply` brings the missing events and names those that the

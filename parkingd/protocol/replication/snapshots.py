@@ -1,7 +1,7 @@
 """Snapshots: the whole state with a frozen context, for a peer behind the log's floor.
 
-How it works (docs/protocol.md#snapshots). A snapshot comes as a header, chunks and a trailer. The
-module `snapshot_serving` makes them.
+How it works (docs/protocol-replication.md#snapshots). A snapshot comes as a header, chunks and a
+trailer. The module `snapshot_serving` makes them.
 
 A receiver that has records already stages all chunks first. Then it joins them in one transaction,
 in slices, and applies nothing else between two slices. Only an empty replica streams: it applies
