@@ -21,7 +21,7 @@ import os
 import socket
 import sys
 import time
-from collections.abc import Callable, Container, Iterator, Mapping
+from collections.abc import Callable, Container, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 from stat import S_ISSOCK
@@ -37,17 +37,7 @@ from parkingd.adapters.control.control_wire import (
     encode_request,
     new_packer,
 )
-from parkingd.adapters.documents.document_values import (
-    Document,
-    Rows,
-    conflict_items,
-    envelope,
-    listed_items,
-    log_items,
-    unmatched_items,
-    vehicle_items,
-    with_texts,
-)
+from parkingd.adapters.documents.document_values import Document, envelope, page_items
 from parkingd.adapters.rundir import SOCKET_SUFFIX, lock_holder, lock_path
 from parkingd.errors import UsageError, WireError
 
@@ -72,16 +62,6 @@ CODE_DAEMON_STOPPED: Final = "daemon_stopped"
 CODE_NOT_PERMITTED: Final = "not_permitted"
 CODE_TIMED_OUT: Final = "timed_out"
 CODE_PROTOCOL_VERSION: Final = "protocol_version"
-
-
-_ITEMS_OF_ROWS: Final[Mapping[str, Callable[[Rows], list[Document]]]] = {
-    "VehicleList": vehicle_items,
-    "EventList": log_items,
-    "ConflictList": conflict_items,
-    "UnmatchedList": unmatched_items,
-    "PlateList": listed_items,
-}
-"""How to make items of rows, by the kind of the answer."""
 
 
 class Trouble(NamedTuple):
@@ -255,10 +235,7 @@ def _no_collection() -> Iterator[None]:
 
 def items_of(page: Reply) -> list[Document]:
     """The items of a page that brings rows; none for an answer without rows."""
-    of_rows = _ITEMS_OF_ROWS.get(page.kind)
-    if of_rows is None:
-        return []
-    return with_texts(of_rows(page.body.get("rows", ())), page.body.get("texts", ()))
+    return page_items(page.kind, page.body)
 
 
 def document_of(page: Reply, items: list[Document]) -> Document:

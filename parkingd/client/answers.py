@@ -1,7 +1,8 @@
 """Answers as typed objects: the JSON objects of `parkingd-ctl --json`, field by field.
 
-A time is a `datetime` in UTC, a list a tuple. What a field means, the page about JSON says. A field
-that an older daemon does not send has its default. A field that only a newer one sends is left out.
+A time is a `datetime` in UTC, and a list is a tuple. `docs/reference-json.md` describes the fields.
+A field that an older daemon does not send has its default. A field that only a newer daemon sends
+is ignored.
 """
 
 from __future__ import annotations
@@ -58,80 +59,7 @@ class ListAnswer(Answer, Generic[T]):
         return self.items[place]
 
 
-# --- cars ----------------------------------------------------------------------------------------
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Entry(Answer):
-    """The answer of `track`."""
-
-    plate: str
-    gate: int
-    dot: Dot
-    time: datetime
-    warnings: tuple[str, ...] = ()
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Decision(Answer):
-    """The answer of `enter`. It is true if the car was admitted, and false if it was denied."""
-
-    decision: str
-    reason: str
-    plate: str
-    gate: int
-    epoch: int | None
-    owner: str | None
-    free: int | None
-    fence: Fence | None
-    request: str | None
-    hint: str = ""
-    group: str = ""
-    warnings: tuple[str, ...] = ()
-
-    def __bool__(self) -> bool:
-        return self.decision == "admitted"
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Exit(Answer):
-    """The answer of `exit`."""
-
-    plate: str
-    gate: int
-    matched: str
-    stay_s: float | None
-    dot: Dot
-    warnings: tuple[str, ...] = ()
-
-
-@dataclass(frozen=True, slots=True)
-class PastCar:
-    """A car that came at ``time``, left at ``exit_time``, or both: for `import_cars`."""
-
-    plate: str
-    gate: int
-    time: datetime | None = None
-    exit_time: datetime | None = None
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class FailedRow:
-    """A car that could not be recorded. ``line``: its place in the list, from 1."""
-
-    line: int
-    reason: str
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class ImportResult(Answer):
-    """The answer of `import_cars`. ``skipped``: cars that had been recorded before."""
-
-    accepted: int
-    skipped: int
-    failed: tuple[FailedRow, ...]
-    failed_count: int
-    warnings: tuple[str, ...] = ()
+# --- items of paged answers, which document_values builds from rows -------------------------------
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -148,27 +76,6 @@ class Stay:
     """The plate as it was given, if that has other letters than ``plate``."""
     settle: str | None = None
     """The command that removes this stay, where it may be wrong."""
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class VehicleList(ListAnswer[Stay]):
-    """The answer of `vehicles`."""
-
-    items: tuple[Stay, ...]
-    warnings: tuple[str, ...] = ()
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Vehicle(ListAnswer[Stay]):
-    """The answer of `where`. It is true if the car is inside."""
-
-    items: tuple[Stay, ...]
-    plate: str
-    inside: bool
-    warnings: tuple[str, ...] = ()
-
-    def __bool__(self) -> bool:
-        return self.inside
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -191,13 +98,6 @@ class Conflict:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class ConflictList(ListAnswer[Conflict]):
-    """The answer of `conflicts`."""
-
-    items: tuple[Conflict, ...]
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
 class UnmatchedExit:
     """An exit of a car that was not inside, and the cars inside that are like it."""
 
@@ -210,29 +110,102 @@ class UnmatchedExit:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class UnmatchedList(ListAnswer[UnmatchedExit]):
-    """The answer of `unmatched`."""
+class ListedPlate:
+    """What the list of known plates says of one plate."""
 
-    items: tuple[UnmatchedExit, ...]
+    plate: str
+    access: str
+    """``allow`` or ``deny``."""
+    until: datetime | None
+    group: str
+    reason: str
+    by: str
+    time: datetime
+
+
+# --- generated from parkingd.protocol.api.outcomes by python -m tests.docs: do not edit
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Entry(Answer):
+    """A car was recorded as inside."""
+
+    plate: str
+    gate: int
+    dot: Dot
+    time: datetime
     warnings: tuple[str, ...] = ()
 
 
-# --- the lot -------------------------------------------------------------------------------------
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Decision(Answer):
+    """What the owner of a gate decided about a car, or why no owner did. It is true if the car was
+    admitted."""
+
+    decision: str
+    reason: str
+    plate: str
+    gate: int
+    epoch: int | None
+    owner: str | None
+    free: int | None
+    fence: Fence | None = None
+    request: str | None = None
+    hint: str = ""
+    group: str = ""
+    warnings: tuple[str, ...] = ()
+
+    def __bool__(self) -> bool:
+        return self.decision == "admitted"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Gate:
+    """One gate as this node sees it."""
+
+    gate: int
+    owner: str | None
+    epoch: int
+    state: str
+    claims: tuple[str, ...]
+    target: str | None = None
+    mode: str = "auto"
+    mode_reason: str = ""
+    name: str = ""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class GateList(ListAnswer[Gate]):
+    """All gates, by number."""
+
+    items: tuple[Gate, ...]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Exit(Answer):
+    """A car was recorded as gone."""
+
+    plate: str
+    gate: int
+    matched: str
+    stay_s: float | None
+    dot: Dot
+    warnings: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Thresholds:
-    """Percent of the spaces from which on, and below which again, signs show another word."""
+    """Percent of the spaces."""
 
-    almost_full: int
-    almost_full_clear: int
-    full: int
-    full_clear: int
+    almost_full: int = 90
+    almost_full_clear: int = 88
+    full: int = 100
+    full_clear: int = 100
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class GroupSpaces:
-    """A group of known plates that has spaces of its own."""
+    """A group with spaces of its own."""
 
     group: str
     spaces: int
@@ -241,7 +214,7 @@ class GroupSpaces:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class LotCounts:
-    """Spaces, cars and the word that signs show."""
+    """The occupancy of the lot, and the state that signs show."""
 
     lot: str
     spaces: int
@@ -262,103 +235,51 @@ class LotCounts:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Lot(LotCounts):
-    """The answer of `lot`."""
+class VehicleList(ListAnswer[Stay]):
+    """One row per stay; sent in pages."""
 
-    node: str
-    """The node that answered."""
-    at: datetime
-    """When it did."""
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Gate:
-    """A gate, and which node serves it."""
-
-    gate: int
-    owner: str | None
-    epoch: int
-    state: str
-    claims: tuple[str, ...]
-    target: str | None
-    mode: str
-    mode_reason: str
-    name: str = ""
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class GateList(ListAnswer[Gate]):
-    """The answer of `gates`."""
-
-    items: tuple[Gate, ...]
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class SettingChange:
-    """One setting that was changed."""
-
-    key: str
-    old: int | str
-    new: int | str
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Change(Answer):
-    """The answer of every method that changes a setting or repairs the record."""
-
-    closed: tuple[Dot, ...]
-    created: tuple[Dot, ...]
-    what: str
-    settings: tuple[SettingChange, ...] = ()
+    items: tuple[Stay, ...]
     warnings: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Setting:
-    """A setting of the lot, and its last change."""
+class Vehicle(ListAnswer[Stay]):
+    """The stays of one plate. It is true if the car is inside."""
 
-    key: str
-    value: int | str
-    old: int | str | None
-    by: str | None
-    time: datetime | None
-    reason: str
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class SettingList(ListAnswer[Setting]):
-    """The answer of `settings`."""
-
-    items: tuple[Setting, ...]
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class ListedPlate:
-    """What the list of known plates says of one plate."""
-
+    items: tuple[Stay, ...]
     plate: str
-    access: str
-    """``allow`` or ``deny``."""
-    until: datetime | None
-    group: str
-    reason: str
-    by: str
-    time: datetime
+    inside: bool
+    warnings: tuple[str, ...] = ()
+
+    def __bool__(self) -> bool:
+        return self.inside
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ConflictList(ListAnswer[Conflict]):
+    """The stays of plates that are inside more than once, the stays of one plate together."""
+
+    items: tuple[Conflict, ...]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class UnmatchedList(ListAnswer[UnmatchedExit]):
+    """Exits that matched no car and are not settled."""
+
+    items: tuple[UnmatchedExit, ...]
+    warnings: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class PlateList(ListAnswer[ListedPlate]):
-    """The answer of `known_plates`."""
+    """The list of known plates; sent in pages."""
 
     items: tuple[ListedPlate, ...]
 
 
-# --- the nodes -----------------------------------------------------------------------------------
-
-
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Member:
-    """A node as the asked one sees it."""
+    """One member as this node sees it."""
 
     name: str
     state: str
@@ -375,14 +296,79 @@ class Member:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class MemberList(ListAnswer[Member]):
-    """The answer of `members`."""
+    """The node itself first, then the other members by name."""
 
     items: tuple[Member, ...]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class GateCounts:
+    """The object ``gates`` of `Status`."""
+
+    total: int
+    owned: tuple[int, ...]
+    unowned: tuple[int, ...]
+    contested: tuple[int, ...]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class VersionNodes:
+    """The nodes that run one version."""
+
+    version: str
+    nodes: tuple[str, ...]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Majority:
+    """What a node of the mode `strong` hears of the majority that has to agree."""
+
+    heard: bool
+    round_ms: int | None
+    behind: int
+    exits_waiting: int
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Status(Answer):
+    """How this node and its cluster are."""
+
+    replica: str
+    incarnation: int
+    cluster: str
+    uptime_s: float
+    synced: bool
+    ready: bool
+    root: str | None
+    lot: LotCounts | None
+    members: Mapping[str, int]
+    gates: GateCounts
+    counters: Mapping[str, int]
+    journal: Mapping[str, int]
+    versions: tuple[VersionNodes, ...] = ()
+    majority: Majority | None = None
+    warnings: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class EqualNodes:
+    """Nodes whose states are equal."""
+
+    root: str
+    nodes: tuple[str, ...]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Digest(ListAnswer[EqualNodes]):
+    """The roots of all members, and the members that did not answer."""
+
+    items: tuple[EqualNodes, ...]
+    unreachable: tuple[str, ...]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class Candidate:
-    """An address where a node was looked for, and what became of it."""
+    """One address that discovery proposed."""
 
     address: str
     name: str | None
@@ -393,9 +379,123 @@ class Candidate:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class CandidateList(ListAnswer[Candidate]):
-    """The answer of `discover`."""
+    """What discovery found and what became of it."""
 
     items: tuple[Candidate, ...]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Setting:
+    """One setting of the lot, and its last change."""
+
+    key: str
+    value: int | str
+    old: int | str | None
+    by: str | None
+    time: datetime | None
+    reason: str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class SettingList(ListAnswer[Setting]):
+    """All settings in a fixed order, the modes and names of gates at the end."""
+
+    items: tuple[Setting, ...]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class SettingChange:
+    """One setting: its old and its new value."""
+
+    key: str
+    old: int | str
+    new: int | str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Change(Answer):
+    """A repair, a removal, a setting or a forgotten member."""
+
+    closed: tuple[Dot, ...]
+    created: tuple[Dot, ...]
+    what: str = ""
+    settings: tuple[SettingChange, ...] = ()
+    warnings: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class FailedRow:
+    """A row that was not imported, and why."""
+
+    line: int
+    reason: str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ImportResult(Answer):
+    """Counts of one import request."""
+
+    accepted: int
+    skipped: int
+    failed: tuple[FailedRow, ...]
+    failed_count: int
+    warnings: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Condition:
+    """One condition of a wait, and its value at the end."""
+
+    condition: str
+    met: bool
+    value: str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Wait(Answer):
+    """Whether all conditions were met before the deadline. It is true if all conditions were
+    met."""
+
+    met: bool
+    conditions: tuple[Condition, ...]
+
+    def __bool__(self) -> bool:
+        return self.met
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Left(Answer):
+    """The node has left. The disk of ``safe_with`` has all its events (None: no other node was
+    there)."""
+
+    final_seq: int
+    safe_with: str | None
+
+
+# --- end of the generated classes
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Lot(LotCounts):
+    """The answer of `lot`."""
+
+    node: str
+    """The node that answered."""
+    at: datetime
+    """When it did."""
+
+
+# --- classes without an outcome -------------------------------------------------------------------
+
+
+@dataclass(frozen=True, slots=True)
+class PastCar:
+    """A car that came at ``time``, left at ``exit_time``, or both: for `import_cars`."""
+
+    plate: str
+    gate: int
+    time: datetime | None = None
+    exit_time: datetime | None = None
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -430,104 +530,11 @@ class Backup(Answer):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Left(Answer):
-    """The answer of `leave`. ``safe_with``: a node that has everything on its disk."""
-
-    final_seq: int
-    safe_with: str | None
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class GateCounts:
-    """Which gates the node owns, and which nobody serves, or two nodes do."""
-
-    total: int
-    owned: tuple[int, ...]
-    unowned: tuple[int, ...]
-    contested: tuple[int, ...]
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class VersionNodes:
-    """Which nodes run a version."""
-
-    version: str
-    nodes: tuple[str, ...]
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Majority:
-    """What the node hears of the majority that has to agree, in the admission mode `strong`."""
-
-    heard: bool
-    round_ms: int | None
-    behind: int
-    exits_waiting: int
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Status(Answer):
-    """The answer of `status`."""
-
-    replica: str
-    incarnation: int
-    cluster: str
-    uptime_s: float
-    synced: bool
-    ready: bool
-    root: str | None
-    lot: LotCounts | None
-    members: Mapping[str, int]
-    gates: GateCounts
-    counters: Mapping[str, int]
-    journal: Mapping[str, int]
-    versions: tuple[VersionNodes, ...] = ()
-    majority: Majority | None = None
-    warnings: tuple[str, ...] = ()
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class EqualNodes:
-    """Nodes with the same record."""
-
-    root: str
-    nodes: tuple[str, ...]
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Digest(ListAnswer[EqualNodes]):
-    """The answer of `digest`."""
-
-    items: tuple[EqualNodes, ...]
-    unreachable: tuple[str, ...]
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
 class Version(Answer):
     """The answer of `version`."""
 
     version: str
     wire: int
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Condition:
-    """Something that `wait` waited for."""
-
-    condition: str
-    met: bool
-    value: str
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Wait(Answer):
-    """The answer of `wait`. It is true if everything was met in time."""
-
-    met: bool
-    conditions: tuple[Condition, ...]
-
-    def __bool__(self) -> bool:
-        return self.met
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -80,6 +80,7 @@ from parkingd.protocol.api.outcomes import (
     Vehicle,
     VehicleList,
     VehicleRow,
+    VersionNodes,
     Wait,
 )
 
@@ -233,7 +234,7 @@ def _decide(plate: str, gate: int, request: bytes | None) -> Decision:
     if gate > 4:
         return Decision("denied", "unknown_gate", plate, gate, None, None, 99, request=request)
     fence = FencingToken(7, OWNER_SCORE, "gary")
-    return Decision("admitted", "ok", plate, gate, 7, "gary", 98, fence, request)
+    return Decision("admitted", "ok", plate, gate, 7, "gary", 98, fence, request=request)
 
 
 _GATES = GateList(
@@ -245,14 +246,14 @@ _GATES = GateList(
     )
 )
 _LOT = Lot(
-    "0" * 32,
-    100,
-    1,
-    99,
-    0,
-    "open",
-    "local",
-    (),
+    lot="0" * 32,
+    spaces=100,
+    inside=1,
+    free=99,
+    overbooked=0,
+    state="open",
+    admission="local",
+    conflicts=(),
     gate_names=((1, "Nord 1"),),
     groups=(GroupRow("season", 80, 1),),
     free_for_all=20,
@@ -266,14 +267,14 @@ _STATUS = Status(
     ready=True,
     root="c0ffee",
     lot=_LOT,
-    members=(("alive", 2),),
+    members=(("alive", 2), ("suspect", 0), ("dead", 0), ("left", 0)),
     gates_total=4,
     gates_owned=(1, 2),
     gates_unowned=(3,),
     gates_contested=(),
     warnings=("clock joe +3600 s",),
     counters=(("control_requests", 1),),
-    versions=(("0.1.0", ("joe",)), ("0.2.0", ("gary",))),
+    versions=(VersionNodes("0.1.0", ("joe",)), VersionNodes("0.2.0", ("gary",))),
 )
 
 

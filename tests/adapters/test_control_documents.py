@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from typing import get_args
+from dataclasses import dataclass, make_dataclass, replace
+from typing import Annotated
 
 import pytest
 
 from parkingd.adapters.documents.document_values import envelope, rfc3339
-from parkingd.adapters.documents.documents import _FORMS, to_document, to_wire
+from parkingd.adapters.documents.documents import to_document, to_wire
 from parkingd.core.gates import FencingToken
 from parkingd.protocol.api.commands import (
     AskToEnter,
@@ -31,16 +32,17 @@ from parkingd.protocol.api.commands import (
     WaitFor,
     Where,
 )
+from parkingd.protocol.api.json_forms import Form, HexDot, HexReplica, Key, WallMs
 from parkingd.protocol.api.outcomes import (
     ConflictList,
     Decision,
     Failure,
     LogPage,
-    Outcome,
     UnmatchedList,
     VehicleList,
 )
 from tests.adapters.control_fake import NOON, NOON_MS, FakeNode
+from tests.daemon.test_control_versions import STORY
 
 FIELDS: list[tuple[Command, str, set[str]]] = [
     (
@@ -101,16 +103,68 @@ def test_a_kind_has_the_fields_of_the_contract(
     assert fields <= set(body)
 
 
-def test_every_outcome_has_a_form_of_its_own_kind() -> None:
-    assert set(_FORMS) == set(get_args(Outcome))
-    kinds = [kind for kind, _ in _FORMS.values()]
-    assert len(set(kinds)) == len(kinds)
+@dataclass(frozen=True)
+class Reading:
+    """A nested row."""
+
+    at: WallMs | None
+    source: HexDot
+
+
+@dataclass(frozen=True)
+class Survey:
+    """An answer that the product does not have, with every annotation."""
+
+    by: HexReplica
+    readings: Annotated[tuple[Reading, ...], Key("total", is_count=True), Key("items")]
+    low: Annotated[int, Key("range.low")]
+    counts: Annotated[tuple[tuple[int, int], ...], Form.OBJECT]
+    high: Annotated[WallMs, Key("range.high")]
+    note: Annotated[str, Key("note", omit_empty=True)] = ""
+
+
+def test_a_new_answer_becomes_a_document_by_its_declaration_alone() -> None:
+    readings = (Reading(NOON_MS, (1, 2)), Reading(None, (1, 3)))
+    survey = Survey(0xAB, readings, 0, ((4, 9),), NOON_MS)
+    kind, body = to_document(survey)
+    assert kind == "Survey"
+    assert list(body.items()) == [
+        ("by", "00000000000000ab"),
+        ("total", 2),
+        (
+            "items",
+            [
+                {"at": NOON, "source": ["0000000000000001", 2]},
+                {"at": None, "source": ["0000000000000001", 3]},
+            ],
+        ),
+        ("range", {"low": 0, "high": NOON}),
+        ("counts", {"4": 9}),
+    ]
+    assert to_document(replace(survey, note="wet"))[1]["note"] == "wet"
+
+
+def test_a_field_whose_type_has_no_json_form_is_refused() -> None:
+    with pytest.raises(TypeError, match="has no JSON form"):
+        to_document(make_dataclass("Odd", [("gates", set[int])])({1}))
+
+
+def test_the_keys_of_a_reply_keep_the_order_of_version_0_1_0() -> None:
+    node = FakeNode()
+    replies = [to_wire(outcome) for command, _, _ in FIELDS for outcome in node(command)]
+    keys = {kind: list(body) for kind, body in replies}
+    recorded = [frame for command in STORY for frame in command.answered if frame["kind"] in keys]
+    assert {"Decision", "Lot", "Status"} <= {frame["kind"] for frame in recorded}
+    for frame in recorded:
+        assert [key for key in keys[frame["kind"]] if key in frame["body"]] == list(frame["body"])
 
 
 def test_a_decision_brings_the_fence_and_the_request_id_in_hex() -> None:
     request = bytes(range(16))
     fence = FencingToken(7, 0xAB, "gary")
-    decision = Decision("admitted", "ok", "A", 1, 7, "gary", 41, fence, request, ("repeated",))
+    decision = Decision(
+        "admitted", "ok", "A", 1, 7, "gary", 41, fence, ("repeated",), request=request
+    )
     assert to_document(decision) == (
         "Decision",
         {
@@ -239,7 +293,7 @@ def test_an_unmatched_exit_has_the_stays_it_may_have_been_and_how_to_say_so() ->
     assert second["alike"] == []
 
 
-def test_every_state_of_members_is_counted_also_those_that_nobody_is_in() -> None:
+def test_a_status_has_objects_for_members_and_gates() -> None:
     (outcome,) = FakeNode()(ReadStatus())
     body = to_document(outcome)[1]
     assert body["members"] == {"alive": 2, "suspect": 0, "dead": 0, "left": 0}
@@ -258,9 +312,9 @@ def test_an_event_shows_only_what_it_has() -> None:
 
 
 def test_only_what_comes_in_pages_travels_as_rows() -> None:
-    assert to_wire(VehicleList(()))[1] == {"rows": (), "warnings": ()}
+    assert to_wire(VehicleList(()))[1] == {"rows": (), "warnings": []}
     assert to_wire(ConflictList(()))[1] == {"rows": ()}
-    assert to_wire(UnmatchedList(()))[1] == {"rows": (), "warnings": ()}
+    assert to_wire(UnmatchedList(()))[1] == {"rows": (), "warnings": []}
     assert to_wire(LogPage(()))[1] == {"rows": ()}
     assert to_wire(Failure("a", "b")) == to_document(Failure("a", "b"))
 

@@ -302,7 +302,16 @@ def test_a_handle_is_forgotten_a_second_after_its_deadline(
     client.send(request(1, "lot", deadline_ms=1))
     until(lambda: server.server.counters["unanswered"] == 1)
     assert server.server.in_flight == 0
-    lot = Lot("0", 1, 0, 1, 0, "open", "local", ())
+    lot = Lot(
+        lot="0",
+        spaces=1,
+        inside=0,
+        free=1,
+        overbooked=0,
+        state="open",
+        admission="local",
+        conflicts=(),
+    )
     server.on_loop(lambda: server.server.reply(1, lot))
     until(lambda: server.server.counters["late"] == 1)
     assert not client.poll(50)

@@ -13,7 +13,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 from parkingd.cli.ctl import main as ctl
-from tests.docs import index, manual, objects, reference, wire
+from tests.docs import client_answers, index, manual, objects, reference, wire
 
 ROOT = Path(__file__).parents[2]
 
@@ -21,14 +21,16 @@ BEGIN = "<!-- made by python -m tests.docs -->\n"
 END = "<!-- end of what is made -->\n"
 
 
-def _inserted(path: str, make: Callable[[], str]) -> Callable[[], str]:
+def _inserted(
+    path: str, make: Callable[[], str], begin: str = BEGIN, end: str = END
+) -> Callable[[], str]:
     """The page with what is made between its marks."""
 
     def page() -> str:
-        before, _, rest = (ROOT / path).read_text(encoding="utf-8").partition(BEGIN)
-        _, end, after = rest.partition(END)
-        assert end, f"{path} lacks a mark"
-        return f"{before}{BEGIN}\n{make()}\n\n{END}{after}"
+        before, _, rest = (ROOT / path).read_text(encoding="utf-8").partition(begin)
+        _, found, after = rest.partition(end)
+        assert found, f"{path} lacks a mark"
+        return f"{before}{begin}\n{make()}\n\n{end}{after}"
 
     return page
 
@@ -51,5 +53,11 @@ MADE: dict[str, Callable[[], str]] = {
     "docs/reference-wire.md": _inserted("docs/reference-wire.md", wire.tables),
     "docs/top.svg": _picture,
     "docs/README.md": _inserted("docs/README.md", index.pages),
+    "parkingd/client/answers.py": _inserted(
+        "parkingd/client/answers.py",
+        client_answers.classes,
+        client_answers.BEGIN,
+        client_answers.END,
+    ),
 }
 """Path from the root -> its current text."""

@@ -71,7 +71,7 @@ def test_whichever_node_is_asked_the_owner_of_the_gate_decides(asker: str) -> No
         "b",
         99,
         fence_of(claim(b, gate)),
-        REQUEST,
+        request=REQUEST,
     )
     assert a.shown("KA1") == c.shown("KA1") == {dot}
 

@@ -12,7 +12,7 @@ page.
 from __future__ import annotations
 
 import time
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from functools import lru_cache
 from typing import Any, Final, TypeAlias
 
@@ -47,13 +47,14 @@ def _second(seconds: int) -> str:
 _replica_hex: Final = lru_cache(maxsize=256)(replica_hex)
 
 
-def dot_document(replica: int, seq: int) -> list[str | int]:
+def dot_document(dot: tuple[int, int]) -> list[str | int]:
     """``[replica as 16 hex digits, seq]``."""
-    return [_replica_hex(replica), seq]
+    return [_replica_hex(dot[0]), dot[1]]
 
 
-def fence_document(epoch: int, score: int, owner: str) -> list[str | int]:
+def fence_document(fence: tuple[int, int, str]) -> list[str | int]:
     """``[epoch, score as 16 hex digits, owner]``: such lists sort as fences do, place by place."""
+    epoch, score, owner = fence
     return [epoch, f"{score:016x}", owner]
 
 
@@ -82,13 +83,6 @@ def vehicle_items(rows: Rows) -> list[Document]:
         }
         for plate, ms, gate, node, replica, seq, conflict in _known(rows, 7)
     ]
-
-
-def with_texts(items: list[Document], texts: Iterable[Sequence[Any]]) -> list[Document]:
-    """The same items, with the text of each plate that was given in other letters than its key."""
-    for row, text in texts:
-        items[row]["text"] = text
-    return items
 
 
 def log_items(rows: Rows) -> list[Document]:
@@ -128,7 +122,7 @@ def unmatched_items(rows: Rows) -> list[Document]:
             "time": rfc3339(at_ms),
             "gate": gate,
             "node": node,
-            "dot": dot_document(replica, seq),
+            "dot": dot_document((replica, seq)),
             "alike": [
                 stay
                 | {"settle": f"parkingd-ctl remove {stay['plate']} --exit {replica:016x}:{seq}"}
@@ -153,6 +147,25 @@ def listed_items(rows: Rows) -> list[Document]:
         }
         for plate, access, until_ms, group, reason, node, at_ms in _known(rows, 7)
     ]
+
+
+_ITEMS_OF_ROWS: Final[Mapping[str, Callable[[Rows], list[Document]]]] = {
+    "VehicleList": vehicle_items,
+    "Vehicle": vehicle_items,
+    "EventList": log_items,
+    "ConflictList": conflict_items,
+    "UnmatchedList": unmatched_items,
+    "PlateList": listed_items,
+}
+
+
+def page_items(kind: str, body: Mapping[str, Any]) -> list[Document]:
+    """The items for the ``rows`` and ``texts`` of a reply; none for a reply without rows."""
+    convert = _ITEMS_OF_ROWS.get(kind)
+    items = convert(body.get("rows", ())) if convert else []
+    for row, text in body.get("texts", ()):
+        items[row]["text"] = text
+    return items
 
 
 def _known(rows: Rows, columns: int) -> Rows:

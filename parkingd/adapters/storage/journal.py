@@ -304,7 +304,7 @@ def line_document(line: Occurrence) -> Document:
     if replica is not None:
         item["replica"] = replica_hex(replica)
         if event is not None:
-            item["dot"] = dot_document(replica, event)
+            item["dot"] = dot_document((replica, event))
     if request is not None:
         item["request"] = request.hex()
     item.update((key, value) for key, value in detail if value is not None and key != MOVED)

@@ -209,10 +209,10 @@ class Entering:
                 answer.owner,
                 answer.free,
                 fence_of(claim) if is_admitted else None,
-                car.request,
                 warnings,
                 answer.hint,
                 answer.group,
+                car.request,
             ),
         )
 
@@ -438,9 +438,9 @@ class Entering:
             None if claim is None else claim.owner,
             self._shared.replica.state.free - drafted_entries(self._shared.replica.drafts),
             None if claim is None else fence_of(claim),
-            car.request,
             warnings,
             group=car.group,
+            request=car.request,
         )
         self._shared.replies.when_durable(decision, partial(self._tell, car))
 
@@ -476,10 +476,10 @@ class Entering:
             None if claim is None else claim.owner,
             shared.replica.state.free if shared.has_lot else None,
             None,
-            car.request,
             warnings,
             hint,
             car.group,
+            car.request,
         )
         if reason in READ_FROM_STATE:
             shared.replies.when_durable(decision, partial(self._tell, car), is_read=True)

@@ -1,20 +1,21 @@
 """Answers to commands: values, never exceptions. One class for each kind of JSON object.
 
-Field names are those of the JSON. Types stay raw here: replica ids are ints, dots are
-(replica, seq), times are wall milliseconds (fields that end in nothing else but are named
-``since``, ``time``); the documents for people and programs
-hold them as hex and RFC 3339.
+This is the only declaration of an answer. The JSON document has these fields in this order, written
+by the rules of `json_forms`, and ``python -m tests.docs`` generates the classes of
+`parkingd.client.answers` from them. A field that is added to a released answer needs a default,
+which the Python client uses when an older daemon does not send the field.
 """
 
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import Final, NamedTuple, TypeAlias
+from typing import Annotated, Final, NamedTuple, TypeAlias
 
 from parkingd.core.gates import FencingToken
 from parkingd.core.groups import GroupRow
-from parkingd.core.ids import Dot, ReplicaId
+from parkingd.core.ids import ReplicaId
 from parkingd.core.registers import DEFAULT_THRESHOLDS, Thresholds
+from parkingd.protocol.api.json_forms import Form, HexDot, HexReplica, Key, WallMs
 
 
 @dataclass(slots=True, unsafe_hash=True)  # Never changed; a frozen class is slow to fill.
@@ -23,9 +24,8 @@ class Entry:
 
     plate: str
     gate: int
-    dot: Dot
-    time: int
-    """Wall milliseconds."""
+    dot: HexDot
+    time: WallMs
     warnings: tuple[str, ...] = ()
 
 
@@ -48,12 +48,12 @@ class Decision:
     fence: FencingToken | None = None
     """The device that opens the barrier compares this with the greatest fence that it has seen.
     Only a car that is admitted has one."""
-    request: bytes | None = None
-    """The request id. A repetition needs the same."""
     warnings: tuple[str, ...] = ()
     hint: str = ""
     group: str = ""
     """The group that the plate belongs to by the list of known plates; empty: none."""
+    request: bytes | None = None
+    """The request id. A retry must use the same id."""
 
 
 class GateRow(NamedTuple):
@@ -95,39 +95,39 @@ class Exit:
     matched: str
     """``exact``, ``conflict`` or ``none``."""
     stay_s: float | None
-    dot: Dot
+    dot: HexDot
     warnings: tuple[str, ...] = ()
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True, slots=True, kw_only=True)
 class Lot:
-    """What is inside."""
+    """The occupancy of the lot, and the state that signs show."""
 
     lot: str
     """32 hex digits."""
     spaces: int
     inside: int
+    listed: int = 0
+    """The number of stays that `vehicles` lists. It exceeds ``inside`` if cars have left without
+    being recognised."""
     free: int
     overbooked: int
     state: str
     """``open``, ``almost_full``, ``full``, or ``closed`` if every gate is closed."""
     admission: str
-    conflicts: tuple[str, ...]
-    """Plates that are inside more than once."""
-    warnings: tuple[str, ...] = ()
     thresholds: Thresholds = DEFAULT_THRESHOLDS
     """The limits of *almost full* and *full*, in percent of the spaces."""
-    gate_names: tuple[tuple[int, str], ...] = ()
-    """The gates that have a name, and that name."""
-    kept: tuple[tuple[str, int], ...] = ()
-    """Members that cannot be heard, and the free spaces that are kept for each of them."""
+    kept: Annotated[tuple[tuple[str, int], ...], Form.OBJECT] = ()
+    """The unreachable members, and the free spaces that are reserved for each."""
     groups: tuple[GroupRow, ...] = ()
-    """The groups that have spaces of their own."""
+    """The groups that have reserved spaces."""
     free_for_all: int | None = None
-    """The free spaces that are kept for no group; None: no group has spaces of its own."""
-    listed: int = 0
-    """The stays that `vehicles` shows. More than ``inside`` where cars have left without being
-    recognised."""
+    """The free spaces that are not reserved for a group; None: no group has reserved spaces."""
+    gate_names: Annotated[tuple[tuple[int, str], ...], Form.OBJECT] = ()
+    """The gates that have a name, and that name."""
+    conflicts: Annotated[tuple[str, ...], Key("conflicts", is_count=True), Key("conflict_plates")]
+    """Plates that are inside more than once."""
+    warnings: tuple[str, ...] = ()
 
 
 VehicleRow: TypeAlias = tuple[str, int, int, str, ReplicaId, int, bool]
@@ -135,17 +135,19 @@ VehicleRow: TypeAlias = tuple[str, int, int, str, ReplicaId, int, bool]
 
 
 PlateText: TypeAlias = tuple[int, str]
-"""The number of a row, from 0, and the plate as it was given."""
+"""The index of a row, and its plate as it was typed."""
+
+PlateTexts: TypeAlias = Annotated[tuple[PlateText, ...], Form.ROWS, Key("texts", omit_empty=True)]
+"""One for each row whose plate was typed with other letters than its key has."""
 
 
 @dataclass(frozen=True, slots=True)
 class VehicleList:
     """One row per stay; sent in pages."""
 
-    rows: tuple[VehicleRow, ...]
+    rows: Annotated[tuple[VehicleRow, ...], Form.ROWS]
     warnings: tuple[str, ...] = ()
-    texts: tuple[PlateText, ...] = ()
-    """Of the rows whose plate was given in other letters."""
+    texts: PlateTexts = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -154,17 +156,16 @@ class Vehicle:
 
     plate: str
     inside: bool
-    rows: tuple[VehicleRow, ...]
+    rows: Annotated[tuple[VehicleRow, ...], Form.ROWS]
     warnings: tuple[str, ...] = ()
-    texts: tuple[PlateText, ...] = ()
-    """As in `VehicleList`."""
+    texts: PlateTexts = ()
 
 
 @dataclass(frozen=True, slots=True)
 class ConflictList:
     """The stays of plates that are inside more than once, the stays of one plate together."""
 
-    rows: tuple[VehicleRow, ...]
+    rows: Annotated[tuple[VehicleRow, ...], Form.ROWS]
 
 
 UnmatchedRow: TypeAlias = tuple[str, int, int, str, ReplicaId, int, tuple[VehicleRow, ...]]
@@ -175,7 +176,7 @@ UnmatchedRow: TypeAlias = tuple[str, int, int, str, ReplicaId, int, tuple[Vehicl
 class UnmatchedList:
     """Exits that matched no car and are not settled."""
 
-    rows: tuple[UnmatchedRow, ...]
+    rows: Annotated[tuple[UnmatchedRow, ...], Form.ROWS]
     warnings: tuple[str, ...] = ()
 
 
@@ -187,7 +188,7 @@ ListedRow: TypeAlias = tuple[str, str, int | None, str, str, str, int]
 class PlateList:
     """The list of known plates; sent in pages."""
 
-    rows: tuple[ListedRow, ...]
+    rows: Annotated[tuple[ListedRow, ...], Form.ROWS]
 
 
 @dataclass(frozen=True, slots=True)
@@ -197,7 +198,7 @@ class MemberRow:
     name: str
     state: str
     """``alive``, ``suspect``, ``dead``, ``left``."""
-    replica: ReplicaId
+    replica: HexReplica
     incarnation: int
     address: str | None
     """host:port; None: this node, before its sockets are bound."""
@@ -235,11 +236,18 @@ class Majority:
     """Cars that left while no majority answered, and whose exits are not recorded yet."""
 
 
+class VersionNodes(NamedTuple):
+    """The nodes that run one version."""
+
+    version: str
+    nodes: tuple[str, ...]
+
+
 @dataclass(frozen=True, slots=True)
 class Status:
     """How this node and its cluster are."""
 
-    replica: ReplicaId
+    replica: HexReplica
     incarnation: int
     cluster: str
     uptime_s: float
@@ -247,21 +255,21 @@ class Status:
     ready: bool
     root: str
     lot: Lot | None
-    members: tuple[tuple[str, int], ...]
-    """(state, count)."""
-    gates_total: int
-    gates_owned: tuple[int, ...]
-    gates_unowned: tuple[int, ...]
-    gates_contested: tuple[int, ...]
+    members: Annotated[tuple[tuple[str, int], ...], Form.OBJECT]
+    """The number of members in each state, including the states with none."""
+    gates_total: Annotated[int, Key("gates.total")]
+    gates_owned: Annotated[tuple[int, ...], Key("gates.owned")]
+    gates_unowned: Annotated[tuple[int, ...], Key("gates.unowned")]
+    gates_contested: Annotated[tuple[int, ...], Key("gates.contested")]
     warnings: tuple[str, ...]
-    counters: tuple[tuple[str, int], ...]
-    journal_last: int = 0
+    counters: Annotated[tuple[tuple[str, int], ...], Form.OBJECT]
+    journal_last: Annotated[int, Key("journal.last")] = 0
     """The number of the newest journal line on disk."""
-    journal_days: int = 0
+    journal_days: Annotated[int, Key("journal.days")] = 0
     """For how many days journal lines are kept."""
-    versions: tuple[tuple[str, tuple[str, ...]], ...] = ()
-    """(version, nodes that run it), for this node and the members that are not gone."""
-    majority: Majority | None = None
+    versions: tuple[VersionNodes, ...] = ()
+    """The versions of this node and the members that are not gone."""
+    majority: Annotated[Majority | None, Key("majority", omit_empty=True)] = None
     """None: no majority is asked in this lot."""
 
 
@@ -322,8 +330,7 @@ class SettingRow:
     """The value before the last change; None: it is not known, or there was none."""
     by: str | None
     """The node where the setting was changed, or that founded the lot; None: it has its default."""
-    time: int | None
-    """When that was, in wall milliseconds."""
+    time: WallMs | None
     reason: str
 
 
@@ -338,8 +345,8 @@ class SettingList:
 class Change:
     """A repair, a removal, a setting or a forgotten member."""
 
-    closed: tuple[Dot, ...]
-    created: tuple[Dot, ...]
+    closed: tuple[HexDot, ...]
+    created: tuple[HexDot, ...]
     warnings: tuple[str, ...] = ()
     what: str = ""
     """One sentence for people: what changed, from what to what."""
@@ -361,7 +368,7 @@ class ImportResult:
 
     accepted: int
     skipped: int
-    failed: tuple[RowFailure, ...]
+    failed: Annotated[tuple[RowFailure, ...], Key("failed"), Key("failed_count", is_count=True)]
     warnings: tuple[str, ...] = ()
 
 
@@ -390,7 +397,7 @@ LogRow: TypeAlias = tuple[ReplicaId, int, int, str, str | None, int | None, str 
 class LogPage:
     """Events of the log; sent in pages."""
 
-    rows: tuple[LogRow, ...]
+    rows: Annotated[tuple[LogRow, ...], Form.ROWS]
 
 
 @dataclass(frozen=True, slots=True)

@@ -44,6 +44,7 @@ from parkingd.protocol.api.outcomes import (
     Vehicle,
     VehicleList,
     VehicleRow,
+    VersionNodes,
 )
 from parkingd.protocol.base.known_plates import key_of
 from parkingd.protocol.base.members import ALIVE, GONE, Member, MemberState
@@ -119,12 +120,12 @@ class Reports:
             self._majority(),
         )
 
-    def _versions(self) -> tuple[tuple[str, tuple[str, ...]], ...]:
+    def _versions(self) -> tuple[VersionNodes, ...]:
         settings = self._shared.settings
         nodes = {settings.name: settings.version}
         nodes |= {m.name: m.version for m in self._shared.members.all() if m.state not in GONE}
         return tuple(
-            (version, tuple(sorted(name for name in nodes if nodes[name] == version)))
+            VersionNodes(version, tuple(sorted(name for name in nodes if nodes[name] == version)))
             for version in sorted(set(nodes.values()))
         )
 
@@ -140,21 +141,21 @@ class Reports:
         if groups.rows:
             word = record.word_of(shared.replica.state.open_fullness(groups))
         return Lot(
-            shared.lot.hex(),
-            record.spaces,
-            inside,
-            free,
-            max(0, -free),
-            word,
-            record.admission,
-            conflicts,
-            self._reading_warnings(),
-            record.thresholds,
-            tuple(record.gate_names().items()),
-            self._kept_spaces(),
-            groups.rows,
-            groups.room() if groups.rows else None,
-            stays.visible_count,
+            lot=shared.lot.hex(),
+            spaces=record.spaces,
+            inside=inside,
+            free=free,
+            overbooked=max(0, -free),
+            state=word,
+            admission=record.admission,
+            conflicts=conflicts,
+            warnings=self._reading_warnings(),
+            thresholds=record.thresholds,
+            gate_names=tuple(record.gate_names().items()),
+            kept=self._kept_spaces(),
+            groups=groups.rows,
+            free_for_all=groups.room() if groups.rows else None,
+            listed=stays.visible_count,
         )
 
     def vehicle_pages(self) -> Iterator[VehicleList]:

@@ -1,0 +1,44 @@
+"""Annotations that say how a field of an outcome appears in JSON.
+
+A field needs none if JSON has its name and its value. Without an annotation, a tuple becomes a
+list, a dataclass or a named tuple an object, bytes hex digits, and a fencing token
+``[epoch, score, owner]``. `parkingd.adapters.documents.documents` applies these rules.
+"""
+
+from __future__ import annotations
+
+from enum import Enum, auto
+from typing import Annotated, NamedTuple, TypeAlias
+
+from parkingd.core.ids import Dot, ReplicaId
+
+
+class Form(Enum):
+    """How a value is written."""
+
+    TIME = auto()
+    """Wall milliseconds, as RFC 3339."""
+    REPLICA = auto()
+    """16 hex digits."""
+    DOT = auto()
+    """``[replica, seq]``."""
+    OBJECT = auto()
+    """Pairs of key and value, as one object."""
+    ROWS = auto()
+    """Bulk data, sent unconverted. `document_values.page_items` converts it to ``items``."""
+
+
+class Key(NamedTuple):
+    """Where a field is written. A field with several keys is written once for each."""
+
+    name: str
+    """``outer.inner`` is a key of a nested object."""
+    is_count: bool = False
+    """The value is the length of the field."""
+    omit_empty: bool = False
+    """The key is absent if the field is None or empty."""
+
+
+WallMs: TypeAlias = Annotated[int, Form.TIME]
+HexReplica: TypeAlias = Annotated[ReplicaId, Form.REPLICA]
+HexDot: TypeAlias = Annotated[Dot, Form.DOT]
