@@ -387,7 +387,10 @@ def _ms(time: datetime | None) -> int | None:
 
 def _pair(dot: Dot | None) -> list[int] | None:
     """A dot as the control socket takes it."""
-    return None if dot is None else [_number(dot[0]), dot[1]]
+    if dot is None:
+        return None
+    replica, seq = dot
+    return [_number(replica), seq]
 
 
 def _number(digits: str) -> int:

@@ -216,7 +216,7 @@ def _slot(records: tuple[_R, ...]) -> _R | tuple[_R, ...]:
 def _of_dot(records: tuple[_R, ...], dot: Dot) -> _R | None:
     origin, seq = dot
     for record in records:
-        if record[0] == seq and record[1] == origin:
+        if record[SEQ] == seq and record[ORIGIN] == origin:
             return record
     return None
 

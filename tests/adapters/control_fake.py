@@ -83,6 +83,7 @@ from parkingd.protocol.api.outcomes import (
     VersionNodes,
     Wait,
 )
+from tests.rows import LISTED_NODE, ROW_PLATE
 
 REPLICA = 0xAB
 NOON_MS = 1_785_585_600_000
@@ -156,7 +157,7 @@ class FakeNode:
             case ReadUnmatched():
                 return (UnmatchedList(()), UnmatchedList(self.unmatched))
             case Where(plate=plate):
-                rows = tuple(row for row in self.rows if row[0] == plate)
+                rows = tuple(row for row in self.rows if row[ROW_PLATE] == plate)
                 return (Vehicle(plate, bool(rows), rows),)
             case ReadGates():
                 return (_GATES,)
@@ -192,7 +193,10 @@ class FakeNode:
                 return (Change(((REPLICA, 1),), ((REPLICA, 9),), (), "as asked"),)
             case ReadList():
                 row = ("ABC123", "allow", NOON_MS + 9, "season", "flat 7", "gary", NOON_MS)
-                return (PlateList((row,)), PlateList((("DEF456", "deny", None, "", "", *row[5:]),)))
+                return (
+                    PlateList((row,)),
+                    PlateList((("DEF456", "deny", None, "", "", *row[LISTED_NODE:]),)),
+                )
             case ListPlates(rows=rows):
                 return (ImportResult(len(rows), 0, ()),)
             case ReadSettings():

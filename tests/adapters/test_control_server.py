@@ -32,6 +32,7 @@ from parkingd.protocol.api.outcomes import Digest, Lot
 from parkingd.protocol.limits import RAW_LENGTH_MAX
 from tests.adapters.control_fake import RunningServer, running, vehicle_rows
 from tests.polling import until
+from tests.rows import ROW_PLATE
 
 
 @pytest.fixture
@@ -181,10 +182,10 @@ def test_pages_arrive_whole_and_in_order(server: RunningServer, connect: Connect
     plates: list[str] = []
     while True:
         reply = answer(client)
-        plates += [row[0] for row in reply.body["rows"]]
+        plates += [row[ROW_PLATE] for row in reply.body["rows"]]
         if reply.last:
             break
-    assert plates == [row[0] for row in server.node.rows]
+    assert plates == [row[ROW_PLATE] for row in server.node.rows]
     until(lambda: server.server.pages_waiting == 0)
 
 

@@ -24,6 +24,7 @@ from parkingd.adapters.transport.curve import key_pair
 from parkingd.adapters.transport.dealers import IDLE_LINKS_MAX
 from parkingd.adapters.transport.transport import Transport
 from parkingd.core.events import Event, Join, Setting
+from parkingd.core.hybrid import from_ms
 from parkingd.core.ids import Now
 from parkingd.core.levels import LEVEL, level_key
 from parkingd.protocol.effects import Publish, Send, StoredState
@@ -196,7 +197,7 @@ class Crowd:
         others = [number for number in range(self.size) if number != self._own]
         for number in others:
             self._say(number, self._hello(number, answer=True), self._address(number))
-            replica, moment = self._replica(number), self._now.wall_ms << 16
+            replica, moment = self._replica(number), from_ms(self._now.wall_ms)
             bodies = (Join(self._names[number], False), Setting(level_key(replica), LEVEL, None))
             events = (Event(replica, seq, moment, body) for seq, body in enumerate(bodies, 1))
             run = Run(replica, 1, tuple(codec.pack_event(event) for event in events))

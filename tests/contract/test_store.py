@@ -427,7 +427,7 @@ def test_thousands_of_rows_in_one_batch_come_back(bench: Bench, tmp_path: Path) 
     count = 5_000
     records = tuple((A if seq % 2 else B, seq, b"%d" % seq) for seq in range(count))
     bench.submit(Persist(records=records, runs=(run(A, 1, count),), token=1))
-    bench.submit(Persist(dropped=tuple(record[:2] for record in records[10:]), token=2))
+    bench.submit(Persist(dropped=tuple((origin, seq) for origin, seq, _ in records[10:]), token=2))
     bench.commit()
     bench.close()
     state = bench.start()

@@ -14,6 +14,7 @@ from parkingd.adapters.documents.document_values import Document, envelope
 from parkingd.adapters.documents.documents import to_document
 from parkingd.protocol.api.outcomes import Failure, Outcome
 from tests.adapters.control_fake import NOON_MS, FakeNode
+from tests.rows import ROW_PLATE
 from tests.unit.test_ctl_command_parsing import GOOD
 
 _REFUSAL = Failure("unknown_gate", "the lot has 4 gates, not 9", "parkingd-ctl gates lists them")
@@ -59,7 +60,7 @@ def _answers() -> Iterator[tuple[str, Outcome]]:
     node = FakeNode()
     for verb, _, command in GOOD:
         if hasattr(command, "plate"):
-            command = dataclasses.replace(command, plate=node.rows[0][0])  # type: ignore[type-var]
+            command = dataclasses.replace(command, plate=node.rows[0][ROW_PLATE])  # type: ignore[type-var]
         for outcome in tuple(node(command) or ())[:1]:  # type: ignore[arg-type]
             if not isinstance(outcome, Failure):
                 yield _COMMANDS.get(verb, verb.replace("_", " ")), outcome

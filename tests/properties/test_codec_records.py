@@ -12,9 +12,11 @@ from hypothesis import strategies as st
 
 from parkingd.core import events as ev
 from parkingd.core.causal import CausalContext
+from parkingd.core.hybrid import from_ms
 from parkingd.core.records import (
     LISTED_FIELDS,
     MARK_FIELDS,
+    ORIGIN,
     STAY_FIELDS,
     UNREAD_FIELDS,
     Record,
@@ -110,7 +112,7 @@ def test_the_own_origin_in_covers_takes_one_byte() -> None:
 
 def test_a_plain_enter_takes_at_most_42_bytes() -> None:
     body = ev.Enter("ABCD1234", 4, bytes(range(16)))
-    assert len(codec.pack_event(ev.Event(2**64 - 1, 2**40, 1_790_000_000_000 << 16, body))) <= 42
+    assert len(codec.pack_event(ev.Event(2**64 - 1, 2**40, from_ms(1_790_000_000_000), body))) <= 42
 
 
 @pytest.mark.parametrize(
@@ -195,12 +197,12 @@ def test_records_come_back_as_they_were_with_the_stays_first(held: list[Record])
 def test_unpacked_records_are_exact_tuples_that_share_their_origins(held: list[Record]) -> None:
     again = codec.unpack_records_untrusted(codec.pack_records([*held, *held]))
     assert all(type(record) is tuple and len(record) == STAY_FIELDS for record in again)
-    assert len({id(record[1]) for record in again}) == len({record[1] for record in held})
+    assert len({id(record[ORIGIN]) for record in again}) == len({record[ORIGIN] for record in held})
 
 
 def test_more_rows_than_a_chunk_may_hold_are_read_from_the_disk() -> None:
     held: list[Record] = [
-        (seq, 5, seq << 16, f"A{seq}", 1, None, None) for seq in range(1, CHUNK_RECORDS_MAX + 8)
+        (seq, 5, from_ms(seq), f"A{seq}", 1, None, None) for seq in range(1, CHUNK_RECORDS_MAX + 8)
     ]
     assert codec.unpack_rows_untrusted([pack_record(stay) for stay in held]) == held
     with pytest.raises(WireError):

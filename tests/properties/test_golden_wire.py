@@ -16,6 +16,7 @@ import pytest
 
 from parkingd.core import events as ev
 from parkingd.core.gates import FencingToken
+from parkingd.core.hybrid import from_ms
 from parkingd.protocol.wire import codec
 from parkingd.protocol.wire import messages as msg
 from tests.properties.strategies import pack_record
@@ -28,7 +29,7 @@ LOT = bytes(range(16))
 CAUSE = bytes(range(16, 32))
 ROOT = bytes(range(32, 48))
 WALL_MS = 1_790_000_000_000
-TIME = WALL_MS << 16 | 5
+TIME = from_ms(WALL_MS) | 5
 CONTEXT = ((REPLICA, 300, ((303, 303), (310, 320))), (OTHER, 0, ()))
 RUNS = (msg.Run(REPLICA, 7, (b"one", b"two")), msg.Run(OTHER, 1, (b"three",)))
 

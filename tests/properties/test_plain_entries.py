@@ -9,6 +9,7 @@ from hypothesis import strategies as st
 
 from parkingd.core.erased import erased_key
 from parkingd.core.events import Enter, Event, Exit
+from parkingd.core.hybrid import from_ms
 from parkingd.core.ids import Now
 from parkingd.core.state import stay_of
 from parkingd.errors import WireError
@@ -134,9 +135,9 @@ def replica_that_knows(events: list[Event]) -> Replica:
 def test_a_run_of_entries_is_applied_at_once_as_event_by_event(
     before: list[tuple[int, Enter | Exit]], run: list[tuple[int, Enter]]
 ) -> None:
-    held = [Event(OTHER, n, time << 16, body) for n, (time, body) in enumerate(before, 1)]
+    held = [Event(OTHER, n, from_ms(time), body) for n, (time, body) in enumerate(before, 1)]
     packed = [
-        codec.pack_event(Event(ORIGIN, n, time << 16, body))
+        codec.pack_event(Event(ORIGIN, n, from_ms(time), body))
         for n, (time, body) in enumerate(run, 1)
     ]
     at_once, one_by_one = replica_that_knows(held), replica_that_knows(held)
@@ -157,7 +158,7 @@ def test_a_run_of_entries_is_applied_at_once_as_event_by_event(
 def test_the_journal_tells_of_plain_entries_as_of_their_events(run):
     replica = replica_that_knows([])
     at_once, one_by_one = (Journal(replica, "x", 7, lambda _: 1_000) for _ in range(2))
-    packed = [codec.pack_event(Event(ORIGIN, 1, time << 16, body)) for time, body in run]
+    packed = [codec.pack_event(Event(ORIGIN, 1, from_ms(time), body)) for time, body in run]
     entries = replica.apply_run(Run(ORIGIN, 1, tuple(packed)))
     assert isinstance(entries, PlainEntries)
     at_once.events([entries], Now(0, 1_000))

@@ -17,6 +17,7 @@ from hypothesis import strategies as st
 from parkingd.core.causal import CausalContext
 from parkingd.core.events import Correction, Enter, Event, Exit, Removal
 from parkingd.core.ids import Dot, ReplicaId, dot_cause
+from parkingd.core.records import ORIGIN, PLATE, SEQ
 from parkingd.core.state import LotState
 from parkingd.core.stays import SUM_MODULUS, stay_hash
 from parkingd.protocol.base.event_log import EVENT_OVERHEAD_BYTES, EventLog
@@ -90,7 +91,7 @@ def reference(events: list[Event]) -> dict[str, set[Dot]]:
 def view(state: LotState) -> dict[str, set[Dot]]:
     shown: dict[str, set[Dot]] = {}
     for stay in state.stays.all_visible():
-        shown.setdefault(stay[3], set()).add((stay[1], stay[0]))
+        shown.setdefault(stay[PLATE], set()).add((stay[ORIGIN], stay[SEQ]))
     return shown
 
 
@@ -101,7 +102,7 @@ def assert_shows(state: LotState, events: list[Event]) -> None:
     assert view(state) == expected
     for plate in PLATES:
         shown = stays.visible(plate)
-        assert {(stay[1], stay[0]) for stay in shown} == expected.get(plate, set())
+        assert {(stay[ORIGIN], stay[SEQ]) for stay in shown} == expected.get(plate, set())
     assert set(stays.conflicts) == {plate for plate, shown in expected.items() if len(shown) > 1}
     visible = list(stays.all_visible())
     assert stays.visible_count == len(visible)

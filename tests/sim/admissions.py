@@ -12,7 +12,9 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, NamedTuple
 
 from parkingd.core.events import FLAG_IMPORTED, FLAG_MERGED, FLAG_REDATED, Enter, Event, Exit
+from parkingd.core.hybrid import physical_ms
 from parkingd.core.ids import Dot
+from parkingd.core.records import ORIGIN, SEQ
 from parkingd.core.registers import SHARE
 from parkingd.protocol.api.outcomes import Decision
 from parkingd.protocol.effects import Send
@@ -86,7 +88,7 @@ class Admissions:
         assert machine.node is not None
         shown = machine.node.state.stays.visible(plate)
         events = self._cluster.checkers.history.events
-        causes = {getattr(events[stay[1], stay[0]].body, "cause", None) for stay in shown}
+        causes = {getattr(events[stay[ORIGIN], stay[SEQ]].body, "cause", None) for stay in shown}
         if causes == {request}:
             what = (
                 f"{machine.name} denies {plate}: it is inside by the very request that it repeats"
@@ -153,13 +155,13 @@ class Admissions:
     def _check_shown(self, machine: Machine, event: Event, enter: Enter) -> None:
         """A car comes in after every exit that its node knows of, also one from the future."""
         assert machine.node is not None
-        is_late = event.time >> 16 < machine.node.state.clock.last >> 16
+        is_late = physical_ms(event.time) < physical_ms(machine.node.state.clock.last)
         if is_late or enter.flags & (FLAG_REDATED | FLAG_IMPORTED):
             return  # It came earlier, and may have left since.
         checkers, context = self._cluster.checkers, machine.node.state.context
         for left in checkers.history.exits.get(enter.plate, ()):
             dot = (left.origin, left.seq)
-            is_to_come = (left.time >> 16) - EPOCH_MS > self._cluster.time_ms + OFF_MS
+            is_to_come = physical_ms(left.time) - EPOCH_MS > self._cluster.time_ms + OFF_MS
             if left.time < event.time or not is_to_come or not checkers.knew(machine, dot):
                 continue
             if not checkers.history.is_covered(context, dot):

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Final
 
 from parkingd.core.causal import CausalContext
 from parkingd.core.events import FLAG_REDATED, Correction, Enter, Event
+from parkingd.core.hybrid import physical_ms
 from parkingd.core.ids import Dot, HybridTime
 from tests.sim.clock import EPOCH_MS
 from tests.sim.history import covers_of
@@ -87,7 +88,7 @@ class BootClocks:
                 self._mends.setdefault(index, []).extend(mends)
             if mends and isinstance(event.body, Correction):
                 owner = index
-        off_ms = (event.time >> 16) - EPOCH_MS - self._cluster.time_ms
+        off_ms = physical_ms(event.time) - EPOCH_MS - self._cluster.time_ms
         if isinstance(event.body, Correction) and not self._never_mended.isdisjoint(covers):
             self.doubted.add(plate)
             self._never_mended.add(dot)
@@ -114,7 +115,7 @@ class BootClocks:
 
     def _is_off(self, time: HybridTime) -> bool:
         """Whether no right clock has shown this time in this run."""
-        return not -OFF_MS <= (time >> 16) - EPOCH_MS <= self._cluster.time_ms + OFF_MS
+        return not -OFF_MS <= physical_ms(time) - EPOCH_MS <= self._cluster.time_ms + OFF_MS
 
     def died(self, machine: Machine, *, goes_on: bool, is_guess: bool) -> None:
         """Its process has ended. ``goes_on``: the next one can mend what this one has recorded. But

@@ -24,6 +24,7 @@ from typing import TYPE_CHECKING, Final
 from parkingd.core.causal import CausalContext, Span
 from parkingd.core.events import Claim, Correction, Enter, Event, Exit, Setting
 from parkingd.core.ids import Dot, ReplicaId
+from parkingd.core.records import ORIGIN, SEQ
 from parkingd.protocol.api import outcomes
 from parkingd.protocol.effects import (
     Effects,
@@ -33,6 +34,7 @@ from parkingd.protocol.effects import (
     StoredState,
 )
 from parkingd.protocol.wire import codec, messages
+from tests.rows import LOG_DOT, ROW_DOT
 from tests.sim.admissions import Acknowledged, Admissions
 from tests.sim.deaths import Deaths
 from tests.sim.history import History, Violation
@@ -195,7 +197,7 @@ class Checkers:
         """One plate of one node against the reference function."""
         self.looked += 1
         stays = node.state.stays
-        shown = {(stay[1], stay[0]) for stay in stays.visible(plate)}
+        shown = {(stay[ORIGIN], stay[SEQ]) for stay in stays.visible(plate)}
         expected = self.history.visible(node.state.context, plate)
         if shown != expected:
             raise Violation(
@@ -295,11 +297,11 @@ class Checkers:
             case outcomes.Decision():
                 self.admissions.replied(machine, outcome)
             case outcomes.Vehicle() | outcomes.VehicleList():
-                dots = tuple((row[4], row[5]) for row in outcome.rows)
+                dots = tuple(row[ROW_DOT] for row in outcome.rows)
                 if machine.storage_failing:
                     dots = ()  # Reads go on, with a warning.
             case outcomes.LogPage():
-                dots = tuple((row[0], row[1]) for row in outcome.rows)
+                dots = tuple(row[LOG_DOT] for row in outcome.rows)
             case _:
                 return
         for origin, seq in dots:

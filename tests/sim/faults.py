@@ -16,7 +16,7 @@ from parkingd.core.causal import CausalContext
 from parkingd.core.events import Event
 from parkingd.core.gates import Barrier
 from parkingd.core.hybrid import HybridClock
-from parkingd.core.records import MATCHED
+from parkingd.core.records import MATCHED, ORIGIN, PLATE, SEQ, TIME
 from parkingd.core.state import LotState
 from parkingd.core.stays import Stays, stay_cause
 from parkingd.protocol.admission.entering import Entering
@@ -223,7 +223,7 @@ def a_car_that_left_is_inside_as_it_was_misread() -> Iterator[None]:
     def latest(self: Stays, stay: Any) -> bool:
         cause = stay_cause(stay)
         return cause not in self._closed and not any(
-            peer[2::-1] > stay[2::-1] and peer[2] > self.latest_mark_time(peer[3])
+            peer[TIME::-1] > stay[TIME::-1] and peer[TIME] > self.latest_mark_time(peer[PLATE])
             for peer in self.stays_of_cause(cause)
         )
 
@@ -232,7 +232,7 @@ def a_car_that_left_is_inside_as_it_was_misread() -> Iterator[None]:
     def around(self: Stays, plate: str, causes: Any) -> list[str]:
         plates = dict.fromkeys(plates_of_causes(self, plate, causes))
         for stay in self.stays_of(plate):
-            plates |= dict.fromkeys(peer[3] for peer in self.stays_of_cause(stay_cause(stay)))
+            plates |= dict.fromkeys(peer[PLATE] for peer in self.stays_of_cause(stay_cause(stay)))
         return list(plates)
 
     with (
@@ -442,7 +442,7 @@ def exits_forgotten_where_two_records_meet() -> Iterator[None]:
             stays = self.state.stays
             for plate in stays.plates():
                 for mark in stays.marks_of(plate):
-                    stays.drop(plate, (mark[1], mark[0]))
+                    stays.drop(plate, (mark[ORIGIN], mark[SEQ]))
         belong_to(self, lot)
 
     with replaced(Replica, "belong_to", starting_over):

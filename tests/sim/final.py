@@ -10,7 +10,8 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Final
 
 from parkingd.core.events import FLAG_REDATED, FLAG_REREAD, Correction, Enter, Removal
-from parkingd.core.ids import Dot
+from parkingd.core.ids import DOT_ORIGIN, DOT_SEQ, Dot
+from parkingd.core.records import ORIGIN, SEQ
 from parkingd.core.stays import stay_cause, stay_since_ms
 from parkingd.protocol.api.outcomes import GateList
 from tests.sim.admissions import Acknowledged
@@ -53,8 +54,8 @@ def _unfinished(name: str, node: Node) -> str | None:
     if node.durable_seq != node.own_seq:
         return f"{name} has not committed {node.own_seq}"
     state = node.state  # Of a replica whose every event went with its disk nothing is known.
-    known = (dot for dot in state.stays.early if state.context.highest(dot[0]))
-    early = [dot for dot in known if dot[0] not in state.small.released]
+    known = (dot for dot in state.stays.early if state.context.highest(dot[DOT_ORIGIN]))
+    early = [dot for dot in known if dot[DOT_ORIGIN] not in state.small.released]
     if early:
         return f"{name} keeps early removals {early[:5]}"
     return None
@@ -222,7 +223,7 @@ class Judge:
         if last.request not in causes and last.again not in causes:
             # A barrier stayed shut for an admitted car, and the car was read again soon after.
             was_held_up = len(car.events) > 1 and not car.events[-2].happened
-            shown = {(stay[1], stay[0]) for stay in node.state.stays.visible(car.plate)}
+            shown = {(stay[ORIGIN], stay[SEQ]) for stay in node.state.stays.visible(car.plate)}
             if was_held_up and shown.intersection(dots):
                 return
             raise Violation("P3", f"{name} does not show {car.plate}, which is inside", car.plate)
@@ -245,7 +246,7 @@ class Judge:
                 raise Violation("P3", f"{name} says that {plate} came {off_s} s later", plate)
 
     def _visible_causes(self, node: Node, plate: str) -> list[bytes]:
-        return [self._cause((s[1], s[0])) for s in node.state.stays.visible(plate)]
+        return [self._cause((s[ORIGIN], s[SEQ])) for s in node.state.stays.visible(plate)]
 
     def _cause(self, dot: Dot) -> bytes:
         """The request that first recorded this stay."""
@@ -288,7 +289,7 @@ class Judge:
 
     def _gave_way(self, dot: Dot) -> bool:
         """Whether its node recorded this entry late, and knew that the car had come again since."""
-        following = self.history.events.get((dot[0], dot[1] + 1))
+        following = self.history.events.get((dot[DOT_ORIGIN], dot[DOT_SEQ] + 1))
         body = following.body if following is not None else None
         return isinstance(body, Removal) and dot in body.covers
 

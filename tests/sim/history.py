@@ -26,7 +26,7 @@ from parkingd.core.events import (
     Removal,
     Seal,
 )
-from parkingd.core.ids import HYBRID_MAX, Dot, HybridTime, ReplicaId, dot_cause
+from parkingd.core.ids import DOT_ORIGIN, DOT_SEQ, HYBRID_MAX, Dot, HybridTime, ReplicaId, dot_cause
 from parkingd.protocol.limits import CAUSES_MAX
 
 COMING: Final = (Enter, Correction)
@@ -335,4 +335,4 @@ def sealed_in(seal: Seal, seq: int) -> bool:
 
 
 def _dot_text(dot: Dot) -> str:
-    return f"{dot[0]:016x}"[-4:] + f".{dot[1]}"
+    return f"{dot[DOT_ORIGIN]:016x}"[-4:] + f".{dot[DOT_SEQ]}"

@@ -9,6 +9,8 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from parkingd.core.events import Correction, Enter, Event, Exit, Removal, Seal
+from parkingd.core.hybrid import physical_ms
+from parkingd.core.ids import DOT_ORIGIN, DOT_SEQ
 
 LOUD = frozenset(
     {"cut", "healed", "crash", "start", "over", "stop", "pause", "disk", "clock", "fail"}
@@ -58,12 +60,14 @@ def short(replica: int) -> str:
 
 def dot_text(dot: tuple[int, int]) -> str:
     """Replica and seq, as they stand in every line that means this dot."""
-    return f"{short(dot[0])}.{dot[1]}"
+    return f"{short(dot[DOT_ORIGIN])}.{dot[DOT_SEQ]}"
 
 
 def event_text(event: Event) -> str:
     """One event on one line."""
-    head = f"{dot_text((event.origin, event.seq))} t={event.time >> 16}+{event.time & 0xFFFF}"
+    head = (
+        f"{dot_text((event.origin, event.seq))} t={physical_ms(event.time)}+{event.time & 0xFFFF}"
+    )
     body = event.body
     match body:
         case Enter():

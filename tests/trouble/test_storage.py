@@ -244,7 +244,7 @@ def test_a_copied_data_directory_takes_a_new_replica_id_and_keeps_its_cars(
     assert replica(clone) != before
     assert any("copy" in record["warning"] for record in clone.told("storage"))
     dots = [daemon.read("track", "NEXT1", 1)["dot"] for daemon in (original, clone)]
-    assert [dot[0] for dot in dots] == [before, replica(clone)]
+    assert [origin for origin, _ in dots] == [before, replica(clone)]
     assert original.plates() == clone.plates() == ["COPIED1", "NEXT1"]
 
 

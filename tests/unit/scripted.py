@@ -19,6 +19,7 @@ from functools import lru_cache
 from typing import TypeVar
 
 from parkingd.core.ids import Dot, Now, ReplicaId
+from parkingd.core.records import ORIGIN, SEQ
 from parkingd.protocol.api.commands import Command, RecordExit, Track
 from parkingd.protocol.api.outcomes import Entry, Exit, Outcome
 from parkingd.protocol.effects import (
@@ -319,7 +320,7 @@ class Box:
 
     def shown(self, plate: str) -> set[Dot]:
         """The dots of the stays that count as inside."""
-        return {(stay[1], stay[0]) for stay in self.node.state.stays.visible(plate)}
+        return {(stay[ORIGIN], stay[SEQ]) for stay in self.node.state.stays.visible(plate)}
 
     def heard(self, name: str) -> bool:
         """Whether a notice of this name was given."""

@@ -13,6 +13,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import NamedTuple
 
+from parkingd.core import hybrid
 from parkingd.core.causal import CausalContext
 from parkingd.core.events import (
     Body,
@@ -26,7 +27,18 @@ from parkingd.core.events import (
 )
 from parkingd.core.ids import HYBRID_MAX, Dot, HybridTime, ReplicaId
 from parkingd.core.lot import lot_id
-from parkingd.core.records import Record, RequestEffect, is_of_removal
+from parkingd.core.records import (
+    CAUSE,
+    CAUSES,
+    GATE,
+    ORIGIN,
+    PLATE,
+    SEQ,
+    TIME,
+    Record,
+    RequestEffect,
+    is_of_removal,
+)
 from parkingd.core.state import Applied, LotState
 from parkingd.core.stays import stay_cause, stay_since_ms
 from parkingd.protocol.limits import CAUSES_MAX, COVERS_MAX
@@ -82,7 +94,7 @@ class Site:
         return self.mint(Join(f"n{self.id}", ephemeral=False))
 
     def found(self) -> Event:
-        lot = lot_id(START_MS << 16, self.id)
+        lot = lot_id(hybrid.from_ms(START_MS), self.id)
         return self.mint(Found(lot, spaces=10, gates=4, admission="local"))
 
     def enter(self, plate: str = "P", cause: bytes | None = None) -> Event:
@@ -96,11 +108,11 @@ class Site:
         stays = self.state.stays
         inside = stays.visible(plate)
         marks = [mark for mark in stays.marks_of(plate) if not is_of_removal(mark)]
-        latest = max(inside, key=lambda stay: stay[2], default=None)
+        latest = max(inside, key=lambda stay: stay[TIME], default=None)
         causes = dict.fromkeys(stays.causes_of(stays.stays_of(plate)))
-        for mark in sorted(marks, key=lambda mark: -mark[2]):
-            causes.update(dict.fromkeys(mark[6]))
-        covers = (*self._stays(plate), *((mark[1], mark[0]) for mark in marks))
+        for mark in sorted(marks, key=lambda mark: -mark[TIME]):
+            causes.update(dict.fromkeys(mark[CAUSES]))
+        covers = (*self._stays(plate), *((mark[ORIGIN], mark[SEQ]) for mark in marks))
         since = stay_since_ms(latest) if latest is not None else None
         body = Exit(
             plate,
@@ -121,16 +133,18 @@ class Site:
         (stay,) = self.state.stays.visible(old)
         since = stay_since_ms(stay)
         cause = stay_cause(stay)
-        body = Correction(old, self._stays(old), new, stay[4], cause, None, since)
-        return self.mint(body, at=stay[2])
+        body = Correction(old, self._stays(old), new, stay[GATE], cause, None, since)
+        return self.mint(body, at=stay[TIME])
 
     def _stays(self, plate: str) -> tuple[Dot, ...]:
-        return tuple((stay[1], stay[0]) for stay in self.state.stays.stays_of(plate))
+        return tuple((stay[ORIGIN], stay[SEQ]) for stay in self.state.stays.stays_of(plate))
 
     def _requests(self, plate: str, covers: tuple[Dot, ...] | None = None) -> tuple[bytes, ...]:
         stays = self.state.stays
-        known = [s for s in stays.stays_of(plate) if covers is None or (s[1], s[0]) in covers]
-        return stays.causes_of([stay for stay in known if stay[5] is not None])
+        known = [
+            s for s in stays.stays_of(plate) if covers is None or (s[ORIGIN], s[SEQ]) in covers
+        ]
+        return stays.causes_of([stay for stay in known if stay[CAUSE] is not None])
 
     # --- hearing of others ---------------------------------------------------------------
 
@@ -155,9 +169,11 @@ class Site:
         state = self.state
         held = state.roster.settled(state.context.vector, state.small.released)
         marks = state.stays.oldest_marks(HYBRID_MAX, 1_000)
-        gone = [m for m in marks if m[0] <= held.get(m[1], 0) and not state.stays.hidden_by(m)]
+        gone = [
+            m for m in marks if m[SEQ] <= held.get(m[ORIGIN], 0) and not state.stays.hidden_by(m)
+        ]
         for mark in gone:
-            state.stays.drop(mark[3], (mark[1], mark[0]))
+            state.stays.drop(mark[PLATE], (mark[ORIGIN], mark[SEQ]))
         return len(gone)
 
     # --- snapshots -----------------------------------------------------------------------
@@ -180,7 +196,7 @@ class Site:
         state.join_records(frozen.records)
         for request, effect in frozen.requests:
             state.stays.remember(request, effect)
-        sent = {(record[1], record[0]) for record in frozen.records}
+        sent = {(record[ORIGIN], record[SEQ]) for record in frozen.records}
         state.drop_closed(own, frozen.context, dict.fromkeys(frozen.early), sent)
         state.join_context(frozen.context, frozen.early, frozen.hybrid_high, frozen.small)
         return self
@@ -188,7 +204,7 @@ class Site:
     # --- what a test looks at ------------------------------------------------------------
 
     def shown(self, plate: str = "P") -> set[Dot]:
-        return {(stay[1], stay[0]) for stay in self.state.stays.visible(plate)}
+        return {(stay[ORIGIN], stay[SEQ]) for stay in self.state.stays.visible(plate)}
 
 
 def dot(event: Event) -> Dot:

@@ -37,6 +37,7 @@ from parkingd.protocol.api.outcomes import (
 )
 from parkingd.protocol.facts import ConnectionFailed, LinkFailure, Unanswered
 from parkingd.protocol.wire.messages import Address
+from tests.rows import ROW_PLATE
 from tests.unit.scripted import Box, Stage
 from tests.unit.watching import REQUEST, owners, status, warnings
 
@@ -362,7 +363,7 @@ def test_the_list_of_known_plates_holds_on_every_node_at_once() -> None:
     handle = c.submit(ReadList(""))
     stage.pass_ms(100)
     rows = [row for page in c.replies[handle] if isinstance(page, PlateList) for row in page.rows]
-    assert [row[0] for row in rows] == ["DENIED1", "SEASON1"]
+    assert [row[ROW_PLATE] for row in rows] == ["DENIED1", "SEASON1"]
 
 
 def test_cars_of_one_moment_leave_the_spaces_of_a_group_to_it() -> None:

@@ -29,6 +29,7 @@ from parkingd.protocol.api.outcomes import (
     SettingList,
     SettingRow,
 )
+from tests.rows import LOG_DETAIL
 from tests.unit.scripted import Box, Stage
 from tests.unit.watching import REQUEST, enter, is_whole, rows, serves, warnings
 
@@ -77,7 +78,7 @@ def test_every_node_can_say_which_node_changed_what_when_and_why() -> None:
     b.tick()
     page = b.answer(handle)
     assert isinstance(page, LogPage)
-    assert "spaces: 100 -> 120 (level 2 is open)" in [row[6] for row in page.rows]
+    assert "spaces: 100 -> 120 (level 2 is open)" in [row[LOG_DETAIL] for row in page.rows]
 
 
 def test_what_was_set_and_why_outlives_a_restart_and_a_snapshot() -> None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from parkingd.core.causal import CausalContext
 from parkingd.core.events import Removal
+from parkingd.core.records import EFFECT_ORIGIN, EFFECT_SEQ, TIME
 from tests.unit.sites import Site, dot, dots, sites
 
 
@@ -95,7 +96,7 @@ def test_the_highest_hybrid_time_travels_with_the_snapshot() -> None:
     c = empty(a, 3)
     frozen = a.freeze()
     assert frozen.hybrid_high >= zero.time
-    assert all(record[2] < zero.time for record in frozen.records), "no record tells of it"
+    assert all(record[TIME] < zero.time for record in frozen.records), "no record tells of it"
     c.thaw(frozen)
     one = c.enter()
     b.take(one)
@@ -181,7 +182,7 @@ def test_remembered_requests_come_with_the_snapshot() -> None:
     b.thaw(a.freeze())
     effect = b.state.stays.request_effect(request)
     assert effect is not None
-    assert (effect[3], effect[4]) == (leave.origin, leave.seq)
+    assert (effect[EFFECT_ORIGIN], effect[EFFECT_SEQ]) == (leave.origin, leave.seq)
 
 
 def test_the_request_of_a_stay_that_was_covered_early_is_remembered_when_a_snapshot_brings_it() -> (

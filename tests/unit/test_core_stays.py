@@ -12,6 +12,7 @@ import pytest
 
 from parkingd.core.events import Event
 from parkingd.core.plates import unreadable_key
+from parkingd.core.records import PLATE, SEQ, TIME
 from tests.unit.sites import Site, dot, dots, sites
 
 CAUSE = bytes(range(16))
@@ -128,7 +129,7 @@ def test_an_exit_of_an_unknown_car_is_a_mark_and_no_error() -> None:
     a, b = sites(2)
     leave = a.exit()
     assert shown_everywhere(a, b) == set()
-    assert [mark[0] for mark in b.state.stays.marks_of("P")] == [leave.seq]
+    assert [mark[SEQ] for mark in b.state.stays.marks_of("P")] == [leave.seq]
 
 
 def test_a_removal_leaves_no_mark_and_cannot_hide_an_entry_it_did_not_know() -> None:
@@ -382,7 +383,7 @@ def test_the_oldest_stays_are_known_whatever_came_and_left_since_they_were_asked
             inside[plate] = a.enter(plate).time
         if step % 97 == 0:
             count = dice.choice((1, 5, 400, 2_000))
-            oldest = [stay[3] for stay in a.state.stays.oldest(count)]
+            oldest = [stay[PLATE] for stay in a.state.stays.oldest(count)]
             assert oldest == sorted(inside, key=inside.__getitem__)[:count]
 
 
@@ -391,8 +392,8 @@ def test_a_stay_that_a_list_tells_of_afterwards_is_among_the_oldest() -> None:
     for number in range(2_000):
         a.enter(f"P{number}")
     (first,) = a.state.stays.oldest(1)
-    a.state.stays.add_stay((9_000, 1, first[2] - (1 << 16), "EARLIER", 1, None, None))
-    assert [stay[3] for stay in a.state.stays.oldest(2)] == ["EARLIER", first[3]]
+    a.state.stays.add_stay((9_000, 1, first[TIME] - (1 << 16), "EARLIER", 1, None, None))
+    assert [stay[PLATE] for stay in a.state.stays.oldest(2)] == ["EARLIER", first[PLATE]]
 
 
 def test_cars_without_a_readable_plate_are_found_among_all_others() -> None:

@@ -6,6 +6,7 @@ import pytest
 
 from parkingd.core.events import FLAG_ADMITTED, Claim
 from parkingd.core.gates import PHASE_OWNED, FencingToken, fence_of
+from parkingd.core.ids import DOT_ORIGIN
 from parkingd.core.records import EXTRA, EXTRA_FLAGS
 from parkingd.protocol.api.commands import AskToEnter, Leave, RecordExit, Track
 from parkingd.protocol.api.outcomes import Decision, Entry, ErrorCode, Exit, Failure, Outcome
@@ -61,7 +62,7 @@ def test_whichever_node_is_asked_the_owner_of_the_gate_decides(asker: str) -> No
     gate = gate_of(b)
     said = enter(stage.boxes[asker], "ka-1", gate, REQUEST)
     (dot,) = b.shown("KA1")
-    assert dot[0] == b.replica
+    assert dot[DOT_ORIGIN] == b.replica
     assert said == Decision(
         "admitted",
         "ok",
@@ -169,7 +170,7 @@ def test_when_the_owner_dies_after_it_decided_its_decision_stands() -> None:
     stage.cut_one_way(b, a)
     stage.release()
     (dot,) = c.shown("KA1")
-    assert dot[0] == b.replica
+    assert dot[DOT_ORIGIN] == b.replica
     stage.heal()
     b.kill()
     stage.pass_ms(500)

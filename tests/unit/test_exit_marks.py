@@ -23,7 +23,8 @@ def stage(monkeypatch: pytest.MonkeyPatch) -> Stage:
 
 def is_thin(box: Box, plate: str) -> bool:
     (mark,) = box.node.state.stays.marks_of(plate)
-    return mark[5:7] == (None, ())
+    _, _, _, _, _, request, causes, _, _ = mark
+    return (request, causes) == (None, ())
 
 
 def test_a_mark_that_every_disk_has_is_thinned_and_still_hides_earlier_entries(

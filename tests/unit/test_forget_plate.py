@@ -6,6 +6,8 @@ import pytest
 
 from parkingd.core import events as ev
 from parkingd.core.erased import erased_key, erasure_register
+from parkingd.core.hybrid import from_ms
+from parkingd.core.ids import DOT_SEQ
 from parkingd.core.levels import FIRST_LEVEL
 from parkingd.core.plates import REGION_MARK
 from parkingd.core.state import LotState
@@ -30,6 +32,7 @@ from parkingd.protocol.api.outcomes import (
     ImportResult,
 )
 from parkingd.protocol.wire.messages import Delta
+from tests.rows import ROW_PLATE
 from tests.unit.scripted import WALL_MS, Box, Stage
 from tests.unit.watching import warnings
 
@@ -61,7 +64,7 @@ def listed(box: Box, command: ReadVehicles | ReadConflicts | ReadUnmatched) -> l
     """The plates in all pages of an answer."""
     handle = box.submit(command)
     box.stage.pass_ms(50)
-    return [row[0] for page in box.replies[handle] for row in page.rows]  # type: ignore[union-attr]
+    return [row[ROW_PLATE] for page in box.replies[handle] for row in page.rows]  # type: ignore[union-attr]
 
 
 def roots(*boxes: Box) -> set[bytes]:
@@ -117,7 +120,7 @@ def test_an_erased_stay_that_arrives_ahead_of_its_register_is_no_damage() -> Non
     stage.pass_ms(1_000)
     forget(c)
     c.give(a, dot)
-    delta = Delta(tuple(c.node._shared.replica.runs_of(*dot, dot[1])))
+    delta = Delta(tuple(c.node._shared.replica.runs_of(*dot, dot[DOT_SEQ])))
     b.receive(c.sender(None), delta)
     c.stop()
     stage.heal()
@@ -134,7 +137,7 @@ def test_an_erased_stay_that_arrives_ahead_of_its_register_is_no_damage() -> Non
 def test_a_clock_that_was_behind_when_the_plate_was_forgotten_makes_up_for_it() -> None:
     state = LotState()
     state.clock.limit(WALL_MS)
-    came, forgotten = WALL_MS + 60_000 << 16, WALL_MS + 70_000 << 16
+    came, forgotten = from_ms(WALL_MS + 60_000), from_ms(WALL_MS + 70_000)
     state.apply(ev.Event(1, 1, came, ev.Enter("KA314", 1, CAME)))
     state.apply(ev.Event(1, 2, came + 1, ev.Exit("KA314", 1, LEFT, ((1, 1),), (CAME,))))
     state.apply(

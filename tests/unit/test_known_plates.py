@@ -6,6 +6,7 @@ import pytest
 
 from parkingd.core.levels import FIRST_LEVEL
 from parkingd.core.plates import REGION_MARK
+from parkingd.core.records import EXTRA, EXTRA_RAW, PLATE
 from parkingd.core.unmatched import unmatched_exits
 from parkingd.protocol.api.commands import (
     AskToEnter,
@@ -21,6 +22,7 @@ from parkingd.protocol.api.outcomes import (
     Exit,
     Vehicle,
 )
+from tests.rows import ROW_PLATE
 from tests.unit.scripted import Box, Stage
 
 CYRILLIC, LATIN = "А 123 ВС 77", "A123BC77"
@@ -29,7 +31,7 @@ REQUEST = b"r" * 16
 
 
 def inside(box: Box) -> list[str]:
-    return sorted(stay[3] for stay in box.node.state.stays.all_visible())
+    return sorted(stay[PLATE] for stay in box.node.state.stays.all_visible())
 
 
 def of(plate: str, region: str) -> str:
@@ -75,7 +77,7 @@ def test_what_010_has_recorded_is_found_and_keeps_its_key(monkeypatch: pytest.Mo
         a.ask(Track(CYRILLIC, 1, REQUEST), Entry)
         a.ask(Track("ابح ١٢٣٤", 1, None), Entry)
     assert a.ask(Track(CYRILLIC, 1, REQUEST), Entry).warnings == ("repeated",)
-    assert b.ask(Where(LATIN), Vehicle).rows[0][0] == FIRST_KEY
+    assert b.ask(Where(LATIN), Vehicle).rows[0][ROW_PLATE] == FIRST_KEY
     assert b.ask(Track(LATIN, 2, None), Entry).warnings == ("missed_exit",)
     assert len(inside(b)) == 2
     assert b.ask(RecordExit(LATIN, 1, None), Exit).matched == "exact"
@@ -126,7 +128,9 @@ def test_what_is_no_plate_is_a_car_of_its_own_with_its_text(text: str) -> None:
     first, second = (a.ask(Track(text, 1, None), Entry) for _ in range(2))
     assert first.warnings == second.warnings == ("unreadable",)
     assert inside(b) == sorted((first.plate, second.plate))
-    assert [a.node.state.stays.visible(it.plate)[0][6][0] for it in (first, second)] == [text] * 2  # type: ignore[index]
+    assert [
+        a.node.state.stays.visible(it.plate)[0][EXTRA][EXTRA_RAW] for it in (first, second)
+    ] == [text] * 2  # type: ignore[index]
     left = b.ask(RecordExit(text, 1, REQUEST), Exit)
     assert (left.matched, left.warnings) == ("exact", ("unreadable",))
     assert left.plate == first.plate, "it has been inside for longest"

@@ -4,6 +4,9 @@ from __future__ import annotations
 
 import pytest
 
+from parkingd.core.hybrid import physical_ms
+from parkingd.core.ids import DOT_SEQ
+from parkingd.core.records import CAUSES, TIME, dot_of
 from parkingd.protocol.api.commands import ImportRow, ImportRows, ReadStatus, RecordExit, Track
 from parkingd.protocol.api.outcomes import Entry, Exit, ImportResult, Status
 from parkingd.protocol.base.members import CLOCK_LOWER_AFTER_MS
@@ -231,8 +234,8 @@ def test_an_exit_of_just_now_is_not_old_when_a_slow_clock_is_put_right() -> None
         box.skew_ms = 0
     stage.pass_ms(30_000)
     (mark,) = a.node.state.stays.marks_of("KA1")
-    assert abs((mark[2] >> 16) - wall_ms(stage)) < 60_000
-    assert mark[6] == (b"r" * 16,)
+    assert abs(physical_ms(mark[TIME]) - wall_ms(stage)) < 60_000
+    assert mark[CAUSES] == (b"r" * 16,)
 
 
 def test_a_time_from_the_future_moves_no_clock() -> None:
@@ -247,7 +250,7 @@ def test_a_time_from_the_future_moves_no_clock() -> None:
     assert entry.time == wall_ms(stage) + HOUR_MS, "alone it cannot know"
     wrong.stop()
     a.receive(wrong.sender(None), a.has_sent(Heartbeat)[-1])
-    a.give(b, *[dot for dot in wrong.minted if dot[1] <= entry.dot[1]])
+    a.give(b, *[dot for dot in wrong.minted if dot[DOT_SEQ] <= entry.dot[DOT_SEQ]])
     assert a.shown("KC1") == {entry.dot}, "it is applied as it is"
     assert minted_ms(a, "KA1") == wall_ms(stage)
     left = a.ask(RecordExit("KC1", 1, None), Exit)
@@ -300,7 +303,7 @@ def test_a_list_brings_no_car_back_whose_exit_a_slow_clock_has_dated(
     exited = behind.exit("KA1")
     listed(behind, left=left)
     assert behind.shown("KA1") == set()
-    assert [mark[:2] for mark in behind.node.state.stays.marks_of("KA1")] == [exited[::-1]]
+    assert [dot_of(mark) for mark in behind.node.state.stays.marks_of("KA1")] == [exited]
 
 
 def test_an_exit_of_a_list_from_before_the_last_one_is_known_already(behind: Box) -> None:
@@ -311,7 +314,7 @@ def test_an_exit_of_a_list_from_before_the_last_one_is_known_already(behind: Box
     behind.skew_ms = -365 * 24 * HOUR_MS
     behind.stage.pass_ms(1_000)
     listed(behind, left=True)
-    assert [mark[:2] for mark in behind.node.state.stays.marks_of("KA1")] == [exited[::-1]]
+    assert [dot_of(mark) for mark in behind.node.state.stays.marks_of("KA1")] == [exited]
 
 
 @pytest.mark.parametrize("left", [False, True])
@@ -325,7 +328,7 @@ def test_what_a_list_tells_has_its_own_time_when_a_slow_clock_is_put_right(
     behind.stage.pass_ms(5_000)
     stays = behind.node.state.stays
     (record,) = stays.marks_of("KA1") if left else stays.visible("KA1")
-    assert abs((record[2] >> 16) - told_ms - left * HOUR_MS) < 10_000
+    assert abs(physical_ms(record[TIME]) - told_ms - left * HOUR_MS) < 10_000
 
 
 def test_a_car_of_a_list_that_a_slow_clock_has_dated_is_read_as_a_new_one(behind: Box) -> None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from parkingd.core.ids import DOT_SEQ
 from parkingd.protocol.api.commands import (
     ImportRow,
     ImportRows,
@@ -39,6 +40,7 @@ from parkingd.protocol.wire.messages import (
     SnapshotRequest,
     Want,
 )
+from tests.rows import ROW_PLATE
 from tests.unit.scripted import Box, Stage
 
 REQUEST = b"r" * 16
@@ -124,7 +126,7 @@ def test_a_reply_and_every_read_that_depends_on_it_wait_for_the_commit() -> None
         a.tick()
         vehicles = a.answer(reads[-1])
     assert isinstance(vehicles, VehicleList)
-    assert [row[0] for row in vehicles.rows] == ["KA0", "KA1"]
+    assert [row[ROW_PLATE] for row in vehicles.rows] == ["KA0", "KA1"]
 
 
 def test_the_next_decision_sees_an_event_that_waits_for_the_disk() -> None:
@@ -165,9 +167,9 @@ def test_a_remote_event_counts_at_once_and_its_vector_only_when_it_is_on_disk() 
     pulls = a.has_sent(Pull)
     assert pulls
     for pull in pulls:
-        assert {part[0]: part[1] for part in pull.context}[b.replica] == entry[1]
+        assert {origin: upto for origin, upto, _ in pull.context}[b.replica] == entry[DOT_SEQ]
         assert pull.durable is not None
-        assert {part[0]: part[1] for part in pull.durable}[b.replica] == entry[1] - 1
+        assert {origin: upto for origin, upto, _ in pull.durable}[b.replica] == entry[DOT_SEQ] - 1
     a.persist()
     a.sent.clear()
     stage.pass_ms(3_000)

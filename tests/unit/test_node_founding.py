@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from parkingd.core.records import PLATE
 from parkingd.protocol.api.commands import ReadLot, ReadStatus, Track
 from parkingd.protocol.api.outcomes import Entry, ErrorCode, Failure, Lot, Status
 from parkingd.protocol.facts import Candidate
@@ -216,7 +217,7 @@ def test_two_records_that_meet_are_joined_and_no_id_changes() -> None:
     assert a.node.lot == b.node.lot == lot, "both go on under the lot that was founded first"
     assert (a.replica, b.replica) == ids
     for box in (a, b):
-        assert sorted(stay[3] for stay in box.node.state.stays.all_visible()) == ["KA1", "KB1"]
+        assert sorted(stay[PLATE] for stay in box.node.state.stays.all_visible()) == ["KA1", "KB1"]
         assert box.ask(Track("KB1", 1, REQUEST), Entry).warnings == ("repeated",)
 
 

@@ -4,7 +4,12 @@ from __future__ import annotations
 
 import random
 
-from parkingd.core.ids import is_later_replica_id, make_later_replica_id, make_replica_id
+from parkingd.core.ids import (
+    DOT_ORIGIN,
+    is_later_replica_id,
+    make_later_replica_id,
+    make_replica_id,
+)
 from parkingd.protocol.api.commands import ReadCandidates, ReadStatus, Track
 from parkingd.protocol.api.outcomes import CandidateList, Entry, Status
 from parkingd.protocol.effects import Stop
@@ -38,12 +43,12 @@ def test_a_peer_that_holds_later_events_of_ours_makes_us_take_a_new_id_before_mi
     b.disk.restore(older, noticed=False)
     b.start(knows=["a"])
     stage.pass_ms(500)
-    assert b.replica != lost[0], "nothing is minted under an id that others know better"
+    assert b.replica != lost[DOT_ORIGIN], "nothing is minted under an id that others know better"
     stage.pass_ms(5_000)
     assert b.shown("KB1") == a.shown("KB1") == {lost}
     fresh = b.track("KB2")
     assert a.shown("KB2") == {fresh}
-    assert fresh[0] == b.replica
+    assert fresh[DOT_ORIGIN] == b.replica
 
 
 def test_a_copied_disk_that_has_recorded_nothing_yet_mints_under_another_id() -> None:
@@ -64,11 +69,11 @@ def test_a_copied_disk_that_has_recorded_nothing_yet_mints_under_another_id() ->
     stage.cut("c")
     c.start(knows=["a"])
     stage.pass_ms(500)
-    assert copy.replica == entered[0]
-    assert c.node.state.context.highest(entered[0]) == 0
+    assert copy.replica == entered[DOT_ORIGIN]
+    assert c.node.state.context.highest(entered[DOT_ORIGIN]) == 0
     stage.heal()
     stage.pass_ms(8_000)
-    assert c.track("KC1")[0] != entered[0]
+    assert c.track("KC1")[DOT_ORIGIN] != entered[DOT_ORIGIN]
     assert a.shown("KB1") == c.shown("KB1") == {entered}
 
 
@@ -87,7 +92,7 @@ def test_a_node_that_was_told_of_events_and_holds_none_makes_their_origin_take_a
     stage.release()
     a.start(knows=["b"])
     stage.pass_ms(3_000)
-    assert a.track("KA2")[0] != old
+    assert a.track("KA2")[DOT_ORIGIN] != old
 
 
 def test_a_restarted_node_asks_before_it_mints_and_waits_two_seconds_at_most() -> None:
@@ -173,7 +178,7 @@ def test_a_record_without_members_goes_on_at_once_where_nobody_is_found() -> Non
     a = stage.found("a")[0]
     old = a.replica
     a.start()
-    assert a.track("KA1")[0] == old
+    assert a.track("KA1")[DOT_ORIGIN] == old
 
 
 def test_a_record_without_members_waits_two_seconds_at_most_for_an_address_that_is_silent() -> None:
@@ -188,7 +193,7 @@ def test_a_record_without_members_waits_two_seconds_at_most_for_an_address_that_
     stage.pass_ms(300)
     entry = a.answer(handle)
     assert isinstance(entry, Entry)
-    assert entry.dot[0] == old
+    assert entry.dot[DOT_ORIGIN] == old
 
 
 def test_what_was_said_under_the_old_id_is_sent_before_the_new_one_is_taken() -> None:

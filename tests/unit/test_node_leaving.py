@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from parkingd.core.ids import DOT_SEQ
 from parkingd.protocol.api.commands import Leave, ReadLot, Track
 from parkingd.protocol.api.outcomes import ErrorCode, Failure, Left, Lot
 from parkingd.protocol.effects import Stop
@@ -34,7 +35,7 @@ def test_a_node_leaves_when_a_members_disk_covers_its_head() -> None:
     entry = a.track("KA1")
     left, passed = leave(stage, a)
     assert left == Left(a.node.own_seq, "b")
-    assert left.final_seq > entry[1], "its gates have been released"
+    assert left.final_seq > entry[DOT_SEQ], "its gates have been released"
     assert passed < 500
     assert isinstance(a.end, Stop)
     assert a.end.error is None
@@ -55,7 +56,7 @@ def test_a_memory_is_not_safe_enough_to_leave() -> None:
     a.commits = True
     a.persist()
     stage.pass_ms(1_000)
-    assert b.answer(handle) == Left(entry[1], "a")
+    assert b.answer(handle) == Left(entry[DOT_SEQ], "a")
 
 
 def test_a_node_alone_leaves_at_once() -> None:
@@ -63,7 +64,7 @@ def test_a_node_alone_leaves_at_once() -> None:
     (a,) = stage.found("a")
     entry = a.track("KA1")
     left, passed = leave(stage, a)
-    assert left == Left(entry[1], None)
+    assert left == Left(entry[DOT_SEQ], None)
     assert passed < 50
 
 
@@ -72,7 +73,7 @@ def test_nobody_is_waited_for_longer_than_three_seconds() -> None:
     stage.holds = (Pull, PullReply, Delta)
     entry = b.track("KB1")
     left, passed = leave(stage, b)
-    assert left == Left(entry[1], None)
+    assert left == Left(entry[DOT_SEQ], None)
     assert 2_900 <= passed <= 3_100
 
 

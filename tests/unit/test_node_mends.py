@@ -6,6 +6,7 @@ from dataclasses import replace
 
 import pytest
 
+from parkingd.core.ids import DOT_ORIGIN
 from parkingd.protocol.api.commands import Remove
 from parkingd.protocol.api.outcomes import Change
 from parkingd.protocol.base.node_context import from_wire, to_wire
@@ -182,4 +183,4 @@ def test_a_node_that_version_0_1_0_has_let_go_takes_another_id_and_keeps_its_car
     stage.pass_ms(3_000)
     assert b.replica != before
     assert a.shown("KB1") == b.shown("KB1") == {entry}
-    assert b.track("KB2")[0] == b.replica
+    assert b.track("KB2")[DOT_ORIGIN] == b.replica

@@ -6,8 +6,9 @@ from dataclasses import replace
 
 import pytest
 
+from parkingd.core.hybrid import from_ms, physical_ms
 from parkingd.core.levels import FIRST_LEVEL
-from parkingd.core.records import marked_at
+from parkingd.core.records import CAUSES, SINCE, TIME, marked_at
 from parkingd.core.redating import entry_anew
 from parkingd.core.stays import stay_since_ms
 from parkingd.protocol.api.commands import (
@@ -23,6 +24,7 @@ from parkingd.protocol.api.commands import (
 from parkingd.protocol.api.outcomes import Change, Entry, Exit, ImportResult, UnmatchedList
 from parkingd.protocol.base.node_context import NodeContext
 from parkingd.protocol.requests.recording import LATE_MS
+from tests.rows import ROW_DOT, ROW_PLATE, ROW_TIME
 from tests.unit.scripted import WALL_MS, Box, Stage
 
 HOUR_MS = 3_600_000
@@ -269,7 +271,7 @@ def test_what_was_recorded_anew_by_a_wrong_clock_gets_its_own_time_back() -> Non
         stage.pass_ms(8_000)
         assert since_ms(a, "KA1") == came_ms + skew_ms
         (mark,) = a.node.state.stays.marks_of("KA2")
-        assert (mark[2] >> 16, mark[8]) == (left_ms + skew_ms, came_ms + skew_ms)
+        assert (physical_ms(mark[TIME]), mark[SINCE]) == (left_ms + skew_ms, came_ms + skew_ms)
 
 
 @pytest.mark.parametrize("is_late", [False, True])
@@ -341,8 +343,8 @@ def test_a_removal_by_a_clock_that_was_behind_is_remembered_as_of_its_right_time
     b.ask(Remove("KB1", None, None), Change)
     b.skew_ms = 0
     stage.pass_ms(5_000)
-    marks = [mark for mark in b.node.state.stays.marks_of("KB1") if REQUEST in mark[6]]
-    assert abs((max(map(marked_at, marks)) >> 16) - wall_ms(stage)) <= 5_000
+    marks = [mark for mark in b.node.state.stays.marks_of("KB1") if REQUEST in mark[CAUSES]]
+    assert abs(physical_ms(max(map(marked_at, marks))) - wall_ms(stage)) <= 5_000
 
 
 def corrected_out_of_reach(skew_ms: int, **settings: object) -> tuple[Stage, Box, Box, int]:
@@ -399,7 +401,7 @@ def test_a_corrected_plate_follows_the_last_of_two_times_that_arrive_together() 
     for skew_ms in (HOUR_MS, 0):
         replica = b.node._shared.replica
         (stay,) = replica.state.stays.visible("KB1")
-        replica.mint_at(entry_anew(stay), came_ms - skew_ms << 16)
+        replica.mint_at(entry_anew(stay), from_ms(came_ms - skew_ms))
         b.tick()
     meet(stage)
     for box in (a, b):
@@ -422,7 +424,9 @@ def test_an_unmatched_exit_is_listed_once_and_at_the_right_time() -> None:
         if isinstance(outcome, UnmatchedList)
         for row in outcome.rows
     ]
-    assert [(row[0], row[1], (row[4], row[5])) for row in rows] == [("KB1", left_ms, dot)]
+    assert [(row[ROW_PLATE], row[ROW_TIME], row[ROW_DOT]) for row in rows] == [
+        ("KB1", left_ms, dot)
+    ]
 
 
 def test_a_setting_from_the_future_gives_way_to_the_next() -> None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from parkingd.core.ids import Dot
+from parkingd.core.ids import DOT_ORIGIN, DOT_SEQ, Dot
 from parkingd.protocol.api.commands import (
     ReadConflicts,
     ReadUnmatched,
@@ -24,6 +24,7 @@ from parkingd.protocol.api.outcomes import (
 from parkingd.protocol.limits import REQUEST_MEMORY_MS
 from parkingd.protocol.replication import exit_marks
 from parkingd.protocol.requests import repairs
+from tests.rows import ROW_ALIKE, ROW_DOT, ROW_GATE, ROW_NODE, ROW_PLATE
 from tests.unit.scripted import Box, Stage
 
 REQUEST, OTHER = b"r" * 16, b"s" * 16
@@ -53,7 +54,7 @@ def unmatched(box: Box, dot: Dot | None = None) -> list[UnmatchedRow]:
 
 def suggested(box: Box) -> dict[str, list[str]]:
     """The plates like each unmatched exit, best first."""
-    return {row[0]: [stay[0] for stay in row[6]] for row in unmatched(box)}
+    return {row[ROW_PLATE]: [stay[ROW_PLATE] for stay in row[ROW_ALIKE]] for row in unmatched(box)}
 
 
 def leave_unmatched(box: Box, plate: str, request: bytes | None = REQUEST) -> Dot:
@@ -80,8 +81,11 @@ def test_a_conflict_is_listed_with_both_stays_alike_on_every_node() -> None:
     _, a, b, dots = in_conflict()
     rows = conflicts(a)
     assert rows == conflicts(b)
-    assert {(row[4], row[5]) for row in rows} == dots
-    assert {(row[0], row[2], row[3]) for row in rows} == {("KA1", 1, "a"), ("KA1", 2, "b")}
+    assert {row[ROW_DOT] for row in rows} == dots
+    assert {(row[ROW_PLATE], row[ROW_GATE], row[ROW_NODE]) for row in rows} == {
+        ("KA1", 1, "a"),
+        ("KA1", 2, "b"),
+    }
 
 
 def test_a_conflict_is_settled_by_removing_the_stay_that_is_wrong() -> None:
@@ -127,7 +131,7 @@ def test_many_conflicts_come_in_pages_and_no_plate_is_torn(monkeypatch: pytest.M
             box.track(f"KA{number}", gate=gate)
     stage.heal()
     stage.pass_ms(5_000)
-    given = [[row[0] for row in page.rows] for page in pages(a, ReadConflicts())]
+    given = [[row[ROW_PLATE] for row in page.rows] for page in pages(a, ReadConflicts())]
     assert given == [["KA0", "KA0", "KA1", "KA1"], ["KA2", "KA2", "KA3", "KA3"], ["KA4", "KA4"]]
 
 
@@ -142,11 +146,11 @@ def test_an_unmatched_exit_is_listed_with_the_most_alike_plates_inside() -> None
     dot = leave_unmatched(b, "ABC120")
     stage.pass_ms(1_000)
     (row,) = unmatched(a)
-    assert (row[0], row[2], row[3], (row[4], row[5])) == ("ABC120", 2, "b", dot)
-    assert [stay[0] for stay in row[6]] == ["ABC12D", "ABC1Z0", "ABC129"]
+    assert (row[ROW_PLATE], row[ROW_GATE], row[ROW_NODE], row[ROW_DOT]) == ("ABC120", 2, "b", dot)
+    assert [stay[ROW_PLATE] for stay in row[ROW_ALIKE]] == ["ABC12D", "ABC1Z0", "ABC129"]
     assert unmatched(b) == [row]
     assert unmatched(a, dot) == [row]
-    assert unmatched(a, (dot[0], dot[1] + 1)) == []
+    assert unmatched(a, (dot[DOT_ORIGIN], dot[DOT_SEQ] + 1)) == []
 
 
 def test_a_car_that_came_in_later_is_not_suggested() -> None:
@@ -210,7 +214,7 @@ def test_a_search_goes_slice_by_slice_and_every_row_comes_once(
         leave_unmatched(a, f"OUT{number}", bytes([number]) * 16)
         stage.pass_ms(10)
     leave_unmatched(a, "INOA", OTHER)
-    given = [[row[0] for row in page.rows] for page in pages(a, ReadUnmatched(None))]
+    given = [[row[ROW_PLATE] for row in page.rows] for page in pages(a, ReadUnmatched(None))]
     assert given == [[], [], [], ["INOA", "OUT2"], ["OUT1", "OUT0"]]
     assert suggested(a)["INOA"] == [f"IN{number}A" for number in range(5)]
 
@@ -221,7 +225,7 @@ def test_of_too_many_the_latest_are_shown_and_it_is_said(monkeypatch: pytest.Mon
     for number in range(3):
         leave_unmatched(a, f"KA{number}", bytes([number]) * 16)
         stage.pass_ms(10)
-    assert [row[0] for row in unmatched(a)] == ["KA2", "KA1"]
+    assert [row[ROW_PLATE] for row in unmatched(a)] == ["KA2", "KA1"]
     (page,) = pages(a, ReadUnmatched(None))
     assert isinstance(page, UnmatchedList)
     assert page.warnings == ("only the latest 2 of 3 are shown",)
@@ -266,7 +270,7 @@ def test_an_exit_that_matched_and_one_that_nobody_knows_cannot_be_settled() -> N
     for dot in (a.exit("KA1", REQUEST), (a.replica, 99)):
         failure = a.ask(Remove("KA1", None, None, dot), Failure)
         assert failure.code == ErrorCode.UNKNOWN_EXIT
-        assert f":{dot[1]}" in failure.reason
+        assert f":{dot[DOT_SEQ]}" in failure.reason
 
 
 def test_a_plain_removal_or_entry_settles_no_exit() -> None:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from parkingd.core.ids import Dot
+from parkingd.core.ids import DOT_SEQ, Dot
 from parkingd.protocol.api.commands import Condition, ImportRow, ImportRows, SetSpaces, WaitFor
 from parkingd.protocol.api.outcomes import Change, ImportResult
 from parkingd.protocol.limits import FRAME_BYTES_MAX, IMPORT_ROWS_MAX, INTERVALS_MAX
@@ -96,8 +96,8 @@ def test_a_delta_adds_only_the_dots_it_was_given() -> None:
     first, second = a.track("KA1"), a.track("KA2")
     b.give(a, second)
     context = b.node.state.context
-    assert context.upto(a.replica) == first[1] - 1
-    assert context.intervals == {a.replica: [(second[1], second[1])]}
+    assert context.upto(a.replica) == first[DOT_SEQ] - 1
+    assert context.intervals == {a.replica: [(second[DOT_SEQ], second[DOT_SEQ])]}
     assert b.shown("KA1") == set()
     assert stage.letters
 
@@ -132,7 +132,7 @@ def test_a_gap_is_asked_for_at_its_origin_after_a_jitter() -> None:
     stage.pass_ms(32)
     letter = only(wants(stage))
     assert (letter.source, letter.target) == ("b", "a")
-    assert letter.message == Want(((*first, first[1]),))
+    assert letter.message == Want(((*first, first[DOT_SEQ]),))
     stage.deliver(letter)
     stage.deliver(only([each for each in stage.waiting(Delta) if each.target == "b"]))
     assert b.shown("KA1") == {first}
@@ -158,7 +158,7 @@ def test_a_head_in_a_heartbeat_tells_of_a_lost_tail() -> None:
     stage.pass_ms(60)
     letter = next(each for each in wants(stage) if each.source == "b")
     assert letter.target == "a"
-    assert letter.message == Want(((*entry, entry[1]),))
+    assert letter.message == Want(((*entry, entry[DOT_SEQ]),))
 
 
 def test_after_two_failures_at_the_origin_anybody_is_asked_and_after_four_nobody() -> None:

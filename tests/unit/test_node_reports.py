@@ -34,6 +34,7 @@ from parkingd.protocol.api.outcomes import (
 )
 from parkingd.protocol.replication import exit_marks
 from parkingd.protocol.requests import reports
+from tests.rows import LOG_PLATE, LOG_TYPE, ROW_CONFLICT, ROW_DOT, ROW_GATE, ROW_PLATE
 from tests.unit.scripted import Box, Stage
 
 
@@ -97,8 +98,8 @@ def test_a_conflict_is_listed_until_it_is_settled() -> None:
     for box in (a, b):
         assert box.ask(ReadLot(), Lot).conflicts == ("KA1",)
         rows = box.ask(Where("KA1"), Vehicle).rows
-        assert {(row[4], row[5]) for row in rows} == {first, second}
-        assert [row[6] for row in rows] == [True, True]
+        assert {row[ROW_DOT] for row in rows} == {first, second}
+        assert [row[ROW_CONFLICT] for row in rows] == [True, True]
         assert any("inside more than once" in w for w in box.ask(ReadStatus(), Status).warnings)
     left = b.ask(RecordExit("KA1", 1, None), Exit)
     assert left.matched == "conflict"
@@ -132,7 +133,7 @@ def test_one_plate_is_found_however_it_is_written() -> None:
     entry = a.ask(Track("ka-1 é", 2, None), Entry)
     assert entry.plate == "KA1É"
     (row,) = b.ask(Where("KA 1É"), Vehicle).rows
-    assert row[:1] + row[2:] == ("KA1É", 2, "a", *entry.dot, False)
+    assert (row[ROW_PLATE], *row[ROW_GATE:]) == ("KA1É", 2, "a", *entry.dot, False)
     assert b.ask(Where("KA2"), Vehicle).inside is False
     assert stage.mono_ms
 
@@ -148,7 +149,9 @@ def test_every_stay_is_listed_once_over_pages_while_the_lot_changes() -> None:
         a.exit(f"KA{4_000 + step}")
     pages = a.replies[handle]
     assert len(pages) == 3
-    plates = [row[0] for page in pages if isinstance(page, VehicleList) for row in page.rows]
+    plates = [
+        row[ROW_PLATE] for page in pages if isinstance(page, VehicleList) for row in page.rows
+    ]
     assert len(plates) == len(set(plates))
     assert set(plates) >= {f"KA{number}" for number in range(1, 4_000)}
     assert stage.mono_ms
@@ -168,7 +171,7 @@ def test_the_longest_stays_are_listed_without_the_others_and_without_cars_that_l
     a.tick()
     (page,) = a.replies[few]
     assert isinstance(page, VehicleList)
-    assert [row[0] for row in page.rows] == ["OLD1", "KA2", "KA3"]
+    assert [row[ROW_PLATE] for row in page.rows] == ["OLD1", "KA2", "KA3"]
     (page,) = a.replies[many]
     assert isinstance(page, VehicleList)
     assert len(page.rows) == 8
@@ -184,7 +187,7 @@ def test_the_log_lists_what_somebody_may_still_lack() -> None:
     a.tick()
     (page,) = a.replies[handle]
     assert isinstance(page, LogPage)
-    kinds = [row[3] for row in page.rows if row[4] == "KA1"]
+    kinds = [row[LOG_TYPE] for row in page.rows if row[LOG_PLATE] == "KA1"]
     assert kinds == ["enter", "exit"]
     assert stage.mono_ms
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from parkingd.core.records import CAUSE, Stay
+from parkingd.core.records import CAUSE, GATE, PLATE, TIME, Stay
 from parkingd.protocol.api.commands import ReadDigest, ReadStatus, Remove, Track
 from parkingd.protocol.api.outcomes import Change, Digest, Entry, Status
 from parkingd.protocol.wire.messages import (
@@ -104,14 +104,14 @@ def damage(box: Box, how: str) -> None:
             stays.discard(stay)
             return
         case "ghost of a car that left":
-            stays.add_stay((1, box.replica, stay[2], "KG1", 1, None, None))
+            stays.add_stay((1, box.replica, stay[TIME], "KG1", 1, None, None))
             return
         case "another plate":
-            changed = (*stay[:3], "KX1", *stay[4:])
+            changed = (*stay[:PLATE], "KX1", *stay[GATE:])
         case "another gate":
-            changed = (*stay[:4], 3, *stay[5:])
+            changed = (*stay[:GATE], 3, *stay[CAUSE:])
         case _:
-            changed = (*stay[:2], stay[2] + 77, *stay[3:])
+            changed = (*stay[:TIME], stay[TIME] + 77, *stay[PLATE:])
     stays.discard(stay)
     stays.add_stay(changed)
 
@@ -140,7 +140,7 @@ def test_a_damaged_copy_raises_the_alarm_and_is_repaired_from_the_majority(how: 
     assert any(box.heard("replicas_differ") for box in (a, b, c))
     assert b.node.state.root() == a.node.state.root() == c.node.state.root()
     assert [
-        sorted(stay[3] for stay in box.node.state.stays.all_visible()) for box in (a, b, c)
+        sorted(stay[PLATE] for stay in box.node.state.stays.all_visible()) for box in (a, b, c)
     ] == [["KA1", "KB1", "KC1"]] * 3
     assert a.node.state.stays.visible("KA1") == b.node.state.stays.visible("KA1")
     assert not a.has_sent(SnapshotRequest)

@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import pytest
 
-from parkingd.core.ids import Dot
+from parkingd.core.ids import DOT_ORIGIN, DOT_SEQ, Dot
 from parkingd.protocol.api.commands import ImportRow, ImportRows, Track
 from parkingd.protocol.api.outcomes import Entry, ErrorCode, Failure, ImportResult
 from parkingd.protocol.limits import CHUNK_RECORDS_MAX, IMPORT_ROWS_MAX
@@ -364,7 +364,7 @@ def test_events_inside_the_frozen_context_that_arrive_between_two_slices_are_ign
     """E0, E1 covers 0 at A; 1 is in the snapshot, and 0 comes by another way."""
     stage, a, c, _ = a_member_behind()
     (one,) = a.shown("KB2")
-    zero = (one[0], one[1] - 1)
+    zero = (one[DOT_ORIGIN], one[DOT_SEQ] - 1)
     assert not c.node.state.context.contains(*zero)
     stage.deliver(header(stage))
     while stage.waiting(SnapshotChunk):

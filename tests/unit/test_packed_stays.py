@@ -7,7 +7,7 @@ from random import Random
 import pytest
 
 from parkingd.core.packed_stays import ORIGINS_MAX, SEQ_MAX, SIGN_BYTES, PackedStays
-from parkingd.core.records import FLAGS_ALONE, Stay
+from parkingd.core.records import FLAGS_ALONE, PLATE, Stay
 from parkingd.core.registers import GATES_MAX
 
 CAUSE = bytes(range(16))
@@ -22,9 +22,9 @@ class Table:
         self.packed = PackedStays(self.entries)
 
     def put(self, stay: Stay) -> bool:
-        packed = self.packed.put(stay, stay[3].encode())
+        packed = self.packed.put(stay, stay[PLATE].encode())
         if packed is not None:
-            self.entries[stay[3]] = packed
+            self.entries[stay[PLATE]] = packed
         return packed is not None
 
     def drop(self, cause: bytes, plate: str) -> None:
@@ -42,7 +42,7 @@ def test_an_unpacked_stay_is_the_one_that_was_packed(
     for origin in (2**64 - 1, 7):
         stay = (seq, origin, time, f"KA{origin}"[:16], gate, origin.to_bytes(16, "big"), extra)
         assert table.put(stay)
-        assert table.packed.unpack(stay[3], table.entries[stay[3]]) == stay
+        assert table.packed.unpack(stay[PLATE], table.entries[stay[PLATE]]) == stay
 
 
 def test_unusual_stays_are_not_packed() -> None:

@@ -29,6 +29,7 @@ from parkingd.protocol.api.outcomes import (
     Lot,
     SettingList,
 )
+from tests.rows import LISTED_ACCESS, LISTED_GROUP, LISTED_TIME, ROW_PLATE
 from tests.unit.scripted import Box, Stage
 from tests.unit.watching import ask_in, decision, serves, wait_until
 
@@ -54,7 +55,7 @@ def listed(box: Box, group: str = "") -> list[ListedRow]:
 
 
 def plates(box: Box) -> list[str]:
-    return [row[0] for row in listed(box)]
+    return [row[ROW_PLATE] for row in listed(box)]
 
 
 def asks(box: Box, plate: str) -> Decision:
@@ -85,11 +86,11 @@ def test_every_node_has_the_list_and_names_the_node_that_changed_it() -> None:
     put(b, "KA315", denied=True, until_ms=DAY_MS)
     stage.pass_ms(1_000)
     assert listed(a) == listed(b)
-    assert [row[:6] for row in listed(a)] == [
+    assert [row[:LISTED_TIME] for row in listed(a)] == [
         ("KA314", "allow", None, "season", "flat 7", "a"),
         ("KA315", "deny", DAY_MS, "", "", "b"),
     ]
-    assert [row[0] for row in listed(b, "Season")] == ["KA314"]
+    assert [row[ROW_PLATE] for row in listed(b, "Season")] == ["KA314"]
     assert not listed(b, "staff")
 
 
@@ -178,12 +179,12 @@ def test_of_two_changes_that_did_not_see_each_other_the_later_one_counts() -> No
     stage.heal()
     stage.pass_ms(4_000)
     for box in (a, b):
-        assert [row[1] for row in listed(box)] == ["deny"]
+        assert [row[LISTED_ACCESS] for row in listed(box)] == ["deny"]
     put(a, "KA314", "staff")
     stage.pass_ms(1_000)
     for box in (a, b):
         assert len(box.node.state.plate_list.entries) == 1
-        assert [row[3] for row in listed(box)] == ["staff"]
+        assert [row[LISTED_GROUP] for row in listed(box)] == ["staff"]
 
 
 def test_the_list_is_on_the_disk_and_comes_with_a_snapshot() -> None:

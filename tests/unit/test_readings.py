@@ -28,6 +28,7 @@ from parkingd.protocol.api.outcomes import (
     UnmatchedList,
 )
 from parkingd.protocol.wire.messages import Delta
+from tests.rows import ROW_ALIKE, ROW_PLATE
 from tests.unit.scripted import Box, Stage
 
 REQUEST = b"r" * 16
@@ -41,7 +42,7 @@ def unmatched(box: Box) -> list[str]:
     handle = box.submit(ReadUnmatched(None))
     box.stage.pass_ms(50)
     pages = [page for page in box.replies[handle] if isinstance(page, UnmatchedList)]
-    return [row[0] for page in pages for row in page.rows]
+    return [row[ROW_PLATE] for page in pages for row in page.rows]
 
 
 # --- twice ---------------------------------------------------------------------------------------
@@ -301,7 +302,7 @@ def test_an_exit_that_matches_no_car_may_be_that_of_a_car_without_a_readable_pla
     handle = a.submit(ReadUnmatched(dot))
     stage.pass_ms(50)
     rows = [row for page in a.replies[handle] for row in page.rows]  # type: ignore[union-attr]
-    assert [stay[0] for stay in rows[0][6]] == [unread]
+    assert [row[ROW_PLATE] for row in rows[0][ROW_ALIKE]] == [unread]
     a.ask(Remove(unread, None, None, dot), Change)
     assert inside(a) == 0
 

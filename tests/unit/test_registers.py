@@ -7,18 +7,19 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from parkingd.core import events as ev
+from parkingd.core.hybrid import from_ms
 from parkingd.core.lot import KNOWN_KEYS, SmallState
 from parkingd.core.registers import GATES_MAX, HELD_KEYS, SPACES_MAX, Band, Thresholds, gate_of
 from tests.properties.strategies import setting_values
 
-FOUND = ev.Event(1, 2, 10 << 16, ev.Found(bytes(16), 100, 4, "local"))
+FOUND = ev.Event(1, 2, from_ms(10), ev.Found(bytes(16), 100, 4, "local"))
 
 
 def record(*settings: tuple[str, int | str]) -> SmallState:
     lot = SmallState()
     lot.absorb(FOUND)
     for seq, (key, value) in enumerate(settings, start=3):
-        lot.absorb(ev.Event(1, seq, (10 + seq) << 16, ev.Setting(key, value, None)))
+        lot.absorb(ev.Event(1, seq, from_ms(10 + seq), ev.Setting(key, value, None)))
     return lot
 
 
@@ -93,7 +94,7 @@ def test_a_setting_of_an_earlier_version_has_the_same_root_as_one_with_a_reason(
     plain, full = SmallState(), SmallState()
     for lot, more in ((plain, ()), (full, ("fair week", 100))):
         lot.absorb(FOUND)
-        lot.absorb(ev.Event(1, 3, 11 << 16, ev.Setting("spaces", 120, None, *more)))
+        lot.absorb(ev.Event(1, 3, from_ms(11), ev.Setting("spaces", 120, None, *more)))
     assert plain.digest() == full.digest()
 
 

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import pytest
 
+from parkingd.core.hybrid import physical_ms
+from parkingd.core.records import TIME
 from parkingd.protocol.api.commands import (
     Correct,
     ImportRow,
@@ -86,7 +88,7 @@ def test_an_entry_that_is_repeated_for_long_is_not_hidden_by_an_exit_from_the_fu
     b.start()
     stage.pass_ms(5_000)
     (mark,) = a.node.state.stays.marks_of("KA1")
-    assert mark[2] >> 16 > a.now.wall_ms + 3_000_000
+    assert physical_ms(mark[TIME]) > a.now.wall_ms + 3_000_000
     asked_ms = stage.mono_ms
     stage.pass_ms(WHILE_MS)
     came = a.ask(Track("KA1", 1, b"r" * 16, asked_ms=asked_ms), Entry).dot
@@ -135,7 +137,7 @@ def test_an_entry_of_a_list_is_inside_since_the_time_that_the_list_tells(
     since_ms = a.now.wall_ms - WHILE_MS
     assert taken(a, entry("KA1", since_ms)) == (1, 0)
     (stay,) = b.node.state.stays.visible("KA1")
-    assert stay[2] >> 16 == since_ms
+    assert physical_ms(stay[TIME]) == since_ms
 
 
 def test_a_node_that_has_not_heard_of_the_exit_brings_no_car_back(
@@ -232,7 +234,7 @@ def test_a_list_changes_nothing_that_was_read_while_the_time_was_a_guess(stage: 
         a.skew_ms = 0
         stage.pass_ms(10_000)
     (mark,) = a.node.state.stays.marks_of("KC3")
-    assert abs((mark[2] >> 16) - told_ms) <= 1
+    assert abs(physical_ms(mark[TIME]) - told_ms) <= 1
 
 
 # --- people --------------------------------------------------------------------------------------

@@ -14,7 +14,8 @@ import pytest
 
 from parkingd.core.events import Body, Capacity, Enter, Removal, Unknown
 from parkingd.core.hybrid import HybridClock
-from parkingd.core.ids import Dot
+from parkingd.core.ids import DOT_ORIGIN, DOT_SEQ, Dot
+from parkingd.core.records import EXTRA_FIELDS
 from parkingd.core.unknown import KIND_APART_MIN
 from parkingd.protocol.api.commands import Correct, ReadDigest
 from parkingd.protocol.api.outcomes import Change, Digest
@@ -74,8 +75,8 @@ def test_an_unknown_event_leaves_no_gap_and_reaches_every_node_as_it_came() -> N
     stage.pass_ms(8_000)
     assert c.node.state.unknown.events == b.node.state.unknown.events
     (unread,) = c.node.state.unknown.events.values()
-    assert unread == (dot[1], dot[0], APART, stage.packed(*dot))
-    assert c.shown("KA1") == {(dot[0], dot[1] + 1)}
+    assert unread == (dot[DOT_SEQ], dot[DOT_ORIGIN], APART, stage.packed(*dot))
+    assert c.shown("KA1") == {(dot[DOT_ORIGIN], dot[DOT_SEQ] + 1)}
     assert c.node.state.context == b.node.state.context
     assert not c.node.state.context.intervals
     assert "1 event of a newer version" in warnings(c)
@@ -180,4 +181,4 @@ def test_a_later_field_of_an_entry_stays_with_the_car() -> None:
     for box in (a, b, c):
         ((*_, extra),) = box.node.state.stays.visible("KA2")
         assert extra is not None
-        assert extra[3:] == later
+        assert extra[EXTRA_FIELDS:] == later

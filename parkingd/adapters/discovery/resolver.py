@@ -122,9 +122,8 @@ async def _look_up(service: str, server: Address | None, resolv_conf: Path) -> A
     answer = await asking.service(dns.name.from_text(service))
     if isinstance(answer, Trouble):
         return answer
-    records = {(each.priority, each.target.canonicalize(), each.port) for each in answer}
-    ordered = sorted(records, key=lambda record: (record[0], _text(record[1]), record[2]))
-    wanted = list(dict.fromkeys((host, port) for _, host, port in ordered))
+    ordered = sorted(answer, key=lambda it: (it.priority, _text(it.target.canonicalize()), it.port))
+    wanted = list(dict.fromkeys((it.target.canonicalize(), it.port) for it in ordered))
     used = wanted[:CANDIDATES_MAX]
     known = _additional(answer)
     hosts = {host for host, port in used if port and host != dns.name.root and host not in known}

@@ -34,10 +34,11 @@ def settle_exit(shared: NodeContext, plate: str, now: Now) -> bytes | None:
     found = likely_exit(stays.requests, inside) if inside else None
     if found is None:
         return None
+    request, _ = found
     known = stays.stays_of(plate)
-    body = Removal(plate, settling_request(found[0]), open_dots(known), requests_of(stays, known))
+    body = Removal(plate, settling_request(request), open_dots(known), requests_of(stays, known))
     shared.replica.mint(body, shared.physical_ms(now))
-    return found[0]
+    return request
 
 
 def way_out(state: LotState, plate: str, gate: int) -> str:

@@ -21,7 +21,7 @@ up.
 from __future__ import annotations
 
 from parkingd.core.causal import CausalContext
-from parkingd.core.ids import Dot, Now, make_later_replica_id, replica_hex
+from parkingd.core.ids import DOT_ORIGIN, DOT_SEQ, Dot, Now, make_later_replica_id, replica_hex
 from parkingd.protocol.base.node_context import NodeContext
 from parkingd.protocol.effects import Level
 from parkingd.protocol.membership.peering import RUNS_TWICE
@@ -61,8 +61,8 @@ class OwnId:
         last."""
         shared = self._shared
         held, own = theirs.highest(shared.replica_id), shared.replica.own_seq
-        if told is not None and told[0] == shared.replica_id:
-            held = max(held, told[1])
+        if told is not None and told[DOT_ORIGIN] == shared.replica_id:
+            held = max(held, told[DOT_SEQ])
         if held > own:
             if self._given_up is None:
                 shared.outbox.notice(

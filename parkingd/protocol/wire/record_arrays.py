@@ -29,6 +29,9 @@ from parkingd.core.records import (
     CAUSE,
     CAUSES,
     EFFECT_FIELDS,
+    EFFECT_ORIGIN,
+    EFFECT_SEQ,
+    EFFECT_TIME,
     EXTRA,
     EXTRA_FIELDS,
     GATE,
@@ -67,6 +70,8 @@ _FIELDS: Final = {
     TAG_UNREAD: UNREAD_FIELDS,
     TAG_LISTED: LISTED_FIELDS,
 }
+_REQUEST_KEYS: Final = (1 + EFFECT_SEQ, 1 + EFFECT_ORIGIN, 1 + EFFECT_TIME)
+"""The columns of seq, origin and time, after the column of request ids."""
 _TAGS: Final = {count: (tag,) for tag, count in _FIELDS.items()}
 
 VERB_MAX: Final = 15
@@ -108,9 +113,9 @@ def record_columns(records: Sequence[Record]) -> tuple[Column, ...]:
     and reads two groups."""
     stays = [record for record in records if len(record) == STAY_FIELDS]
     if len(stays) == len(records):
-        return (_packed(stays, 0, 1, 2), ())
+        return (_packed(stays, SEQ, ORIGIN, TIME), ())
     marks = [record for record in records if len(record) == MARK_FIELDS]
-    columns = (_packed(stays, 0, 1, 2), _packed(marks, 0, 1, 2))
+    columns = (_packed(stays, SEQ, ORIGIN, TIME), _packed(marks, SEQ, ORIGIN, TIME))
     unread = tuple([record for record in records if len(record) == UNREAD_FIELDS])
     listed = tuple([record for record in records if len(record) == LISTED_FIELDS])
     if listed:
@@ -124,9 +129,9 @@ def records_of(groups: object) -> list[Record]:
     stays, marks, *more = checks.fields(groups, 2, "records")
     records: list[Record] = []
     if stays != ():
-        records.extend(_stays(_unpacked(stays, STAY_FIELDS, 0, 1, 2)))
+        records.extend(_stays(_unpacked(stays, STAY_FIELDS, SEQ, ORIGIN, TIME)))
     if marks != ():
-        records.extend(_marks(_unpacked(marks, MARK_FIELDS, 0, 1, 2)))
+        records.extend(_marks(_unpacked(marks, MARK_FIELDS, SEQ, ORIGIN, TIME)))
     if more:
         records.extend(map(_unread, checks.array(more[0], CHUNK_RECORDS_MAX, "unread events")))
     if len(more) > 1:
@@ -150,14 +155,14 @@ def effects_of_rows(rows: object) -> list[RequestEffect]:
 
 def request_columns(requests: Sequence[tuple[bytes, RequestEffect]]) -> Column:
     """Columns: the request ids, then the fields of the effects."""
-    return _packed([(request, *effect) for request, effect in requests], 5, 4, 1)
+    return _packed([(request, *effect) for request, effect in requests], *_REQUEST_KEYS)
 
 
 def requests_of(column: object) -> list[tuple[bytes, RequestEffect]]:
     """The inverse of `request_columns`, in the same order. Raises WireError."""
     if column == ():
         return []
-    columns = _unpacked(column, EFFECT_FIELDS + 1, 5, 4, 1)
+    columns = _unpacked(column, EFFECT_FIELDS + 1, *_REQUEST_KEYS)
     column_checks.binaries(columns[0], "request id")
     return list(zip(cast("tuple[bytes, ...]", columns[0]), _effects(columns[1:]), strict=True))
 
