@@ -14,7 +14,6 @@ import pytest
 
 from parkingd.adapters.storage.data_dir import DataDir
 from parkingd.adapters.storage.database import Database
-from parkingd.adapters.storage.one_car import is_of_one_car
 from parkingd.adapters.storage.store import SqliteStore
 from parkingd.core.ids import REPLICA_MAX
 from parkingd.protocol.effects import Occurrence, Persist, StoredState
@@ -397,29 +396,20 @@ def test_an_entry_and_its_exit_are_kept_alike_alone_and_among_other_batches(tmp_
     )
     repeat = Persist(runs=(run(A, 1, 2),), requests=((key, b"effect"),))
     dumps = []
-    for name in ("apply", "apply_alone"):
+    for name in ("together", "alone"):
         with closing(Database.open(tmp_path / name)) as database:
+            database.begin()
             for seq, batch in enumerate((entry, exit_, repeat), 1):
                 line = Occurrence(seq, WALL_MS, "entered", "KA1", 1, "n", B, seq, None, key)
-                whole = batch._replace(journal=(line,), meta=(("head", b"%d" % seq),))
-                assert is_of_one_car(whole)
-                database.begin()
-                getattr(database, name)(whole)
-                database.commit()
+                database.apply(batch._replace(journal=(line,), meta=(("head", b"%d" % seq),)))
+                if name == "alone":
+                    database.commit()
+                    database.begin()
+            database.commit()
         with closing(sqlite3.connect(tmp_path / name)) as stored:
             dumps.append(list(stored.iterdump()))
     assert dumps[0] == dumps[1]
     assert sum(line.startswith("INSERT") for line in dumps[0]) == 10
-
-
-@pytest.mark.parametrize(
-    "field", sorted(set(Persist._fields) - {"open_ended", "replica", "own_seq", "token"})
-)
-def test_a_batch_with_more_than_a_car_makes_is_gathered(field: str) -> None:
-    """The store handles the other four fields. A new field of a batch has to be judged here."""
-    car = Persist(runs=(run(A, 1, 1),), journal=(Occurrence(1, 1, "x"),), meta=(("head", b"1"),))
-    assert is_of_one_car(car)
-    assert not is_of_one_car(car._replace(**{field: () if field == "meta" else (None,) * 5}))
 
 
 def test_thousands_of_rows_in_one_batch_come_back(bench: Bench, tmp_path: Path) -> None:

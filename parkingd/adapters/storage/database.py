@@ -23,7 +23,7 @@ The journal alone grows with the time, not with the lot. It has an index by time
 forgotten in time, a prefix of its lines but for those that came late.
 
 Rows are gathered in memory until a thousand of a table are waiting or the transaction ends, and
-written with *one* statement: see `statements`. A commit of one car is the exception: `one_car`.
+written with *one* statement: see `statements`.
 """
 
 from __future__ import annotations
@@ -56,7 +56,6 @@ from parkingd.adapters.storage.journal_table import (
     move_lines,
     read_lines,
 )
-from parkingd.adapters.storage.one_car import is_of_one_car, write_one_car
 from parkingd.adapters.storage.statements import Value, insert_columns, insert_rows, room_for
 from parkingd.core.ids import ReplicaId
 from parkingd.errors import ConfigError
@@ -245,13 +244,6 @@ class Database:
     def begin(self) -> None:
         """Open a transaction."""
         self._connection.execute("BEGIN IMMEDIATE")
-
-    def apply_alone(self, batch: Persist) -> None:
-        """As `apply`, for the first batch of a transaction when no other batch is ready."""
-        if is_of_one_car(batch):
-            write_one_car(self._connection, batch)
-        else:
-            self.apply(batch)
 
     def apply(self, batch: Persist) -> None:
         """Add a batch to the open transaction, in the order of its fields."""

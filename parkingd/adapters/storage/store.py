@@ -275,10 +275,7 @@ class SqliteStore:
                     self._database.begin()
                 if batch.replica is not None:
                     renew(self._database, self._data_dir, batch.replica)
-                if len(self._taken) == 1:
-                    self._database.apply_alone(batch)
-                else:
-                    self._database.apply(batch)
+                self._database.apply(batch)
                 self._applied += 1
             if self._is_complete():
                 self._commit()
