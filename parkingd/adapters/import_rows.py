@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import hashlib
 from bisect import bisect_right
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator
 from itertools import accumulate, islice
 from operator import itemgetter
 from typing import Any, Final
@@ -49,28 +49,8 @@ def row_request(
     """``since_ms``: when the car came, if the row says so. ``when``: the time at which the row
     counts, or the day if the row has no time."""
     key = normalise_plate(plate) or plate
-    return _hashed(f"({key!r}, {gate}, {since_ms}, {int(has_left)}, {when!r})")
-
-
-def entry_rows(
-    lines: Sequence[int], plates: Sequence[str], gates: Sequence[int], times_ms: Sequence[int]
-) -> Iterable[SentRow]:
-    """Many entries, each as `sent_row` makes it."""
-    text = "".join(plates)
-    if all(plates) and text.isascii() and text.isalnum() and text == text.upper():
-        keys = plates
-    else:
-        keys = [normalise_plate(plate) or plate for plate in plates]
-    requests = [
-        _hashed(f"({key!r}, {gate}, {at}, 0, {at})")
-        for key, gate, at in zip(keys, gates, map(str, times_ms), strict=True)
-    ]
-    return zip(lines, plates, gates, times_ms, requests, strict=True)
-
-
-def _hashed(said: str) -> bytes:
     hashed = _new_hash()
-    hashed.update(said.encode())
+    hashed.update(f"({key!r}, {gate}, {since_ms}, {int(has_left)}, {when!r})".encode())
     return hashed.digest()
 
 

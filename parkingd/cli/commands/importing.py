@@ -12,21 +12,19 @@ the others.
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, ExitStack, nullcontext
 from datetime import UTC, datetime
-from itertools import chain
 from pathlib import Path
 from typing import IO, Any, Final, TypeAlias
 
 from parkingd.adapters.client import GRACE_S, ControlClient, Trouble
 from parkingd.adapters.documents.document_values import rfc3339
-from parkingd.adapters.import_rows import SentRow, entry_rows, in_batches, row_request
+from parkingd.adapters.import_rows import SentRow, in_batches, row_request
 from parkingd.cli.commands.row_tally import Tally, Words, end
 from parkingd.cli.lists.car_list import CarList, Choices, LeftRow, Row, Understood
 from parkingd.cli.lists.records import BadRow
 from parkingd.cli.lists.source_file import open_file, size_of
-from parkingd.cli.lists.usual_rows import UsualRows
 from parkingd.cli.session.ctl_session import Session
 from parkingd.cli.text.render import message
 from parkingd.errors import UsageError
@@ -34,7 +32,7 @@ from parkingd.errors import UsageError
 REQUESTS_UNDER_WAY: Final = 4
 """While the daemon commits one request, it applies the next, and the others wait in the socket."""
 
-_Rows: TypeAlias = Iterator[UsualRows | Row | LeftRow | BadRow]
+_Rows: TypeAlias = Iterator[Row | LeftRow | BadRow]
 
 
 def run_import(session: Session) -> int:
@@ -64,7 +62,7 @@ def run_import(session: Session) -> int:
             tally.readable = sum(1 for _ in tally.good_rows(cars.rows()))
         else:
             show_progress = stack.enter_context(_progress(session, size))
-            rows = cars.rows_together()
+            rows = cars.rows()
             if show_progress is not None:
                 rows = _with_progress(rows, source, show_progress)
             trouble = _send_all(client, session.timeout_s, rows, written_ms, tally)
@@ -139,7 +137,7 @@ def _send_all(
 ) -> Trouble | None:
     """Send all rows, several requests ahead of their answers; the trouble that stopped it, if
     any."""
-    batches = in_batches(chain.from_iterable(_sent_rows(rows, written_ms, tally)))
+    batches = in_batches(_sent(row, written_ms) for row in tally.good_rows(rows))
     under_way: set[int] = set()
     more = True
     while True:
@@ -157,17 +155,6 @@ def _send_all(
         under_way.remove(reply.id)
         tally.node = reply.node
         tally.add(reply.body)
-
-
-def _sent_rows(rows: _Rows, written_ms: int, tally: Tally) -> Iterator[Iterable[SentRow]]:
-    """The rows as the daemon takes them, without those that cannot be read."""
-    for row in rows:
-        if isinstance(row, UsualRows):
-            yield entry_rows(*row)
-        elif isinstance(row, BadRow):
-            tally.fail(row)
-        else:
-            yield (_sent(row, written_ms),)
 
 
 def _sent(row: Row | LeftRow, written_ms: int) -> SentRow:

@@ -11,8 +11,7 @@ from __future__ import annotations
 
 import re
 import time
-from collections.abc import Callable, Iterator, Mapping, Sequence
-from itertools import islice
+from collections.abc import Callable, Iterator, Mapping
 from typing import IO, Final, NamedTuple
 
 from parkingd.cli.lists.column_names import (
@@ -29,13 +28,7 @@ from parkingd.cli.lists.opening import open_records
 from parkingd.cli.lists.plate_cells import NO_VALUES, BadPlate, read_plate
 from parkingd.cli.lists.records import BadRow, Record
 from parkingd.cli.lists.separated import TITLE_LINES_MAX, SeparatedText, is_plain_row
-from parkingd.cli.lists.usual_rows import UsualCells, UsualRows
 from parkingd.errors import UsageError
-
-PART_ROWS: Final = 500
-"""So many rows are read together if all of them are usual. More than `TITLE_LINES_MAX`."""
-FEW_ROWS: Final = 16
-"""A part with an unusual row is halved down to this size, and then read row by row."""
 
 PASSED_SHOWN_MAX: Final = 5
 FUTURE_MS: Final = 24 * 3_600 * 1_000
@@ -109,7 +102,7 @@ class CarList:
         Raises UsageError for a list of which no row can be read rightly."""
         self._named_gates = named_gates
         self._gates: dict[str, int] | None = None
-        """None: no row has named a gate yet."""
+        """The gates by name; None until the first pass needs them."""
         self._choices = choices or Choices()
         self._source = source
         self._records, self._text = open_records(source, self._choices.encoding)
@@ -121,24 +114,22 @@ class CarList:
         self._passed: list[str] = []
         self._passed_count = self._future_count = 0
         self.understood = self._survey()
+        # The file may grow, but a request for names now would discard replies to rows in flight.
+        self._gates = self._gates or {}
 
     # --- the first reading ---------------------------------------------------------------
 
     def _survey(self) -> Understood:
         count, is_readable = 0, False
         used: Columns | None = None
-        for part in self._parts():
-            if is_readable and self._usual_cells(part) is not None:
-                count += len(part)
+        for record in self._records:
+            count += 1
+            if isinstance(record, BadRow) or (columns := self._columns_of(record)) is None:
                 continue
-            for record in part:
-                count += 1
-                if isinstance(record, BadRow) or (columns := self._columns_of(record)) is None:
-                    continue
-                if record.names is None and count <= TITLE_LINES_MAX:
-                    require_plate(record.cells, 2)
-                used = used or columns
-                is_readable |= self._learn_from(record, columns)
+            if record.names is None and count <= TITLE_LINES_MAX:
+                require_plate(record.cells, 2)
+            used = used or columns
+            is_readable |= self._learn_from(record, columns)
         if count:
             self._refuse_unreadable(used, is_readable)
         header = getattr(self._records, "header", None) or None
@@ -164,17 +155,6 @@ class CarList:
         if cell.direction and not self._directions:
             self._directions = cell.direction in OUTWARD or cell.direction in INWARD
         return record.names is not None or (has_gate and is_plain_row(record.cells))
-
-    def _parts(self) -> Iterator[list[Record | BadRow]]:
-        """All records, many at a time."""
-        records = iter(self._records)
-        while part := list(islice(records, PART_ROWS)):
-            yield part
-
-    def _usual_cells(self, part: Sequence[Record | BadRow]) -> UsualCells | None:
-        first = part[0]
-        columns = None if isinstance(first, BadRow) else self._columns_of(first)
-        return None if columns is None else UsualCells.of(part, columns)
 
     def _refuse_unreadable(self, used: Columns | None, is_readable: bool) -> None:
         if used is None:
@@ -207,36 +187,11 @@ class CarList:
 
     def rows(self) -> Iterator[Row | LeftRow | BadRow]:
         """Every row of the file."""
-        for part in self.rows_together():
-            if isinstance(part, UsualRows):
-                yield from map(Row, *part)
-            else:
-                yield part
-
-    def rows_together(self) -> Iterator[UsualRows | Row | LeftRow | BadRow]:
-        """As `rows`, but usual rows come together."""
         self._passed, self._passed_count, self._future_count = [], 0, 0
-        for part in self._parts():
-            yield from self._rows_of(part)
-
-    def _rows_of(
-        self, part: Sequence[Record | BadRow]
-    ) -> Iterator[UsualRows | Row | LeftRow | BadRow]:
-        cells = self._usual_cells(part)
-        usual = None if cells is None else cells.rows()
-        if usual is not None:
-            if max(usual.times_ms) > self._future_ms:
-                self._future_count += sum(at_ms > self._future_ms for at_ms in usual.times_ms)
-            yield usual
-        elif len(part) > FEW_ROWS:
-            half = len(part) // 2
-            yield from self._rows_of(part[:half])
-            yield from self._rows_of(part[half:])
-        else:
-            for record in part:
-                row = record if isinstance(record, BadRow) else self._row(record)
-                if row is not None:
-                    yield row
+        for record in self._records:
+            row = record if isinstance(record, BadRow) else self._row(record)
+            if row is not None:
+                yield row
 
     def warnings(self) -> list[str]:
         """What a person should know of the rows that `rows` has returned."""
@@ -315,7 +270,7 @@ class CarList:
         return Row(line, plate, gate, since_ms)
 
     def _gate(self, text: str) -> int | None:
-        """The first reading calls it for each row, so that the second one has all names."""
+        """The gate with this number or name. Only the first pass asks for the names."""
         if text.isdecimal() and len(text) < 10:
             return int(text)
         if not text or _WHOLE_NUMBER.fullmatch(text):

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import re
 import unicodedata
-from collections.abc import Sequence
 from typing import Final, NamedTuple
 
 from parkingd.cli.lists.column_names import plain
@@ -66,11 +65,6 @@ def read_plate(cell: str, region: str, others: str, text: TextSource | None) -> 
     if not is_usual and normalise_plate(whole) is None:
         return _no_plate(plate)
     return whole
-
-
-def are_usual(cells: Sequence[str]) -> bool:
-    """Whether `read_plate` takes each of these cells as it is, at first sight."""
-    return max(map(len, cells)) <= PLATE_LENGTH_MAX and all(map(_USUAL.fullmatch, cells))
 
 
 def _no_plate(text: str) -> BadPlate:

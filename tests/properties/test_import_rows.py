@@ -1,4 +1,4 @@
-"""Rows of a list that are read many at a time: the same as row by row, wherever a block ends."""
+"""The rows of an import: one unusual row among many, at any block boundary, and their batches."""
 
 from __future__ import annotations
 
@@ -12,18 +12,16 @@ from hypothesis import strategies as st
 from parkingd.adapters.import_rows import (
     BATCH_BYTES_MAX,
     ROW_BYTES,
-    entry_rows,
     in_batches,
-    sent_row,
 )
-from parkingd.cli.lists import car_list, text_source
-from parkingd.cli.lists.car_list import CarList, Choices
+from parkingd.cli.lists import text_source
+from parkingd.cli.lists.car_list import CarList, Choices, Row
 from parkingd.cli.lists.records import BadRow
 from parkingd.cli.lists.separated import SeparatedText
-from parkingd.cli.lists.usual_rows import UsualCells, UsualRows
 from parkingd.protocol.limits import IMPORT_ROWS_MAX
 
 NOON = "2026-08-01T12:00:00Z"
+NOON_MS = 1_785_585_600_000
 PLATES = (
     "ka-pi 314", " B2 ", "KÖ1", "1234.0", "1.2E+7", "", "X" * 17, "X" * 65, '"C 3"', '"D\n4"',
     '"E5', "\x1b[31mA1", "<b>A1</b>", "A&nbsp;1", "A?1", "-",
@@ -54,21 +52,30 @@ def table(header, odd):
 
 
 def assert_read_alike(text, block_length=text_source.BLOCK_LENGTH):
-    with (
-        patch.object(text_source, "BLOCK_LENGTH", block_length),
-        patch.object(car_list, "PART_ROWS", 40),
-    ):
-        together = read(text)
-    with (
-        patch.object(UsualCells, "of", return_value=None),
-        patch.object(SeparatedText, "_plain", return_value=None),
-    ):
-        assert together == read(text)
+    """Splitting a whole block at once gives the same rows as parsing it line by line."""
+    with patch.object(text_source, "BLOCK_LENGTH", block_length):
+        split = read(text)
+    with patch.object(SeparatedText, "_plain", return_value=None):
+        assert split == read(text)
 
 
 @pytest.mark.parametrize("line", ODD_LINES)
-def test_a_row_among_usual_rows_is_read_as_it_is_alone(line):
+def test_an_unusual_row_is_read_alike_by_block_and_by_line(line):
     assert_read_alike(table("plate,gate,time\n", [(90, line)]))
+
+
+@pytest.mark.parametrize(
+    ("cell", "plate"),
+    [
+        ("ka-pi 314", "ka-pi 314"), (" B2 ", "B2"), ("KÖ1", "KÖ1"), ("1234.0", "1234"),
+        ('"C 3"', "C 3"), ("1.2E+7", None), ("", None), ("X" * 17, None), ("X" * 65, None),
+        ("\x1b[31mA1", None), ("<b>A1</b>", None), ("A&nbsp;1", None), ("-", None),
+    ],
+)  # fmt: skip
+def test_the_plate_of_a_row_with_an_iso_time_is_checked(cell, plate):
+    _, rows, _ = read(table("plate,gate,time\n", [(90, f"{cell},1,{NOON}")]))
+    assert [row.line for row in rows if isinstance(row, BadRow)] == ([] if plate else [92])
+    assert plate is None or rows[90] == Row(92, plate, 1, NOON_MS)
 
 
 @settings(max_examples=60, deadline=None)
@@ -82,22 +89,38 @@ def test_a_list_is_read_alike_wherever_its_blocks_end(header, odd, block_length)
     assert_read_alike(table(header, odd), block_length)
 
 
-@pytest.mark.parametrize("gate", GATES)
-def test_the_names_of_gates_are_never_asked_for_while_rows_are_sent(gate):
-    asked = []
-    text = table("plate,gate,time\n", [(90, f"A1,{gate},{NOON}")])
-    with patch.object(car_list, "PART_ROWS", 40):
-        cars = CarList(io.BytesIO(text.encode()), lambda: asked.append(gate) or {})
-        asked.clear()
-        assert len(list(cars.rows())) == 131
-    assert not asked
+def survey(source):
+    """The list after its first pass. A request for gate names after that fails the test: import
+    would discard the replies to the rows in flight while it waits for the names."""
+    is_sending = False
+
+    def named_gates():
+        assert not is_sending
+        return {"Nord": 4}
+
+    cars = CarList(source, named_gates)
+    is_sending = True
+    return cars
 
 
-def test_few_usual_rows_are_read_alone_beside_an_unusual_row():
-    text = table("plate,gate,time\n", [(90, "Total")])
-    parts = list(CarList(io.BytesIO(text.encode())).rows_together())
-    alone = [part for part in parts if not isinstance(part, UsualRows)]
-    assert 0 < len(alone) < car_list.FEW_ROWS
+@pytest.mark.parametrize(
+    ("cell", "gate"), [("1" * 10, None), ("Süd", None), ("Nord", 4), ("0", None), ("1.0", 1)]
+)
+def test_one_unusual_gate_among_6000_rows_needs_no_request_while_rows_are_sent(cell, gate):
+    lines = [f"CAR{number},{cell if number == 5_000 else 1},{NOON}" for number in range(6_000)]
+    rows = list(survey(io.BytesIO("\n".join(["plate,gate,time", *lines]).encode())).rows())
+    gates = [row.gate if isinstance(row, Row) else None for row in rows]
+    assert gates == [1] * 5_000 + [gate] + [1] * 999
+
+
+def test_a_gate_name_appended_after_the_first_pass_fails_its_row_without_a_request(tmp_path):
+    path = tmp_path / "cars.csv"
+    path.write_text("plate,gate\nA1,1\n")
+    with path.open("rb") as source:
+        cars = survey(source)
+        with path.open("a") as growing:
+            growing.write("B2,Nord\nC3,2\n")
+        assert [type(row) for row in cars.rows()] == [Row, BadRow, Row]
 
 
 @pytest.mark.parametrize("last", ["", "\nB2,1"])
@@ -107,14 +130,6 @@ def test_only_a_line_above_the_limit_is_too_long(more, last):
     _, (_, row, *others), _ = read(f"plate,gate,note\nC3,1\n{line}{last}")
     assert (row.line, isinstance(row, BadRow)) == (3, more > 0)
     assert [other.line for other in others] == [4] * bool(last)
-
-
-@pytest.mark.parametrize("plate", ["A1", "a1", "A 1", "Ä1", "?", "", "A'1", "X" * 17])
-def test_many_entries_have_the_request_ids_that_each_has_alone(plate):
-    columns = (1, 2), ("B2", plate), (3, 4), (5, 6)
-    assert list(entry_rows(*columns)) == [
-        sent_row(*row, None) for row in zip(*columns, strict=True)
-    ]
 
 
 @pytest.mark.parametrize("plate", ["A1", "X" * 64, "Ä" * 64])
