@@ -181,7 +181,7 @@ def rows_of(out: str) -> list[list[str]]:
 
 
 def test_a_replayed_day_has_the_operators_figure_at_the_end_of_every_hour() -> None:
-    """`.ci/run` replays all days."""
+    """`.ci/search` replays all days."""
     status, out, err = finish(start_script("replay_day.py", "oldenburg"))
     assert (status, err) == (0, "")
     rows = rows_of(out)

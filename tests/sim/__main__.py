@@ -1,10 +1,14 @@
-"""``python -m tests.sim``: play seeds, say what they do first, and replay what fails.
+"""``python -m tests.sim``: play seeds, and explain and replay a failure.
 
     --seed N [--trace]          one seed; with every line of its trace
     --seeds A:B [--jobs 2]      many; ends with the first failure, after showing its trace
-    --corpus                    those that once failed
-    --plant NAME                with a fault planted in the product: must be caught
+    --gate                      the fixed seeds of every world
+    --corpus                    the seeds that once failed
+    --open                      the seeds that still fail: see `open_seeds`
     --world NAME[,NAME]         with what these worlds draw: see `worlds`
+    --every-world               each seed in the worlds that its number selects
+    --keep-going                play all seeds; only a failure that is not an open seed counts
+    --plant NAME                with a fault planted in the product: must be caught
 
 Exit status: 0 all passed, 128 no convergence, 129 a promise broken, 127 a crash or an assertion.
 With ``--plant`` 0 means caught and 1 that it was not; a crash is not caught by a checker.
@@ -13,20 +17,29 @@ With ``--plant`` 0 means caught and 1 that it was not; a crash is not caught by 
 from __future__ import annotations
 
 import argparse
+import json
 import multiprocessing
+import random
 import re
+import subprocess
 import sys
 import time
+import traceback
 from collections import Counter
-from collections.abc import Sequence
-from contextlib import nullcontext
-from typing import NamedTuple
+from collections.abc import Iterator, Sequence
+from contextlib import closing, nullcontext
+from pathlib import Path
+from typing import Final, NamedTuple
 
-from tests.sim import faults
-from tests.sim.corpus import ONCE_FAILED
-from tests.sim.run import CRASHED, Result, run
+from tests.sim import faults, majority
+from tests.sim.corpus import GATE_SEEDS, ONCE_FAILED
+from tests.sim.open_seeds import OPEN_SEEDS
+from tests.sim.run import CRASHED, PASSED, Result, run
 from tests.sim.trace import Trace
-from tests.sim.worlds import WORLDS, draw
+from tests.sim.worlds import ALONE, WORLDS, draw
+
+STRONG: Final = ("strong",)
+"""In place of a task's worlds: the simulator of the admission mode strong, `majority`."""
 
 
 class Task(NamedTuple):
@@ -36,60 +49,126 @@ class Task(NamedTuple):
     plant: str | None = None
     worlds: tuple[str, ...] = ()
 
+    def __str__(self) -> str:
+        return f"seed {self.seed}" + (f" in {','.join(self.worlds)}" if self.worlds else "")
+
     def play(self, trace: Trace | None = None) -> Result:
         """From beginning to end."""
         with faults.PLANTS[self.plant]() if self.plant else nullcontext():
+            if self.worlds == STRONG:
+                return _play_strong(self.seed)
             return run(self.seed, trace=trace, options=draw(self.seed, self.worlds))
+
+    @property
+    def command(self) -> str:
+        """The command that replays the seed, without a planted fault."""
+        if self.worlds == STRONG:
+            return f"python -m tests.sim.majority {self.seed}"
+        worlds = f" --world {','.join(self.worlds)}" if self.worlds else ""
+        return f"python -m tests.sim --seed {self.seed} --trace{worlds}"
+
+    @property
+    def is_open(self) -> bool:
+        """Whether `OPEN_SEEDS` lists this seed with these worlds, in any order."""
+        return any(
+            (entry.seed, set(entry.worlds)) == (self.seed, set(self.worlds)) for entry in OPEN_SEEDS
+        )
+
+
+def _play_strong(seed: int) -> Result:
+    """The checks of that simulator are assertions, and it has no digest and no figures."""
+    code, text = PASSED, "passed"
+    try:
+        majority.play(seed)
+    except Exception:  # noqa: BLE001 - whatever escapes is a failure of this seed
+        code, text = CRASHED, traceback.format_exc()
+    return Result(seed, code, text, (), {}, 0, 0, 0, 0, ())
+
+
+def worlds_for(seed: int) -> tuple[str, ...]:
+    """The worlds of a seed under ``--every-world``.
+
+    Of four consecutive seeds, one plays the default mix, two play the next single worlds in turn
+    (the mode strong is one of them), and one plays three worlds at once.
+    """
+    if seed % 2:
+        singles = [*((name,) for name in WORLDS), STRONG]
+        return singles[seed // 2 % len(singles)]
+    if seed % 4:
+        combinable = [name for name in WORLDS if name not in ("rush", ALONE)]
+        return tuple(random.Random(seed).sample(combinable, 3))
+    return ()
 
 
 def main() -> int:
     """Parse, play, report."""
     parser = argparse.ArgumentParser(prog="python -m tests.sim")
-    parser.add_argument("--seed", type=int)
-    parser.add_argument(
+    which = parser.add_mutually_exclusive_group()
+    which.add_argument("--seed", type=int)
+    which.add_argument(
         "--seeds",
         type=seeds_of,
         default=range(20),
         metavar="FIRST:END",
         help="END not included; a number alone: that many from 0",
     )
-    parser.add_argument("--corpus", action="store_true", help="the seeds that once failed")
+    which.add_argument("--gate", action="store_true", help="the fixed seeds of every world")
+    which.add_argument("--corpus", action="store_true", help="the seeds that once failed")
+    which.add_argument("--open", action="store_true", help="the seeds that still fail")
     parser.add_argument("--jobs", type=int, default=1)
     parser.add_argument("--trace", action="store_true", help="print every line")
     parser.add_argument("--plant", choices=sorted(faults.PLANTS))
-    parser.add_argument(
+    where = parser.add_mutually_exclusive_group()
+    where.add_argument(
         "--world",
         type=worlds_of,
         default=(),
         metavar="NAME[,NAME]",
         help="; ".join(f"{name}: {act.__doc__}" for name, act in WORLDS.items()),
     )
+    where.add_argument(
+        "--every-world", action="store_true", help="each seed in the worlds that it selects"
+    )
     parser.add_argument(
-        "--keep-going", action="store_true", help="do not end with the first failure"
+        "--keep-going", action="store_true", help="play all seeds, and tolerate the open ones"
     )
     arguments = parser.parse_args()
-    arguments.world = arguments.world or faults.SHOWN_IN.get(arguments.plant, ())
-    seeds: Sequence[int]
-    if arguments.corpus:
-        seeds = tuple(ONCE_FAILED)
-    elif arguments.seed is not None:
-        seeds = range(arguments.seed, arguments.seed + 1)
-    else:
-        seeds = arguments.seeds
-    results = play(seeds, arguments)
-    failed = [result for result in results if result.code]
+    played = play(tasks_of(arguments), arguments)
+    failed = [(task, result) for task, result in played if result.code]
     if arguments.plant:
-        failed = [r for r in failed if not Task(r.seed, None, arguments.world).play().code]
+        caught = [result for task, result in failed if _passes_without_plant(task)]
         # A crash is none of the checkers' findings: the fault is badly planted.
-        is_caught = bool(failed) and all(result.code != CRASHED for result in failed)
+        is_caught = bool(caught) and all(result.code != CRASHED for result in caught)
         print(f"{arguments.plant}: {'caught' if is_caught else 'NOT CAUGHT'}", end=" ")
-        print(f"after {len(results)} seeds")
-        for result in failed[:1]:
-            print(f"  seed {result.seed}: {result.text.splitlines()[-1]}")
+        print(f"after {len(played)} seeds")
+        for result in caught[:1]:
+            print(f"  seed {result.seed}: {_last_line(result)}")
         return 0 if is_caught else 1
-    for result in failed[:1]:
-        explain(result, arguments.plant, arguments.world)
-    return failed[0].code if failed else 0
+    if arguments.keep_going:
+        failed = [(task, result) for task, result in failed if not task.is_open]
+    if not failed:
+        return 0
+    task, result = failed[0]
+    explain(result, None, task.worlds)
+    if arguments.keep_going:
+        print("\nFix these failures, or add them to tests/sim/open_seeds.py:")
+        print("\n".join(open_seed_line(*failure) for failure in failed))
+    return result.code
+
+
+def tasks_of(arguments: argparse.Namespace) -> list[Task]:
+    """What the command line selects."""
+    plant = arguments.plant
+    if arguments.gate:
+        return [Task(seed, plant, worlds) for worlds, seeds in GATE_SEEDS.items() for seed in seeds]
+    if arguments.open:
+        return [Task(entry.seed, plant, entry.worlds) for entry in OPEN_SEEDS]
+    seeds = ONCE_FAILED if arguments.corpus else arguments.seeds
+    worlds = arguments.world or faults.SHOWN_IN.get(plant, ())
+    return [
+        Task(seed, plant, worlds_for(seed) if arguments.every_world else worlds)
+        for seed in (seeds if arguments.seed is None else [arguments.seed])
+    ]
 
 
 def seeds_of(text: str) -> range:
@@ -110,33 +189,22 @@ def worlds_of(text: str) -> tuple[str, ...]:
     return names
 
 
-def play(seeds: Sequence[int], arguments: argparse.Namespace) -> list[Result]:
-    """All seeds, or up to the first that fails."""
-    results: list[Result] = []
-    figures: Counter[str] = Counter()
+def play(tasks: Sequence[Task], arguments: argparse.Namespace) -> list[tuple[Task, Result]]:
+    """All tasks, or those up to the first that fails, each with its result."""
+    played: list[tuple[Task, Result]] = []
     began, cpu = time.monotonic(), time.process_time()
-    single = len(seeds) == 1
-    if single:
-        print(draw(seeds[0], arguments.world).describe(), flush=True)
-    if arguments.jobs > 1 and not single:
-        with multiprocessing.Pool(arguments.jobs) as pool:
-            tasks = (Task(seed, arguments.plant, arguments.world) for seed in seeds)
-            for result in pool.imap_unordered(Task.play, tasks, chunksize=1):
-                results.append(result)
-                _tell(result)
-                if _is_over(result, arguments):
-                    pool.terminate()
-                    break
-    else:
-        for seed in seeds:
-            trace = Trace() if arguments.trace else None
-            results.append(Task(seed, arguments.plant, arguments.world).play(trace))
-            if trace is not None:
-                print("\n".join(str(line) for line in trace.lines))
-            if not single:
-                _tell(results[-1])
-            if _is_over(results[-1], arguments):
+    is_described = len(tasks) == 1 and tasks[0].worlds != STRONG
+    if is_described:
+        print(draw(tasks[0].seed, tasks[0].worlds).describe(), flush=True)
+    with closing(_results(tasks, arguments)) as stream:
+        for task, result in zip(tasks, stream, strict=True):
+            played.append((task, result))
+            _report(task, result)
+            is_failure = result.code and (task.plant is None or _passes_without_plant(task))
+            if is_failure and not arguments.keep_going:
                 break
+    results = [result for _, result in played]
+    figures: Counter[str] = Counter()
     for result in results:
         figures.update(dict(result.figures))
     node_s = sum(result.virtual_ms * result.nodes for result in results) / 1000
@@ -144,42 +212,69 @@ def play(seeds: Sequence[int], arguments: argparse.Namespace) -> list[Result]:
     failed = sum(1 for result in results if result.code)
     print(f"{len(results)} seeds, {failed} failed, {node_s:.0f} node-seconds")
     print(f"{wall_s:.1f} s, {cpu_s:.1f} s CPU here, {sum(r.steps for r in results)} steps", end="")
-    print(f", {1e6 * cpu_s / node_s:.0f} us per node-second" if arguments.jobs == 1 else "")
+    is_measured = arguments.jobs == 1 and node_s
+    print(f", {1e6 * cpu_s / node_s:.0f} us per node-second" if is_measured else "")
     print(" ".join(f"{name}={count}" for name, count in figures.items()))
-    if single:
+    if is_described:
         digest = " ".join(results[0].digest.values())
         print(f"digest {digest}, healed after {results[0].healed_after_ms} ms")
-    return results
+    return played
 
 
-def _tell(result: Result) -> None:
-    """Name a seed that has failed, while the other seeds are still being played."""
+def _results(tasks: Sequence[Task], arguments: argparse.Namespace) -> Iterator[Result]:
+    """In the order of the tasks, so that the first failure is the same in every run."""
+    if arguments.jobs > 1 and len(tasks) > 1:
+        with multiprocessing.Pool(arguments.jobs) as pool:
+            yield from pool.imap(Task.play, tasks)
+        return
+    for task in tasks:
+        trace = Trace() if arguments.trace else None
+        result = task.play(trace)
+        if trace is not None:
+            print("\n".join(str(line) for line in trace.lines))
+        yield result
+
+
+def _report(task: Task, result: Result) -> None:
+    """Name a seed that fails, or an open seed that passes, while other seeds are still played."""
+    is_open = task.plant is None and task.is_open
     if result.code:
-        print(f"seed {result.seed}: {result.code} {result.text.splitlines()[-1]}", flush=True)
-        if result.seed in ONCE_FAILED:
-            print(f"  it once showed: {ONCE_FAILED[result.seed]}")
+        known = " (known)" if is_open else ""
+        print(f"{task}{known}: {result.code} {_last_line(result)}", flush=True)
+        if not task.worlds and task.seed in ONCE_FAILED:
+            print(f"  it once showed: {ONCE_FAILED[task.seed]}")
+    elif is_open:
+        print(f"{task} is listed as open, but passes: its fault is fixed, or its history changed")
 
 
-def _is_over(result: Result, arguments: argparse.Namespace) -> bool:
-    """A failure ends it; with a plant only one that the plant has made."""
-    if not result.code or arguments.keep_going:
-        return False
-    return arguments.plant is None or not Task(result.seed, None, arguments.world).play().code
+def _passes_without_plant(task: Task) -> bool:
+    return not task._replace(plant=None).play().code
+
+
+def _last_line(result: Result) -> str:
+    return result.text.splitlines()[-1]
+
+
+def open_seed_line(task: Task, result: Result) -> str:
+    """The entry of `OPEN_SEEDS` for this failure."""
+    git = ["git", "-C", str(Path(__file__).parent), "rev-parse", "--short", "HEAD"]
+    commit = subprocess.run(git, capture_output=True, text=True, check=False).stdout.strip()
+    failure = json.dumps(_last_line(result), ensure_ascii=False)
+    return f'    OpenSeed({task.seed}, {task.worlds}, "{commit}", {failure}),'
 
 
 def explain(result: Result, plant: str | None, worlds: tuple[str, ...] = ()) -> None:
     """Play a failed seed again with a trace, and print what belongs to the failure."""
+    task = Task(result.seed, plant, worlds)
     trace = Trace()
-    again = Task(result.seed, plant, worlds).play(trace)
-    print(f"\nseed {result.seed} failed: {draw(result.seed, worlds).describe()}\n")
-    print("\n".join(trace.about(result.subjects)))
+    again = task.play(trace)
+    if worlds != STRONG:
+        print(f"\nseed {result.seed} failed: {draw(result.seed, worlds).describe()}\n")
+        print("\n".join(trace.about(result.subjects)))
     print(f"\n{result.text}")
-    if again.digest != result.digest:
+    if (again.code, again.digest) != (result.code, result.digest):
         print("NOT DETERMINISTIC: the repetition ended differently")
-    command = f"python -m tests.sim --seed {result.seed} --trace"
-    if worlds:
-        command += f" --world {','.join(worlds)}"
-    print(f"exit status {result.code}; replay with: {command}")
+    print(f"exit status {result.code}; replay with: {task.command}")
 
 
 if __name__ == "__main__":

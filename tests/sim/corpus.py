@@ -1,13 +1,38 @@
-"""Seeds that once failed, and what they showed: played again by ``--corpus``.
+"""Fixed seeds: those that ``--gate`` plays, and those that once failed, which ``--corpus`` plays.
 
-What a seed draws changes whenever the simulator learns a new fault, so that an old seed need not
-show its fault again; the case told by hand in `tests.unit.test_node_mends` does. Here the seeds
-stay for the company they keep: each once went where nothing else had gone.
+The history that a seed draws changes with the simulator and with the product. So a seed of the
+corpus need not show its fault again, and guards no fix: a scripted test does that. The corpus is
+kept because each of its seeds once reached a rare state.
 """
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import Final
+
+GATE_SEEDS: Final[dict[tuple[str, ...], Sequence[int]]] = {
+    (): range(40),
+    ("rush",): (1000, 1001, 1002),
+    ("lots",): (2000, 2001, 2002),
+    ("clocks",): (3000, 3001, 3002),
+    ("disks",): (4003, 4004, 4005),
+    ("copies",): (5000, 5001, 5004),
+    ("late-requests",): (6000, 6001, 6002),
+    ("turns",): (7000, 7001, 7002),
+    ("addresses",): (8000, 8001, 8002),
+    ("blackout",): (9000, 9001, 9002),
+    ("misreadings",): (10000, 10001, 10002),
+    ("shares",): (11000, 11001, 11002),
+    ("lists",): (12000, 12001, 12002),
+    ("erasures",): (13000, 13001, 13002),
+    ("turned",): (14000, 14001, 14002),
+    ("listings",): (15000, 15001, 15002),
+    ("readings",): (16000, 16001, 16002),
+    ("crowds",): (17000, 17001, 17003),
+    ("new-ids",): (18000, 18001, 18002),
+    ("strong",): range(5, 13),
+}
+"""Worlds -> the seeds that ``.ci/run`` plays in them. The empty key is the default mix."""
 
 ONCE_FAILED: Final[dict[int, str]] = {
     497: "two let one replica go at once, and a report was older than what its sender fetched",

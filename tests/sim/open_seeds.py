@@ -15,7 +15,7 @@ class OpenSeed(NamedTuple):
 
     seed: int
     worlds: tuple[str, ...]
-    """The argument of ``--world``: empty for the default mix, ``("strong",)`` for that mode."""
+    """The names for ``--world``; empty for the default mix; ``("strong",)`` for `majority`."""
     commit: str
     """A commit on which the seed fails. On a later one the seed may draw another history."""
     failure: str

@@ -1,4 +1,4 @@
-"""The mode `strong` under trouble. `.ci/run` plays hundreds of other seeds."""
+"""The mode `strong` under trouble. `.ci/run` and `.ci/search` play more seeds."""
 
 from __future__ import annotations
 

@@ -140,7 +140,7 @@ def test_a_failure_is_explained_with_the_command_that_replays_it(
     ],
 )
 def test_a_planted_fault_is_caught(name: str) -> None:
-    """Nearly every seed catches each of these; `.ci/run` plants all faults, in more seeds."""
+    """Nearly every seed catches each of these; `.ci/search` plants all faults, in more seeds."""
     with faults.PLANTS[name]():
         assert any(run(seed).code != PASSED for seed in range(10))
 

@@ -64,7 +64,7 @@ def test_the_world_batches_submits_several_tracks_together() -> None:
     ],
 )
 def test_a_fault_that_only_a_world_shows_is_caught(plant: str) -> None:
-    """Nearly every seed catches each of these; `.ci/run` plants all faults, in more seeds."""
+    """Nearly every seed catches each of these; `.ci/search` plants all faults, in more seeds."""
     tasks = [command.Task(seed, plant, faults.SHOWN_IN[plant]) for seed in range(10)]
     assert any(task.play().code == UNSAFE for task in tasks)
 

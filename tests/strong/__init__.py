@@ -1,1 +1,1 @@
-"""Daemons that ask a real etcd. `.ci/run` calls these; they need Debian's etcd-server."""
+"""Daemons that ask a real etcd. They need Debian's etcd-server."""
