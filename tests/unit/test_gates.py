@@ -182,6 +182,21 @@ def test_a_restarted_node_that_is_alone_claims_its_gates_anew_at_a_higher_epoch(
     assert serves(a) == {1, 2, 3, 4}
 
 
+def test_a_restarted_node_that_is_alone_claims_a_released_gate_with_the_other_gates() -> None:
+    """Seed 198982215. The silence of the node that released the gate counts from the start."""
+    stage = Stage()
+    a, b, c = stage.found("a", "b", "c", gates=6)
+    c.stop()
+    b.submit(Leave())
+    greatest = [a.node.state.small.claim(gate) for gate in range(1, 7)]
+    assert ("b", "c") in [(each.owner, each.target) for each in greatest if each is not None]
+    b.stop()
+    a.start()
+    wait_until(stage, lambda: bool(serves(a)), 3_000)
+    stage.pass_ms(500)
+    assert serves(a) == {1, 2, 3, 4, 5, 6}
+
+
 def test_a_node_that_serves_alone_says_so_until_it_has_exchanged_with_a_new_member() -> None:
     """Else that one would take its gates for given up."""
     stage = Stage()
