@@ -6,6 +6,7 @@ import json
 from base64 import b64encode
 from errno import ENFILE
 from pathlib import Path
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -164,3 +165,12 @@ def test_while_no_descriptor_is_left_a_client_may_try_again(
     monkeypatch.setattr(ControlClient, "connect", exhausted)
     response = Answers("gary", tmp_path / "gary.ctl").ask("lot", {})
     assert (response.status, response.headers) == (503, TRY_AGAIN)
+
+
+def test_the_openapi_document_of_0_2_0_is_unchanged_except_for_new_paths() -> None:
+    golden = Path(__file__).parents[1] / "golden/0.2.0/openapi.json"
+    released = json.loads(golden.read_text(encoding="utf-8"))
+    document = json.loads(json.dumps(openapi()))
+    del document["info"]["version"]
+    document["paths"] = {path: document["paths"].get(path) for path in released["paths"]}
+    assert document == released
