@@ -29,25 +29,19 @@ from parkingd.core.groups import group_key, group_of, group_register
 from parkingd.core.hybrid import physical_ms
 from parkingd.core.ids import Dot, HybridTime, ReplicaId
 from parkingd.core.registers import (
-    ADMIT,
     APART_KEY,
-    APART_RULES,
     AUTO,
     CLOSED,
     COUNT,
-    DEFAULT_REREAD_S,
     DEFAULT_THRESHOLDS,
     GATES_MAX,
     HELD_KEYS,
     LIKELY,
-    LISTED,
     MODES,
     NAME_OF_GATE_MAX,
     POLICY,
     REREAD,
-    REREAD_S_MAX,
-    RULE_KEYS,
-    SOFT,
+    RULES,
     SPACES_MAX,
     STRICT,
     THRESHOLD_KEYS,
@@ -64,7 +58,7 @@ from parkingd.core.registers import (
 FOUNDING_KEYS: Final = ("spaces", "gates", "admission")
 """Registers whose first value is the one in the founding."""
 
-KNOWN_KEYS: Final = frozenset((*FOUNDING_KEYS, *THRESHOLD_KEYS, *RULE_KEYS, *HELD_KEYS, APART_KEY))
+KNOWN_KEYS: Final = frozenset((*FOUNDING_KEYS, *THRESHOLD_KEYS, *RULES, *HELD_KEYS))
 """The registers that this version knows, beside the modes of gates. Unknown registers are kept for
 nodes that know them."""
 
@@ -125,9 +119,9 @@ class SmallState:
         """0 without a lot."""
         self.admission = ""
         """``local``, ``escrow`` or ``strong``; empty without a lot."""
-        self.apart = ADMIT
-        """One of `registers.APART_RULES`."""
-        self.reread_ms = DEFAULT_REREAD_S * 1_000
+        self.apart = str(self.rule(APART_KEY))
+        """What a node does that cannot hear other members."""
+        self.reread_ms = int(self.rule(REREAD)) * 1_000
         """Within this time another reading of a car at the same gate tells nothing new."""
         self.is_strict = False
         """A car that is inside by the record is not let in, whatever may have been misread."""
@@ -224,17 +218,19 @@ class SmallState:
             self.gates = clamped(registers.get("gates"), 0, GATES_MAX, found.gates)
             admission = registers.get("admission")
             self.admission = admission if isinstance(admission, str) else found.admission
-        apart = registers.get(APART_KEY)
-        self.apart = apart if isinstance(apart, str) and apart in APART_RULES else ADMIT
-        reread_s = clamped(registers.get(REREAD), 0, REREAD_S_MAX, DEFAULT_REREAD_S)
-        self.reread_ms = reread_s * 1_000
-        self.is_strict = registers.get(POLICY) == STRICT
-        self.is_likely = registers.get(COUNT) == LIKELY
+        self.apart = str(self.rule(APART_KEY))
+        self.reread_ms = int(self.rule(REREAD)) * 1_000
+        self.is_strict = self.rule(POLICY) == STRICT
+        self.is_likely = self.rule(COUNT) == LIKELY
         self.thresholds = Thresholds.of(registers)
         self.bands = self.thresholds.bands(self.spaces)
         almost_full, full = HELD_KEYS
         self.held = registers.get(almost_full) == 1, registers.get(full) == 1
         self._limits = self.bands[0].limit(self.held[0]), self.bands[1].limit(self.held[1])
+
+    def rule(self, key: str) -> int | str:
+        """The value that holds for this one of `registers.RULES`."""
+        return RULES[key].effective(self._registers.get(key))
 
     def latest_time(self, body: Body) -> HybridTime:
         """The time above which a new event with this body must lie to take effect; 0: any time will
@@ -374,8 +370,8 @@ class SmallState:
 
 
 def value_of(small: SmallState, key: str) -> int | str:
-    """The value that holds for this register, within its range: a founding value, a threshold or
-    the mode or the name of a gate."""
+    """The value that holds for this register, within its range: a founding value, a rule, a
+    threshold, or the mode or the name of a gate."""
     named = named_gate_of(key)
     if named is not None:
         return small.gate_name(named)
@@ -386,14 +382,8 @@ def value_of(small: SmallState, key: str) -> int | str:
             return small.gates
         case "admission":
             return small.admission
-        case _ if key == APART_KEY:
-            return small.apart
-        case _ if key == REREAD:
-            return small.reread_ms // 1_000
-        case _ if key == POLICY:
-            return STRICT if small.is_strict else SOFT
-        case _ if key == COUNT:
-            return LIKELY if small.is_likely else LISTED
+        case _ if key in RULES:
+            return small.rule(key)
         case _ if key in THRESHOLD_KEYS:
             return small.thresholds[THRESHOLD_KEYS.index(key)]
         case _:

@@ -42,40 +42,64 @@ HELD_KEYS: Final = ("almostfullheld", "fullheld")
 """1 from the moment when the lot is almost full (or full) until it is clear again, else 0. Nodes
 write these registers, people do not."""
 
+
+class Rule(NamedTuple):
+    """A setting of the whole lot whose value is one word or one number.
+
+    Its verb, HTTP path, name and help in `set`, and row in `settings` are derived from this.
+    """
+
+    key: str
+    """Of its register."""
+    name: str
+    """What people type and read."""
+    about: str
+    """Completes the sentence "Set ..."."""
+    values: range | Mapping[str, str]
+    """The valid numbers, or the valid words with their meaning."""
+    default: int | str
+    about_value: str = "The rule"
+
+    def effective(self, stored: object) -> int | str:
+        """The value that holds when the register has this one, which may be invalid or None."""
+        if isinstance(self.values, range):
+            return clamped(stored, self.values[0], self.values[-1], int(self.default))
+        return stored if isinstance(stored, str) and stored in self.values else self.default
+
+
+# The keys and words that other modules refer to.
+APART_KEY: Final = "apart"
+SHARE: Final = "share"
 REREAD: Final = "reread"
-"""Seconds within which another reading of a car at the same gate tells nothing new."""
-REREAD_S_MAX: Final = 3_600
-DEFAULT_REREAD_S: Final = 10
-"""Half: a camera that corrects itself late makes a second entry. Double: a car that turns round at
-once, and was not read when it left, is not seen to come back."""
-
 POLICY: Final = "policy"
-"""What happens to a car that asks to be let in and is inside by the record."""
-SOFT: Final = "soft"
 STRICT: Final = "strict"
-POLICIES: Final = (SOFT, STRICT)
-
 COUNT: Final = "count"
-"""What the number of cars inside is made of."""
-LISTED: Final = "listed"
 LIKELY: Final = "likely"
-COUNTS: Final = (LISTED, LIKELY)
-"""The cars on the list, or these and what speaks for cars that came or left unrecognised."""
 
-RULE_KEYS: Final = (REREAD, POLICY, COUNT)
+RULES: Final = {rule.key: rule for rule in (
+    Rule(APART_KEY, "apart", "what nodes do that cannot hear each other",
+         {"admit": "a node admits cars while it shows a free space",
+          SHARE: "it keeps a share of the free spaces for members that it cannot hear"},
+         default="admit"),
+    # With half the default, a camera that corrects itself late makes a second entry. With double,
+    # a car that turns round at once, and was not read when it left, is not seen to come back.
+    Rule(REREAD, "reread-seconds", "how long a second reading is the same car", range(3_600 + 1),
+         default=10, about_value="Seconds; 0: off"),
+    Rule(POLICY, "policy", "how misread plates are taken",
+         {"soft": "a car that is inside by the record is admitted if a similar plate has left",
+          STRICT: "it is denied"},
+         default="soft", about_value="The policy"),
+    Rule(COUNT, "count", "what the number of cars inside is made of",
+         {"listed": "the cars of the list",
+          LIKELY: "cars that left under a misread plate or none are gone"},
+         default="listed"),
+)}  # fmt: skip
 
 AUTO: Final = "auto"
 OPEN: Final = "open"
 CLOSED: Final = "closed"
 MODES: Final = (OPEN, CLOSED, AUTO)
 """The modes of a gate: every car is let in, no car is let in, or the ordinary rules hold."""
-
-APART_KEY: Final = "apart"
-ADMIT: Final = "admit"
-SHARE: Final = "share"
-APART_RULES: Final = (ADMIT, SHARE)
-"""What a node does that cannot hear other members: it admits while its own record shows a free
-space, or it leaves to these members their share of the spaces."""
 
 _LET_GO: Final = "x"
 """The first letter of the register that says that no node waits for a replica; the id of the

@@ -94,7 +94,6 @@ def wire(shared: NodeContext, now: Now) -> tuple[Parts, Reactions, Readiness]:
         shared,
         agreement=parts.agreement,
         forgetting=parts.forgetting,
-        gates=gate_rows,
         leaving=parts.leaving,
         recounting=parts.recounting,
         reports=parts.reports,

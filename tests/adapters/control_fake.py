@@ -12,12 +12,13 @@ from parkingd.adapters.control.control import ControlServer
 from parkingd.adapters.rundir import ControlLock, control_socket_path
 from parkingd.core.gates import FencingToken
 from parkingd.core.groups import GroupRow
-from parkingd.protocol.api.command_parsing import Backup, Direct, Version
 from parkingd.protocol.api.commands import (
     AskToEnter,
+    Backup,
     Command,
     Correct,
     CorrectToExit,
+    Direct,
     ForgetMember,
     ForgetPlate,
     ImportRows,
@@ -46,6 +47,7 @@ from parkingd.protocol.api.commands import (
     SetThreshold,
     Track,
     UnlistPlate,
+    Version,
     WaitFor,
     Where,
 )

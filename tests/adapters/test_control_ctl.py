@@ -30,7 +30,6 @@ from parkingd.protocol.api.commands import (
     Correct,
     CorrectToExit,
     ListPlate,
-    ListRow,
     NameGate,
     ReadList,
     ReadUnmatched,
@@ -44,6 +43,7 @@ from parkingd.protocol.api.commands import (
     UnlistPlate,
     WaitFor,
 )
+from parkingd.protocol.api.list_arguments import ListRow
 from parkingd.protocol.api.outcomes import Decision, ErrorCode, Failure
 from parkingd.protocol.base.outbox import storage_failure
 from tests.adapters.control_fake import NOON, NOON_MS, REPLICA, RunningServer, running, vehicle_rows

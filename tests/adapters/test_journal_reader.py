@@ -17,7 +17,7 @@ from parkingd.adapters.storage.data_dir import DataDir
 from parkingd.adapters.storage.journal import JournalReader, line_document
 from parkingd.adapters.storage.store import EphemeralStore, SqliteStore
 from parkingd.core.ids import REPLICA_MAX
-from parkingd.protocol.api.command_parsing import LineFilter, ReadJournal
+from parkingd.protocol.api.commands import LineFilter, ReadJournal
 from parkingd.protocol.api.outcomes import ErrorCode, Failure
 from parkingd.protocol.effects import MovedLines, Occurrence, Persist
 from parkingd.protocol.facts import Fact

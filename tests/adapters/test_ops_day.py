@@ -9,7 +9,7 @@ from typing import Any
 from parkingd.adapters.documents.document_values import Document, rfc3339
 from parkingd.adapters.ops import day as day_module
 from parkingd.adapters.ops.day import QUARTER_MS, Day
-from parkingd.protocol.api.command_parsing import ReadJournal
+from parkingd.protocol.api.commands import ReadJournal
 
 NOW_MS = 20_000 * 24 * 3_600_000 + 50 * QUARTER_MS + 60_000
 """A minute after a full quarter."""

@@ -14,8 +14,7 @@ from parkingd.adapters.storage.database_format import OVERWRITES
 from parkingd.adapters.storage.journal_table import LineQuery, LineSlice
 from parkingd.adapters.storage.store import SqliteStore
 from parkingd.errors import StorageError
-from parkingd.protocol.api.command_parsing import LineFilter
-from parkingd.protocol.api.commands import Correct, ForgetPlate
+from parkingd.protocol.api.commands import Correct, ForgetPlate, LineFilter
 from parkingd.protocol.api.outcomes import Change
 from parkingd.protocol.effects import StoredState
 from tests.unit.scripted import WALL_MS, Box, Stage

@@ -27,7 +27,7 @@ from parkingd.adapters.storage.database import Database
 from parkingd.adapters.storage.journal_table import LineQuery, LineSlice
 from parkingd.adapters.storage.store import EphemeralStore, SqliteStore
 from parkingd.errors import ConfigError, StorageError
-from parkingd.protocol.api.command_parsing import LineFilter
+from parkingd.protocol.api.commands import LineFilter
 from parkingd.protocol.effects import Persist, StoredState
 from parkingd.protocol.facts import (
     Fact,

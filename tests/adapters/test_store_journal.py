@@ -16,7 +16,7 @@ from parkingd.adapters.storage.database import Database
 from parkingd.adapters.storage.journal_table import LineQuery, LineSlice
 from parkingd.adapters.storage.store import SqliteStore
 from parkingd.errors import StorageError
-from parkingd.protocol.api.command_parsing import LineFilter
+from parkingd.protocol.api.commands import LineFilter
 from parkingd.protocol.effects import MovedLines, Occurrence, Persist
 from parkingd.protocol.facts import Fact, Persisted
 from tests.polling import until

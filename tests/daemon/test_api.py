@@ -19,7 +19,8 @@ from hypothesis import strategies as st
 
 from parkingd.adapters.api.openapi import STATUS_OF_CODE
 from parkingd.adapters.api.service import BODY_BYTES_MAX
-from parkingd.adapters.api.verbs import ROLES, VERBS
+from parkingd.adapters.api.verbs import VERBS
+from parkingd.protocol.api.commands import ROLES
 from tests.daemon.harness import Cluster, Daemon
 from tests.polling import until
 

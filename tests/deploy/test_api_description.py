@@ -6,7 +6,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-from parkingd.adapters.api.verbs import OPERATOR
+from parkingd.protocol.api.commands import OPERATOR
 from tests.daemon.harness import Cluster
 from tests.daemon.test_api import AIMED, TOKENS, address, tokens
 

@@ -13,7 +13,8 @@ from parkingd.core.hybrid import from_ms
 from parkingd.core.ids import Now
 from parkingd.core.state import stay_of
 from parkingd.errors import WireError
-from parkingd.protocol.api.commands import ImportRow, ImportRows
+from parkingd.protocol.api.commands import ImportRows
+from parkingd.protocol.api.list_arguments import ImportRow
 from parkingd.protocol.api.outcomes import ImportResult
 from parkingd.protocol.base.journal import MORE, Journal, cars_more
 from parkingd.protocol.base.replica import Replica

@@ -11,7 +11,8 @@ from typing import TYPE_CHECKING
 from parkingd.core.erased import erased_key
 from parkingd.core.events import ACCESS_NONE, Event, Listing
 from parkingd.protocol.api import outcomes
-from parkingd.protocol.api.commands import ListPlate, ListRow, SetGroupSpaces, UnlistPlate
+from parkingd.protocol.api.commands import ListPlate, SetGroupSpaces, UnlistPlate
+from parkingd.protocol.api.list_arguments import ListRow
 from tests.sim.admissions import Acknowledged
 from tests.sim.clock import EPOCH_MS
 from tests.sim.history import Violation

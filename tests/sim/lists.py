@@ -9,7 +9,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from parkingd.protocol.api.commands import ImportRow, ImportRows
+from parkingd.protocol.api.commands import ImportRows
+from parkingd.protocol.api.list_arguments import ImportRow
 from tests.sim.clock import EPOCH_MS
 
 if TYPE_CHECKING:

@@ -21,16 +21,16 @@ from parkingd.protocol.api.commands import (
     Command,
     Correct,
     CorrectToExit,
-    ImportRow,
     ImportRows,
     ReadLot,
     ReadVehicles,
     RecordExit,
     Remove,
-    SetApart,
+    SetRule,
     Track,
     Where,
 )
+from parkingd.protocol.api.list_arguments import ImportRow
 from parkingd.protocol.effects import Reply
 from parkingd.protocol.requests.lists import WARNING_TOO_OLD
 from tests.sim.admissions import Acknowledged
@@ -233,7 +233,7 @@ class Workload:
         self.erasures.begin(options.forget_every_ms)
         self.listings.begin(options.list_every_ms)
         if options.share:
-            at(3_000, self.ask, SetApart("share", self._request()), _nothing)
+            at(3_000, self.ask, SetRule("apart", "share", self._request()), _nothing)
 
     @property
     def is_over(self) -> bool:

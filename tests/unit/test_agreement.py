@@ -10,20 +10,19 @@ from parkingd.protocol.api.commands import (
     AskToEnter,
     Command,
     ForgetPlate,
-    ImportRow,
     ImportRows,
     ListPlate,
-    ListRow,
     ReadList,
     ReadLot,
     ReadVehicles,
     RecordExit,
-    SetApart,
     SetGroupSpaces,
+    SetRule,
     SetSpaces,
     Track,
     Where,
 )
+from parkingd.protocol.api.list_arguments import ImportRow, ListRow
 from parkingd.protocol.api.outcomes import (
     Change,
     Decision,
@@ -375,7 +374,7 @@ def test_cars_of_one_moment_leave_the_spaces_of_a_group_to_it() -> None:
 
 def test_no_spaces_are_kept_for_others_where_a_majority_decides() -> None:
     _, (a, _, _) = found()
-    assert "a majority decides" in a.ask(SetApart("share", None), Failure).reason
+    assert "a majority decides" in a.ask(SetRule("apart", "share", None), Failure).reason
 
 
 def test_a_node_that_hears_no_majority_leaves_its_gates_to_the_others() -> None:

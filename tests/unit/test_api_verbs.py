@@ -6,24 +6,21 @@ import json
 from base64 import b64encode
 from errno import ENFILE
 from pathlib import Path
-from pathlib import Path
 from typing import Any
 
 import pytest
 
 from parkingd.adapters.api.answers import TRY_AGAIN, Answers
-from parkingd.adapters.api.arguments import wire_arguments
+from parkingd.adapters.api.arguments import parameters_of, wire_arguments
 from parkingd.adapters.api.openapi import STATUS_OF_CODE, openapi
 from parkingd.adapters.api.tokens import Tokens
-from parkingd.adapters.api.verbs import LEFT_OUT, OPERATOR, READ, ROLES, VERBS
+from parkingd.adapters.api.verbs import VERBS
 from parkingd.adapters.client import ControlClient
 from parkingd.errors import ConfigError, UsageError
 from parkingd.protocol.api.command_parsing import (
-    _PARSERS,
-    DIRECT_VERBS,
     parse_command,
-    parse_direct,
 )
+from parkingd.protocol.api.commands import OPERATOR, READ, ROLES
 from parkingd.protocol.api.outcomes import ErrorCode
 
 LANE = "lane-token-0123456789"
@@ -48,23 +45,17 @@ def sample(schema: dict[str, Any], end: str) -> object:
     return "A" * (schema["minLength"] if end == "least" else schema.get("maxLength", 9))
 
 
-def test_the_api_has_every_verb_but_those_that_are_left_out() -> None:
-    assert {*VERBS, *LEFT_OUT} == {*_PARSERS, *DIRECT_VERBS}
-    assert not set(VERBS) & set(LEFT_OUT)
-
-
 @pytest.mark.parametrize("end", ["least", "greatest"])
 @pytest.mark.parametrize("verb", VERBS)
 def test_the_control_socket_takes_whatever_the_description_allows(verb: str, end: str) -> None:
     """Each alone beside those that have to be there, as some exclude each other."""
-    known = VERBS[verb].arguments
+    known = parameters_of(VERBS[verb])
     needed = {each.name: sample(each.schema, end) for each in known if each.is_required}
-    parse = parse_direct if verb in DIRECT_VERBS else parse_command
     for more in ({}, *({each.name: sample(each.schema, end)} for each in known)):
         args = wire_arguments(needed | more, known)
         if VERBS[verb].takes_key:
             args["request"] = bytes(16)
-        parse(verb, args)
+        parse_command(verb, args)
 
 
 def test_every_path_names_the_roles_that_may_use_it() -> None:
@@ -103,7 +94,7 @@ def test_every_reference_of_the_description_leads_somewhere() -> None:
 )
 def test_what_cannot_be_meant_is_refused(given: dict[str, object]) -> None:
     with pytest.raises(UsageError):
-        wire_arguments(given, VERBS["track"].arguments)
+        wire_arguments(given, parameters_of(VERBS["track"]))
 
 
 def test_a_token_has_the_role_of_its_line(tmp_path: Any) -> None:
@@ -167,10 +158,15 @@ def test_while_no_descriptor_is_left_a_client_may_try_again(
     assert (response.status, response.headers) == (503, TRY_AGAIN)
 
 
-def test_the_openapi_document_of_0_2_0_is_unchanged_except_for_new_paths() -> None:
+def test_the_openapi_document_of_0_2_0_is_unchanged_except_for_new_paths_and_codes() -> None:
     golden = Path(__file__).parents[1] / "golden/0.2.0/openapi.json"
     released = json.loads(golden.read_text(encoding="utf-8"))
     document = json.loads(json.dumps(openapi()))
     del document["info"]["version"]
     document["paths"] = {path: document["paths"].get(path) for path in released["paths"]}
+    codes, released_codes = (
+        each["components"]["schemas"]["Error"]["properties"]["code"].pop("enum")
+        for each in (document, released)
+    )
+    assert set(codes) >= set(released_codes)
     assert document == released

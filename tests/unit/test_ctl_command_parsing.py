@@ -3,43 +3,39 @@ from __future__ import annotations
 from contextlib import suppress
 
 import pytest
-from hypothesis import given
+from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from parkingd.core.gates import FencingToken
 from parkingd.core.plates import normalise_plate
 from parkingd.errors import UsageError
+from parkingd.protocol.api.arguments import Argument, Choice, Number, Text
 from parkingd.protocol.api.command_parsing import (
-    _PARSERS,
-    DIRECT_VERBS,
-    LINES_MAX,
-    Backup,
-    Invite,
-    Join,
-    LineFilter,
-    ReadJournal,
-    Version,
     parse_command,
-    parse_direct,
 )
 from parkingd.protocol.api.commands import (
+    LINES_MAX,
+    VERBS,
     AskToEnter,
-    Condition,
+    Backup,
     Correct,
     CorrectToExit,
+    Direct,
     ForgetMember,
     ForgetPlate,
-    ImportRow,
     ImportRows,
+    Invite,
+    Join,
     Leave,
+    LineFilter,
     ListPlate,
     ListPlates,
-    ListRow,
     NameGate,
     ReadCandidates,
     ReadConflicts,
     ReadDigest,
     ReadGates,
+    ReadJournal,
     ReadList,
     ReadLog,
     ReadLot,
@@ -50,7 +46,6 @@ from parkingd.protocol.api.commands import (
     ReadVehicles,
     RecordExit,
     Remove,
-    SetApart,
     SetGates,
     SetGroupSpaces,
     SetMode,
@@ -59,9 +54,11 @@ from parkingd.protocol.api.commands import (
     SetThreshold,
     Track,
     UnlistPlate,
+    Version,
     WaitFor,
     Where,
 )
+from parkingd.protocol.api.list_arguments import Condition, ImportRow, ListRow
 from parkingd.protocol.limits import RAW_LENGTH_MAX
 
 ID = bytes(range(16))
@@ -121,7 +118,7 @@ GOOD: list[tuple[str, dict[object, object], object]] = [
         {"count": "likely", "current": "listed"},
         SetRule("count", "likely", None, "listed"),
     ),
-    ("set_apart", {"apart": "share", "current": "admit"}, SetApart("share", None, "", "admit")),
+    ("set_apart", {"apart": "share", "current": "admit"}, SetRule("apart", "share", None, "admit")),
     ("track", {"plate": "A", "gate": 1, "time_ms": 5}, Track("A", 1, None, 5)),
     ("exit", {"plate": "A", "gate": 1, "time_ms": 5}, RecordExit("A", 1, None, 5)),
     ("settings", {}, ReadSettings()),
@@ -264,8 +261,9 @@ def test_every_verb_becomes_its_command(
     assert parse_command(verb, args) == command
 
 
-def test_every_verb_is_tried_above() -> None:
-    assert {verb for verb, _, _ in GOOD} == set(_PARSERS)
+def test_every_command_of_the_node_is_tried_above() -> None:
+    commands = {verb.command for verb in VERBS.values() if not issubclass(verb.command, Direct)}
+    assert {type(command) for _, _, command in GOOD} == commands
 
 
 @pytest.mark.parametrize(("verb", "args"), BAD)
@@ -292,18 +290,18 @@ def test_the_callers_map_is_left_alone() -> None:
 
 
 def test_direct_verbs_are_parsed_too() -> None:
-    assert parse_direct("version", {}) == Version()
-    assert parse_direct("backup", {"path": "/b"}) == Backup("/b")
+    assert parse_command("version", {}) == Version()
+    assert parse_command("backup", {"path": "/b"}) == Backup("/b")
     for path in ("b", "", "/a\0b", "/" + "a" * 4_096, 7):
         with pytest.raises(UsageError):
-            parse_direct("backup", {"path": path})
+            parse_command("backup", {"path": path})
     with pytest.raises(UsageError):
-        parse_direct("version", {"x": 1})
+        parse_command("version", {"x": 1})
 
 
 def test_the_verbs_that_add_a_machine_are_parsed() -> None:
-    assert parse_direct("invite", {"valid_s": 60}) == Invite(60)
-    assert parse_direct("join", {"host": "gate-2.lan", "port": 7744}) == Join("gate-2.lan", 7744)
+    assert parse_command("invite", {"valid_s": 60}) == Invite(60)
+    assert parse_command("join", {"host": "gate-2.lan", "port": 7744}) == Join("gate-2.lan", 7744)
     for verb, args in (
         ("invite", {}),
         ("invite", {"valid_s": 0}),
@@ -313,12 +311,12 @@ def test_the_verbs_that_add_a_machine_are_parsed() -> None:
         ("join", {"host": "a", "port": 65_536}),
     ):
         with pytest.raises(UsageError):
-            parse_direct(verb, args)
+            parse_command(verb, args)
 
 
 def test_a_question_to_the_journal_is_parsed() -> None:
     nothing = ReadJournal(None, LINES_MAX, 0, LineFilter())
-    assert parse_direct("journal", {}) == nothing
+    assert parse_command("journal", {}) == nothing
     whole = {
         "after": 0,
         "limit": 1,
@@ -329,7 +327,7 @@ def test_a_question_to_the_journal_is_parsed() -> None:
         "plate": "ka 1",
     }
     wanted = LineFilter(5, 6, ("denied", "exited"), "KA1")
-    assert parse_direct("journal", {**whole}) == ReadJournal(0, 1, 30, wanted)
+    assert parse_command("journal", {**whole}) == ReadJournal(0, 1, 30, wanted)
 
 
 @pytest.mark.parametrize(
@@ -353,7 +351,7 @@ def test_a_question_to_the_journal_that_makes_no_sense_is_refused_in_one_line(
     args: dict[object, object], said: str
 ) -> None:
     with pytest.raises(UsageError, match="^journal: .*" + said) as refusal:
-        parse_direct("journal", args)
+        parse_command("journal", args)
     assert "\n" not in str(refusal.value)
 
 
@@ -370,31 +368,31 @@ _values = st.recursive(
     lambda inner: st.lists(inner, max_size=6) | st.dictionaries(st.text(max_size=5), inner),
     max_leaves=12,
 )
-_keys = st.sampled_from(
-    [
-        "plate",
-        "gate",
-        "gates",
-        "request",
-        "dot",
-        "rows",
-        "conditions",
-        "after",
-        "limit",
-        "wait",
-        "since_ms",
-        "until_ms",
-        "types",
-        "name",
-        "spaces",
-        "old",
-        "path",
-    ]
-)
 
 
-@given(st.sampled_from([*_PARSERS, *DIRECT_VERBS]), st.dictionaries(_keys | st.text(), _values))
-def test_any_map_gives_a_command_or_a_usage_error(verb: str, args: dict[object, object]) -> None:
-    parse = parse_direct if verb in DIRECT_VERBS else parse_command
+def _plausible(argument: Argument) -> st.SearchStrategy[object]:
+    """Mostly valid values, so that the checks of later arguments are reached too."""
+    match argument.type:
+        case Number(low, high):
+            return st.integers(low - 1, high + 1)
+        case Choice(words):
+            return st.sampled_from(words)
+        case Text():
+            return st.sampled_from(["A1", "/a", "", "7"])
+        case _:
+            return st.sampled_from([ID, 5, [1, 1], [1, 1, "a"], [], [[1, "A1", 1, None, ID]]])
+
+
+@settings(max_examples=500)
+@given(st.sampled_from(list(VERBS)), st.data())
+def test_any_map_gives_a_command_or_a_usage_error(verb: str, data: st.DataObject) -> None:
+    arguments = VERBS[verb].arguments
+    keys = st.sampled_from([*(argument.name for argument in arguments), "other"])
+    args: dict[object, object] = {
+        argument.name: data.draw(_plausible(argument))
+        for argument in arguments
+        if argument.is_required
+    }
+    args.update(data.draw(st.dictionaries(keys | st.text(), _values, max_size=3)))
     with suppress(UsageError):
-        assert parse(verb, args) is not None
+        assert isinstance(parse_command(verb, args), VERBS[verb].command)

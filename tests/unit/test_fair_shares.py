@@ -6,7 +6,7 @@ from hashlib import blake2b
 
 import pytest
 
-from parkingd.protocol.api.commands import ForgetMember, Leave, ReadLot, SetApart, SetSpaces
+from parkingd.protocol.api.commands import ForgetMember, Leave, ReadLot, SetRule, SetSpaces
 from parkingd.protocol.api.outcomes import Change, Lot
 from tests.unit.scripted import Box, Stage
 from tests.unit.watching import ask_in, decision, serves, wait_until, warnings
@@ -17,7 +17,7 @@ SPACES = 30
 def sharing(stage: Stage, *names: str) -> list[Box]:
     """These nodes in one lot with `SPACES` spaces and the rule."""
     boxes = stage.found(*names, spaces=SPACES, gates=6)
-    boxes[0].ask(SetApart("share", None), Change)
+    boxes[0].ask(SetRule("apart", "share", None), Change)
     stage.pass_ms(1_000)
     return boxes
 
@@ -149,7 +149,7 @@ def test_the_rule_can_be_taken_back_while_a_member_is_silent() -> None:
     a, _ = sharing(stage, "a", "b")
     stage.cut("b")
     stage.pass_ms(4_000)
-    a.ask(SetApart("admit", None, current="share"), Change)
+    a.ask(SetRule("apart", "admit", None, current="share"), Change)
     stage.pass_ms(1_000)
     assert kept(a) == {}
     a.ask(SetSpaces(40, None), Change)

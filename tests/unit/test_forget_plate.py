@@ -14,7 +14,6 @@ from parkingd.core.state import LotState
 from parkingd.protocol.api.commands import (
     Correct,
     ForgetPlate,
-    ImportRow,
     ImportRows,
     ReadConflicts,
     ReadUnmatched,
@@ -23,6 +22,7 @@ from parkingd.protocol.api.commands import (
     Remove,
     Track,
 )
+from parkingd.protocol.api.list_arguments import ImportRow
 from parkingd.protocol.api.outcomes import (
     Change,
     Entry,

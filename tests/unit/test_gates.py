@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from parkingd.protocol.api.commands import Condition, Leave, SetGates, Track, WaitFor
+from parkingd.protocol.api.commands import Leave, SetGates, Track, WaitFor
+from parkingd.protocol.api.list_arguments import Condition
 from parkingd.protocol.api.outcomes import Change, Wait
 from parkingd.protocol.wire.messages import (
     Delta,

@@ -21,17 +21,16 @@ from parkingd.adapters.ops.tally import Histogram, Tally
 from parkingd.protocol.api.commands import (
     AskToEnter,
     Correct,
-    ImportRow,
     ImportRows,
     Leave,
     ListPlate,
-    ListRow,
     RecordExit,
     SetGates,
     SetGroupSpaces,
     SetSpaces,
     Track,
 )
+from parkingd.protocol.api.list_arguments import ImportRow, ListRow
 from parkingd.protocol.api.outcomes import Decision, Entry, Exit, Failure, Status
 from parkingd.protocol.base.outbox import STORAGE_WARNING
 from parkingd.protocol.effects import Effects, Level, Notice, Reply

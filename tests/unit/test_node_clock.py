@@ -7,7 +7,8 @@ import pytest
 from parkingd.core.hybrid import physical_ms
 from parkingd.core.ids import DOT_SEQ
 from parkingd.core.records import CAUSES, TIME, dot_of
-from parkingd.protocol.api.commands import ImportRow, ImportRows, ReadStatus, RecordExit, Track
+from parkingd.protocol.api.commands import ImportRows, ReadStatus, RecordExit, Track
+from parkingd.protocol.api.list_arguments import ImportRow
 from parkingd.protocol.api.outcomes import Entry, Exit, ImportResult, Status
 from parkingd.protocol.base.members import CLOCK_LOWER_AFTER_MS
 from parkingd.protocol.base.wall_clock import STEADY_MS

@@ -6,7 +6,6 @@ import pytest
 
 from parkingd.core.ids import DOT_SEQ
 from parkingd.protocol.api.commands import (
-    ImportRow,
     ImportRows,
     ReadLot,
     ReadStatus,
@@ -15,6 +14,7 @@ from parkingd.protocol.api.commands import (
     Track,
     Where,
 )
+from parkingd.protocol.api.list_arguments import ImportRow
 from parkingd.protocol.api.outcomes import (
     Entry,
     ErrorCode,

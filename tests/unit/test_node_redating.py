@@ -13,7 +13,6 @@ from parkingd.core.redating import entry_anew
 from parkingd.core.stays import stay_since_ms
 from parkingd.protocol.api.commands import (
     Correct,
-    ImportRow,
     ImportRows,
     ReadUnmatched,
     RecordExit,
@@ -21,6 +20,7 @@ from parkingd.protocol.api.commands import (
     SetSpaces,
     Track,
 )
+from parkingd.protocol.api.list_arguments import ImportRow
 from parkingd.protocol.api.outcomes import Change, Entry, Exit, ImportResult, UnmatchedList
 from parkingd.protocol.base.node_context import NodeContext
 from parkingd.protocol.requests.recording import LATE_MS

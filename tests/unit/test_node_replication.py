@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from parkingd.core.ids import DOT_SEQ, Dot
-from parkingd.protocol.api.commands import Condition, ImportRow, ImportRows, SetSpaces, WaitFor
+from parkingd.protocol.api.commands import ImportRows, SetSpaces, WaitFor
+from parkingd.protocol.api.list_arguments import Condition, ImportRow
 from parkingd.protocol.api.outcomes import Change, ImportResult
 from parkingd.protocol.limits import FRAME_BYTES_MAX, IMPORT_ROWS_MAX, INTERVALS_MAX
 from parkingd.protocol.wire.messages import (

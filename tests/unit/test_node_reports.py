@@ -5,8 +5,6 @@ from __future__ import annotations
 import pytest
 
 from parkingd.protocol.api.commands import (
-    Condition,
-    ImportRow,
     ImportRows,
     ReadLog,
     ReadLot,
@@ -19,6 +17,7 @@ from parkingd.protocol.api.commands import (
     WaitFor,
     Where,
 )
+from parkingd.protocol.api.list_arguments import Condition, ImportRow
 from parkingd.protocol.api.outcomes import (
     Change,
     Entry,

@@ -7,7 +7,6 @@ import pytest
 from parkingd.protocol.api.commands import (
     Command,
     Correct,
-    ImportRow,
     ImportRows,
     ReadLot,
     RecordExit,
@@ -16,6 +15,7 @@ from parkingd.protocol.api.commands import (
     Track,
     Where,
 )
+from parkingd.protocol.api.list_arguments import ImportRow
 from parkingd.protocol.api.outcomes import (
     Change,
     Entry,

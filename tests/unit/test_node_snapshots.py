@@ -7,7 +7,8 @@ from dataclasses import replace
 import pytest
 
 from parkingd.core.ids import DOT_ORIGIN, DOT_SEQ, Dot
-from parkingd.protocol.api.commands import ImportRow, ImportRows, Track
+from parkingd.protocol.api.commands import ImportRows, Track
+from parkingd.protocol.api.list_arguments import ImportRow
 from parkingd.protocol.api.outcomes import Entry, ErrorCode, Failure, ImportResult
 from parkingd.protocol.limits import CHUNK_RECORDS_MAX, IMPORT_ROWS_MAX
 from parkingd.protocol.replication import exit_marks

@@ -10,7 +10,6 @@ from parkingd.protocol.api.commands import (
     ForgetPlate,
     ListPlate,
     ListPlates,
-    ListRow,
     ReadList,
     ReadLot,
     ReadSettings,
@@ -19,6 +18,7 @@ from parkingd.protocol.api.commands import (
     SetSpaces,
     UnlistPlate,
 )
+from parkingd.protocol.api.list_arguments import ListRow
 from parkingd.protocol.api.outcomes import (
     Change,
     Decision,

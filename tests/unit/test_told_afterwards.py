@@ -6,14 +6,8 @@ import pytest
 
 from parkingd.core.hybrid import physical_ms
 from parkingd.core.records import TIME
-from parkingd.protocol.api.commands import (
-    Correct,
-    ImportRow,
-    ImportRows,
-    RecordExit,
-    Remove,
-    Track,
-)
+from parkingd.protocol.api.commands import Correct, ImportRows, RecordExit, Remove, Track
+from parkingd.protocol.api.list_arguments import ImportRow
 from parkingd.protocol.api.outcomes import Change, Entry, ErrorCode, Exit, Failure, ImportResult
 from parkingd.protocol.base import replica
 from parkingd.protocol.replication import exit_marks

@@ -8,125 +8,114 @@ for all clients.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
-from dataclasses import dataclass
 from datetime import datetime
-from typing import Any, Final, cast
+from functools import cache
+from typing import Any, Final, NamedTuple, cast
 
 from parkingd.adapters.import_rows import sent_row
 from parkingd.core.ids import SEQ_MAX
 from parkingd.errors import UsageError
-from parkingd.protocol.api.command_parsing import GATE_NUMBER_MAX
+from parkingd.protocol.api.arguments import (
+    GATE,
+    PLATE,
+    TIME,
+    Argument,
+    Choice,
+    Encoded,
+    Form,
+    Number,
+    Text,
+    ValueType,
+    required,
+)
+from parkingd.protocol.api.commands import Verb
+from parkingd.protocol.api.event_types import EVENT_TYPES
 from parkingd.protocol.limits import EPOCH_SEEN_MAX, IMPORT_ROWS_MAX
 
 Schema = dict[str, Any]
 
 
-@dataclass(frozen=True, slots=True)
-class Argument:
-    """One argument of one verb."""
+class Parameter(NamedTuple):
+    """One argument of one verb, as the HTTP API has it."""
 
     name: str
     schema: Schema
     read: Callable[[str, object], object]
     """Name and value as they were given, to the value for the control socket. Raises UsageError."""
-    wire: str = ""
-    """The name on the control socket, if it is another one."""
-    is_required: bool = False
+    wire: str
+    """The name on the control socket."""
+    is_required: bool
 
 
-def text(
-    name: str, about: str, *, least: int = 0, most: int | None = None, required: bool = False
-) -> Argument:
-    """A text of so many characters. A number is taken as its digits: a plate may have only those.
-    The bounds are for the description."""
-    schema: Schema = {"type": "string", "minLength": least, "description": about}
-    if most is not None:
-        schema["maxLength"] = most
-    return Argument(name, schema, _text, is_required=required)
+@cache
+def parameters_of(verb: Verb) -> tuple[Parameter, ...]:
+    """The arguments of this verb that the HTTP API has."""
+    return tuple(_parameter(argument) for argument in verb.arguments if argument.about)
 
 
-def number(name: str, about: str, least: int, most: int, *, required: bool = False) -> Argument:
-    """An integer. The bounds are for the description."""
-    schema = {"type": "integer", "minimum": least, "maximum": most, "description": about}
-    return Argument(name, schema, _number, is_required=required)
+def _parameter(argument: Argument) -> Parameter:
+    schema, read = _encoding(argument.type)
+    is_time = argument.type is TIME
+    name = argument.name.removesuffix("_ms") if is_time else argument.name
+    schema |= {"description": argument.about}
+    return Parameter(name, schema, read, argument.name, argument.is_required)
 
 
-def word(name: str, about: str, words: Iterable[str], *, required: bool = False) -> Argument:
-    """One of these words."""
-    schema = {"type": "string", "enum": list(words), "description": about}
-    return Argument(name, schema, _text, is_required=required)
+def _encoding(type_: ValueType) -> tuple[Schema, Callable[[str, object], object]]:
+    """The schema of this type, and the function that reads a value of it."""
+    match type_:
+        case Number(low, high):
+            return _integer(low, high), _number
+        case Choice(words):
+            return {"type": "string", "enum": list(words)}, _text
+        case Text(length_min, length_max):
+            limit = {} if length_max is None else {"maxLength": length_max}
+            return {"type": "string", "minLength": length_min, **limit}, _text
+        case Encoded(form):
+            assert form is not None, "an argument of this type cannot have a description"
+            return _encoding_of_form(form)
 
 
-def words(name: str, about: str, allowed: Iterable[str]) -> Argument:
-    """Several of these words, with commas between them."""
-    schema = {
-        "type": "array",
-        "items": {"type": "string", "enum": list(allowed)},
-        "description": about,
-    }
-    return Argument(name, schema, _words)
+def _encoding_of_form(form: Form) -> tuple[Schema, Callable[[str, object], object]]:
+    digits = {"type": "string", "pattern": "^[0-9a-f]{16}$"}
+    match form:
+        case "time":
+            return {"type": "string", "format": "date-time"}, _moment
+        case "dot":
+            return _tuple(digits, _integer(1, SEQ_MAX)), _dot
+        case "fence":
+            owner = {"type": "string", "pattern": "^[A-Za-z0-9]{1,63}$"}
+            return _tuple(_integer(0, EPOCH_SEEN_MAX), digits, owner), _fence
+        case "types":
+            return {"type": "array", "items": {"type": "string", "enum": list(EVENT_TYPES)}}, _words
+        case "cars":
+            row = {
+                "type": "object",
+                "properties": {field.name: field.schema for field in ROW},
+                "required": [field.name for field in ROW if field.is_required],
+                "additionalProperties": False,
+            }
+            sizes = {"minItems": 1, "maxItems": IMPORT_ROWS_MAX}
+            return {"type": "array", "items": row, **sizes}, _rows
 
 
-def moment(name: str, about: str) -> Argument:
-    """A time with its zone."""
-    schema = {"type": "string", "format": "date-time", "description": about}
-    return Argument(name, schema, _moment, f"{name}_ms")
+def _integer(low: int, high: int) -> Schema:
+    return {"type": "integer", "minimum": low, "maximum": high}
 
 
-def rows(name: str, about: str) -> Argument:
-    """Entries and exits of the past, each an object of `ROW`."""
-    fields = {field.name: field.schema for field in ROW}
-    needed = [field.name for field in ROW if field.is_required]
-    row = {"type": "object", "properties": fields, "required": needed}
-    schema = {
-        "type": "array",
-        "items": row | {"additionalProperties": False},
-        "minItems": 1,
-        "maxItems": IMPORT_ROWS_MAX,
-        "description": about,
-    }
-    return Argument(name, schema, _rows, is_required=True)
+def _tuple(*items: Schema) -> Schema:
+    size = len(items)
+    return {"type": "array", "prefixItems": list(items), "minItems": size, "maxItems": size}
 
 
-def dot(name: str, about: str) -> Argument:
-    """``[replica, seq]`` as answers show it."""
-    schema = {
-        "type": "array",
-        "prefixItems": [
-            {"type": "string", "pattern": "^[0-9a-f]{16}$"},
-            {"type": "integer", "minimum": 1, "maximum": SEQ_MAX},
-        ],
-        "minItems": 2,
-        "maxItems": 2,
-        "description": about,
-    }
-    return Argument(name, schema, _dot)
-
-
-def fence(name: str, about: str) -> Argument:
-    """``[epoch, score, owner]`` as answers show it."""
-    schema = {
-        "type": "array",
-        "prefixItems": [
-            {"type": "integer", "minimum": 0, "maximum": EPOCH_SEEN_MAX},
-            {"type": "string", "pattern": "^[0-9a-f]{16}$"},
-            {"type": "string", "pattern": "^[A-Za-z0-9]{1,63}$"},
-        ],
-        "minItems": 3,
-        "maxItems": 3,
-        "description": about,
-    }
-    return Argument(name, schema, _fence)
-
-
-def wire_arguments(given: dict[str, object], known: Iterable[Argument]) -> dict[str, object]:
+def wire_arguments(given: dict[str, object], known: Iterable[Parameter]) -> dict[str, object]:
     """The arguments for the control socket. Raises UsageError for what cannot be meant."""
     left = {name: value for name, value in given.items() if value is not None}
     found: dict[str, object] = {}
     for argument in known:
         if argument.name in left:
             value = argument.read(argument.name, left.pop(argument.name))
-            found[argument.wire or argument.name] = value
+            found[argument.wire] = value
         elif argument.is_required:
             raise UsageError(f"{argument.name} is missing", "add it")
     if left:
@@ -136,6 +125,7 @@ def wire_arguments(given: dict[str, object], known: Iterable[Argument]) -> dict[
 
 
 def _text(name: str, value: object) -> object:
+    """A number is taken as its digits: a plate may have only those."""
     if isinstance(value, int) and not isinstance(value, bool):
         return str(value)
     if not isinstance(value, str):
@@ -172,10 +162,10 @@ def _moment(name: str, value: object) -> object:
 
 
 ROW: Final = (
-    text("plate", "The plate, in any spelling", least=1, required=True),
-    number("gate", "The number of the gate", 1, GATE_NUMBER_MAX, required=True),
-    moment("time", "When the car came"),
-    moment("exit_time", "When it left; without this time it has not"),
+    _parameter(required("plate", PLATE, "The plate, in any spelling")),
+    _parameter(required("gate", GATE, "The number of the gate")),
+    _parameter(Argument("time_ms", TIME, "When the car came")),
+    _parameter(Argument("exit_time_ms", TIME, "When it left; without this time it has not")),
 )
 
 
@@ -190,9 +180,7 @@ def _row(line: int, row: object) -> object:
     if not isinstance(row, dict):
         raise UsageError(f"row {line} is not an object")
     try:
-        plate, gate, since_ms, left_ms = (
-            wire_arguments(row, ROW).get(field.wire or field.name) for field in ROW
-        )
+        plate, gate, since_ms, left_ms = (wire_arguments(row, ROW).get(field.wire) for field in ROW)
     except UsageError as error:
         raise UsageError(f"row {line}: {error}", error.hint) from None
     times = cast("int | None", since_ms), cast("int | None", left_ms)

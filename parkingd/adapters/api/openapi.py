@@ -5,8 +5,9 @@ from __future__ import annotations
 from typing import Any, Final
 
 from parkingd import __version__
-from parkingd.adapters.api.arguments import Argument
-from parkingd.adapters.api.verbs import EVENTS, LANE, OPERATOR, VERBS, Verb
+from parkingd.adapters.api.arguments import Parameter, parameters_of
+from parkingd.adapters.api.verbs import EVENTS, VERBS
+from parkingd.protocol.api.commands import LANE, OPERATOR, Verb
 
 PATH: Final = "/v1/openapi.json"
 CAMERAS_PATH: Final = "/v1/cameras/"
@@ -152,7 +153,7 @@ def _operation(verb: Verb) -> dict[str, Any]:
                 "The answer",
                 {
                     "allOf": [{"$ref": "#/components/schemas/Answer"}],
-                    "properties": {"kind": {"const": verb.kind}},
+                    "properties": {"kind": {"const": verb.answer}},
                 },
             ),
             "default": _response("An error", {"$ref": "#/components/schemas/Error"}),
@@ -177,7 +178,7 @@ def _parameters(verb: Verb) -> list[dict[str, Any]]:
             "style": "form",
             "explode": False,
         }
-        for each in verb.arguments
+        for each in parameters_of(verb)
     ]
 
 
@@ -191,8 +192,8 @@ _KEY: Final = {
 
 def _body(verb: Verb) -> dict[str, Any]:
     """The JSON object of a request that changes something."""
-    fields = {each.name: _field(each) for each in verb.arguments}
-    needed = [each.name for each in verb.arguments if each.is_required]
+    fields = {each.name: _field(each) for each in parameters_of(verb)}
+    needed = [each.name for each in parameters_of(verb) if each.is_required]
     if verb.names_node:
         fields["node"] = {"type": "string", "description": "The name of the node that is meant"}
         needed.append("node")
@@ -205,7 +206,7 @@ def _body(verb: Verb) -> dict[str, Any]:
     return {"required": True, "content": {"application/json": {"schema": schema}}}
 
 
-def _field(argument: Argument) -> dict[str, Any]:
+def _field(argument: Parameter) -> dict[str, Any]:
     """In a JSON object null counts as not given."""
     if argument.is_required:
         return argument.schema

@@ -19,18 +19,19 @@ from typing import Any, Final
 from urllib.parse import parse_qsl
 
 from parkingd.adapters.api.answers import JSON, Answers, wrong_role
-from parkingd.adapters.api.arguments import wire_arguments
+from parkingd.adapters.api.arguments import parameters_of, wire_arguments
 from parkingd.adapters.api.camera_desk import CameraDesk
 from parkingd.adapters.api.cameras import Camera
 from parkingd.adapters.api.openapi import CAMERA_ROLES, CAMERAS_PATH, KEY_PATTERN, PATH, openapi
 from parkingd.adapters.api.stream import CONTENT_TYPE, EventStream
 from parkingd.adapters.api.tokens import Tokens
-from parkingd.adapters.api.verbs import EVENTS, VERBS, Verb
+from parkingd.adapters.api.verbs import EVENTS, VERBS
 from parkingd.adapters.client import Trouble
 from parkingd.adapters.discovery.addresses import is_loopback
 from parkingd.adapters.documents.document_values import Document
 from parkingd.adapters.ops.http import CLOSE, METHODS, HttpServer, Request, Response, Room
 from parkingd.errors import ConfigError, UsageError
+from parkingd.protocol.api.commands import Verb
 from parkingd.protocol.wire.messages import Address
 
 CLIENTS_MAX: Final = 64
@@ -150,7 +151,7 @@ class ApiService:
             given = _given(verb, query, request.body)
             if verb.names_node and given.pop("node", None) != self._node:
                 raise UsageError(f"this is {self._node}", f'say so: {{"node": "{self._node}"}}')
-            args = wire_arguments(given, verb.arguments)
+            args = wire_arguments(given, parameters_of(verb))
             if "idempotency-key" in request.headers:
                 args["request"] = _key(verb, request.headers["idempotency-key"])
             if verb is EVENTS:

@@ -12,10 +12,10 @@ from pathlib import Path
 from typing import Final
 from urllib.parse import parse_qs
 
-from parkingd.adapters.api.verbs import LANE, ROLES
 from parkingd.adapters.keys import is_credential, others_bits
 from parkingd.adapters.text_files import decoded
 from parkingd.errors import ConfigError
+from parkingd.protocol.api.commands import LANE, ROLES
 
 TOKEN_LENGTH_MIN: Final = 16
 """Characters: a shorter token can be guessed, and the API does not count guesses."""

@@ -43,8 +43,8 @@ from parkingd.adapters.control.listener import Client, Listener
 from parkingd.adapters.documents.documents import to_wire
 from parkingd.adapters.request_errors import fail_request
 from parkingd.errors import ConfigError, UsageError, WireError
-from parkingd.protocol.api.command_parsing import DIRECT_VERBS, Direct, parse_command, parse_direct
-from parkingd.protocol.api.commands import Command
+from parkingd.protocol.api.command_parsing import parse_command
+from parkingd.protocol.api.commands import Command, Direct
 from parkingd.protocol.api.outcomes import TOO_LATE, ErrorCode, Failure, Outcome
 
 ENTRANCE: Final = "control socket"
@@ -276,11 +276,10 @@ class ControlServer:
             self._refuse(client, id_, TOO_LATE)
             return
         try:
-            if verb in DIRECT_VERBS:
-                direct = parse_direct(verb, args)
-                self._on_direct(self._admit((client, id_, until_ms)), direct)
+            command = parse_command(verb, args, asked_ms(request, now_ms))
+            if isinstance(command, Direct):
+                self._on_direct(self._admit((client, id_, until_ms)), command)
             else:
-                command = parse_command(verb, args, asked_ms(request, now_ms))
                 self._on_command(self._admit((client, id_, until_ms)), command, until_ms)
         except UsageError as error:
             self._refuse(client, id_, Failure(ErrorCode.USAGE, str(error), error.hint))

@@ -18,7 +18,7 @@ from parkingd.adapters.storage.counts_table import Counts
 from parkingd.adapters.storage.current_store import CurrentStore
 from parkingd.adapters.storage.journal import JournalReader
 from parkingd.errors import StorageError
-from parkingd.protocol.api.command_parsing import (
+from parkingd.protocol.api.commands import (
     Backup,
     Direct,
     Invite,

@@ -13,7 +13,7 @@ from typing import Final
 
 from parkingd.adapters.documents.document_values import Document, rfc3339
 from parkingd.adapters.documents.last_day import COUNTED, LastDay
-from parkingd.protocol.api.command_parsing import LineFilter, ReadJournal
+from parkingd.protocol.api.commands import LineFilter, ReadJournal
 
 QUARTER_MS: Final = 15 * 60 * 1_000
 """Every time zone is a whole number of quarters from UTC, so a client can add up its own hours."""

@@ -21,8 +21,14 @@ from parkingd.adapters.ops.http import Request, Response
 from parkingd.adapters.ops.metrics import CONTENT_TYPE, exposition
 from parkingd.adapters.ops.page import load_page, wants_page
 from parkingd.adapters.ops.scrape import DaemonView, MetricsInput
-from parkingd.protocol.api.command_parsing import ReadJournal
-from parkingd.protocol.api.commands import Command, ReadGates, ReadLot, ReadMembers, ReadStatus
+from parkingd.protocol.api.commands import (
+    Command,
+    ReadGates,
+    ReadJournal,
+    ReadLot,
+    ReadMembers,
+    ReadStatus,
+)
 from parkingd.protocol.api.outcomes import (
     ErrorCode,
     Failure,

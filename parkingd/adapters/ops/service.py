@@ -20,11 +20,11 @@ from parkingd.adapters.ops.routes import OutcomeT, Routes, Unanswered, not_answe
 from parkingd.adapters.ops.scrape import DaemonView, MetricsInput, clock_offsets_s
 from parkingd.adapters.ops.tally import Tally
 from parkingd.adapters.storage.journal import Answers
-from parkingd.protocol.api.command_parsing import ReadJournal
 from parkingd.protocol.api.commands import (
     Command,
     ReadCandidates,
     ReadGates,
+    ReadJournal,
     ReadMembers,
     ReadStatus,
 )

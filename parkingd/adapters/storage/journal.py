@@ -32,7 +32,7 @@ from parkingd.adapters.storage.journal_table import LineQuery, LineSlice
 from parkingd.core.ids import replica_hex
 from parkingd.core.plates import may_be_one
 from parkingd.errors import StorageError
-from parkingd.protocol.api.command_parsing import LineFilter, ReadJournal
+from parkingd.protocol.api.commands import LineFilter, ReadJournal
 from parkingd.protocol.api.outcomes import ErrorCode, Failure
 from parkingd.protocol.effects import MOVED, ErasedLines, MovedLines, Occurrence
 

@@ -24,7 +24,7 @@ from parkingd.adapters.storage.counts_table import (
 from parkingd.adapters.storage.statements import Value, insert_columns, insert_rows
 from parkingd.core.erased import erased_among
 from parkingd.core.plates import may_be_one
-from parkingd.protocol.api.command_parsing import LineFilter
+from parkingd.protocol.api.commands import LineFilter
 from parkingd.protocol.effects import (
     CORRECTED,
     MOVED,

@@ -14,6 +14,7 @@ from parkingd.adapters.asking import THRESHOLDS
 from parkingd.cli.demo.days import DAYS
 from parkingd.cli.grammar.flags import PROGRAM
 from parkingd.cli.text.flag_parser import did_you_mean
+from parkingd.core.registers import RULES
 from parkingd.errors import UsageError
 
 PLATE: Final = "the plate as typed or read; it has 1 to 16 letters or digits"
@@ -28,27 +29,10 @@ INTERVAL_S_MAX: Final = 3_600.0
 """How often `top` may ask the daemon. Each time costs the daemon some 2 ms."""
 
 GATE_NAME: Final = "gate-name"
-APART: Final = "apart"
-POLICY: Final = "policy"
-COUNT: Final = "count"
-RULES: Final = {
-    APART: ("admit", "share"),
-    POLICY: ("soft", "strict"),
-    COUNT: ("listed", "likely"),
-}
-"""The settings whose value is a word: what a node does that cannot hear other members, what becomes
-of a car that asks and is inside by the record, and what the number of cars inside is made of."""
-SETTINGS: Final = (
-    "spaces",
-    "gates",
-    "almost-full",
-    "full",
-    "reread-seconds",
-    GATE_NAME,
-    APART,
-    POLICY,
-    COUNT,
-)
+_WORDS: Final = {r.name: r.values for r in RULES.values() if not isinstance(r.values, range)}
+"""The settings whose value is a word: their words, each with its meaning."""
+_NUMBERS: Final = {r.name: r.values for r in RULES.values() if isinstance(r.values, range)}
+SETTINGS: Final = ("spaces", "gates", *THRESHOLDS, *_NUMBERS, GATE_NAME, *_WORDS)
 """What `set` can change."""
 LIST_ACTIONS: Final = ("add", "remove", "import")
 """What `list` can do, beside showing the list."""
@@ -385,24 +369,22 @@ def add_export(parser: argparse.ArgumentParser) -> None:
 
 def add_set(parser: argparse.ArgumentParser) -> None:
     """The arguments of `set`."""
+    subjects = ". ".join(f"{rule.name}: {rule.about}" for rule in RULES.values())
+    values = [f"{name}: {numbers[0]} to {numbers[-1]}" for name, numbers in _NUMBERS.items()]
+    for name, words in _WORDS.items():
+        values.append(f"{name}: " + " or ".join(f"{word} ({words[word]})" for word in words))
     parser.add_argument(
         "what",
-        metavar="spaces|gates|almost-full|full|reread-seconds|gate-name|apart|policy|count",
+        metavar="|".join(SETTINGS),
         help="what to change. almost-full, full: from how many cars on the lot is shown so."
-        " reread-seconds: for how long another reading of a car at the same gate is the same car."
-        " apart: what a node does while it cannot hear the others. policy: what becomes of a car"
-        " that asks to come in and is inside by the record. count: what the number of cars inside"
-        " is made of",
+        f" {subjects}",
     )
     parser.add_argument(
         "number",
         metavar="N",
         type=_number_or_word,
-        help="the new number. almost-full, full: the percentage of spaces taken. gate-name: the"
-        " gate. apart: admit (the node admits cars while it shows a free space) or share (it keeps"
-        " a share of the free spaces for members that it cannot hear). policy: soft (the car is let"
-        " in if it had left under a plate like its own) or strict (it is denied). count: listed"
-        " (the cars of the list) or likely (cars that left under a misread plate or none are gone)",
+        help="the new value. almost-full, full: the percentage of spaces taken. gate-name: the"
+        f" gate. {'. '.join(values)}",
     )
     parser.add_argument(
         "gate_name",
@@ -450,13 +432,13 @@ def check_set(_: str, given: argparse.Namespace) -> None:
             "gate-name takes the gate and its name, and other settings take one number",
             f"{PROGRAM} set gate-name 1 'Nord 1'",
         )
-    words = RULES.get(given.what)
+    words = tuple(_WORDS.get(given.what, ()))
     for value in (given.number, given.if_current):
         if value is not None and not (value in words if words else isinstance(value, int)):
             wanted = " or ".join(words) if words else "a whole number"
             raise UsageError(
                 f"{given.what} is {wanted}, not {value!r}",
-                f"{PROGRAM} set " + (f"{given.what} {words[1]}" if words else "spaces 120"),
+                f"{PROGRAM} set " + (f"{given.what} {words[-1]}" if words else "spaces 120"),
             )
     if given.what == GATE_NAME and given.if_current is not None:
         raise UsageError("gate-name has no --if-current", f"{PROGRAM} set gate-name 1 'Nord 1'")

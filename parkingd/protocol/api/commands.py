@@ -1,4 +1,8 @@
-"""Requests of the control socket, as the node takes them: a closed union.
+"""Every request of the control socket: its command class, and its row in the table `VERBS`.
+
+The table is the only declaration of a verb's name, arguments, bounds, roles and preconditions. The
+parser of the control socket, the HTTP API, its OpenAPI document, the node's intake and the
+reference are driven by it.
 
 Plates arrive as they were typed; the node normalises them. Everything else has been checked for
 type and range by `parse_command`, the only way from an untrusted map to a command.
@@ -6,10 +10,27 @@ type and range by `parse_command`, the only way from an untrusted map to a comma
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from dataclasses import dataclass
-from typing import NamedTuple, TypeAlias
+from typing import Final, NamedTuple, Protocol, TypeAlias, cast
 
+from parkingd.core import registers
 from parkingd.core.gates import FencingToken
+from parkingd.errors import UsageError
+from parkingd.protocol.api import arguments as types
+from parkingd.protocol.api.arguments import Argument, Choice, Number, nonempty_text, required
+from parkingd.protocol.api.list_arguments import (
+    CONDITIONS,
+    IMPORT_ROWS,
+    LIST_ROWS,
+    Condition,
+    ImportRow,
+    ListRow,
+)
+from parkingd.protocol.limits import GATES_MAX, NAME_LENGTH_MAX, SPACES_MAX
+from parkingd.protocol.wire.messages import PORT_MAX
+
+# --- the commands --------------------------------------------------------------------------------
 
 
 @dataclass(slots=True, unsafe_hash=True)  # Never changed; a frozen class is slow to fill.
@@ -159,10 +180,9 @@ class SetThreshold:
 
 @dataclass(frozen=True, slots=True)
 class SetRule:
-    """Change how readings are understood."""
+    """Change a setting that is a row of `registers.RULES`."""
 
     key: str
-    """One of `registers.RULE_KEYS`."""
     value: int | str
     request: bytes | None
     current: int | str | None = None
@@ -192,24 +212,6 @@ class NameGate:
     """Empty: the gate has no name any more."""
     request: bytes | None
     reason: str = ""
-
-
-@dataclass(frozen=True, slots=True)
-class SetApart:
-    """Change what a node does that cannot hear other members."""
-
-    rule: str
-    """One of `registers.APART_RULES`."""
-    request: bytes | None
-    reason: str = ""
-    current: str | None = None
-    """As `SetSpaces.current`."""
-
-
-SetLot: TypeAlias = (
-    SetSpaces | SetGroupSpaces | SetGates | SetThreshold | SetRule | SetMode | NameGate | SetApart
-)
-"""The commands that change a setting of the lot."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -244,19 +246,6 @@ class Remove:
     request: bytes | None
     exit: tuple[int, int] | None = None
     """The dot of the unmatched exit."""
-    reason: str = ""
-
-
-class ListRow(NamedTuple):
-    """What the list of known plates is to say of one plate. ``line`` is its number in the file, for
-    reports."""
-
-    line: int
-    plate: str
-    is_denied: bool = False
-    until_ms: int | None = None
-    """Wall milliseconds from which on it counts as not there; None: it counts for good."""
-    group: str = ""
     reason: str = ""
 
 
@@ -305,31 +294,10 @@ class ForgetMember:
 
 
 @dataclass(frozen=True, slots=True)
-class Condition:
-    """``key`` one of members, gates, inside, synced, ready; ``at_least`` for KEY>=N."""
-
-    key: str
-    value: int
-    at_least: bool
-
-
-@dataclass(frozen=True, slots=True)
 class WaitFor:
     """Answer when all conditions hold, or at the deadline."""
 
     conditions: tuple[Condition, ...]
-
-
-class ImportRow(NamedTuple):
-    """One entry or exit of an import. ``line`` is its number in the file, for reports."""
-
-    line: int
-    plate: str
-    gate: int
-    since_ms: int | None
-    request: bytes
-    left_ms: int | None = None
-    """Wall milliseconds at which the car left; None: the row is an entry."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -349,40 +317,341 @@ class Leave:
     """Hand over and stop the daemon."""
 
 
-Command: TypeAlias = (
-    Track
-    | RecordExit
-    | AskToEnter
-    | ReadGates
-    | ReadLot
-    | ReadVehicles
-    | Where
-    | ReadConflicts
-    | ReadUnmatched
-    | ReadMembers
-    | ReadStatus
-    | ReadDigest
-    | ReadCandidates
-    | SetSpaces
-    | SetGroupSpaces
-    | SetGates
-    | SetThreshold
-    | SetRule
-    | SetMode
-    | NameGate
-    | SetApart
-    | ReadSettings
-    | ListPlate
-    | ListPlates
-    | UnlistPlate
-    | ReadList
-    | Correct
-    | CorrectToExit
-    | Remove
-    | ForgetPlate
-    | ForgetMember
-    | WaitFor
-    | ImportRows
-    | ReadLog
-    | Leave
+class Backup(NamedTuple):
+    """Copy the database to this absolute path."""
+
+    path: str
+
+
+class Invite(NamedTuple):
+    """Say what a new machine has to know, cookie included."""
+
+    valid_s: int
+    """For how many seconds the invitation is to be used."""
+
+
+class Join(NamedTuple):
+    """Look for another node at this address too."""
+
+    host: str
+    """A name or an IP address."""
+    port: int
+
+
+class Version(NamedTuple):
+    """Which software answers."""
+
+
+class LineFilter(NamedTuple):
+    """Selects lines of the journal. A line must meet every condition that is given."""
+
+    since_ms: int | None = None
+    """Wall milliseconds, included."""
+    until_ms: int | None = None
+    """Wall milliseconds, not included."""
+    types: tuple[str, ...] = ()
+    """Any of these; empty: all."""
+    plate: str | None = None
+    """Normalised; also one that was corrected."""
+
+
+class ReadJournal(NamedTuple):
+    """Lines of the journal above ``after``; waits for the first, so many seconds at most."""
+
+    after: int | None
+    """None: above the newest."""
+    limit: int
+    wait_s: int
+    filter: LineFilter
+
+
+class ReadCounts(NamedTuple):
+    """How many cars came and went in each quarter of an hour."""
+
+    since_ms: int
+    """Wall milliseconds."""
+
+
+# --- the part that performs each command ---------------------------------------------------------
+
+CarChange: TypeAlias = Track | RecordExit | Correct | CorrectToExit | Remove | ImportRows
+"""Performed by `Recording.perform`."""
+SetLot: TypeAlias = (
+    SetSpaces | SetGroupSpaces | SetGates | SetThreshold | SetRule | SetMode | NameGate
 )
+"""Performed by `LotSettings.perform`."""
+ListChange: TypeAlias = ListPlate | ListPlates | UnlistPlate
+"""Performed by `PlateListing.perform`."""
+Write: TypeAlias = CarChange | SetLot | ListChange | ForgetPlate | ForgetMember
+"""The commands that mint events."""
+Report: TypeAlias = ReadLot | Where | ReadGates | ReadVehicles | ReadLog
+"""Answered by `Reports.answer`."""
+Read: TypeAlias = Report | ReadConflicts | ReadUnmatched | ReadSettings | ReadList | ReadDigest
+"""The commands that read the record."""
+Command: TypeAlias = (
+    Write | Read | AskToEnter | ReadStatus | ReadMembers | ReadCandidates | WaitFor | Leave
+)
+"""What `Node.submit` takes."""
+Direct: TypeAlias = Backup | Invite | Join | ReadCounts | ReadJournal | Version
+"""Performed by the daemon itself: they concern its disk and software, not the node."""
+
+# --- the table -----------------------------------------------------------------------------------
+
+READ: Final = "read"
+LANE: Final = "lane"
+OPERATOR: Final = "operator"
+ROLES: Final = (READ, LANE, OPERATOR)
+
+LINES_MAX: Final = 1_000
+"""Lines of the journal in one answer: some 300 KiB."""
+LINE_SEQ: Final = Number(0, 2**62)
+JOURNAL_WAIT_S_MAX: Final = 30
+"""One request waits at most this long for an event. Only the end of a request shows that its client
+has gone."""
+INVITATION_S_MAX: Final = 30 * 86_400
+
+Fields: TypeAlias = dict[str, object]
+"""Checked arguments, by the name of their field."""
+
+
+class Level(NamedTuple):
+    """The level (see `core.levels`) that every member must have before a verb is performed."""
+
+    number: int
+    refusal: str
+    """What an older member would do wrong."""
+
+
+@dataclass(frozen=True, slots=True, eq=False)
+class Verb:
+    """One verb of the control socket, and its path in the HTTP API."""
+
+    name: str
+    command: type[Command | Direct]
+    about: str
+    answer: str
+    """The kind of the JSON object that answers it."""
+    roles: tuple[str, ...]
+    """The roles that may use its path. Empty: the HTTP API does not have this verb."""
+    arguments: tuple[Argument, ...] = ()
+    changes: bool = False
+    """Whether it has an effect. Its path is then a POST, otherwise a GET."""
+    needs_quorum: bool = True
+    """Whether a lot of the mode ``strong`` performs it only on a state that a majority confirms."""
+    level: Level | None = None
+    prepare: Callable[[Fields], Fields] | None = None
+    """From the arguments to the fields of the command, where they differ. Raises UsageError for
+    arguments that do not go together."""
+    names_node: bool = False
+    """Whether an HTTP client has to name the node that it means, in case its address is wrong."""
+    is_secret: bool = False
+    """Whether the answer must not travel in clear."""
+
+    @property
+    def takes_key(self) -> bool:
+        """Whether it may be retried under a request id."""
+        return _REQUEST in self.arguments
+
+    def build(self, fields: Fields) -> Command | Direct:
+        """The command with these checked arguments. Raises UsageError."""
+        constructor = cast("_Constructor", self.command)
+        return constructor(**(self.prepare(fields) if self.prepare else fields))
+
+
+class _Constructor(Protocol):
+    def __call__(self, **fields: object) -> Command | Direct: ...
+
+
+_LANES: Final = (LANE, OPERATOR)
+_READERS: Final = (READ, OPERATOR)
+_OPERATORS: Final = (OPERATOR,)
+
+_REQUEST: Final = Argument("request", types.REQUEST_ID)
+_PLATE: Final = required("plate", types.PLATE, "The plate, in any spelling")
+_GATE: Final = required("gate", types.GATE, "The number of the gate")
+_READING: Final = (_PLATE._replace(type=types.PLATE._replace(length_min=0)), _GATE, _REQUEST)
+_TIME: Final = Argument("time_ms", types.TIME, "When it happened, if that was earlier")
+_REASON: Final = Argument("reason", types.REASON, "Why, for the record", default="")
+_GROUP: Final = Argument("group", types.GROUP, "The group of known plates", default="")
+LINE_FILTERS: Final = (
+    Argument("types", types.TYPES, "Only these types of events", default=()),
+    Argument("plate", types.NORMALISED_PLATE, "Only lines about this plate"),
+)
+_LIST_LEVEL: Final = Level(2, "a member of version 0.1.0 does not know the list")
+
+
+def _setting(
+    name: str,
+    command: type[SetLot],
+    about: str,
+    *arguments: Argument,
+    key: str | None = None,
+    level: Level | None = None,
+) -> Verb:
+    """A verb that changes a setting. The last of its ``arguments`` is the value. ``key``: the
+    register, if the command serves several."""
+    value = arguments[-1].type
+    old = value if isinstance(value, Choice) else Number(0, SPACES_MAX)
+    current = Argument("current", old, "Change it only if this is the value now")
+    arguments = (*arguments, current, _REASON, _REQUEST)
+    prepare = None if key is None else lambda fields: fields | {"key": key}
+    return Verb(
+        name,
+        command,
+        about,
+        "Change",
+        _OPERATORS,
+        arguments,
+        changes=True,
+        level=level,
+        prepare=prepare,
+    )
+
+
+def _threshold(name: str, key: str, about: str) -> Verb:
+    percent = Number(1, registers.PERCENT_MAX)
+    at = required("percent", percent, "From this part of the spaces on")
+    clear = Argument("clear", percent, "Until less than this part is taken")
+    return _setting(name, SetThreshold, about, at, clear, key=key)
+
+
+def _rule(rule: registers.Rule) -> Verb:
+    name, values = rule.name.replace("-", "_"), rule.values
+    type_ = Number(values[0], values[-1]) if isinstance(values, range) else Choice(tuple(values))
+    value = required(name, type_, rule.about_value, "value")
+    return _setting(f"set_{name}", SetRule, f"Set {rule.about}", value, key=rule.key)
+
+
+def _prepare_remove(fields: Fields) -> Fields:
+    if fields["dot"] is not None and fields["exit"] is not None:
+        raise UsageError("remove: dot and exit exclude each other")
+    return fields
+
+
+def _prepare_list_add(fields: Fields) -> Fields:
+    fields |= {"line": 1, "is_denied": fields["access"] == "deny"}
+    return {"row": ListRow._make(fields[name] for name in ListRow._fields)}
+
+
+def _prepare_journal(fields: Fields) -> Fields:
+    wanted = LineFilter._make(fields.pop(name) for name in LineFilter._fields)
+    since_ms, until_ms = wanted.since_ms, wanted.until_ms
+    if since_ms is not None and until_ms is not None and since_ms >= until_ms:
+        raise UsageError("journal: until_ms is not after since_ms")
+    return fields | {"filter": wanted}
+
+
+VERBS: Final = {verb.name: verb for verb in (
+    # Cars.
+    Verb("enter", AskToEnter, "Ask whether a car may come in", "Decision", _LANES,
+         (*_READING, Argument("seen", types.FENCE, "The greatest fence that the barrier has seen")),
+         changes=True),
+    Verb("track", Track, "Record a car that came in; never refused for want of room", "Entry",
+         _LANES, (*_READING, _TIME), changes=True),
+    Verb("exit", RecordExit, "Record a car that left", "Exit", _LANES, (*_READING, _TIME),
+         changes=True),
+    Verb("import_rows", ImportRows, "Record cars of the past; a row that comes again is skipped",
+         "ImportResult", _OPERATORS, (required("rows", IMPORT_ROWS, "The cars"),), changes=True),
+    Verb("correct", Correct, "Give a car that is inside another plate", "Change", _OPERATORS,
+         (required("old", types.PLATE, "The plate that was read", "old_plate"),
+          required("new", types.PLATE, "The plate that it has", "new_plate"), _REQUEST),
+         changes=True),
+    Verb("correct_to_exit", CorrectToExit, "Say that the last entry of a car was its exit", "Exit",
+         _OPERATORS, (_PLATE, _REQUEST), changes=True),
+    Verb("remove", Remove, "Take a car out of the record that is not there", "Change", _OPERATORS,
+         (_PLATE, Argument("dot", types.DOT, "Only this stay"),
+          Argument("exit", types.DOT, "The exit that it belongs to"), _REASON, _REQUEST),
+         changes=True, prepare=_prepare_remove),
+    Verb("forget_plate", ForgetPlate, "Take a plate out of the record of the past", "Change",
+         _OPERATORS, (_PLATE,), changes=True,
+         level=Level(2, "a member of version 0.1.0 would keep the plate")),
+    Verb("vehicles", ReadVehicles, "Every car inside", "VehicleList", _READERS,
+         (Argument("longest", Number(1, 1_000)),)),
+    Verb("where", Where, "Whether a car is inside, and since when", "Vehicle", _READERS, (_PLATE,)),
+    Verb("conflicts", ReadConflicts, "Plates that are inside more than once", "ConflictList",
+         _READERS),
+    Verb("unmatched", ReadUnmatched, "Exits that matched no car", "UnmatchedList", _READERS,
+         (Argument("dot", types.DOT),)),
+
+    # The lot and its settings.
+    Verb("lot", ReadLot, "Spaces, cars inside, state", "Lot", ROLES),
+    Verb("gates", ReadGates, "Which node serves which gate", "GateList", ROLES, needs_quorum=False),
+    Verb("settings", ReadSettings, "The settings of the lot", "SettingList", _READERS),
+    _setting("set_spaces", SetSpaces, "Set the number of spaces",
+             required("spaces", Number(1, SPACES_MAX), "Spaces of the lot")),
+    _setting("set_group_spaces", SetGroupSpaces,
+             "Set how many spaces are kept for a group of known plates",
+             required("group", types.NAMED_GROUP, _GROUP.about),
+             required("spaces", Number(0, SPACES_MAX), "Spaces of the group; 0: none"),
+             level=Level(2, "a member of version 0.1.0 would give these spaces to everybody")),
+    _setting("set_gates", SetGates, "Set the number of gates",
+             required("gates", Number(1, GATES_MAX), "Gates of the lot")),
+    _threshold("set_almost_full", registers.ALMOST_FULL, "Set when the lot is almost full"),
+    _threshold("set_full", registers.FULL, "Set when the lot is shown as full"),
+    *map(_rule, registers.RULES.values()),
+    _setting("set_mode", SetMode, "Open a gate for all, close it, or let the rules decide",
+             _GATE, required("mode", Choice(registers.MODES), "The mode")),
+    Verb("name_gate", NameGate, "Give a gate the name that people use", "Change", _OPERATORS,
+         (_GATE, required("name", types.GATE_NAME, "The name; empty: none"), _REASON, _REQUEST),
+         changes=True),
+
+    # The list of known plates.
+    Verb("list", ReadList, "The list of known plates", "PlateList", _READERS, (_GROUP,)),
+    Verb("list_add", ListPlate, "Put a plate on the list of known plates, or change it", "Change",
+         _OPERATORS,
+         (_PLATE,
+          Argument("access", Choice(("allow", "deny")),
+                   "Whether the car may come in; default: allow"),
+          _GROUP, Argument("until_ms", types.TIME, "When the entry ends"), _REASON),
+         changes=True, level=_LIST_LEVEL, prepare=_prepare_list_add),
+    Verb("list_rows", ListPlates, "Put many plates on the list of known plates", "ImportResult", (),
+         (required("rows", LIST_ROWS),), changes=True, level=_LIST_LEVEL),
+    Verb("list_remove", UnlistPlate, "Take a plate off the list of known plates", "Change",
+         _OPERATORS, (_PLATE,), changes=True, level=_LIST_LEVEL),
+
+    # History.
+    Verb("journal", ReadJournal, "What happened, line by line; waits for news if there is none",
+         "EventList", _READERS,
+         (Argument("after", LINE_SEQ, "The lines after this one: `next` of the answer before"),
+          Argument("limit", Number(1, LINES_MAX), "So many lines at most", default=LINES_MAX),
+          Argument("wait", Number(0, JOURNAL_WAIT_S_MAX), "Wait so many seconds for a line",
+                   default=0, field="wait_s"),
+          Argument("since_ms", types.TIME, "Lines from this time on"),
+          Argument("until_ms", types.TIME, "Lines before this time"), *LINE_FILTERS),
+         needs_quorum=False, prepare=_prepare_journal),
+    Verb("counts", ReadCounts, "Entries and exits in each quarter of an hour", "Counts", (),
+         (required("since_ms", types.TIME),), needs_quorum=False),
+    Verb("log", ReadLog, "The events that are still in the replication log", "EventList", ()),
+
+    # The node and its cluster.
+    Verb("status", ReadStatus, "How this node and its cluster are", "Status", ROLES,
+         needs_quorum=False),
+    Verb("version", Version, "Which software answers", "Version", ROLES, needs_quorum=False),
+    Verb("members", ReadMembers, "The nodes", "MemberList", _READERS, needs_quorum=False),
+    Verb("discover", ReadCandidates, "The addresses where nodes were looked for", "CandidateList",
+         _READERS, needs_quorum=False),
+    Verb("digest", ReadDigest, "Which nodes hold equal records", "Digest", _READERS,
+         needs_quorum=False),
+    Verb("wait", WaitFor, "Wait until conditions hold", "Wait", (),
+         (required("conditions", CONDITIONS),), needs_quorum=False),
+    Verb("invite", Invite, "Make what a new machine has to be told; it holds the cookie",
+         "Invitation", _OPERATORS,
+         (required("valid_s", Number(1, INVITATION_S_MAX),
+                   "For how many seconds it is to be used"),),
+         changes=True, needs_quorum=False, is_secret=True),
+    Verb("join", Join, "Look for another node at an address; `discover` tells what became of it",
+         "Join", _OPERATORS,
+         (required("host", nonempty_text(253), "A name or an IP address"),
+          required("port", Number(1, PORT_MAX), "The port of that node, mostly 7744")),
+         changes=True, needs_quorum=False),
+    Verb("forget_member", ForgetMember, "Let a node go that will not come back", "Change",
+         _OPERATORS, (required("name", nonempty_text(NAME_LENGTH_MAX), "The name of the node"),),
+         changes=True, needs_quorum=False),
+    Verb("leave", Leave, "Hand over the gates and stop the daemon of this node", "Left", _OPERATORS,
+         changes=True, needs_quorum=False, names_node=True),
+    Verb("backup", Backup, "Copy the database to a file on the machine of the node", "Backup", (),
+         (required("path", types.ABSOLUTE_PATH),), changes=True, needs_quorum=False),
+)}  # fmt: skip
+
+VERB_OF_COMMAND: Final = {verb.command: verb for verb in VERBS.values()}
+"""Verbs that share a command class have the same preconditions."""

@@ -18,14 +18,14 @@ from parkingd.protocol.api.outcomes import Change, ErrorCode, Failure, Outcome
 from parkingd.protocol.base.node_context import NodeContext
 from parkingd.protocol.requests.recording import invalid_plate
 
-LEVEL_OF_ERASING: Final = 2
-"""Version 0.1.0 would take a plate and its erased key for two plates."""
-
 WARNING_AWAY: Final = "members_away"
 
 
-def forget_plate(shared: NodeContext, text: str, now: Now) -> Outcome:
-    """Erase this plate, and say what is kept of it. A car that is inside has to leave first."""
+def forget_plate(shared: NodeContext, text: str, too_old: Failure | None, now: Now) -> Outcome:
+    """Erase this plate, and say what is kept of it. A car that is inside has to leave first.
+
+    ``too_old``: the refusal for a member of too low a level, if the request is otherwise valid.
+    """
     plate = normalise_plate(text)
     if plate is None:
         return invalid_plate(text)
@@ -36,8 +36,8 @@ def forget_plate(shared: NodeContext, text: str, now: Now) -> Outcome:
     if any(map(stays.visible, keys)):
         hint = f"`parkingd-ctl exit {plate} GATE` if it has left; then ask again"
         return Failure(ErrorCode.STILL_INSIDE, f"{plate} is inside: it has to leave first", hint)
-    if shared.common_level() < LEVEL_OF_ERASING:
-        return old_member("a member of version 0.1.0 would keep the plate")
+    if too_old is not None:
+        return too_old
     dots = []
     for key in keys:
         body = Setting(erasure_register(erased_key(key)), 1, None)
@@ -48,12 +48,6 @@ def forget_plate(shared: NodeContext, text: str, now: Now) -> Outcome:
     if away:
         what += f"; {', '.join(away)} will forget it when back"
     return Change((), tuple(dots), (WARNING_AWAY,) if away else (), what)
-
-
-def old_member(reason: str) -> Failure:
-    """What a command says that no member of version 0.1.0 would understand."""
-    hint = "upgrade it, or let it go with `parkingd-ctl members forget NAME`"
-    return Failure(ErrorCode.OLD_MEMBER, reason, hint)
 
 
 def _away(shared: NodeContext) -> list[str]:

@@ -3,69 +3,45 @@
 A request is performed at once, or waits until the node may perform it: a write until this replica
 may mint, a read until there is a lot, everything while a snapshot is being joined. A request that
 has waited until its deadline is told `not_ready`, and that nothing was recorded. Long answers go
-page by page, one page a turn of the loop, so that none of them holds up the heartbeats."""
+page by page, one page a turn of the loop, so that none of them holds up the heartbeats.
+
+The table `commands.VERBS` says which requests need a quorum, and which need a level.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from functools import partial
-from typing import Final, TypeAlias, assert_never
+from typing import Final
 
 from parkingd.core.ids import REQUEST_ID_BYTES, Now
 from parkingd.core.plates import bare, normalise_plate
 from parkingd.protocol.agreement.agreement import Agreement
 from parkingd.protocol.agreement.requests import Request
 from parkingd.protocol.api.commands import (
-    AskToEnter,
-    Command,
-    Correct,
-    CorrectToExit,
-    ForgetMember,
+    VERB_OF_COMMAND,
+    CarChange,
     ForgetPlate,
     ImportRows,
-    Leave,
-    ListPlate,
-    ListPlates,
-    NameGate,
-    ReadCandidates,
+    ListChange,
+    Read,
     ReadConflicts,
     ReadDigest,
-    ReadGates,
     ReadList,
-    ReadLog,
-    ReadLot,
-    ReadMembers,
     ReadSettings,
-    ReadStatus,
     ReadUnmatched,
-    ReadVehicles,
     RecordExit,
-    Remove,
-    SetApart,
-    SetGates,
-    SetGroupSpaces,
+    Report,
     SetLot,
-    SetMode,
-    SetRule,
-    SetSpaces,
-    SetThreshold,
     Track,
-    UnlistPlate,
-    WaitFor,
-    Where,
+    Write,
 )
 from parkingd.protocol.api.outcomes import (
     TOO_LATE,
-    ConflictList,
     Failure,
-    GateList,
     ImportResult,
-    LogPage,
     Outcome,
-    PlateList,
-    UnmatchedList,
-    VehicleList,
 )
 from parkingd.protocol.api.outcomes import ErrorCode as Code
 from parkingd.protocol.base.node_context import NodeContext
@@ -77,7 +53,6 @@ from parkingd.protocol.replication.roots import Roots
 from parkingd.protocol.replication.snapshots import Snapshots
 from parkingd.protocol.requests.crowds import track_crowd
 from parkingd.protocol.requests.erasing import forget_plate
-from parkingd.protocol.requests.gate_rows import GateRows
 from parkingd.protocol.requests.late_exits import LateExits
 from parkingd.protocol.requests.lot_settings import LotSettings
 from parkingd.protocol.requests.plate_listing import PlateListing
@@ -95,49 +70,6 @@ NOT_KNOWN: Final = "no majority answers, so this node cannot know whether its re
 RETRY_MS: Final = 100
 """How often the node looks at waiting requests when nothing else happens."""
 
-Page: TypeAlias = VehicleList | LogPage | ConflictList | UnmatchedList | PlateList
-Agreed: TypeAlias = (
-    Track
-    | RecordExit
-    | SetLot
-    | Correct
-    | CorrectToExit
-    | Remove
-    | ImportRows
-    | ForgetPlate
-    | ListPlate
-    | ListPlates
-    | UnlistPlate
-    | ReadLot
-    | Where
-    | ReadSettings
-    | ReadVehicles
-    | ReadConflicts
-    | ReadUnmatched
-    | ReadList
-    | ReadLog
-)
-"""The requests to which a majority has to agree in a lot of the mode `strong`."""
-_WITHOUT_ID: Final = (ListPlate, ListPlates, UnlistPlate, ForgetPlate)
-"""To do one of these twice is harmless."""
-Minting: TypeAlias = (
-    Track
-    | RecordExit
-    | SetLot
-    | Correct
-    | CorrectToExit
-    | Remove
-    | ImportRows
-    | ListPlate
-    | ListPlates
-    | UnlistPlate
-    | ForgetPlate
-    | ForgetMember
-)
-
-Levelled: TypeAlias = ListPlate | ListPlates | UnlistPlate | SetGroupSpaces | ForgetPlate
-"""What no member of version 0.1.0 would understand."""
-
 
 class Intake:
     """Requests of one node that are about the lot."""
@@ -148,7 +80,6 @@ class Intake:
         *,
         agreement: Agreement,
         forgetting: Forgetting,
-        gates: GateRows,
         leaving: Leaving,
         recounting: Recounting,
         reports: Reports,
@@ -166,7 +97,6 @@ class Intake:
         self._agreement = agreement
         self.late_exits = LateExits(shared, agreement, self._recording)
         self._forgetting = forgetting
-        self._gates = gates
         self._leaving = leaving
         self._reports = reports
         self._repairs = Repairs(shared, reports)
@@ -174,14 +104,14 @@ class Intake:
         self._snapshots = snapshots
         self._may_mint = may_mint
         self._may_know_requests = may_know_requests
-        self.waiting: list[tuple[int, Command, int]] = []
+        self.waiting: list[tuple[int, Read | Write, int]] = []
         """(handle, request, deadline) of the requests that wait; read only."""
-        self.pages: list[tuple[int, Iterator[Page], Page]] = []
+        self.pages: list[tuple[int, Iterator[Outcome], Outcome]] = []
         """(handle, pages to come, next page) of the long answers under way; read only."""
 
-    def on_request(self, handle: int, command: Command, deadline_ms: int, now: Now) -> None:
+    def on_request(self, handle: int, command: Read | Write, deadline_ms: int, now: Now) -> None:
         """Perform the request, or let it wait until ``deadline_ms`` (monotonic)."""
-        if self._shared.is_strong and isinstance(command, Agreed):
+        if self._shared.is_strong and VERB_OF_COMMAND[type(command)].needs_quorum:
             self._agree(handle, command, deadline_ms, now)
         elif self._can_perform(command, now):
             self._perform(handle, command, now)
@@ -212,16 +142,16 @@ class Intake:
             else:  # The process stood still while it gathered the requests.
                 shared.outbox.reply(handle, TOO_LATE)
 
-    def _agree(self, handle: int, command: Agreed, deadline_ms: int, now: Now) -> None:
+    def _agree(self, handle: int, command: Read | Write, deadline_ms: int, now: Now) -> None:
         """Perform the request on a state that a majority confirms."""
-        refusal = self._refusal() if isinstance(command, Minting) else None
+        refusal = self._refusal() if isinstance(command, Write) else None
         if refusal is not None:
             self._shared.outbox.reply(handle, refusal)
             return
         if isinstance(command, ImportRows):
             self._import(handle, command, ImportResult(0, 0, ()), deadline_ms, now)
             return
-        if isinstance(command, Minting) and not isinstance(command, _WITHOUT_ID):
+        if isinstance(command, CarChange | SetLot):
             # One round may have to repeat another.
             request = command.request or self._shared.rng.randbytes(REQUEST_ID_BYTES)
             command = replace(command, request=request)
@@ -229,9 +159,9 @@ class Intake:
         refuse = partial(self._refuse, handle, command, now)
         self._agreement.ask(Request(decide, refuse, deadline_ms), now)
 
-    def _refuse(self, handle: int, command: Agreed, now: Now, failure: Failure) -> None:
+    def _refuse(self, handle: int, command: Read | Write, now: Now, failure: Failure) -> None:
         """No majority has agreed. A car that leaves is not kept for that."""
-        if failure.code == Code.NO_MAJORITY and not isinstance(command, Minting):
+        if failure.code == Code.NO_MAJORITY and not isinstance(command, Write):
             failure = replace(failure, reason=NOT_KNOWN, hint="ask another node, or try later")
         late = self.late_exits.keep(command, now) if isinstance(command, RecordExit) else None
         self._shared.replies.answer(handle, late or failure)
@@ -275,71 +205,72 @@ class Intake:
             else:
                 self.waiting.append((handle, command, deadline_ms))
 
-    def _can_perform(self, command: Command, now: Now) -> bool:
+    def _can_perform(self, command: Read | Write, now: Now) -> bool:
         if self._snapshots.is_joining:
             return False
         replica = self._shared.replica
-        if isinstance(command, Minting):
+        if isinstance(command, Write):
             if self._leaving.is_leaving or replica.failing:
                 return True  # The request is refused at once.
-            if isinstance(command, Levelled) and are_levels_awaited(self._shared):
+            if VERB_OF_COMMAND[type(command)].level and are_levels_awaited(self._shared):
                 return False  # Members that have just started seem to be of version 0.1.0.
             if _has_id(command) and not self._may_know_requests():
                 return False  # Another node may have recorded it, and the car may be back.
             return self._may_mint(now) and not replica.pending
         return self._shared.has_lot
 
-    def _perform(self, handle: int, command: Command, now: Now) -> None:
+    def _perform(self, handle: int, command: Read | Write, now: Now) -> None:
         replies = self._shared.replies
-        match command:
-            case Track() | RecordExit() | Correct() | CorrectToExit() | Remove() | ImportRows():
-                replies.answer(handle, self._refusal() or self._recording.perform(command, now))
-            case (
-                SetSpaces()
-                | SetGroupSpaces()
-                | SetGates()
-                | SetThreshold()
-                | SetRule()
-                | SetMode()
-                | NameGate()
-                | SetApart()
-            ):
-                outcome = self._refusal() or self._settings.perform(command, now)
+        if isinstance(command, Write):
+            outcome = self._refusal() or self._write(command, now)
+            if isinstance(command, SetLot):
                 warn = partial(self._settings.warned, outcome)
                 replies.when_decided(lambda: replies.answer(handle, warn()))
-            case ListPlate() | ListPlates() | UnlistPlate():
-                replies.answer(handle, self._refusal() or self._listing.perform(command, now))
-            case ForgetPlate(plate=plate):
-                replies.answer(handle, self._refusal() or forget_plate(self._shared, plate, now))
-            case ForgetMember():
-                outcome = self._refusal() or self._forgetting.forget(command.name, now)
+            else:
                 replies.answer(handle, outcome)
-            case ReadLot() | Where() | ReadGates() | ReadSettings():
-                replies.answer(handle, self._read(command, now), is_read=True)
-            case ReadVehicles() | ReadConflicts() | ReadUnmatched() | ReadList() | ReadLog():
-                pages = self._pages_of(command)
-                if self._shared.is_strong:
-                    pages = iter(list(pages))  # All of one moment.
-                replies.when_decided(partial(self._begin_pages, handle, pages))
-            case ReadDigest():
-                self._roots.ask(handle, now)
-            case (
-                ReadStatus() | ReadMembers() | ReadCandidates() | WaitFor() | Leave() | AskToEnter()
-            ):
-                raise AssertionError("the node answers these itself")
-            case _:
-                assert_never(command)
+        elif isinstance(command, ReadDigest):
+            self._roots.ask(handle, now)
+        elif isinstance(answer := self._read(command, now), Iterator):
+            pages = iter(list(answer)) if self._shared.is_strong else answer  # All of one moment.
+            replies.when_decided(partial(self._begin_pages, handle, pages))
+        else:
+            replies.answer(handle, answer, is_read=True)
 
-    def _read(self, command: ReadLot | Where | ReadGates | ReadSettings, now: Now) -> Outcome:
+    def _write(self, command: Write, now: Now) -> Outcome:
+        too_old = self._level_refusal(command)
+        if isinstance(command, ForgetPlate):
+            return forget_plate(self._shared, command.plate, too_old, now)
+        if too_old is not None:
+            return too_old
+        if isinstance(command, CarChange):
+            return self._recording.perform(command, now)
+        if isinstance(command, SetLot):
+            return self._settings.perform(command, now)
+        if isinstance(command, ListChange):
+            return self._listing.perform(command, now)
+        return self._forgetting.forget(command.name, now)
+
+    def _read(
+        self, command: Report | ReadConflicts | ReadUnmatched | ReadSettings | ReadList, now: Now
+    ) -> Outcome | Iterator[Outcome]:
         match command:
-            case ReadLot():
-                return self._reports.lot(now)
-            case Where(plate=plate):
-                return self._reports.vehicle(plate)
-            case ReadGates():
-                return GateList(self._gates.rows(now))
+            case ReadConflicts():
+                return self._repairs.conflict_pages()
+            case ReadUnmatched(dot=dot):
+                return self._repairs.unmatched_pages(dot)
             case ReadSettings():
                 return self._settings.settings()
+            case ReadList(group=group):
+                return self._listing.pages(group)
+            case _:
+                return self._reports.answer(command, now)
+
+    def _level_refusal(self, command: Write) -> Failure | None:
+        level = VERB_OF_COMMAND[type(command)].level
+        if level is None or self._shared.common_level() >= level.number:
+            return None
+        hint = "upgrade it, or let it go with `parkingd-ctl members forget NAME`"
+        return Failure(Code.OLD_MEMBER, level.refusal, hint)
 
     def _refusal(self) -> Failure | None:
         if self._leaving.is_leaving:
@@ -359,24 +290,7 @@ class Intake:
 
     # --- pages ---------------------------------------------------------------------------
 
-    def _pages_of(
-        self, command: ReadVehicles | ReadConflicts | ReadUnmatched | ReadList | ReadLog
-    ) -> Iterator[Page]:
-        match command:
-            case ReadVehicles(longest=count) if count is not None:
-                return self._reports.longest_stays(count)
-            case ReadVehicles():
-                return self._reports.vehicle_pages()
-            case ReadConflicts():
-                return self._repairs.conflict_pages()
-            case ReadUnmatched():
-                return self._repairs.unmatched_pages(command.dot)
-            case ReadList(group=group):
-                return self._listing.pages(group)
-            case ReadLog():
-                return self._reports.log_pages()
-
-    def _begin_pages(self, handle: int, pages: Iterator[Page]) -> None:
+    def _begin_pages(self, handle: int, pages: Iterator[Outcome]) -> None:
         self.pages.append((handle, pages, next(pages)))
 
     def _may_page(self) -> bool:
@@ -388,7 +302,7 @@ class Intake:
         """Send the next page of every long answer."""
         if not self.pages or not self._may_page():
             return
-        going_on: list[tuple[int, Iterator[Page], Page]] = []
+        going_on: list[tuple[int, Iterator[Outcome], Outcome]] = []
         for handle, pages, page in self.pages:
             following = next(pages, None)
             self._shared.outbox.reply(handle, page, last=following is None)
@@ -416,12 +330,8 @@ def _apart(command: ImportRows) -> tuple[ImportRows, ImportRows]:
     return command, ImportRows(())
 
 
-def _has_id(command: Minting) -> bool:
+def _has_id(command: Write) -> bool:
     """Whether the client may have repeated this request at another node."""
-    match command:
-        case ListPlate() | ListPlates() | UnlistPlate() | ForgetPlate() | ForgetMember():
-            return False
-        case ImportRows():
-            return True
-        case _:
-            return command.request is not None
+    if isinstance(command, ImportRows):
+        return True
+    return isinstance(command, CarChange | SetLot) and command.request is not None

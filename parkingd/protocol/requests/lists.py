@@ -17,7 +17,8 @@ from parkingd.core.ids import HybridTime, Now
 from parkingd.core.plates import UNREAD_WORDS, unreadable_key
 from parkingd.core.records import SINCE, is_of_removal, time_of
 from parkingd.core.stays import VERB_EXIT, VERB_IMPORT, is_of_list
-from parkingd.protocol.api.commands import ImportRow, ImportRows
+from parkingd.protocol.api.commands import ImportRows
+from parkingd.protocol.api.list_arguments import ImportRow
 from parkingd.protocol.api.outcomes import Failure, ImportResult, RowFailure
 from parkingd.protocol.base.entries import NewCars, mint_entry, mint_exit, time_told
 from parkingd.protocol.base.known_plates import key_of

@@ -9,7 +9,6 @@ cannot hear each other may both find the value unchanged; then the later change 
 from __future__ import annotations
 
 from dataclasses import replace
-from typing import Final
 
 from parkingd.core.events import Event, Setting
 from parkingd.core.groups import group_register, group_value, is_one_group, shown_group
@@ -19,8 +18,7 @@ from parkingd.core.lot import FOUNDING_KEYS, SmallState, value_of
 from parkingd.core.registers import (
     ALMOST_FULL,
     APART_KEY,
-    REREAD,
-    RULE_KEYS,
+    RULES,
     THRESHOLD_KEYS,
     Thresholds,
     gate_key,
@@ -30,7 +28,6 @@ from parkingd.core.registers import (
 from parkingd.core.stays import VERB_SET
 from parkingd.protocol.api.commands import (
     NameGate,
-    SetApart,
     SetGates,
     SetGroupSpaces,
     SetLot,
@@ -50,10 +47,6 @@ from parkingd.protocol.api.outcomes import (
 )
 from parkingd.protocol.base.node_context import NodeContext
 from parkingd.protocol.base.repeats import WARNING_REPEATED, repeated
-from parkingd.protocol.requests.erasing import old_member
-
-LEVEL_OF_GROUPS: Final = 2
-"""Members of this level keep the spaces of groups."""
 
 
 class LotSettings:
@@ -78,11 +71,9 @@ class LotSettings:
                 if isinstance(pair, Failure):
                     return pair
                 return self._set(command, pair, current, now)
-            case SetApart() if self._shared.is_strong:
+            case SetRule(key=key) if key == APART_KEY and self._shared.is_strong:
                 reason = "a majority decides in this car park, so no node keeps spaces for another"
                 return Failure(ErrorCode.USAGE, reason, "there is nothing to set")
-            case SetApart(rule=rule, current=rule_before):
-                return self._set(command, ((APART_KEY, rule),), rule_before, now)
             case SetRule(key=key, value=value, current=current):
                 return self._set(command, ((key, value),), current, now)
             case SetMode(gate=gate, mode=mode, current=held):
@@ -94,8 +85,6 @@ class LotSettings:
 
     def _set_group(self, command: SetGroupSpaces, now: Now) -> Outcome:
         record, group = self._record, command.group
-        if self._shared.common_level() < LEVEL_OF_GROUPS:
-            return old_member("a member of version 0.1.0 would give these spaces to everybody")
         others = sum(most for name, most in record.group_spaces if not is_one_group(name, group))
         if others + command.spaces > record.spaces:
             wanted = f"{others + command.spaces} spaces would be kept for groups"
@@ -200,7 +189,7 @@ class LotSettings:
         gates = range(1, self._record.gates + 1)
         keys = (key(gate) for key in (gate_key, gate_name_key) for gate in gates)
         touched = [key for key in keys if self._record.setting_event(key)]
-        ordinary = (*FOUNDING_KEYS, *THRESHOLD_KEYS, APART_KEY, *RULE_KEYS)
+        ordinary = (*FOUNDING_KEYS, *THRESHOLD_KEYS, *RULES)
         groups = (self._group_row(group) for group, _ in self._record.group_spaces)
         return SettingList((*(self._row(key) for key in (*ordinary, *touched)), *groups))
 
@@ -236,8 +225,8 @@ def shown(key: str) -> str:
     """A register's key as people type and read it."""
     if key in THRESHOLD_KEYS:
         return Thresholds._fields[THRESHOLD_KEYS.index(key)].replace("_", "-")
-    if key in RULE_KEYS:
-        return "reread-seconds" if key == REREAD else key
+    if key in RULES:
+        return RULES[key].name
     if named_gate_of(key) is not None:
         return key.replace("name", "gate-name-")
     return key if key in FOUNDING_KEYS else key.replace("gate", "gate-")

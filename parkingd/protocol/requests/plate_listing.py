@@ -7,7 +7,7 @@ change that would change nothing is skipped, so a file may be imported again and
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import Final, TypeAlias
+from typing import Final
 
 from parkingd.core.events import ACCESS_ALLOWED, ACCESS_DENIED, ACCESS_NONE, Listing
 from parkingd.core.groups import is_one_group
@@ -16,7 +16,8 @@ from parkingd.core.ids import Dot, Now
 from parkingd.core.plate_list import is_denied
 from parkingd.core.plates import UNREAD_WORDS, normalise_plate
 from parkingd.core.records import ACCESS, GROUP, Listed, dot_of
-from parkingd.protocol.api.commands import ListPlate, ListPlates, ListRow, UnlistPlate
+from parkingd.protocol.api.commands import ListChange, ListPlate, ListPlates, UnlistPlate
+from parkingd.protocol.api.list_arguments import ListRow
 from parkingd.protocol.api.outcomes import (
     Change,
     ErrorCode,
@@ -28,20 +29,13 @@ from parkingd.protocol.api.outcomes import (
 )
 from parkingd.protocol.base.node_context import NodeContext
 from parkingd.protocol.limits import COVERS_MAX, LISTED_MAX
-from parkingd.protocol.requests.erasing import old_member
 from parkingd.protocol.requests.lists import NOT_A_PLATE
 from parkingd.protocol.requests.recording import invalid_plate
-
-LEVEL_OF_LISTS: Final = 2
-"""Version 0.1.0 refuses the events of the list, and would let in cars that the list denies."""
 
 PAGE_ROWS: Final = 2_000
 """So many rows are made in one turn of the loop."""
 
 LIST_FULL: Final = f"the list is full: {LISTED_MAX:,} plates fit"
-
-ChangeList: TypeAlias = ListPlate | ListPlates | UnlistPlate
-"""The commands that change the list."""
 
 
 class PlateListing:
@@ -52,11 +46,9 @@ class PlateListing:
 
     # --- changes -------------------------------------------------------------------------
 
-    def perform(self, command: ChangeList, now: Now) -> Change | ImportResult | Failure:
+    def perform(self, command: ListChange, now: Now) -> Change | ImportResult | Failure:
         """Check and mint. Returns the answer, which the caller gives when the events are on
         disk."""
-        if self._shared.common_level() < LEVEL_OF_LISTS:
-            return old_member("a member of version 0.1.0 does not know the list")
         match command:
             case ListPlate(row=row):
                 return self._put_one(row, now)

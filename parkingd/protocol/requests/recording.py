@@ -56,6 +56,7 @@ from parkingd.core.stays import (
 )
 from parkingd.core.unmatched import find_unmatched, may_have_been, settling_request
 from parkingd.protocol.api.commands import (
+    CarChange,
     Correct,
     CorrectToExit,
     ImportRows,
@@ -117,11 +118,7 @@ class Recording:
         self._rereads = rereads
         self._recounting = recounting
 
-    def perform(
-        self,
-        command: Track | RecordExit | Correct | CorrectToExit | Remove | ImportRows,
-        now: Now,
-    ) -> Outcome:
+    def perform(self, command: CarChange, now: Now) -> Outcome:
         """Decide and mint. Returns the answer, which the caller gives when the event is on disk."""
         match command:
             case Track():

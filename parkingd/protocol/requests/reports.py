@@ -29,9 +29,11 @@ from parkingd.core.plates import UNREADABLE, bare, may_be_one, normalise_plate
 from parkingd.core.records import EXTRA_RAW, ORIGIN, PLATE
 from parkingd.core.registers import HELD_KEYS, OPEN, Thresholds
 from parkingd.core.stays import stay_since_ms
+from parkingd.protocol.api.commands import ReadGates, ReadLog, ReadLot, ReadVehicles, Report, Where
 from parkingd.protocol.api.denials import kept_for
 from parkingd.protocol.api.outcomes import (
     Failure,
+    GateList,
     GateRow,
     LogPage,
     LogRow,
@@ -39,6 +41,7 @@ from parkingd.protocol.api.outcomes import (
     Majority,
     MemberList,
     MemberRow,
+    Outcome,
     PlateText,
     Status,
     Vehicle,
@@ -92,6 +95,20 @@ class Reports:
         self._majority = majority
         self._dropped = DroppedSettings(shared)
         self._started_ms = now.mono_ms
+
+    def answer(self, command: Report, now: Now) -> Outcome | Iterator[Outcome]:
+        """The answer, or the pages of a long one."""
+        match command:
+            case ReadLot():
+                return self.lot(now)
+            case Where(plate=plate):
+                return self.vehicle(plate)
+            case ReadGates():
+                return GateList(self._gates.rows(now))
+            case ReadVehicles(longest=count):
+                return self.vehicle_pages() if count is None else self.longest_stays(count)
+            case ReadLog():
+                return self.log_pages()
 
     def status(self, now: Now, *, synced: bool, ready: bool) -> Status:
         """How this node sees itself and its cluster. See `Node.is_synced` and `Node.is_ready`."""

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from parkingd.core.ids import Now
-from parkingd.protocol.api.commands import Condition, WaitFor
+from parkingd.protocol.api.commands import WaitFor
+from parkingd.protocol.api.list_arguments import Condition
 from parkingd.protocol.api.outcomes import ConditionState, Wait
 from parkingd.protocol.base.node_context import NodeContext
 from parkingd.protocol.requests.gate_rows import SERVED, GateRows

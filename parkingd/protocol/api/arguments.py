@@ -1,0 +1,228 @@
+"""The types of the arguments of verbs. Each type validates an untrusted value.
+
+``check(value, where)`` returns the value for the command or raises UsageError; ``where`` names the
+verb and the argument in that error. The HTTP API derives its schemas from the same bounds.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Final, Literal, NamedTuple, TypeAlias
+
+from parkingd.core.gates import SCORE_MAX, FencingToken
+from parkingd.core.groups import GROUP_LENGTH_MAX
+from parkingd.core.ids import REPLICA_MAX, REQUEST_ID_BYTES, SEQ_MAX
+from parkingd.core.plates import normalise_plate
+from parkingd.core.registers import NAME_OF_GATE_MAX
+from parkingd.errors import UsageError, WireError
+from parkingd.protocol.api.event_types import EVENT_TYPES
+from parkingd.protocol.limits import EPOCH_SEEN_MAX, RAW_LENGTH_MAX, TEXT_LENGTH_MAX
+from parkingd.protocol.wire import checks
+
+GATE_NUMBER_MAX: Final = 2**31 - 1
+"""A car at a gate above the lot's count is answered ``unknown_gate``, however far above."""
+
+WALL_MS_MAX: Final = 2**48 - 1
+"""What the millisecond part of a hybrid time can hold."""
+
+LONG_PLATE_SHOWN: Final = 32
+"""Characters that an answer repeats of a text that is too long for a plate."""
+
+
+class Number(NamedTuple):
+    """An integer, bounds included."""
+
+    low: int
+    high: int
+
+    def check(self, value: object, where: str) -> int:
+        """Raises UsageError."""
+        if type(value) is not int or not self.low <= value <= self.high:
+            raise UsageError(f"{where} is not an integer of {self.low} to {self.high}")
+        return value
+
+
+class Choice(NamedTuple):
+    """One of these words."""
+
+    words: tuple[str, ...]
+
+    def check(self, value: object, where: str) -> str:
+        """Raises UsageError."""
+        if not isinstance(value, str) or value not in self.words:
+            raise UsageError(f"{where} is none of {', '.join(self.words)}")
+        return value
+
+
+class Text(NamedTuple):
+    """A string. ``check`` validates it; the lengths are for its schema."""
+
+    length_min: int
+    length_max: int | None
+    check: Callable[[object, str], str]
+
+
+Form: TypeAlias = Literal["time", "dot", "fence", "types", "cars"]
+
+
+class Encoded(NamedTuple):
+    """A value that the HTTP API encodes differently from the control socket."""
+
+    form: Form | None
+    """None: the HTTP API has no encoding for it."""
+    check: Callable[[object, str], object]
+
+
+ValueType: TypeAlias = Number | Choice | Text | Encoded
+
+
+class Argument(NamedTuple):
+    """One argument of one verb. A null value counts as absent."""
+
+    name: str
+    type: ValueType
+    about: str = ""
+    """Its description in the HTTP API. Empty: only the control socket has this argument."""
+    is_required: bool = False
+    default: object = None
+    field: str = ""
+    """The field of the command, if that has another name."""
+
+
+def required(name: str, type_: ValueType, about: str = "", field: str = "") -> Argument:
+    """An argument without a default."""
+    return Argument(name, type_, about, True, field=field)
+
+
+def nonempty_text(length_max: int) -> Text:
+    """1 to ``length_max`` characters."""
+
+    def check(value: object, where: str) -> str:
+        if not isinstance(value, str) or not 1 <= len(value) <= length_max:
+            raise UsageError(f"{where} is not a text of 1 to {length_max} characters")
+        return value
+
+    return Text(1, length_max, check)
+
+
+def check_text(value: object, where: str, length_max: int = RAW_LENGTH_MAX) -> str:
+    """At most ``length_max`` characters."""
+    if not isinstance(value, str) or len(value) > length_max:
+        raise UsageError(f"{where} is not a text of at most {length_max} characters")
+    return value
+
+
+def check_list(value: object, length_max: int, where: str) -> list[object]:
+    """At most ``length_max`` items, which are not checked yet."""
+    if not isinstance(value, list) or len(value) > length_max:
+        raise UsageError(f"{where} is not a list of at most {length_max}")
+    return value
+
+
+def check_request_id(value: object, where: str) -> bytes:
+    """The id under which a request may be retried."""
+    if not isinstance(value, bytes) or len(value) != REQUEST_ID_BYTES:
+        raise UsageError(f"{where} is not {REQUEST_ID_BYTES} bytes")
+    return value
+
+
+def _plate(value: object, where: str) -> str:
+    """A plate as typed. The node decides whether it is valid, so an overlong text is replaced by a
+    short one that is invalid too: no plate has a question mark."""
+    if isinstance(value, str) and len(value) > RAW_LENGTH_MAX:
+        return f"{value[:LONG_PLATE_SHOWN]}...? ({len(value)} characters)"
+    return check_text(value, where)
+
+
+def _normalised_plate(value: object, where: str) -> str:
+    plate = normalise_plate(check_text(value, where))
+    if plate is None:
+        raise UsageError(f"{where} is not a plate: 1 to 16 letters or digits")
+    return plate
+
+
+def _reason(value: object, where: str) -> str:
+    return check_text(value, where, TEXT_LENGTH_MAX).strip()
+
+
+def _label(value: object, length_max: int, refusal: str) -> str:
+    """Printable words with one space between them."""
+    name = " ".join(value.split()) if isinstance(value, str) else None
+    if name is None or len(name) > length_max or not name.isprintable():
+        raise UsageError(f"{refusal} of at most {length_max} letters")
+    return name
+
+
+def _group(value: object, where: str) -> str:
+    return _label("" if value is None else value, GROUP_LENGTH_MAX, f"{where} is not a name")
+
+
+def _named_group(value: object, where: str) -> str:
+    group = _group(value, where)
+    if not group:
+        raise UsageError(f"{where} has no letters", "name the group")
+    return group
+
+
+def _gate_name(value: object, where: str) -> str:
+    name = _label(value, NAME_OF_GATE_MAX, f"{where} is not a text")
+    if name.isdecimal():
+        raise UsageError(f"name_gate: {name} is a number", "add a word, as in 'Gate 1'")
+    return name
+
+
+def _absolute_path(value: object, where: str) -> str:
+    path = nonempty_text(4_096).check(value, where)
+    if not path.startswith("/") or "\0" in path:
+        raise UsageError(f"{where} is not an absolute path")
+    return path
+
+
+def _dot(value: object, where: str) -> tuple[int, int]:
+    match value:
+        case [replica, seq]:
+            return (
+                Number(0, REPLICA_MAX).check(replica, f"{where}: replica"),
+                Number(1, SEQ_MAX).check(seq, f"{where}: seq"),
+            )
+        case _:
+            raise UsageError(f"{where} is not [replica, seq]")
+
+
+def _fence(value: object, where: str) -> FencingToken:
+    parts = check_list(value, 3, where)
+    if len(parts) != 3:
+        raise UsageError(f"{where} is not [epoch, score, owner]")
+    epoch = Number(0, EPOCH_SEEN_MAX).check(parts[0], f"{where} epoch")
+    score = Number(0, SCORE_MAX).check(parts[1], f"{where} score")
+    try:
+        return FencingToken(epoch, score, checks.name(parts[2]))
+    except WireError:
+        raise UsageError(f"{where} owner is not the name of a node") from None
+
+
+def _event_types(value: object, where: str) -> tuple[str, ...]:
+    words = check_list(value, len(EVENT_TYPES), where)
+    for word in words:
+        if word not in EVENT_TYPES:
+            raise UsageError(
+                f"journal: no event is of type {str(word)[:32]!r}",
+                f"the types are {', '.join(EVENT_TYPES)}",
+            )
+    return tuple(map(str, words))
+
+
+GATE: Final = Number(1, GATE_NUMBER_MAX)
+WALL_MS: Final = Number(0, WALL_MS_MAX)
+PLATE: Final = Text(1, None, _plate)
+NORMALISED_PLATE: Final = Text(1, None, _normalised_plate)
+REASON: Final = Text(0, TEXT_LENGTH_MAX, _reason)
+GROUP: Final = Text(0, GROUP_LENGTH_MAX, _group)
+NAMED_GROUP: Final = Text(1, GROUP_LENGTH_MAX, _named_group)
+GATE_NAME: Final = Text(0, NAME_OF_GATE_MAX, _gate_name)
+ABSOLUTE_PATH: Final = Text(1, None, _absolute_path)
+REQUEST_ID: Final = Encoded(None, check_request_id)
+TIME: Final = Encoded("time", WALL_MS.check)
+DOT: Final = Encoded("dot", _dot)
+FENCE: Final = Encoded("fence", _fence)
+TYPES: Final = Encoded("types", _event_types)

@@ -1,0 +1,140 @@
+"""Arguments that are lists of records: imported cars, known plates, conditions to wait for."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Final, NamedTuple
+
+from parkingd.core.ids import REQUEST_ID_BYTES
+from parkingd.errors import UsageError
+from parkingd.protocol.api.arguments import (
+    GATE,
+    GATE_NUMBER_MAX,
+    GROUP,
+    WALL_MS,
+    WALL_MS_MAX,
+    Encoded,
+    Number,
+    check_list,
+    check_request_id,
+    check_text,
+)
+from parkingd.protocol.limits import IMPORT_ROWS_MAX, RAW_LENGTH_MAX, TEXT_LENGTH_MAX
+
+CONDITIONS_MAX: Final = 16
+CONDITION_VALUE_MAX: Final = 2**31 - 1
+CONDITION_KEYS: Final = ("members", "gates", "inside", "synced", "ready")
+
+LINE_MAX: Final = 2**32 - 1
+_LINE: Final = Number(1, LINE_MAX)
+
+
+class ListRow(NamedTuple):
+    """What the list of known plates is to say of one plate. ``line`` is its number in the file, for
+    reports."""
+
+    line: int
+    plate: str
+    is_denied: bool = False
+    until_ms: int | None = None
+    """Wall milliseconds from which on it counts as not there; None: it counts for good."""
+    group: str = ""
+    reason: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class Condition:
+    """``key`` one of members, gates, inside, synced, ready; ``at_least`` for KEY>=N."""
+
+    key: str
+    value: int
+    at_least: bool
+
+
+class ImportRow(NamedTuple):
+    """One entry or exit of an import. ``line`` is its number in the file, for reports."""
+
+    line: int
+    plate: str
+    gate: int
+    since_ms: int | None
+    request: bytes
+    left_ms: int | None = None
+    """Wall milliseconds at which the car left; None: the row is an entry."""
+
+
+def _list_row(row: object) -> ListRow:
+    match row:
+        case [line, plate, bool(is_denied), until_ms, group, str(reason)] if (
+            len(reason) <= TEXT_LENGTH_MAX
+        ):
+            return ListRow(
+                _LINE.check(line, "list_rows: line"),
+                check_text(plate, "list_rows: plate"),
+                is_denied,
+                None if until_ms is None else WALL_MS.check(until_ms, "list_rows: until_ms"),
+                GROUP.check(group, "list_rows: group"),
+                reason.strip(),
+            )
+        case _:
+            raise UsageError(
+                "list_rows: a row is not [line, plate, is_denied, until_ms, group, reason]"
+            )
+
+
+def _condition(value: object) -> Condition:
+    match value:
+        case [str(key), wanted, bool(at_least)] if key in CONDITION_KEYS:
+            number = Number(0, CONDITION_VALUE_MAX).check(wanted, f"wait: {key}")
+            return Condition(key, number, at_least)
+        case _:
+            raise UsageError(
+                "wait: a condition is not [key, value, at_least]",
+                f"the keys are {', '.join(CONDITION_KEYS)}",
+            )
+
+
+def _import_row(row: object) -> ImportRow:
+    match row:
+        case [line, plate, gate, since_ms, request] if (  # A valid entry, in half the time.
+            (type(line) is int and 1 <= line <= LINE_MAX)
+            and (type(plate) is str and len(plate) <= RAW_LENGTH_MAX)
+            and (type(gate) is int and 1 <= gate <= GATE_NUMBER_MAX)
+            and (since_ms is None or (type(since_ms) is int and 0 <= since_ms <= WALL_MS_MAX))
+            and (type(request) is bytes and len(request) == REQUEST_ID_BYTES)
+        ):
+            return tuple.__new__(ImportRow, (line, plate, gate, since_ms, request, None))
+        case [line, plate, gate, since_ms, request, *left] if len(left) <= 1:
+            return ImportRow(
+                _LINE.check(line, "import_rows: line"),
+                check_text(plate, "import_rows: plate"),
+                GATE.check(gate, "import_rows: gate"),
+                None if since_ms is None else WALL_MS.check(since_ms, "import_rows: since_ms"),
+                check_request_id(request, "import_rows: request"),
+                WALL_MS.check(left[0], "import_rows: left_ms") if left else None,
+            )
+        case _:
+            raise UsageError(
+                "import_rows: a row is not [line, plate, gate, since_ms, request, left_ms]",
+                "a row without left_ms is an entry",
+            )
+
+
+def _list_rows(value: object, where: str) -> tuple[ListRow, ...]:
+    return tuple(map(_list_row, check_list(value, IMPORT_ROWS_MAX, where)))
+
+
+def _conditions(value: object, where: str) -> tuple[Condition, ...]:
+    conditions = check_list(value, CONDITIONS_MAX, where)
+    if not conditions:
+        raise UsageError("wait: there is no condition to wait for")
+    return tuple(map(_condition, conditions))
+
+
+def _import_rows(value: object, where: str) -> tuple[ImportRow, ...]:
+    return tuple(map(_import_row, check_list(value, IMPORT_ROWS_MAX, where)))
+
+
+LIST_ROWS: Final = Encoded(None, _list_rows)
+CONDITIONS: Final = Encoded(None, _conditions)
+IMPORT_ROWS: Final = Encoded("cars", _import_rows)
