@@ -27,7 +27,6 @@ from parkingd.cli.top.model import (
     Told,
     after,
 )
-from parkingd.cli.top.reading import Stay
 from tests.adapters.control_fake import NOON, NOON_MS
 from tests.adapters.stand_in import StandIn
 from tests.polling import until
@@ -237,7 +236,8 @@ def test_the_cars_of_the_day_are_counted_and_the_longest_stays_listed(path: Path
             model = listener.model
             assert model.traffic is not None
             assert model.traffic.gates == ((1, 2, 0, 2, 0),)
-            assert model.stays == (Stay("CAR1", 1, NOON_MS),)
+            (stay,) = model.stays
+            assert (stay.plate, stay.gate, stay.since.timestamp()) == ("CAR1", 1, NOON_MS / 1_000)
 
 
 def test_an_older_daemon_that_cannot_list_the_longest_stays_is_said_to_be_one(path: Path) -> None:

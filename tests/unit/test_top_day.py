@@ -14,8 +14,9 @@ from parkingd.cli.top.day import day_lines
 from parkingd.cli.top.demo import demo_model
 from parkingd.cli.top.ink import ASCII, UNICODE
 from parkingd.cli.top.model import Model
-from parkingd.cli.top.reading import MINUTE_MS, Gate, Lot, Traffic, read_traffic
+from parkingd.cli.top.reading import MINUTE_MS, Traffic, read, read_traffic
 from parkingd.cli.top.ui import Ui
+from parkingd.client.answers import Gate, LotCounts
 
 MINUTES = 24 * 60
 CURVE = 30
@@ -24,7 +25,7 @@ NOON_MS = int(time.mktime((2026, 8, 1, 12, 0, 0, 0, 0, -1))) * 1_000
 
 
 def model(grown: Sequence[int | None], inside: int, spaces: int = 100) -> Model:
-    lot = Lot(spaces, inside, spaces - inside, max(0, inside - spaces), "open", "local", ())
+    lot = read(LotCounts, {"spaces": spaces, "inside": inside})
     return replace(demo_model(), lot=lot, traffic=Traffic(NOON_MS, tuple(grown), ()), gates=())
 
 
@@ -105,7 +106,9 @@ def test_the_cars_of_each_gate_are_those_of_the_last_hour_and_of_the_last_day() 
     )
     assert traffic.gates == ((1, 2, 0, 3, 1), (7, 0, 1, 0, 1))
     assert traffic.levels(10)[-7:] == [9, 10, 10, 10, 10, 10, 10]
-    first, second = (Gate(number, "joe", 1, "served", (), None) for number in (1, 2))
+    first, second = (
+        Gate(gate=number, owner="joe", epoch=1, state="served", claims=()) for number in (1, 2)
+    )
     gates = (replace(first, name="Nord"), second)
     made = replace(model([0] * MINUTES, 5), traffic=traffic, gates=gates)
     rows = [each.plain[-36:].split() for each in day_lines(made, Ui(), 100, 11)]

@@ -22,14 +22,10 @@ from parkingd.cli.top.model import (
     Told,
     after,
 )
-from parkingd.cli.top.reading import (
-    Majority,
-    read_event,
-    read_gates,
-    read_groups,
-    read_lot,
-    read_members,
-)
+from parkingd.cli.top.reading import read, read_event
+from parkingd.client import answers
+from parkingd.client.answers import GateList, Majority, MemberList, Status, answer_of
+from tests.adapters.test_python_interface import SHOWN
 
 NOON_MS = 1_785_585_600_000
 
@@ -89,7 +85,7 @@ def test_a_look_says_who_and_how() -> None:
     assert (model.node, model.cluster, model.version) == ("gary", "default", "1.2.3")
     assert model.lot is not None
     assert (model.lot.inside, model.lot.free) == (3, 97)
-    assert model.members[0].is_self
+    assert model.members[0].name == "gary"
     assert model.polled == moment(1)
 
 
@@ -236,15 +232,23 @@ def test_a_restart_begins_the_rates_anew() -> None:
 
 def test_a_document_of_another_version_is_read_as_far_as_it_goes() -> None:
     odd: Document = {"items": [{"gate": "four", "claims": 7}, "nonsense", {}], "node": "gary"}
-    assert [gate.number for gate in read_gates(odd)] == [0, 0]
-    assert [member.name for member in read_members(odd)] == ["", ""]
-    assert read_lot("full") is None
-    assert read_groups({"items": None}) == ()
+    assert [(gate.gate, gate.claims, gate.mode) for gate in read(GateList, odd)] == [
+        (0, (), "auto")
+    ] * 2
+    assert [member.name for member in read(MemberList, odd)] == ["", ""]
+    assert read(Status, {"lot": "full"}).lot is None
+    assert folded(Compared(moment(0), {"items": None})).groups == ()
     assert read_event({"time": "yesterday", "gate": "x"}, 9).at_ms == 9
 
 
+@pytest.mark.parametrize("kind", ["Status", "MemberList", "GateList", "Digest", "VehicleList"])
+def test_a_valid_document_is_read_as_the_python_client_reads_it(kind: str) -> None:
+    (document,) = (each for each in SHOWN if each["kind"] == kind)
+    assert read(getattr(answers, kind), document) == answer_of(getattr(answers, kind), document)
+
+
 def test_text_that_would_move_the_cursor_is_escaped() -> None:
-    (member,) = read_members({"items": [{"name": "\x1b[2Jgary\n"}]})
+    (member,) = read(MemberList, {"items": [{"name": "\x1b[2Jgary\n"}]})
     assert member.name == "\\x1b[2Jgary\\n"
 
 
@@ -257,13 +261,13 @@ def test_the_greatest_group_comes_first_and_of_equal_ones_our_own() -> None:
             {"root": "c", "nodes": ["x", "y"]},
         ],
     }
-    assert [group.root for group in read_groups(document)] == ["c", "b", "a"]
     model = folded(Compared(moment(0), document))
+    assert [group.root for group in model.groups] == ["c", "b", "a"]
     assert model.root_of("joe") == "a"
     assert model.root_of("nobody") is None
 
 
 def test_a_majority_is_read_where_there_is_one() -> None:
     told = {"heard": True, "round_ms": 4, "behind": 2, "exits_waiting": 0}
-    assert folded(polled(1, majority=told)).majority == Majority(True, 4, 2)
+    assert folded(polled(1, majority=told)).majority == Majority(**told)
     assert folded(polled(1)).majority is None

@@ -22,12 +22,15 @@ from parkingd.cli.top.layout import (
 )
 from parkingd.cli.top.model import Compared, Lost, Model, Moment, TellsNothing, Told, after
 from parkingd.cli.top.panels import clock
-from parkingd.cli.top.reading import Gate, Lot, Majority, Member
+from parkingd.cli.top.reading import read
 from parkingd.cli.top.ui import Panel, Ui
+from parkingd.client.answers import Gate, GroupSpaces, LotCounts, Majority, Member, Thresholds
 
 SIZES = [Size(80, 24), Size(100, 30), Size(120, 36), Size(200, 60), Size(WIDTH_MIN, HEIGHT_MIN)]
 SMALL = Size(80, 24)
-QUIET = Lot(100, 42, 58, 0, "open", "local", ())
+QUIET = read(
+    LotCounts, {"spaces": 100, "inside": 42, "free": 58, "state": "open", "admission": "local"}
+)
 
 
 def drawn(model: Model, size: Size = SMALL, ui: Ui | None = None) -> list[str]:
@@ -54,7 +57,8 @@ def quiet() -> Model:
 
 def many_gates(count: int) -> Model:
     gates = tuple(
-        Gate(number, "gary", number, "served", ("gary",), None) for number in range(1, count + 1)
+        Gate(gate=number, owner="gary", epoch=number, state="served", claims=("gary",))
+        for number in range(1, count + 1)
     )
     return replace(quiet(), gates=gates)
 
@@ -153,12 +157,12 @@ def test_heights_fill_the_room_and_nobody_is_squeezed_out(room: int) -> None:
 
 def test_everything_that_is_wrong_is_a_word() -> None:
     gates = (
-        Gate(1, None, 4, "unowned", (), None),
-        Gate(2, "gary", 4, "contested", ("gary", "joe"), None),
+        Gate(gate=1, owner=None, epoch=4, state="unowned", claims=()),
+        Gate(gate=2, owner="gary", epoch=4, state="contested", claims=("gary", "joe")),
     )
     members = (
-        Member("gary", "alive", 0, None, 1, "1", "", 1, is_self=True),
-        Member("joe", "dead", 12.4, None, 0, "1", "", 1, is_self=False),
+        read(Member, {"name": "gary", "state": "alive"}),
+        read(Member, {"name": "joe", "state": "dead", "last_heard_s": 12.4}),
     )
     shown = text(replace(quiet(), gates=gates, members=members))
     for words in ("unowned   nobody", "contested gary, joe", "dead     joe", "12s ago", "DEGRADED"):
@@ -356,7 +360,7 @@ def test_a_gate_that_is_held_open_or_closed_says_so(size: Size) -> None:
 def test_the_mark_of_the_bar_stands_where_the_lot_becomes_almost_full(
     percent: int, column: int
 ) -> None:
-    parts = bar(replace(QUIET, almost_full=percent), 50, "good", UNICODE)
+    parts = bar(replace(QUIET, thresholds=Thresholds(almost_full=percent)), 50, "good", UNICODE)
     assert plain_text(cells(line(*parts), 50, False)).index(UNICODE.mark) == column
 
 
@@ -389,9 +393,12 @@ def test_a_letter_that_takes_no_column_stays_with_the_one_before() -> None:
     ("majority", "said"),
     [
         (None, "seen by gary, up 3 h 25 min ─"),
-        (Majority(True, 4, 0), ", agreed in 4 ms "),
-        (Majority(True, 4, 12), "agreed in 4 ms, 12 events behind"),
-        (Majority(False, 4, 0), ", no majority answers "),
+        (Majority(heard=True, round_ms=4, behind=0, exits_waiting=0), ", agreed in 4 ms "),
+        (
+            Majority(heard=True, round_ms=4, behind=12, exits_waiting=0),
+            "agreed in 4 ms, 12 events behind",
+        ),
+        (Majority(heard=False, round_ms=4, behind=0, exits_waiting=0), ", no majority answers "),
     ],
 )
 def test_the_lot_says_how_a_majority_answers(majority: Majority | None, said: str) -> None:
@@ -400,7 +407,9 @@ def test_the_lot_says_how_a_majority_answers(majority: Majority | None, said: st
 
 
 def test_groups_with_spaces_of_their_own_stand_beside_the_bar() -> None:
-    lot = replace(QUIET, free_for_all=3, groups=(("season", 12, 80),))
+    lot = replace(
+        QUIET, free_for_all=3, groups=(GroupSpaces(group="season", inside=12, spaces=80),)
+    )
     shown = text(replace(quiet(), lot=lot), Size(120, 40))
     assert "3 of 100 spaces free" in shown
     assert "58 free, 3 for all  season 12/80" in shown

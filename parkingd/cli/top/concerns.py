@@ -12,7 +12,7 @@ from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple
 
 from parkingd.cli.text.event_words import ago
-from parkingd.cli.top.reading import Group, Lot, Member
+from parkingd.client.answers import EqualNodes, LotCounts, Member
 
 LASTS_S: Final = 10.0
 """A daemon that is started again is back earlier, mostly within 5 s."""
@@ -61,12 +61,12 @@ def of_members(members: Sequence[Member]) -> Iterator[Concern]:
     """Nodes that are not heard."""
     for member in members:
         if member.state in ("suspect", "dead"):
-            silent_s = member.last_heard_s or 0.0
+            silent_s = member.last_heard_s
             text = f"{member.name} has been silent for {ago(silent_s)}"
             yield Concern(f"member {member.name}", text, f"look after {member.name}", silent_s)
 
 
-def of_warnings(warnings: Sequence[str], lot: Lot | None) -> Iterator[Concern]:
+def of_warnings(warnings: Sequence[str], lot: LotCounts | None) -> Iterator[Concern]:
     """What the node warns of. More cars than spaces are no fault: the first line counts them."""
     counted = f"overbooked by {lot.overbooked}" if lot is not None else ""
     for text in warnings:
@@ -76,7 +76,7 @@ def of_warnings(warnings: Sequence[str], lot: Lot | None) -> Iterator[Concern]:
             yield Concern(_NUMBERS.sub("", text), text, todo)
 
 
-def of_records(groups: Sequence[Group] | None) -> Iterator[Concern]:
+def of_records(groups: Sequence[EqualNodes] | None) -> Iterator[Concern]:
     """Members whose records are not those of the others."""
     if groups is not None and len(groups) > 1:
         names = ", ".join(name for group in groups[1:] for name in group.nodes)

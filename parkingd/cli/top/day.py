@@ -142,7 +142,7 @@ def _times(ends_ms: int, width: int) -> str:
 
 def _gates(model: Model, traffic: Traffic, height: int, glyphs: Glyphs) -> list[Line]:
     """The cars of each gate, and of all of them."""
-    names = {gate.number: f"{gate.number} {gate.name}".rstrip() for gate in model.gates}
+    names = {gate.gate: f"{gate.gate} {gate.name}".rstrip() for gate in model.gates}
     counted = {each.gate: each for each in traffic.gates}
     numbers = sorted({*names, *counted})
     rows = [counted.get(number, GateCars(number, 0, 0, 0, 0)) for number in numbers]

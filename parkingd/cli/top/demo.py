@@ -25,7 +25,8 @@ from parkingd.cli.top.model import (
     Told,
     after,
 )
-from parkingd.cli.top.reading import MINUTE_MS, Traffic, read_stays, read_traffic
+from parkingd.cli.top.reading import MINUTE_MS, Traffic, read, read_traffic
+from parkingd.client.answers import VehicleList
 
 NODE: Final = "gary"
 AT_MS: Final = int(time.mktime((2026, 8, 1, 13, 15, 30, 0, 0, -1))) * 1_000
@@ -90,7 +91,7 @@ def _messages() -> list[Message]:
         Told(NOW, numbered),
         Compared(NOW, _digest()),
         Counted(NOW, _traffic()),
-        Listed(NOW, read_stays(_document("VehicleList", {"items": _stays()}))),
+        Listed(NOW, read(VehicleList, {"items": _stays()}).items),
         _polled(0.0, received=96_900, sent=87_800, events=1_217),
     ]
 

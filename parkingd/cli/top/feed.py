@@ -45,7 +45,8 @@ from parkingd.cli.top.model import (
     TellsNothing,
     Told,
 )
-from parkingd.cli.top.reading import MINUTE_MS, read_stays, read_traffic
+from parkingd.cli.top.reading import MINUTE_MS, read, read_traffic
+from parkingd.client.answers import VehicleList
 
 SLICE_S: Final = 0.1
 """A wait is cut into pieces of this length, so that a thread sees soon that it has to stop."""
@@ -291,7 +292,7 @@ class Feed:
             if found.code == CODE_USAGE:
                 self._say(Listed(read_moment(), None))
             return found if _ends(found) else None
-        self._say(Listed(read_moment(), read_stays(found)))
+        self._say(Listed(read_moment(), read(VehicleList, found).items))
         return None
 
     def _page(self, client: ControlClient, asked: dict[str, object]) -> Reply | Trouble | None:

@@ -9,8 +9,8 @@ from parkingd.cli.text.event_words import ago
 from parkingd.cli.top.ink import Glyphs, Line, Part, fit, line, sided, width_of
 from parkingd.cli.top.model import BUCKET_S, BUCKETS, MINUTE_BUCKETS, Model, Moment
 from parkingd.cli.top.panels import STATE_STYLES, clock, duration, plate_shown
-from parkingd.cli.top.reading import Lot, Majority
 from parkingd.cli.top.ui import Panel, Ui
+from parkingd.client.answers import LotCounts, Majority, Thresholds
 
 BAR_WIDTH_MAX: Final = 100
 """The greatest width of the bar: one column for each space of a lot of a hundred. A longer bar
@@ -167,23 +167,23 @@ def lot_lines(model: Model, ui: Ui, width: int, now: Moment) -> list[Line]:
     return [_occupancy(lot, width, ui), _flow(model, lot, width, ui, now)]
 
 
-def _occupancy(lot: Lot, width: int, ui: Ui) -> Line:
+def _occupancy(lot: LotCounts, width: int, ui: Ui) -> Line:
     style = STATE_STYLES.get(lot.state, "plain")
     count: list[Part] = [(f"{lot.inside}/{lot.spaces}", "strong"), " inside "]
     if lot.overbooked:
         after: list[Part] = [" ", (f" OVERBOOKED by {lot.overbooked} ", "bad badge"), " "]
     else:
-        kept = f", {lot.kept} kept" if lot.kept else ""
+        kept = f", {sum(lot.kept.values())} kept" if lot.kept else ""
         for_all = "" if lot.free_for_all is None else f", {max(0, lot.free_for_all)} for all"
         after = [f" {lot.free} free{for_all}{kept}  "]
-        after += [f"{name} {inside}/{spaces}  " for name, inside, spaces in lot.groups[:GROUPS_MAX]]
+        after += [f"{it.group} {it.inside}/{it.spaces}  " for it in lot.groups[:GROUPS_MAX]]
     after.append((lot.state.replace("_", " "), style))
     taken = line(*count, *after).cell_len
     room = min(BAR_WIDTH_MAX, width - taken)
     return line(*count, *bar(lot, room, style, ui.glyphs), *after)
 
 
-def bar(lot: Lot, width: int, style: str, glyphs: Glyphs) -> list[Part]:
+def bar(lot: LotCounts, width: int, style: str, glyphs: Glyphs) -> list[Part]:
     """A bar of taken and free spaces, with a mark where the lot begins to be almost full."""
     if width < 1 or lot.spaces < 1:
         return []
@@ -192,7 +192,7 @@ def bar(lot: Lot, width: int, style: str, glyphs: Glyphs) -> list[Part]:
         full = max(1, full)
     if lot.inside < lot.spaces:
         full = min(width - 1, full)
-    mark = max(0, min(width - 2, width * lot.almost_full // 100))
+    mark = max(0, min(width - 2, width * (lot.thresholds or Thresholds()).almost_full // 100))
     text = glyphs.full * full + glyphs.empty * (width - full)
     return [
         (text[: min(mark, full)], style),
@@ -203,16 +203,16 @@ def bar(lot: Lot, width: int, style: str, glyphs: Glyphs) -> list[Part]:
     ]
 
 
-def _flow(model: Model, lot: Lot, width: int, ui: Ui, now: Moment) -> Line:
+def _flow(model: Model, lot: LotCounts, width: int, ui: Ui, now: Moment) -> Line:
     entered, left = model.per_minute(now)
     history = model.history(now)
     minutes = BUCKETS * BUCKET_S // 60
     start: list[Part] = [f"in {entered}/min "]
     middle: list[Part] = [f"  out {left}/min "]
     end: list[Part] = [(f"  last {minutes} min", "dim")]
-    if lot.conflicts:
-        plates = ", ".join(plate_shown(plate, ui) for plate in lot.conflicts)
-        end.append((f"  {len(lot.conflicts)} in conflict: {plates}", "bad"))
+    if lot.conflict_plates:
+        plates = ", ".join(plate_shown(plate, ui) for plate in lot.conflict_plates)
+        end.append((f"  {len(lot.conflict_plates)} in conflict: {plates}", "bad"))
     if width < _FLOW_CAPTION_WIDTH:
         del end[0]
     taken = line(*start, *middle, *end).cell_len

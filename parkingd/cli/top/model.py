@@ -18,26 +18,18 @@ from typing import Any, Final, NamedTuple, TypeAlias, assert_never
 from parkingd.adapters.client import CODE_NO_DAEMON
 from parkingd.adapters.documents.document_values import Document
 from parkingd.cli.top.concerns import Concern, of_members, of_node, of_records, of_warnings
-from parkingd.cli.top.reading import (
-    Event,
+from parkingd.cli.top.reading import Event, Traffic, read, read_event, read_time_ms
+from parkingd.client.answers import (
+    Digest,
+    EqualNodes,
     Gate,
-    Group,
-    Lot,
+    GateList,
+    LotCounts,
     Majority,
     Member,
+    MemberList,
+    Status,
     Stay,
-    Traffic,
-    read_counters,
-    read_event,
-    read_gates,
-    read_groups,
-    read_lot,
-    read_majority,
-    read_members,
-    read_number,
-    read_silent,
-    read_text,
-    read_time_ms,
 )
 
 BUCKET_S: Final = 10
@@ -67,8 +59,6 @@ _DIRECTIONS: Final = {
     "unmatched_exit": "out",
 }
 """Types of events, and in which direction their car went."""
-
-_RATED: Final = ("events_received", "bytes_in", "bytes_out")
 
 
 class Moment(NamedTuple):
@@ -175,12 +165,12 @@ class Model:
     synced: bool = False
     ready: bool = False
     warnings: tuple[str, ...] = ()
-    lot: Lot | None = None
+    lot: LotCounts | None = None
     majority: Majority | None = None
     members: tuple[Member, ...] = ()
     gates: tuple[Gate, ...] = ()
 
-    groups: tuple[Group, ...] | None = None
+    groups: tuple[EqualNodes, ...] | None = None
     """The groups of equal roots; None: not compared yet."""
     silent: tuple[str, ...] = ()
 
@@ -282,7 +272,7 @@ def _folded(model: Model, message: Message) -> Model:
         case Polled():
             return _polled(model, message)
         case Compared(digest=digest):
-            return replace(model, groups=read_groups(digest), silent=read_silent(digest))
+            return _compared(model, read(Digest, digest))
         case Told():
             return _told(model, message)
         case TellsNothing(reason=reason):
@@ -297,37 +287,40 @@ def _folded(model: Model, message: Message) -> Model:
             assert_never(message)
 
 
+def _compared(model: Model, digest: Digest) -> Model:
+    """The largest group comes first. Among equal sizes, the connected node's group does."""
+    groups = sorted(digest, key=lambda group: (-len(group.nodes), digest.node not in group.nodes))
+    return replace(model, groups=tuple(groups), silent=digest.unreachable)
+
+
 def _polled(model: Model, message: Polled) -> Model:
-    status = message.status
-    members = read_members(message.members)
-    lot = read_lot(status.get("lot"))
-    incarnation = read_number(status.get("incarnation"))
-    goes_on = incarnation == model.incarnation
-    own = next((member for member in members if member.is_self), None)
+    status = read(Status, message.status)
+    members = read(MemberList, message.members).items
+    lot = status.lot
+    goes_on = status.incarnation == model.incarnation
     flows = model.flows
     if not model.tells_events and goes_on and lot is not None and model.lot is not None:
         change = lot.inside - model.lot.inside
-        at_ms = read_time_ms(status.get("at"), message.at.wall_ms)
+        at_ms = read_time_ms(message.status.get("at"), message.at.wall_ms)
         flows = _counted(flows, at_ms, max(0, change), max(0, -change))
-    counters = read_counters(status.get("counters"))
-    sample = Sample(message.at.mono_s, {key: counters.get(key, 0) for key in _RATED})
+    sample = Sample(message.at.mono_s, status.counters)
     oldest_s = message.at.mono_s - RATE_WINDOW_S
     kept = [each for each in model.samples if goes_on and oldest_s <= each.mono_s < sample.mono_s]
     return replace(
         model,
         polled=message.at,
-        cluster=read_text(status.get("cluster")),
-        node=read_text(status.get("node")),
-        version=own.version if own is not None else "",
-        incarnation=incarnation,
-        uptime_s=float(status.get("uptime_s") or 0.0),
-        synced=bool(status.get("synced")),
-        ready=bool(status.get("ready")),
-        warnings=tuple(read_text(line) for line in status.get("warnings") or ()),
+        cluster=status.cluster,
+        node=status.node,
+        version=next((each.version for each in members if each.name == status.node), ""),
+        incarnation=status.incarnation,
+        uptime_s=status.uptime_s,
+        synced=status.synced,
+        ready=status.ready,
+        warnings=status.warnings,
         lot=lot,
-        majority=read_majority(status.get("majority")),
+        majority=status.majority,
         members=members,
-        gates=read_gates(message.gates) if message.gates is not None else (),
+        gates=read(GateList, message.gates or {}).items,
         flows=flows,
         samples=(*kept, sample),
         lost=None,

@@ -13,8 +13,9 @@ from typing import Final, Generic, NamedTuple, TypeVar
 from parkingd.cli.text.event_words import ago
 from parkingd.cli.top.ink import Glyphs, Line, Part, fit, line
 from parkingd.cli.top.model import NO_EVENTS, STALE_AFTER_S, Model, Moment
-from parkingd.cli.top.reading import Event, Gate, Member, Stay
+from parkingd.cli.top.reading import Event
 from parkingd.cli.top.ui import Panel, Ui
+from parkingd.client.answers import Gate, Member, Stay
 from parkingd.core.plates import mask_plate
 
 WIDE_GAP_WIDTH: Final = 60
@@ -159,7 +160,7 @@ def members(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
         for member in model.members
         if _matches(ui.filter_of(Panel.MEMBERS), (member.name, member.state, member.address))
     ]
-    chosen.sort(key=_member_order(ui.sort_of(Panel.MEMBERS)))
+    chosen.sort(key=_member_order(ui.sort_of(Panel.MEMBERS), model.node))
     usual = model.groups[0].root if model.groups else None
     late_s = model.age_s(now) or 0.0
 
@@ -170,14 +171,14 @@ def members(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
         return found[:8], "dim" if found == usual else "bad"
 
     def heard(member: Member) -> Part:
-        if member.is_self or member.last_heard_s is None:
+        if member.name == model.node:
             return "-"
         # While the daemon does not answer, the ages of its news are not known.
         silence_s = member.last_heard_s + (late_s if late_s > STALE_AFTER_S else 0.0)
         return "now" if silence_s < FRESH_S else f"{ago(silence_s)} ago"
 
     columns: tuple[Column[Member], ...] = (
-        Column("", 1, lambda m: "*" if m.is_self else ""),
+        Column("", 1, lambda m: "*" if m.name == model.node else ""),
         Column("state", 7, lambda m: (m.state, STATE_STYLES.get(m.state, "plain"))),
         Column("name", 0, lambda m: (m.name, "strong")),
         Column("heard", 7, heard, right=True),
@@ -185,7 +186,7 @@ def members(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
         Column("gates", 5, lambda m: str(m.gates), right=True),
         Column("root", 8, root),
         Column("version", 9, lambda m: (m.version, "dim"), from_width=76),
-        Column("address", 21, lambda m: (m.address, "dim"), from_width=96),
+        Column("address", 21, lambda m: (m.address or "", "dim"), from_width=96),
         Column("incarnation", 13, lambda m: (str(m.incarnation), "dim"), from_width=112),
     )
     head, rows = table(columns, chosen, width, ui.glyphs)
@@ -197,18 +198,18 @@ def members(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
     return Drawing(", ".join(counts), head, rows)
 
 
-def _member_order(name: str) -> Callable[[Member], tuple[object, ...]]:
+def _member_order(name: str, own_name: str) -> Callable[[Member], tuple[object, ...]]:
     match name:
         case "name":
             return lambda m: (m.name,)
         case "last heard":
-            return lambda m: (-(m.last_heard_s or 0.0), m.name)
+            return lambda m: (-m.last_heard_s, m.name)
         case "round trip":
             return lambda m: (-(m.rtt_ms or 0.0), m.name)
         case "gates":
             return lambda m: (-m.gates, m.name)
         case _:
-            return lambda m: (_MEMBER_RANK.get(m.state, 0), not m.is_self, m.name)
+            return lambda m: (_MEMBER_RANK.get(m.state, 0), m.name != own_name, m.name)
 
 
 # --- gates ---------------------------------------------------------------------------------------
@@ -224,7 +225,7 @@ def gates(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
     chosen.sort(key=_gate_order(ui.sort_of(Panel.GATES), model))
 
     def last_car(gate: Gate) -> Part:
-        last = model.last_cars.get(gate.number)
+        last = model.last_cars.get(gate.gate)
         if last is None:
             return "-", "dim"
         plate = plate_shown(last.plate, ui)
@@ -235,7 +236,7 @@ def gates(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
     has_names = any(gate.name for gate in model.gates)
     name: Column[Gate] = Column("name", 8 if width < 60 else 14, lambda g: g.name or ("-", "dim"))
     columns: tuple[Column[Gate], ...] = (
-        Column("gate", 4, lambda g: (str(g.number), "strong"), right=True),
+        Column("gate", 4, lambda g: (str(g.gate), "strong"), right=True),
         *((name,) if has_names else ()),
         Column("state", 9, lambda g: (g.state, STATE_STYLES.get(g.state, "plain"))),
         *((mode,) if any(gate.mode != "auto" for gate in model.gates) else ()),
@@ -263,7 +264,7 @@ def _mode(gate: Gate) -> Part:
 
 def _gate_words(gate: Gate, glyphs: Glyphs) -> tuple[object, ...]:
     mode = "" if gate.mode == "auto" else gate.mode
-    return (gate.number, gate.name, gate.state, mode, _owner(gate, glyphs))
+    return (gate.gate, gate.name, gate.state, mode, _owner(gate, glyphs))
 
 
 def _owner(gate: Gate, glyphs: Glyphs) -> str:
@@ -281,16 +282,16 @@ def _owner(gate: Gate, glyphs: Glyphs) -> str:
 def _gate_order(name: str, model: Model) -> Callable[[Gate], tuple[object, ...]]:
     match name:
         case "trouble":
-            return lambda g: (_GATE_RANK.get(g.state, 0), g.number)
+            return lambda g: (_GATE_RANK.get(g.state, 0), g.gate)
         case "owner":
-            return lambda g: (g.owner or "", g.number)
+            return lambda g: (g.owner or "", g.gate)
         case "epoch":
-            return lambda g: (-g.epoch, g.number)
+            return lambda g: (-g.epoch, g.gate)
         case "last car":
             cars = model.last_cars
-            return lambda g: (-cars[g.number].at_ms if g.number in cars else 0, g.number)
+            return lambda g: (-cars[g.gate].at_ms if g.gate in cars else 0, g.gate)
         case _:
-            return lambda g: (g.number,)
+            return lambda g: (g.gate,)
 
 
 # --- replicas ------------------------------------------------------------------------------------
@@ -397,7 +398,7 @@ def stays(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
     if model.stays is None:
         why = "this daemon cannot tell them: it is older" if model.tells_stays is False else ""
         return Drawing("", None, fixed([line((why, "dim"))]))
-    names = {gate.number: gate.name for gate in model.gates}
+    names = {gate.gate: gate.name for gate in model.gates}
 
     def words(stay: Stay) -> tuple[object, ...]:
         return plate_shown(stay.plate, ui), stay.gate, names.get(stay.gate)
@@ -406,15 +407,17 @@ def stays(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
     chosen = [stay for stay in model.stays if _matches(wanted, words(stay))]
     columns: tuple[Column[Stay], ...] = (
         Column("plate", 10, lambda s: (plate_shown(s.plate, ui), "strong")),
-        Column("inside", 11, lambda s: duration((now.wall_ms - s.since_ms) / 1_000), right=True),
-        Column("since", 9, lambda s: (_day_clock(s.since_ms, now), "dim"), from_width=32),
+        Column(
+            "inside", 11, lambda s: duration(now.wall_ms / 1_000 - s.since.timestamp()), right=True
+        ),
+        Column("since", 9, lambda s: (_day_clock(s.since.timestamp(), now), "dim"), from_width=32),
         Column("gate", 0, lambda s: f"{s.gate} {names.get(s.gate, '')}", from_width=38),
     )
     head, rows = table(columns, chosen, width, ui.glyphs)
     return Drawing("the longest", head, rows)
 
 
-def _day_clock(wall_ms: int, now: Moment) -> str:
+def _day_clock(wall_s: float, now: Moment) -> str:
     """``Wed 14:05``, or ``12 Dec`` for what is a week old."""
-    is_old = now.wall_ms - wall_ms > WEEK_MS
-    return time.strftime("%d %b" if is_old else "%a %H:%M", time.localtime(wall_ms // 1_000))
+    is_old = now.wall_ms - wall_s * 1_000 > WEEK_MS
+    return time.strftime("%d %b" if is_old else "%a %H:%M", time.localtime(wall_s))
