@@ -313,3 +313,20 @@ def test_the_spaces_of_groups_stand_on_one_line() -> None:
     assert list(as_table(document, colour=False)) == ["groups  season 12 of 80, b 0 of 1"]
     none = document | {"groups": [], "free_for_all": None, "free": 3}
     assert list(as_table(none, colour=False)) == ["free  3"]
+
+
+def test_a_list_of_a_new_kind_gets_a_column_for_each_field() -> None:
+    items = [{"gate": 1, "cars": 12}, {"gate": 2, "cars": 0, "name": "Nord"}]
+    counts = envelope("CountList", "gary", 0, {"items": items})
+    assert list(as_table(counts, False)) == [
+        "GATE  CARS  NAME",
+        "1     12    -",
+        "2     0     Nord",
+    ]
+    assert list(as_tsv(counts)) == ["gate\tcars\tname", "1\t12\t", "2\t0\tNord"]
+    assert [json.loads(line)["kind"] for line in as_jsonl(counts)] == ["Count", "Count"]
+
+
+def test_an_empty_list_of_a_new_kind_has_no_header() -> None:
+    counts = envelope("CountList", "gary", 0, {"items": []})
+    assert (list(as_table(counts, False)), list(as_tsv(counts))) == (["(none)"], [])

@@ -23,69 +23,45 @@ from parkingd.protocol.api.denials import Denial
 
 _ENVELOPE: Final = ("api", "kind", "node", "at")
 
-_COLUMNS: Final[Mapping[str, tuple[str, ...]]] = {
-    "VehicleList": ("plate", "since", "gate", "entered_at_node", "dot", "conflict"),
-    "Vehicle": ("plate", "since", "gate", "entered_at_node", "dot", "conflict"),
-    "ConflictList": ("plate", "since", "gate", "entered_at_node", "dot", "settle"),
-    "UnmatchedList": ("time", "plate", "gate", "node", "dot", "alike", "since", "settle"),
-    "GateList": (
-        "gate",
-        "owner",
-        "epoch",
-        "state",
-        "claims",
-        "target",
-        "mode",
-        "mode_reason",
-        "name",
-    ),
-    "SettingList": ("key", "value", "old", "by", "time", "reason"),
-    "PlateList": ("plate", "access", "group", "until", "reason", "by", "time"),
-    "MemberList": (
-        "name",
-        "state",
-        "address",
-        "gates",
-        "last_heard_s",
-        "rtt_ms",
-        "replica",
-        "incarnation",
-        "version",
-    ),
-    "Digest": ("root", "nodes"),
-    "CandidateList": ("source", "address", "name", "state", "detail"),
-    "EventList": ("time", "type", "plate", "gate", "dot", "detail"),
-    "Report": ("begins", "entries", "exits", "denied", "peak", "mean_stay_s"),
-    "GateReport": ("begins", "gate", "entries", "exits", "denied", "mean_stay_s"),
-    "Wait": ("condition", "met", "value"),
+_COLUMNS: Final[Mapping[str, str]] = {
+    "VehicleList": "plate since gate entered_at_node dot conflict",
+    "Vehicle": "plate since gate entered_at_node dot conflict",
+    "ConflictList": "plate since gate entered_at_node dot settle",
+    "UnmatchedList": "time plate gate node dot alike since settle",
+    "GateList": "gate owner epoch state claims target mode mode_reason name",
+    "PlateList": "plate access group until reason by time",
+    "MemberList": "name state address gates last_heard_s rtt_ms replica incarnation version",
+    "CandidateList": "source address name state detail",
+    "EventList": "time type plate gate dot detail",
+    "Report": "begins entries exits denied peak mean_stay_s",
+    "GateReport": "begins gate entries exits denied mean_stay_s",
+    "Wait": "condition met value",
 }
-"""The kinds that are lists, and which fields of an item stand in its line."""
+"""The columns of a kind. An entry selects and orders the fields, and keeps the TSV header the same
+for an empty list or an older daemon. A kind without an entry gets a column for each field of its
+``items``; a document without ``items`` gets a line for each field."""
 
 _TIMES: Final = frozenset({"time", "since", "begins", "until"})
 """Fields that hold a time. Tables show local time; JSON and TSV have UTC."""
 
-_TABLE_COLUMNS: Final[Mapping[str, tuple[str, ...]]] = {
-    "GateList": ("gate", "owner", "epoch", "state", "note"),
-    "ConflictList": ("plate", "since", "gate", "entered_at_node", "settle"),
-    "UnmatchedList": ("time", "plate", "gate", "node", "alike", "since", "settle"),
+_TABLE_COLUMNS: Final[Mapping[str, str]] = {
+    **_COLUMNS,
+    "GateList": "gate owner epoch state note",
+    "ConflictList": "plate since gate entered_at_node settle",
+    "UnmatchedList": "time plate gate node alike since settle",
 }
-"""Kinds whose table has other columns than their TSV."""
+"""The columns of tables, which differ from those of TSV for a few kinds."""
 
 _LINE_KINDS: Final[Mapping[str, str]] = {
     "VehicleList": "Stay",
-    "ConflictList": "Conflict",
     "UnmatchedList": "UnmatchedExit",
-    "GateList": "Gate",
-    "SettingList": "Setting",
     "PlateList": "ListedPlate",
-    "MemberList": "Member",
     "Digest": "Root",
-    "CandidateList": "Candidate",
-    "EventList": "Event",
     "Report": "Period",
     "GateReport": "Period",
 }
-"""The kind of one line of ``-o jsonl``, by the kind of the list."""
+"""The kind of a line of ``-o jsonl``. By default the lines of a ``GateList`` have the kind
+``Gate``."""
 
 _EMPTY: Final[Mapping[str, str]] = {
     "ConflictList": "(none: no plate is inside more than once)",
@@ -145,8 +121,8 @@ def as_json(document: Document) -> str:
 
 def as_jsonl(document: Document) -> Iterator[str]:
     """One line per item, each with the envelope; a single object is one line."""
-    kind = _LINE_KINDS.get(document["kind"])
-    if kind is None:
+    kind = _LINE_KINDS.get(document["kind"], document["kind"].removesuffix("List"))
+    if kind == document["kind"]:
         yield as_json(document)
         return
     shared = {key: document[key] for key in _ENVELOPE} | {"kind": kind}
@@ -156,14 +132,24 @@ def as_jsonl(document: Document) -> Iterator[str]:
 
 def as_tsv(document: Document) -> Iterator[str]:
     """A header and one line per item, or one line per field of a single object."""
-    columns = _COLUMNS.get(document["kind"])
+    columns = _columns(document, _COLUMNS)
     if columns is None:
         for field, value in _flat(document):
             yield f"{field}\t{_tsv_cell(value)}"
         return
-    yield "\t".join(columns)
+    if columns:
+        yield "\t".join(map(printable, columns))
     for item in _items(document):
         yield "\t".join(_tsv_cell(item.get(column)) for column in columns)
+
+
+def _columns(document: Document, chosen: Mapping[str, str]) -> list[str] | None:
+    """The columns of a list; None for a single object."""
+    if document["kind"] in chosen:
+        return chosen[document["kind"]].split()
+    if "items" not in document:
+        return None
+    return list(dict.fromkeys(field for item in _items(document) for field in item))
 
 
 def _tsv_cell(value: object) -> str:
@@ -177,7 +163,7 @@ def as_table(document: Document, colour: bool) -> Iterator[str]:
     if kind == "Decision":
         yield _decision(document, colour)
         return
-    columns = _TABLE_COLUMNS.get(kind) or _COLUMNS.get(kind)
+    columns = _columns(document, _TABLE_COLUMNS)
     if columns is None:
         yield from _object_table(document, colour)
         return
@@ -191,7 +177,7 @@ def as_table(document: Document, colour: bool) -> Iterator[str]:
     if not rows:
         yield _EMPTY.get(kind, "(none)")
         return
-    head = tuple(column.upper() for column in columns)
+    head = tuple(printable(column).upper() for column in columns)
     widths = [max(map(width_of, cells)) for cells in zip(head, *rows, strict=True)]
     yield aligned(head, widths)
     state = columns.index("state") if "state" in columns else None
@@ -208,7 +194,7 @@ def _cell(field: str, value: object) -> str:
 
 def _object_table(document: Document, colour: bool) -> Iterator[str]:
     fields = [
-        (field, _WORDED[field](value) if field in _WORDED else _cell(field, value))
+        (field, _formatted(field, value))
         for field, value in _flat(document, whole=("thresholds", "gate_names", "kept"))
         if _is_shown(field, value)
     ]
@@ -216,6 +202,12 @@ def _object_table(document: Document, colour: bool) -> Iterator[str]:
     for field, text in fields:
         shown = in_colour(text) if colour and field.endswith("state") else text
         yield f"{field:<{width}}  {shown}"
+
+
+def _formatted(field: str, value: object) -> str:
+    """A field of a single object. A status formats its ``lot`` as the answer `Lot` does."""
+    formatter = _FORMATTERS.get(field.removeprefix("lot."))
+    return formatter(value) if formatter else _cell(field, value)
 
 
 def _is_shown(field: str, value: object) -> bool:
@@ -328,21 +320,17 @@ def _versions(groups: Sequence[Document]) -> str:
     return ", ".join(map(_text, groups))
 
 
-_WORDED: Final[Mapping[str, Callable[[Any], str]]] = {
+_FORMATTERS: Final[Mapping[str, Callable[[Any], str]]] = {
     "gates.owned": _gate_numbers,
     "gates.unowned": _unowned,
     "gates.contested": _contested,
     "thresholds": _thresholds,
-    "lot.thresholds": _thresholds,
     "kept": _kept,
-    "lot.kept": _kept,
     "groups": _groups,
-    "lot.groups": _groups,
     "gate_names": _gate_names,
-    "lot.gate_names": _gate_names,
     "versions": _versions,
 }
-"""Fields of a single object that a table shows in other words than JSON."""
+"""Fields of a single object that have their own format in a table."""
 
 
 def aligned(cells: Sequence[str], widths: Sequence[int], coloured: int | None = None) -> str:
@@ -359,10 +347,10 @@ def width_of(text: str) -> int:
     none."""
     if text.isascii():
         return len(text)
-    return sum(map(_columns_of, text))
+    return sum(map(_letter_width, text))
 
 
-def _columns_of(letter: str) -> int:
+def _letter_width(letter: str) -> int:
     if unicodedata.category(letter) in ("Mn", "Me"):
         return 0
     return 2 if unicodedata.east_asian_width(letter) in "WF" else 1
