@@ -21,7 +21,7 @@ from parkingd.client.events import Events
 
 THREADS_MAX: Final = 32
 """Calls at a time; others wait for their turn. A reader of events that waits is a call, too. Each
-has a connection with ten open files, and a process may mostly have 1,024."""
+has a connection, which takes one file descriptor."""
 
 P = ParamSpec("P")
 T = TypeVar("T")

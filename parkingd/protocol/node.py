@@ -1,4 +1,4 @@
-"""The node: a deterministic machine with six verbs, the only thing that adapters know.
+"""The node: a deterministic state machine, and the only entry point for adapters.
 
     receive(sender, message, now)              a decoded, validated message from a peer
     submit(handle, command, deadline_ms, now)  a request from the control socket; or `submit_tracks`
@@ -7,8 +7,9 @@
     next_deadline()                            when `tick` wants to be called, monotonic ms
     take_effects()                             what has to happen (see `effects`)
 
-No verb blocks, reads a clock or throws for anything a peer can do. Work per call is bounded: long
-answers and snapshot joins go slice by slice, one `tick` each. The same object runs in the daemon
+`is_calm`, `is_patient` and `is_disk_awaited` tell the daemon which work it may skip or delay. No
+call blocks, reads a clock or raises for anything a peer can do. Work per call is bounded: long
+responses and snapshot joins run in slices, one for each `tick`. The same object runs in the daemon
 and in the simulator.
 """
 

@@ -1,8 +1,7 @@
 """Snapshots on their way out: frozen when they are asked for, sent against acknowledgements.
 
-How it works (docs/protocol-replication.md#snapshots). The sender freezes when it is asked and holds
-the receiver's
-join: records are immutable tuples, so a consistent cut is a list. As soon as its disk has what it
+How it works (docs/protocol-replication.md#snapshots). The sender freezes its state on request:
+records are immutable tuples, so a consistent cut is a list. As soon as its disk has what it
 had minted by then, however much it has minted since, it sends a header (frozen context with
 intervals, early removals, highest hybrid time, the small state), chunks against acknowledgements,
 and a trailer. What the receiver makes of them stands in `snapshots`.
