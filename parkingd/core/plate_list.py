@@ -20,7 +20,8 @@ from parkingd.core.groups import group_key
 from parkingd.core.ids import Dot, HybridTime, ReplicaId
 from parkingd.core.plates import bare, may_be_one
 from parkingd.core.records import ACCESS, GROUP, ORIGIN, PLATE, SEQ, TIME, UNTIL, Listed, dot_of
-from parkingd.core.stays import Stays, UnsavedChanges
+from parkingd.core.stay_table import UnsavedChanges
+from parkingd.core.stays import Stays
 
 
 def listed_by(event: Event) -> Listed | None:

@@ -15,7 +15,7 @@ from __future__ import annotations
 from typing import Final, TypeAlias
 
 from parkingd.core.hybrid import from_ms
-from parkingd.core.ids import Dot, HybridTime, ReplicaId
+from parkingd.core.ids import Dot, HybridTime, ReplicaId, dot_cause
 
 StayExtra: TypeAlias = tuple[str | None, int | None, int, *tuple[object, ...]]
 """(raw, since, flags, ...): the plate as it was given, wall milliseconds for display, FLAG_* bits,
@@ -112,6 +112,11 @@ def dot_of(record: Record) -> Dot:
 def time_of(record: Stay | Mark) -> HybridTime:
     """When this stay began, or when the exit that left this mark was recorded."""
     return record[TIME]
+
+
+def stay_cause(stay: Stay) -> bytes:
+    """The request that made this stay, else the stay's own dot."""
+    return stay[CAUSE] if stay[CAUSE] is not None else dot_cause((stay[ORIGIN], stay[SEQ]))
 
 
 def is_of_removal(mark: Mark) -> bool:

@@ -9,8 +9,7 @@ from __future__ import annotations
 
 from parkingd.core.events import FLAG_IMPORTED, FLAG_REDATED, MATCHED_NONE, Enter, Exit
 from parkingd.core.ids import dot_cause
-from parkingd.core.records import Mark, Stay, dot_of
-from parkingd.core.stays import stay_cause
+from parkingd.core.records import Mark, Stay, dot_of, stay_cause
 
 
 def exit_anew(mark: Mark, moved_ms: int = 0) -> Exit:

@@ -48,6 +48,7 @@ from parkingd.core.records import (
     Stay,
     StayExtra,
     dot_of,
+    stay_cause,
 )
 from parkingd.core.registers import HELD_KEYS, SPACES_MAX
 from parkingd.core.roster import Roster
@@ -58,7 +59,6 @@ from parkingd.core.stays import (
     VERB_REMOVE,
     VERB_SET,
     Stays,
-    stay_cause,
 )
 from parkingd.core.unknown import UnknownEvents
 

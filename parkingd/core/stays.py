@@ -31,34 +31,30 @@ The records of a plate that was erased, and those that have its erased key, are 
 from __future__ import annotations
 
 import struct
-from bisect import bisect_left, insort
+from bisect import insort
 from collections import deque
 from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
 from hashlib import blake2b
 from heapq import nsmallest
-from itertools import chain, compress, islice
-from operator import not_
-from typing import Final, TypeVar, cast
+from itertools import islice
+from typing import Final, cast
 
+from parkingd.core import erasure
 from parkingd.core.causal import CausalContext
 from parkingd.core.erased import (
     ERASED,
-    erased_among,
     erased_effect,
     erased_key,
-    erased_mark,
-    erased_stay,
     is_erased,
 )
 from parkingd.core.events import FLAG_ADMITTED, FLAG_IMPORTED, FLAG_MERGED
 from parkingd.core.hybrid import from_ms, physical_ms
-from parkingd.core.ids import DOT_ORIGIN, DOT_SEQ, HYBRID_MAX, Dot, HybridTime, ReplicaId, dot_cause
-from parkingd.core.packed_stays import Cut, PackedStays, cause_of
-from parkingd.core.plates import UNREADABLE, bare, is_unreadable
+from parkingd.core.ids import DOT_ORIGIN, DOT_SEQ, HYBRID_MAX, Dot, HybridTime, ReplicaId
+from parkingd.core.packed_stays import cause_of
+from parkingd.core.plates import bare
 from parkingd.core.records import (
     CAUSE,
     CAUSES,
-    EFFECT_PLATE,
     EFFECT_TIME,
     EXTRA,
     EXTRA_FLAGS,
@@ -75,10 +71,12 @@ from parkingd.core.records import (
     RequestEffect,
     Stay,
     StayExtra,
+    dot_of,
     is_of_removal,
-    marked_at,
+    stay_cause,
     thinned,
 )
+from parkingd.core.stay_table import StayTable, find_by_dot, remove_from_slot, slot_of, slot_records
 
 SUM_MODULUS: Final = 1 << 128
 
@@ -92,9 +90,6 @@ VERB_IMPORT: Final = 6
 VERB_READ_AGAIN: Final = 7
 """The request told once more what had been recorded just before."""
 
-GONE_MARKS_MAX: Final = 1_024
-"""The order of marks is tidied when the places of marks that are gone outnumber the marks kept by
-more than this. Most marks of a day go because the next exit of the same car covers them."""
 
 FORGOTTEN_MAX: Final = 10_000
 """Requests that one call of `forget_requests` forgets: it takes 2 ms, and the next one forgets
@@ -103,8 +98,6 @@ more."""
 FUTURE_MOVED_MAX: Final = 100
 """Requests from the future that one call of `forget_requests` moves out of the way."""
 
-PACKED_AT_ONCE: Final = 2_000
-"""Stays packed in one call: 3 ms."""
 
 OLDEST_MIN: Final = 250
 OLDEST_FACTOR: Final = 4
@@ -123,9 +116,6 @@ _pack_identity: Final = struct.Struct(">QQQH").pack
 _new_hash: Final = blake2b(digest_size=16).copy
 """A copy takes two thirds of the time that a new hash with these parameters takes."""
 
-_R = TypeVar("_R", Stay, Mark)
-_K = TypeVar("_K", str, bytes)
-
 
 def stay_hash(stay: Stay) -> int:
     """The contribution of a visible stay to the root: 128 bit, equal on every node."""
@@ -139,11 +129,6 @@ def _sum_of(digests: list[bytes]) -> int:
     """The sum of these numbers of 128 bit."""
     halves = struct.unpack(f">{2 * len(digests)}Q", b"".join(digests))
     return (sum(halves[::2]) << 64) + sum(halves[1::2])
-
-
-def stay_cause(stay: Stay) -> bytes:
-    """The request that made this stay, else the stay's own dot."""
-    return stay[CAUSE] if stay[CAUSE] is not None else dot_cause((stay[ORIGIN], stay[SEQ]))
 
 
 def shared_extra(extra: StayExtra) -> StayExtra | None:
@@ -167,7 +152,7 @@ def is_of_list(stay: Stay) -> bool:
     return stay[EXTRA] is not None and bool(stay[EXTRA][EXTRA_FLAGS] & FLAG_IMPORTED)
 
 
-def _rank(stay: Stay) -> tuple[bool, HybridTime, ReplicaId, int]:
+def stay_rank(stay: Stay) -> tuple[bool, HybridTime, ReplicaId, int]:
     """Of the stays of one cause the greatest represents the car."""
     return is_corrected(stay), stay[TIME], stay[ORIGIN], stay[SEQ]
 
@@ -193,95 +178,16 @@ def stay_effect(stay: Stay) -> RequestEffect:
     return (time, verb, plate, origin, seq, gate, 0, None)
 
 
-def _listed(entry: _R | tuple[_R, ...] | None) -> tuple[_R, ...]:
-    """The records of a dict slot: none, one without a list around it, or several."""
-    if entry is None:
-        return ()
-    if isinstance(entry[SEQ], int):
-        return (entry,)
-    return entry
-
-
-def _records(slots: dict[str, _R | tuple[_R, ...]], count: int) -> Iterable[_R]:
-    """The ``count`` records of all slots."""
-    if len(slots) == count:
-        return cast("Iterable[_R]", slots.values())
-    return chain.from_iterable(map(_listed, slots.values()))
-
-
-def _slot(records: tuple[_R, ...]) -> _R | tuple[_R, ...]:
-    return records[0] if len(records) == 1 else records
-
-
-def _of_dot(records: tuple[_R, ...], dot: Dot) -> _R | None:
-    origin, seq = dot
-    for record in records:
-        if record[SEQ] == seq and record[ORIGIN] == origin:
-            return record
-    return None
-
-
-def _take_out(slots: dict[_K, _R | tuple[_R, ...]], key: _K, record: _R) -> None:
-    """Take this record out of its slot; the other records of the slot stay."""
-    rest = tuple([other for other in _listed(slots[key]) if other is not record])
-    if rest:
-        slots[key] = _slot(rest)
-    else:
-        del slots[key]
-
-
-def _move(slots: dict[str, _R | tuple[_R, ...]], plate: str, key: str) -> None:
-    """Put the records of this plate under that key."""
-    if plate in slots:
-        slots[key] = _slot(_listed(slots.get(key)) + _listed(slots.pop(plate)))
-
-
-def _exchange(slots: dict[_K, _R | tuple[_R, ...]], key: _K, record: _R, other: _R) -> None:
-    """Put another record in the place of this one."""
-    slots[key] = _slot(tuple([other if each is record else each for each in _listed(slots[key])]))
-
-
-class UnsavedChanges:
-    """The changes since the last batch. They go to the disk with the events that made them."""
-
-    __slots__ = ("dropped", "expired", "records", "requests")
-
-    def __init__(self) -> None:
-        self.records: list[Record] = []
-        self.dropped: dict[Dot, None] = {}
-        self.requests: list[tuple[bytes, RequestEffect]] = []
-        self.expired: list[bytes] = []
-
-
-class Stays:
+class Stays(StayTable):
     """The cars inside, the marks of those that left, and what requests have done."""
 
     def __init__(self, ambiguous_ms: int = 2_000) -> None:
-        self._entries: dict[str, Stay | tuple[Stay, ...] | bytes] = {}
-        """Bytes: see `packed_stays`. They are read and changed through `_entry`."""
-        self._slots = cast("dict[str, Stay | tuple[Stay, ...]]", self._entries)
-        """The same dict, for keys whose stays have just been unpacked."""
-        self._packed = PackedStays(self._entries)
-        self._unpacked: deque[str] = deque()
-        """Plates whose stay may be packed soon."""
-        self._marks: dict[str, Mark | tuple[Mark, ...]] = {}
-        self._by_cause: dict[bytes, Stay | tuple[Stay, ...]] = {}
-        """The stays that are not packed. They are looked up through `stays_of_cause`."""
+        super().__init__()
         self._closed: dict[bytes, int] = {}
         """Causes that exits closed, with the number of the marks that say so."""
         self._removed: dict[bytes, int] = {}
         """The same for the marks of removals."""
-        self._mark_order: dict[ReplicaId, list[tuple[int, str]]] = {}
-        self._gone_marks = 0
-        """How many entries of `_mark_order` may be of marks that are gone."""
         self._ambiguous = from_ms(ambiguous_ms)
-        self._spellings: dict[str, dict[str, None]] = {}
-        """Bare key -> the other keys of that text: those with a region, and those of version
-        0.1.0."""
-        self.erased: dict[str, HybridTime] = {}
-        """Erased key -> the time up to which its plate is replaced by it; 0: a record has this key,
-        and the register has not arrived. Read only."""
-        self.requests: dict[bytes, RequestEffect] = {}
         self.early: dict[Dot, None] = {}
         self.conflicts: dict[str, None] = {}
         self.anomalies: deque[str] = deque(maxlen=ANOMALIES_MAX)
@@ -290,10 +196,7 @@ class Stays:
         self._oldest_until_ms = 0
         """All others began then or later."""
         self.visible_count = 0
-        self.stay_count = 0
-        self.mark_count = 0
         self.stays_sum = 0
-        self.unsaved = UnsavedChanges()
 
     # --- what is inside ------------------------------------------------------------------
 
@@ -307,7 +210,13 @@ class Stays:
         if isinstance(entry[SEQ], int) and plate not in self._marks:  # Nearly all are like this.
             return (entry,) if self._represents(entry) else ()
         latest = self.latest_mark_time(plate)
-        return tuple([s for s in _listed(entry) if self._represents(s) and self._came(s) > latest])
+        return tuple(
+            [
+                s
+                for s in slot_records(entry)
+                if self._represents(s) and self._arrival_time(s) > latest
+            ]
+        )
 
     def seen(self, plate: str) -> tuple[Stay, ...]:
         """As `visible`, for a look at many plates: packed stays stay packed. So the same stay may
@@ -328,81 +237,6 @@ class Stays:
             return None
         return self._packed.unpack_all(plates, cast("list[bytes]", entries))
 
-    def stays_of(self, plate: str) -> tuple[Stay, ...]:
-        """All stays kept of this plate, also those that a mark hides."""
-        return _listed(self._entry(self.place_of(plate)))
-
-    def _entry(self, place: str) -> Stay | tuple[Stay, ...] | None:
-        """The stays that are kept here, unpacked for good."""
-        entry = self._entries.get(place)
-        if type(entry) is not bytes:
-            return cast("Stay | tuple[Stay, ...] | None", entry)
-        stay = self._packed.unpack(place, entry)
-        cause = stay_cause(stay)
-        self._packed.remove(cause, place)
-        self._entries[place] = self._by_cause[cause] = stay
-        self._unpacked.append(place)
-        return stay
-
-    def pack(self) -> None:
-        """Pack some of the stays that have been looked at, or came alone. To be called each
-        second."""
-        entries, by_cause = self._entries, self._by_cause
-        for _ in range(min(len(self._unpacked), PACKED_AT_ONCE)):
-            place = self._unpacked.popleft()
-            stay = entries.get(place)
-            if stay is None or type(stay) is bytes or not isinstance(stay[SEQ], int):
-                continue
-            stay = cast("Stay", stay)
-            cause = stay_cause(stay)
-            # Erased keys and those with other letters stand for other plates, too.
-            is_usual = place.isascii() and not place.startswith(ERASED) and stay[PLATE] == place
-            if not is_usual or by_cause[cause] is not stay:
-                continue
-            packed = self._packed.put(stay, place.encode())
-            if packed is not None:
-                entries[place] = packed
-                del by_cause[cause]
-
-    def place_of(self, plate: str) -> str:
-        """Under what the records of this plate are kept: its erased key if it was ever erased."""
-        if not self.erased:
-            return plate
-        key = erased_key(plate)
-        return key if key in self.erased else plate
-
-    def spellings(self, key: str) -> tuple[str, ...]:
-        """The other keys under which a stay or a mark of this bare key may be kept."""
-        return tuple(self._spellings.get(key, ()))
-
-    def _note_spelling(self, plate: str) -> None:
-        key = bare(plate)
-        if key != plate:
-            self._spellings.setdefault(key, {})[plate] = None
-
-    def _forget_spelling(self, plate: str) -> None:
-        others = self._spellings.get(bare(plate), {})
-        if plate in others and not (self.stays_of(plate) or self.marks_of(plate)):
-            del others[plate]
-            if not others:
-                del self._spellings[bare(plate)]
-
-    def marks_of(self, plate: str) -> tuple[Mark, ...]:
-        """The marks still kept of this plate."""
-        return _listed(self._marks.get(self.place_of(plate)))
-
-    def latest_mark_time(self, plate: str) -> HybridTime:
-        """The time of the latest exit mark of this plate; -1 where there is no mark."""
-        return self._left_at(self.place_of(plate))
-
-    def _left_at(self, place: str) -> HybridTime:
-        entry = self._marks.get(place)
-        if entry is None:
-            return -1
-        if isinstance(entry[SEQ], int):
-            return entry[TIME]
-        return max([mark[TIME] for mark in _listed(entry)])
-
     def all_visible(self) -> Iterator[Stay]:
         """Every visible stay, in order of arrival of its plate."""
         for plate in list(self._entries):
@@ -418,7 +252,7 @@ class Stays:
         if len(found) < min(count, self.visible_count):
             looked = OLDEST_FACTOR * max(count, OLDEST_MIN)
             while True:
-                self._oldest = nsmallest(looked, self._began_first(looked), key=stay_since_ms)
+                self._oldest = nsmallest(looked, self._oldest_candidates(looked), key=stay_since_ms)
                 found = self._oldest_visible()
                 if len(found) >= count or looked >= self.stay_count:
                     break
@@ -428,17 +262,6 @@ class Stays:
 
     def _oldest_visible(self) -> list[Stay]:
         return [stay for stay in self._oldest if stay in self.seen(stay[PLATE])]
-
-    def _began_first(self, count: int) -> Iterator[Stay]:
-        """So many packed stays as began first, and all others."""
-        entries = self._entries.values()
-        for packed in nsmallest(count, [entry for entry in entries if type(entry) is bytes]):
-            plate = self._packed.plate_of(cause_of(packed))
-            assert plate is not None
-            yield self._packed.unpack(plate, packed)
-        for entry in entries:
-            if type(entry) is not bytes:
-                yield from _listed(cast("Stay | tuple[Stay, ...]", entry))
 
     def inside_among(self, texts: Set[str]) -> dict[str, int]:
         """The keys of the cars inside whose bare key is one of these texts, and how often each is
@@ -452,77 +275,27 @@ class Stays:
                 found[plate] = None
         return {plate: count for plate in found if (count := len(self.seen(plate)))}
 
-    def plates(self) -> Iterable[str]:
-        """Every plate with a stay or a mark."""
-        return [*self._entries, *(plate for plate in self._marks if plate not in self._entries)]
-
-    def entry_plates(self) -> list[str]:
-        """Every plate with a stay, visible or hidden: a consistent cut, cheap to take."""
-        if not self.erased:
-            return list(self._entries)
-        return [
-            self.stays_of(place)[-1][PLATE] if place in self.erased else place
-            for place in self._entries
-        ]
-
-    def unreadable_plates(self) -> list[str]:
-        """The plates with a stay, visible or hidden, of cars whose plate nobody could read. To
-        search one long text takes a tenth of the time that it takes to look at each plate."""
-        text = "\n".join(self.entry_plates() if self.erased else self._entries)
-        text = f"\n{text}\n"
-        found = []
-        place = text.find(f"\n{UNREADABLE}")
-        while place >= 0:
-            end = text.index("\n", place + 1)
-            found.append(text[place + 1 : end])
-            place = text.find(f"\n{UNREADABLE}", end)
-        return list(filter(is_unreadable, found))
-
-    def records(self) -> list[Record]:
-        """Every stay and mark."""
-        return list(self.cut())
-
-    def cut(self, more: Iterable[Record] = ()) -> Cut:
-        """Every stay and mark, and ``more``: a consistent cut, as records never change.
-
-        10 ms for a million cars where no plate has two stays, which is nearly always.
-        """
-        places = list(self._entries)
-        entries = list(self._entries.values())
-        others: list[Record] = []
-        if len(entries) < self.stay_count:
-            alone = [type(entry) is bytes or isinstance(entry[SEQ], int) for entry in entries]
-            for entry in compress(entries, map(not_, alone)):
-                others += cast("tuple[Stay, ...]", entry)
-            places, entries = list(compress(places, alone)), list(compress(entries, alone))
-        others.extend(_records(self._marks, self.mark_count))
-        others.extend(more)
-        return Cut(self._packed, places, cast("list[Stay | bytes]", entries), others)
-
-    def has(self, plate: str, dot: Dot) -> bool:
-        """Whether a record of this dot is kept."""
-        return (
-            _of_dot(self.stays_of(plate), dot) is not None
-            or _of_dot(self.marks_of(plate), dot) is not None
-        )
-
     def _represents(self, stay: Stay) -> bool:
         cause = stay_cause(stay)
         if cause in self._closed or (cause in self._removed and not is_corrected(stay)):
             return False
         peers = self._by_cause[cause]
-        return peers is stay or max(_listed(peers), key=_rank) is stay
+        return peers is stay or max(slot_records(peers), key=stay_rank) is stay
 
-    def _came(self, stay: Stay) -> HybridTime:
+    def _arrival_time(self, stay: Stay) -> HybridTime:
         """When the car of this stay came. A node that stood still may record a request again long
         after the car has left, so the earliest record of the request counts."""
         peers = self._by_cause[stay_cause(stay)]
         if peers is stay or is_corrected(stay):
             return stay[TIME]
-        twins = [p[TIME] for p in _listed(peers) if self._is_same(p, stay) and not is_corrected(p)]
+        twins = [
+            p[TIME]
+            for p in slot_records(peers)
+            if self.have_same_plate(p, stay) and not is_corrected(p)
+        ]
         return min(twins)
 
-    def _is_same(self, stay: Stay, other: Stay) -> bool:
+    def have_same_plate(self, stay: Stay, other: Stay) -> bool:
         """Whether two stays have the same plate."""
         plate, other_plate = stay[PLATE], other[PLATE]
         return plate == other_plate or (
@@ -536,16 +309,22 @@ class Stays:
             stay_cause(stay): None
             for stay in stays
             if is_corrected(stay)
-            or self._is_same(max(self.stays_of_cause(stay_cause(stay)), key=_rank), stay)
+            or self.have_same_plate(max(self.stays_of_cause(stay_cause(stay)), key=stay_rank), stay)
         }
         return tuple(causes)
+
+    def shared_causes(self) -> list[bytes]:
+        """The causes that have made several stays. All but one of such stays are hidden."""
+        if self.visible_count == self.stay_count:
+            return []
+        return [cause for cause, entry in self._by_cause.items() if not isinstance(entry[SEQ], int)]
 
     def is_outside(self, plate: str, request: bytes, time: HybridTime) -> bool:
         """Whether all that is known of this plate are exits before this time, nothing is known of
         another key of the same text, and this request has done nothing."""
         return not (
             plate in self._entries
-            or (plate in self._marks and self._left_at(plate) >= time)
+            or (plate in self._marks and self._exit_time(plate) >= time)
             or request in self._by_cause
             or self._packed.plate_of(request) is not None
             or request in self.requests
@@ -659,7 +438,7 @@ class Stays:
         entries = self._entries
         if (
             plate not in entries
-            and (plate not in self._marks or self._left_at(plate) < time - self._ambiguous)
+            and (plate not in self._marks or self._exit_time(plate) < time - self._ambiguous)
             and not self.stays_of_cause(cause)
             and cause not in self._closed
             and cause not in self._removed
@@ -670,10 +449,10 @@ class Stays:
             self.visible_count += 1
             self.stays_sum = (self.stays_sum + self._hash(stay)) % SUM_MODULUS
             return
-        plates = self._plates_around(stay)
+        plates = self._plates_sharing_cause(stay)
         self._uncount(plates)
-        entries[plate] = _slot((*self.stays_of(plate), stay))
-        self._by_cause[cause] = _slot((*_listed(self._by_cause.get(cause)), stay))
+        entries[plate] = slot_of((*self.stays_of(plate), stay))
+        self._by_cause[cause] = slot_of((*slot_records(self._by_cause.get(cause)), stay))
         self._count(plates)
         self._note_ambiguity(stay, self.marks_of(plate))
 
@@ -692,7 +471,7 @@ class Stays:
                 (erased and erased_key(plate) in erased)
                 or cause is None
                 or plate in entries
-                or (plate in marks and self._left_at(plate) >= time - self._ambiguous)
+                or (plate in marks and self._exit_time(plate) >= time - self._ambiguous)
                 or cause in by_cause
                 or cause in closed
                 or cause in removed
@@ -715,7 +494,7 @@ class Stays:
 
     def remove_stay(self, plate: str, dot: Dot) -> bool:
         """Forget the stay of this dot; False if it is not kept (any more)."""
-        stay = _of_dot(self.stays_of(plate), dot)
+        stay = find_by_dot(self.stays_of(plate), dot)
         if stay is not None:
             self._remove_stay(stay)
         return stay is not None
@@ -726,11 +505,11 @@ class Stays:
             if stay == record:
                 self._remove_stay(stay, remember=False)
                 return
-        self._remove_mark_of(record[PLATE], (record[ORIGIN], record[SEQ]))
+        self._remove_mark_of(record[PLATE], dot_of(record))
 
     def restore(self, record: Stay | Mark) -> None:
         """Insert a sound record, perhaps in place of a discarded one of the same dot."""
-        self.unsaved.dropped.pop((record[ORIGIN], record[SEQ]), None)
+        self.unsaved.dropped.pop(dot_of(record), None)
         if len(record) == STAY_FIELDS:
             self.add_stay(record)
         else:
@@ -743,10 +522,10 @@ class Stays:
             self._uncount([plate])
             del entries[plate], by_cause[cause]
         else:
-            plates = self._plates_around(stay)
+            plates = self._plates_sharing_cause(stay)
             self._uncount(plates)
-            _take_out(self._slots, plate, stay)
-            _take_out(by_cause, cause, stay)
+            remove_from_slot(self._slots, plate, stay)
+            remove_from_slot(by_cause, cause, stay)
             self._unpacked.extend(plates)
             self._count(plates)
         if not stay[PLATE].isascii():
@@ -767,17 +546,17 @@ class Stays:
         self.meet(plate)
         plates = self._plates_of_causes(plate, causes)
         self._uncount(plates)
-        self._marks[self.place_of(plate)] = _slot((*self.marks_of(plate), mark))
+        self._marks[self.place_of(plate)] = slot_of((*self.marks_of(plate), mark))
         closed = self._removed if is_of_removal(mark) else self._closed
         for cause in causes:
             closed[cause] = closed.get(cause, 0) + 1
         self._count(plates)
         self.mark_count += 1
-        insort(self._mark_order.setdefault(origin, []), (seq, plate))
+        insort(self.mark_order.setdefault(origin, []), (seq, plate))
         self._note_ambiguity(mark, self.stays_of(plate))
 
     def _remove_mark_of(self, plate: str, dot: Dot) -> bool:
-        mark = _of_dot(self.marks_of(plate), dot)
+        mark = find_by_dot(self.marks_of(plate), dot)
         if mark is not None:
             self._remove_mark(mark)
         return mark is not None
@@ -786,16 +565,25 @@ class Stays:
         plate, causes = mark[PLATE], mark[CAUSES]
         plates = self._plates_of_causes(plate, causes)
         self._uncount(plates)
-        _take_out(self._marks, self.place_of(plate), mark)
+        remove_from_slot(self._marks, self.place_of(plate), mark)
         if not plate.isascii():
             self._forget_spelling(plate)
         self._reopen(mark)
         self._count(plates)
         self.mark_count -= 1
         self.unsaved.dropped[mark[ORIGIN], mark[SEQ]] = None
-        self._gone_marks += 1
-        if self._gone_marks > self.mark_count + GONE_MARKS_MAX:
-            self._order_marks()
+        self._note_stale_order_entry()
+
+    def thin(self, mark: Mark) -> None:
+        """Keep only what hides earlier stays of the plate. The mark must close no stay by its
+        cause: see `hidden_by`."""
+        thin = thinned(mark)
+        marks = self.marks_of(mark[PLATE])
+        self._marks[self.place_of(mark[PLATE])] = slot_of(
+            tuple([thin if each is mark else each for each in marks])
+        )
+        self._reopen(mark)
+        self.unsaved.records.append(thin)
 
     def _reopen(self, mark: Mark) -> None:
         closed = self._removed if is_of_removal(mark) else self._closed
@@ -805,76 +593,18 @@ class Stays:
             else:
                 closed[cause] -= 1
 
-    def _order_marks(self) -> None:
-        """Forget the places of marks that are gone: 0.1 s for 300,000 marks."""
-        self._gone_marks = 0
-        kept: dict[ReplicaId, set[int]] = {origin: set() for origin in self._mark_order}
-        for seq, origin, *_ in _records(self._marks, self.mark_count):
-            kept[origin].add(seq)
-        for origin, order in self._mark_order.items():
-            seqs = kept[origin]
-            order[:] = [place for place in order if place[0] in seqs]
-
     # --- erased plates -------------------------------------------------------------------
 
     def erase(self, until: Mapping[str, HybridTime]) -> None:
-        """Replace the plates with these erased keys in everything up to these times.
-
-        Looks at every plate that is known, 0.1 s for 100,000.
-        """
+        """Replace the plates of these erased keys in everything up to the given times."""
         self._oldest = []
-        fresh = [key for key in until if key not in self.erased]
-        known = erased_among([*self._entries, *self._marks], fresh)
-        self._uncount([*known, *(key for key in until if key in self.erased)])
-        for key, time in until.items():
-            self.erased[key] = max(time, self.erased.get(key, 0))
-        for plate, key in known.items():
-            _move(self._slots, plate, key)
-            _move(self._marks, plate, key)
-        for key in until:
-            self._replace_texts(key)
+        to_move = erasure.plates_to_move(self, until)
+        self._uncount([*to_move, *(key for key in until if key in self.erased)])
+        erasure.erase_records(self, until, to_move)
         self._count(list(until))
-        told = [key for key, time in until.items() if time]
-        self.erase_requests(told)
-        if told and self.anomalies:
-            texts = [self.place_of(plate) for plate in self.anomalies]
-            self.anomalies = deque(texts, maxlen=ANOMALIES_MAX)
-
-    def erase_requests(self, keys: Iterable[str]) -> None:
-        """Replace the plates with these erased keys in what requests did."""
-        told = list(keys)
-        known = erased_among(
-            {effect[EFFECT_PLATE] for effect in self.requests.values()} if told else (), told
-        )
-        for request, effect in self.requests.items() if known else ():
-            if (
-                effect[EFFECT_PLATE] in known
-                and (now := erased_effect(effect, self.erased)) != effect
-            ):
-                self.requests[request] = now
-                self.unsaved.requests.append((request, now))
-
-    def _replace_texts(self, key: str) -> None:
-        for stay in self.stays_of(key):
-            erased = erased_stay(stay, self.erased)
-            if erased is not stay:
-                _exchange(self._slots, key, stay, erased)
-                _exchange(self._by_cause, stay_cause(stay), stay, erased)
-                self._replaced(stay[PLATE], erased)
-        for mark in self.marks_of(key):
-            replaced = erased_mark(mark, self.erased)
-            if replaced is not mark:
-                _exchange(self._marks, key, mark, replaced)
-                order = self._mark_order[mark[ORIGIN]]
-                order[bisect_left(order, (mark[SEQ], ""))] = (mark[SEQ], key)
-                self._replaced(mark[PLATE], replaced)
-
-    def _replaced(self, plate: str, record: Stay | Mark) -> None:
-        self.unsaved.records.append(record)
-        spellings = self._spellings.get(bare(plate), {})
-        spellings.pop(plate, None)
-        if not spellings:
-            self._spellings.pop(bare(plate), None)
+        if with_register := [key for key, time in until.items() if time]:
+            erasure.erase_requests(self, with_register)
+            self.anomalies = deque(map(self.place_of, self.anomalies), maxlen=ANOMALIES_MAX)
 
     def meet(self, *plates: str) -> None:
         """An erased key may arrive before the register that says so: from then on it has one slot
@@ -888,91 +618,9 @@ class Stays:
         with the same events may still have the plate."""
         return any(not time and self.visible(key) for key, time in self.erased.items())
 
-    # --- exit marks that have done their work --------------------------------------------
-
-    def oldest_marks(
-        self, before: HybridTime, most: int, latest: HybridTime = HYBRID_MAX
-    ) -> list[Mark]:
-        """At most ``most`` marks older than ``before``, the oldest first.
-
-        An origin makes its marks in the order of time, unless its clock was wrong: marks later than
-        ``latest``, which is now, are passed over.
-        """
-        found: list[Mark] = []
-        passed = 0
-        for origin, order in self._mark_order.items():
-            gone = 0
-            enough = len(found) + most
-            for place, (seq, plate) in enumerate(order):
-                mark = _of_dot(self.marks_of(plate), (origin, seq))
-                if mark is None:
-                    gone += place == gone  # A later exit of that plate covered it.
-                elif marked_at(mark) > latest and passed < most:
-                    passed += 1
-                elif marked_at(mark) >= before or len(found) >= enough:
-                    break
-                else:
-                    found.append(mark)
-            if gone:
-                del order[:gone]
-        return sorted(found, key=marked_at)[:most]
-
-    def marks_made(self, origin: ReplicaId, after: int, upto: int, most: int) -> list[Mark]:
-        """At most ``most`` marks that this origin made after one seq and up to another."""
-        found: list[Mark] = []
-        order = self._mark_order.get(origin, [])
-        for place in range(bisect_left(order, (after + 1, "")), len(order)):
-            seq, plate = order[place]
-            if seq > upto or len(found) == most:
-                break
-            mark = _of_dot(self.marks_of(plate), (origin, seq))
-            if mark is not None:
-                found.append(mark)
-        return found
-
-    def thin(self, mark: Mark) -> None:
-        """Keep only what hides earlier stays of the plate. The mark must close no stay by its
-        cause: see `hidden_by`."""
-        thin = thinned(mark)
-        marks = self.marks_of(mark[PLATE])
-        self._marks[self.place_of(mark[PLATE])] = _slot(
-            tuple([thin if each is mark else each for each in marks])
-        )
-        self._reopen(mark)
-        self.unsaved.records.append(thin)
-
-    def hidden_by(self, mark: Mark) -> dict[str, list[Dot]]:
-        """The stays that this mark hides, by plate, and those that would represent their car if the
-        hidden one were gone."""
-        hidden: dict[str, dict[Dot, None]] = {}
-        for stay in self.stays_of(mark[PLATE]):
-            if stay[TIME] <= mark[TIME]:
-                for peer in self.stays_of_cause(stay_cause(stay)):
-                    is_twin = self._is_same(peer, stay) and not is_corrected(peer)
-                    if is_twin or _rank(peer) <= _rank(stay):
-                        hidden.setdefault(peer[PLATE], {})[peer[ORIGIN], peer[SEQ]] = None
-        for cause in mark[CAUSES]:
-            for stay in self.stays_of_cause(cause):
-                if not is_of_removal(mark) or not is_corrected(stay):
-                    hidden.setdefault(stay[PLATE], {})[stay[ORIGIN], stay[SEQ]] = None
-        return {plate: list(dots) for plate, dots in hidden.items()}
-
-    def stays_of_cause(self, cause: bytes) -> tuple[Stay, ...]:
-        """The stays that one request has made, or the node without one."""
-        entry = self._by_cause.get(cause)
-        if entry is None and (plate := self._packed.plate_of(cause)) is not None:
-            entry = self._entry(plate)
-        return _listed(entry)
-
-    def shared_causes(self) -> list[bytes]:
-        """The causes that have made several stays. All but one of such stays are hidden."""
-        if self.visible_count == self.stay_count:
-            return []
-        return [cause for cause, entry in self._by_cause.items() if not isinstance(entry[SEQ], int)]
-
     # --- counters that follow every change -----------------------------------------------
 
-    def _plates_around(self, stay: Stay) -> list[str]:
+    def _plates_sharing_cause(self, stay: Stay) -> list[str]:
         plates = {self.place_of(stay[PLATE]): None}
         for peer in self.stays_of_cause(stay_cause(stay)):
             plates[self.place_of(peer[PLATE])] = None

@@ -12,7 +12,7 @@ from typing import Final
 
 from parkingd.core.ids import Dot
 from parkingd.core.records import KIND, Unread, dot_of
-from parkingd.core.stays import UnsavedChanges
+from parkingd.core.stay_table import UnsavedChanges
 
 KIND_APART_MIN: Final = 64
 """Kinds of events from this number on change nothing that the root covers: no visible stay, no

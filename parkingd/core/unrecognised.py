@@ -37,14 +37,10 @@ from parkingd.core.records import (
     RequestEffect,
     Stay,
     effect_dot,
+    stay_cause,
     time_of,
 )
-from parkingd.core.stays import (
-    VERB_EXIT,
-    Stays,
-    stay_cause,
-    stay_since_ms,
-)
+from parkingd.core.stays import VERB_EXIT, Stays, stay_since_ms
 from parkingd.core.unmatched import (
     explaining_request,
     is_explained,

@@ -17,6 +17,7 @@ from hypothesis import strategies as st
 from parkingd.core.causal import CausalContext
 from parkingd.core.events import Correction, Enter, Event, Exit, Removal
 from parkingd.core.ids import Dot, ReplicaId, dot_cause
+from parkingd.core.mark_collection import hidden_by
 from parkingd.core.records import ORIGIN, PLATE, SEQ
 from parkingd.core.state import LotState
 from parkingd.core.stays import SUM_MODULUS, stay_hash
@@ -222,7 +223,9 @@ def test_collection_at_any_point_changes_no_view(script: list[Act], skew: list[i
     for site in world.sites:
         stays = site.state.stays
         marks = [mark for plate in stays.plates() for mark in stays.marks_of(plate)]
-        assert all(map(stays.hidden_by, marks)), "all have seen all: nothing is waited for"
+        assert all(hidden_by(stays, mark) for mark in marks), (
+            "all have seen all: nothing is waited for"
+        )
         assert site.state.stays.stay_count <= sum(
             1 for event in world.events if made(event) is not None
         )

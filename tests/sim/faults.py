@@ -16,9 +16,9 @@ from parkingd.core.causal import CausalContext
 from parkingd.core.events import Event
 from parkingd.core.gates import Barrier
 from parkingd.core.hybrid import HybridClock
-from parkingd.core.records import MATCHED, ORIGIN, PLATE, SEQ, TIME
+from parkingd.core.records import MATCHED, ORIGIN, PLATE, SEQ, TIME, stay_cause
 from parkingd.core.state import LotState
-from parkingd.core.stays import Stays, stay_cause
+from parkingd.core.stays import Stays
 from parkingd.protocol.admission.entering import Entering
 from parkingd.protocol.admission.local import LocalAdmission
 from parkingd.protocol.base.journal import Journal

@@ -27,6 +27,7 @@ from parkingd.core.events import (
 )
 from parkingd.core.ids import HYBRID_MAX, Dot, HybridTime, ReplicaId
 from parkingd.core.lot import lot_id
+from parkingd.core.mark_collection import hidden_by, oldest_marks
 from parkingd.core.records import (
     CAUSE,
     CAUSES,
@@ -38,9 +39,10 @@ from parkingd.core.records import (
     Record,
     RequestEffect,
     is_of_removal,
+    stay_cause,
 )
 from parkingd.core.state import Applied, LotState
-from parkingd.core.stays import stay_cause, stay_since_ms
+from parkingd.core.stays import stay_since_ms
 from parkingd.protocol.limits import CAUSES_MAX, COVERS_MAX
 
 STEP_MS = 10_000
@@ -168,9 +170,9 @@ class Site:
         """Drop every mark that hides nothing and that every disk heard of holds."""
         state = self.state
         held = state.roster.settled(state.context.vector, state.small.released)
-        marks = state.stays.oldest_marks(HYBRID_MAX, 1_000)
+        marks = oldest_marks(state.stays, HYBRID_MAX, 1_000)
         gone = [
-            m for m in marks if m[SEQ] <= held.get(m[ORIGIN], 0) and not state.stays.hidden_by(m)
+            m for m in marks if m[SEQ] <= held.get(m[ORIGIN], 0) and not hidden_by(state.stays, m)
         ]
         for mark in gone:
             state.stays.drop(mark[PLATE], (mark[ORIGIN], mark[SEQ]))

@@ -8,6 +8,7 @@ goes wrong, so each is written down here.
 from __future__ import annotations
 
 from parkingd.core.events import Removal
+from parkingd.core.mark_collection import hidden_by
 from parkingd.core.records import Record
 from parkingd.core.roster import Roster
 from parkingd.core.stays import FORGOTTEN_MAX, VERB_EXIT, Stays
@@ -66,7 +67,7 @@ def test_a_mark_that_hides_a_stay_is_kept_until_that_stay_is_closed() -> None:
     c.take(one)
     assert a.hear(b, c).collect() == 0
     (mark,) = a.state.stays.marks_of("P")
-    assert a.state.stays.hidden_by(mark) == {"P": [dot(zero)]}
+    assert hidden_by(a.state.stays, mark) == {"P": [dot(zero)]}
     removal = a.mint(Removal("P", None, (dot(zero),)))
     assert a.collect() == 1
     assert kept(a) == []
@@ -82,7 +83,7 @@ def test_a_mark_also_hides_a_stay_of_a_closed_cause_on_another_plate() -> None:
     b.exit("P")
     a.take(*b.log.values())
     (mark,) = a.state.stays.marks_of("P")
-    assert a.state.stays.hidden_by(mark) == {"Q": [dot(corrected)]}
+    assert hidden_by(a.state.stays, mark) == {"Q": [dot(corrected)]}
 
 
 def test_an_exit_that_covers_a_mark_replaces_it_and_the_earlier_one_is_no_hindrance() -> None:

@@ -50,7 +50,7 @@ def traces(box: Box, plate: str = "KA314") -> list[str]:
     places = {
         "records": repr(state.records()),
         "requests": repr(state.stays.requests),
-        "order": repr(state.stays._mark_order),
+        "order": repr(state.stays.mark_order),
         "rest": repr((state.stays.anomalies, state.stays.conflicts, state.stays._spellings)),
         "log": repr([packed for *_, packed in log.entries()]),
         "disk: records": repr(image.records),

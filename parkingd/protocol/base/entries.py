@@ -19,8 +19,8 @@ from parkingd.core.events import (
 )
 from parkingd.core.ids import HYBRID_MAX, Dot, HybridTime
 from parkingd.core.plates import UNREAD_WORDS, normalise_plate
-from parkingd.core.records import CAUSE, Stay, dot_of, is_of_removal, time_of
-from parkingd.core.stays import Stays, shared_extra, stay_cause, stay_since_ms
+from parkingd.core.records import CAUSE, Stay, dot_of, is_of_removal, stay_cause, time_of
+from parkingd.core.stays import Stays, shared_extra, stay_since_ms
 from parkingd.protocol.base.known_plates import other_keys
 from parkingd.protocol.base.replica import Replica
 from parkingd.protocol.limits import CAUSES_MAX, COVERS_MAX, GATES_MAX

@@ -20,6 +20,7 @@ from typing import Final, cast
 from parkingd.core.agreed import AGREED, EMPTY, Head, head_of
 from parkingd.core.causal import CausalContext
 from parkingd.core.erased import ALL_PLATES, erased_event, erased_key
+from parkingd.core.erasure import erase_requests
 from parkingd.core.events import Body, Correction, Enter, Event, Setting, Unknown
 from parkingd.core.hybrid import from_ms, latest_of, physical_ms
 from parkingd.core.ids import DOT_ORIGIN, DOT_SEQ, Dot, HybridTime, ReplicaId, Vector
@@ -173,7 +174,7 @@ class Replica:
         requests = (request for request, _ in stored.requests)
         state.stays.requests.update(zip(requests, effects, strict=True))
         # A node whose clock was behind has erased only what was older than its own time.
-        state.stays.erase_requests(state.stays.erased)
+        erase_requests(state.stays, state.stays.erased)
         rows = unpack_rows_untrusted([packed for _, packed in stored.pending])
         self.pending.update(zip((number for number, _ in stored.pending), rows, strict=True))
         self.own_seq = self.durable_seq = state.context.highest(self.id)

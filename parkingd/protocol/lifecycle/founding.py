@@ -17,9 +17,9 @@ from parkingd.core.hybrid import from_ms, physical_ms
 from parkingd.core.ids import Now
 from parkingd.core.lot import lot_id
 from parkingd.core.meeting_notes import CONFIGURED_REASON, FOUNDING_VALUES
-from parkingd.core.records import EXTRA, EXTRA_RAW, GATE, PLATE, Stay, dot_of
+from parkingd.core.records import EXTRA, EXTRA_RAW, GATE, PLATE, Stay, dot_of, stay_cause
 from parkingd.core.registers import THRESHOLD_KEYS
-from parkingd.core.stays import stay_cause, stay_since_ms
+from parkingd.core.stays import stay_since_ms
 from parkingd.protocol.base.node_context import NodeContext
 from parkingd.protocol.effects import Level, Stop
 from parkingd.protocol.facts import DiscoveryReady

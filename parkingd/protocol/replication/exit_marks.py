@@ -24,6 +24,7 @@ from parkingd.core.events import Removal
 from parkingd.core.hybrid import from_ms, latest_of, physical_ms
 from parkingd.core.ids import HYBRID_MAX, SEQ_MAX, Dot, Now, ReplicaId
 from parkingd.core.lot import founded_ms
+from parkingd.core.mark_collection import hidden_by, marks_made, oldest_marks
 from parkingd.core.records import ORIGIN, PLATE, SEQ, Mark, is_of_removal, marked_at, thinned
 from parkingd.protocol.base.node_context import NodeContext
 from parkingd.protocol.limits import REQUEST_MEMORY_MS
@@ -53,7 +54,7 @@ def exits_known_since_ms(shared: NodeContext, now: Now) -> int:
     of this lot has gone yet."""
     lot, stays = shared.lot, shared.replica.state.stays
     if stays.mark_count > MARKS_MAX - SLICE_MAX:
-        return physical_ms(max(marked_at(mark) for mark in stays.oldest_marks(HYBRID_MAX, 1)))
+        return physical_ms(max(marked_at(mark) for mark in oldest_marks(stays, HYBRID_MAX, 1)))
     before_ms = shared.clock.confirmed_ms(now) - MARKS_MS
     return before_ms if lot is not None and founded_ms(lot) < before_ms else 0
 
@@ -79,10 +80,10 @@ class ExitMarks:
         excess = state.stays.mark_count - MARKS_MAX
         before_ms = ageing_ms - MARKS_MS
         if excess > 0:
-            marks = state.stays.oldest_marks(HYBRID_MAX, min(excess, SLICE_MAX))
+            marks = oldest_marks(state.stays, HYBRID_MAX, min(excess, SLICE_MAX))
         else:
             before, latest = from_ms(max(0, before_ms)), latest_of(shared.clock.believed_ms(now))
-            marks = state.stays.oldest_marks(before, SLICE_MAX, latest)
+            marks = oldest_marks(state.stays, before, SLICE_MAX, latest)
         if not marks:
             return 0
         held = state.roster.settled(state.context.vector, state.small.released)
@@ -97,7 +98,7 @@ class ExitMarks:
     def _hides_nothing(self, mark: Mark, before_ms: int, now: Now) -> bool:
         """Whether the mark hides no entry any more. Closes what it hides, if it is this node's
         turn."""
-        hidden = self._shared.replica.state.stays.hidden_by(mark)
+        hidden = hidden_by(self._shared.replica.state.stays, mark)
         return not hidden or self._close(hidden, before_ms - physical_ms(marked_at(mark)), now)
 
     def _thin(self, before_ms: int, now: Now) -> None:
@@ -111,7 +112,7 @@ class ExitMarks:
             after = self._thinned.get(origin, 0)
             is_gone = origin in state.small.released
             upto = state.context.upto(origin) if is_gone else held.get(origin, 0)
-            for mark in state.stays.marks_made(origin, after, upto, left):
+            for mark in marks_made(state.stays, origin, after, upto, left):
                 left -= 1
                 overdue_ms = before_ms - physical_ms(marked_at(mark))
                 if overdue_ms < 0 or not self._is_thin(mark, overdue_ms, now):
@@ -121,7 +122,7 @@ class ExitMarks:
     def _is_due(self, origin: ReplicaId, before_ms: int) -> bool:
         """Whether the first thick mark of this origin is old enough. The others are later."""
         after = self._thinned.get(origin, 0)
-        first = self._shared.replica.state.stays.marks_made(origin, after, SEQ_MAX, 1)
+        first = marks_made(self._shared.replica.state.stays, origin, after, SEQ_MAX, 1)
         return bool(first) and physical_ms(marked_at(first[0])) <= before_ms
 
     def _is_thin(self, mark: Mark, overdue_ms: int, now: Now) -> bool:
@@ -130,10 +131,10 @@ class ExitMarks:
         if is_of_removal(mark) or mark == thin:
             return True
         stays = self._shared.replica.state.stays
-        by_time = stays.hidden_by(thin)
+        by_time = hidden_by(stays, thin)
         hidden = {
             plate: rest
-            for plate, dots in stays.hidden_by(mark).items()
+            for plate, dots in hidden_by(stays, mark).items()
             if (rest := [dot for dot in dots if dot not in by_time.get(plate, ())])
         }
         if hidden and not self._close(hidden, overdue_ms, now):

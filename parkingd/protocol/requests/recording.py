@@ -40,6 +40,7 @@ from parkingd.core.records import (
     RequestEffect,
     Stay,
     dot_of,
+    stay_cause,
     time_of,
 )
 from parkingd.core.stays import (
@@ -51,7 +52,6 @@ from parkingd.core.stays import (
     VERB_REMOVE,
     VERB_TRACK,
     Stays,
-    stay_cause,
     stay_since_ms,
 )
 from parkingd.core.unmatched import find_unmatched, may_have_been, settling_request

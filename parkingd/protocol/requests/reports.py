@@ -25,6 +25,7 @@ from parkingd.core.events import (
 from parkingd.core.groups import shown_setting
 from parkingd.core.hybrid import COUNTER_BITS, from_ms, physical_ms
 from parkingd.core.ids import Now, ReplicaId, replica_hex
+from parkingd.core.mark_collection import oldest_marks
 from parkingd.core.plates import UNREADABLE, bare, may_be_one, normalise_plate
 from parkingd.core.records import EXTRA_RAW, ORIGIN, PLATE
 from parkingd.core.registers import HELD_KEYS, OPEN, Thresholds
@@ -398,7 +399,7 @@ class Reports:
         shared = self._shared
         state = shared.replica.state
         overdue_ms = shared.clock.ageing_ms(now) - MARKS_MS - OVERDUE_MS
-        if overdue_ms <= 0 or not state.stays.oldest_marks(from_ms(overdue_ms), 1):
+        if overdue_ms <= 0 or not oldest_marks(state.stays, from_ms(overdue_ms), 1):
             return
         roster = state.roster.members(state.context.vector, state.small.released)
         live = {shared.replica_id, *(m.replica for m in shared.members.alive())}
