@@ -21,6 +21,7 @@ from parkingd.core.ids import Now
 from parkingd.core.registers import SHARE
 from parkingd.protocol.base.members import ALIVE, DEAD, LEFT, Member
 from parkingd.protocol.base.node_context import NodeContext
+from parkingd.protocol.base.saved_values import META_KEPT_SPACES
 
 ASK_MS: Final = 500
 """How often a member that is heard again is asked for an exchange. Its share is kept until this
@@ -41,7 +42,7 @@ class KeptSpaces:
         self._shared = shared
         self._exchange = exchange
         self._unconfirmed = unconfirmed
-        self._kept = _unpack(shared.replica.kept_spaces)
+        self._kept = _unpack(shared.replica.saved_values[META_KEPT_SPACES])
         self._shares: dict[str, int] = {}
         """By member that is heard: what would be kept if it fell silent now."""
         self._heard_again_ms: dict[str, int] = {}
@@ -178,7 +179,7 @@ class KeptSpaces:
             self._save()
 
     def _save(self) -> None:
-        self._shared.replica.kept_spaces = json.dumps(self._kept).encode()
+        self._shared.replica.saved_values[META_KEPT_SPACES] = json.dumps(self._kept).encode()
 
 
 def _unpack(packed: bytes) -> dict[str, int]:

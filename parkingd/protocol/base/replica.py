@@ -35,19 +35,17 @@ from parkingd.errors import WireError
 from parkingd.protocol.base.event_log import EventLog
 from parkingd.protocol.base.log_erasing import LogErasing
 from parkingd.protocol.base.saved_values import (
-    META_ADDRESS_BOOK,
+    BATCH_STARTING_KEYS,
     META_AGREED,
     META_CONTEXT,
-    META_DATING,
     META_EARLY,
     META_FLOORS,
     META_HYBRID,
     META_JOIN_KNOWN,
-    META_KEPT_SPACES,
     META_LATE_EXITS,
     META_LOT,
     META_SMALL,
-    META_TRUSTED_TIME,
+    OPAQUE_KEYS,
     PackedLot,
     load_meta,
     pack_early,
@@ -117,17 +115,9 @@ class Replica:
         self.lot = stored.meta.get(META_LOT)
         """The lot to which this replica belongs: founded here, or met and joined."""
         self._lot_saved = self.lot
-        self.address_book = self._address_book_saved = stored.meta.get(META_ADDRESS_BOOK, b"")
-        """Where members were last met, packed by `membership.address_book`."""
-        self.kept_spaces = self._kept_spaces_saved = stored.meta.get(META_KEPT_SPACES, b"")
-        """The spaces kept for members that cannot be heard, packed by `admission.kept_spaces`."""
-        self.late_exits = self._late_exits_saved = stored.meta.get(META_LATE_EXITS, b"")
-        """Exits that wait for a majority, packed by `agreement.late_exits`."""
-        self.dating = self._dating_saved = stored.meta.get(META_DATING, b"")
-        """Under which wall time events were recorded, packed by `base.dating`. It is saved together
-        with such events."""
-        self.trusted_time = self._trusted_time_saved = stored.meta.get(META_TRUSTED_TIME, b"")
-        """How late it is at least, packed by `base.trusted_time`."""
+        self.saved_values = {key: stored.meta.get(key, b"") for key in OPAQUE_KEYS}
+        """Values that other modules pack and unpack. A change goes to disk with the next batch."""
+        self._values_in_last_batch = dict(self.saved_values)
         self.told: dict[Dot, int] = {}
         """Event that was recorded as of now -> the wall milliseconds that it is meant to have, and
         that lay in the future here."""
@@ -503,8 +493,7 @@ class Replica:
         """Token of the batch that covers everything applied so far, taken or not."""
         unsaved = self.state.stays.unsaved
         waiting = self._runs or unsaved.records or unsaved.dropped or self.state.small.changed
-        is_late = self.late_exits != self._late_exits_saved
-        return self._token + 1 if waiting or is_late else self._token
+        return self._token + 1 if waiting or self._is_unsaved(META_LATE_EXITS) else self._token
 
     @property
     def is_founding_durable(self) -> bool:
@@ -597,10 +586,14 @@ class Replica:
             or self._is_renewed
             or self._has_joined
             or self.is_join_known != self._join_known_saved
-            or self.address_book != self._address_book_saved
-            or self.kept_spaces != self._kept_spaces_saved
-            or self.late_exits != self._late_exits_saved
+            or (
+                self.saved_values != self._values_in_last_batch
+                and any(map(self._is_unsaved, BATCH_STARTING_KEYS))
+            )
         )
+
+    def _is_unsaved(self, key: str) -> bool:
+        return self.saved_values[key] != self._values_in_last_batch[key]
 
     def take_batch(
         self,
@@ -663,21 +656,9 @@ class Replica:
         if self.is_join_known and not self._join_known_saved:
             self._join_known_saved = True
             meta.append((META_JOIN_KNOWN, pack_id(self.id)))
-        if self.address_book != self._address_book_saved:
-            self._address_book_saved = self.address_book
-            meta.append((META_ADDRESS_BOOK, self.address_book))
-        if self.kept_spaces != self._kept_spaces_saved:
-            self._kept_spaces_saved = self.kept_spaces
-            meta.append((META_KEPT_SPACES, self.kept_spaces))
-        if self.late_exits != self._late_exits_saved:
-            self._late_exits_saved = self.late_exits
-            meta.append((META_LATE_EXITS, self.late_exits))
-        if self.dating != self._dating_saved:
-            self._dating_saved = self.dating
-            meta.append((META_DATING, self.dating))
-        if self.trusted_time != self._trusted_time_saved:
-            self._trusted_time_saved = self.trusted_time
-            meta.append((META_TRUSTED_TIME, self.trusted_time))
+        if self.saved_values != self._values_in_last_batch:
+            meta += [(key, self.saved_values[key]) for key in filter(self._is_unsaved, OPAQUE_KEYS)]
+            self._values_in_last_batch = dict(self.saved_values)
         if self._head != self._head_saved:
             self._head_saved = self._head
             meta.append((META_AGREED, str(self._head).encode()))

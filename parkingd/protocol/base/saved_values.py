@@ -44,6 +44,11 @@ META_DATING = "dating"
 META_JOIN_KNOWN = "join_known"
 """The replica id whose join a member is known to hold."""
 
+BATCH_STARTING_KEYS = (META_ADDRESS_BOOK, META_KEPT_SPACES, META_LATE_EXITS)
+OPAQUE_KEYS = (*BATCH_STARTING_KEYS, META_DATING, META_TRUSTED_TIME)
+"""The keys of `Replica.saved_values`. A change of one of `BATCH_STARTING_KEYS` causes a commit; the
+other values are saved with the next commit that happens anyway."""
+
 
 def load_meta(meta: dict[str, bytes], state: LotState, log: EventLog) -> None:
     """Put into an empty state and log what the disk has of them.

@@ -17,6 +17,7 @@ from typing import Final
 
 from parkingd.core.lot import founded_ms
 from parkingd.protocol.base.replica import Replica
+from parkingd.protocol.base.saved_values import META_TRUSTED_TIME
 from parkingd.protocol.settings import DAY_MS
 
 LEAP_MS_MAX: Final = 7 * DAY_MS
@@ -44,8 +45,8 @@ class TrustedTime:
         self._trusted_ms, self._doubted_ms = 0, 0
         self._probation_ms = 0 if recorded_ms else DOUBT_MS
         """How much of the probation is left."""
-        if len(replica.trusted_time) == _SAVED.size:
-            saved = _SAVED.unpack(replica.trusted_time)
+        if len(replica.saved_values[META_TRUSTED_TIME]) == _SAVED.size:
+            saved = _SAVED.unpack(replica.saved_values[META_TRUSTED_TIME])
             self._trusted_ms, self._doubted_ms, self._probation_ms = saved
         self._looked_ms: int | None = None
         self._trusted_ms = self._trusted_ms or recorded_ms
@@ -80,4 +81,4 @@ class TrustedTime:
 
     def _save(self) -> None:
         saved = self._trusted_ms, self._doubted_ms, self._probation_ms
-        self._replica.trusted_time = _SAVED.pack(*saved)
+        self._replica.saved_values[META_TRUSTED_TIME] = _SAVED.pack(*saved)

@@ -19,6 +19,7 @@ from typing import Final
 from parkingd.core.ids import ReplicaId
 from parkingd.protocol.base.members import ALIVE, LEFT, Member
 from parkingd.protocol.base.node_context import NodeContext
+from parkingd.protocol.base.saved_values import META_ADDRESS_BOOK
 from parkingd.protocol.facts import Candidate
 from parkingd.protocol.limits import HELLO_PEERS_MAX
 from parkingd.protocol.wire.messages import Address, Whereabouts
@@ -35,7 +36,7 @@ class AddressBook:
 
     def __init__(self, shared: NodeContext) -> None:
         self._shared = shared
-        self._entries = _unpack(shared.replica.address_book)
+        self._entries = _unpack(shared.replica.saved_values[META_ADDRESS_BOOK])
         self._released: frozenset[ReplicaId] = frozenset()
         """The replicas that were not waited for at the last `tick`."""
 
@@ -115,7 +116,7 @@ class AddressBook:
 
     def _save(self) -> None:
         entries = {n: (e.replica, e.host, e.port, e.incarnation) for n, e in self._entries.items()}
-        self._shared.replica.address_book = json.dumps(entries).encode()
+        self._shared.replica.saved_values[META_ADDRESS_BOOK] = json.dumps(entries).encode()
 
 
 def _unpack(packed: bytes) -> dict[str, Whereabouts]:

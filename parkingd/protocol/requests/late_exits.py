@@ -27,7 +27,7 @@ from parkingd.protocol.api.commands import RecordExit
 from parkingd.protocol.api.outcomes import Exit, Failure
 from parkingd.protocol.base.known_plates import key_of
 from parkingd.protocol.base.node_context import NodeContext
-from parkingd.protocol.base.saved_values import framed, unframed
+from parkingd.protocol.base.saved_values import META_ADDRESS_BOOK, META_LATE_EXITS, framed, unframed
 from parkingd.protocol.limits import GATES_MAX
 from parkingd.protocol.requests.recording import Recording
 from parkingd.protocol.wire.codec import pack_event, unpack_event_untrusted
@@ -55,7 +55,7 @@ class LateExits:
         self._kept: dict[bytes, bytes] = {}
         """Request id -> the exit, packed as an event. Unless the client told the time, ``since``
         has the monotonic milliseconds, and ``causes`` the run of the machine."""
-        for packed in unframed(shared.replica.late_exits):
+        for packed in unframed(shared.replica.saved_values[META_LATE_EXITS]):
             body = unpack_event_untrusted(AGREED, 1, packed).body
             assert isinstance(body, ExitEvent)
             self._kept[body.request or b""] = packed
@@ -98,7 +98,7 @@ class LateExits:
             return
         if self._possible_ms is None:
             self._possible_ms = now.mono_ms
-        is_unsure = shared.replica.address_book and not shared.clock.was_agreed
+        is_unsure = shared.replica.saved_values[META_ADDRESS_BOOK] and not shared.clock.was_agreed
         if is_unsure and now.mono_ms - self._possible_ms < CLOCK_WAIT_MS:
             return
         for request, packed in self._kept.items():
@@ -137,4 +137,4 @@ class LateExits:
         return min(kept_ms, now_ms)
 
     def _save(self) -> None:
-        self._shared.replica.late_exits = framed(self._kept.values())
+        self._shared.replica.saved_values[META_LATE_EXITS] = framed(self._kept.values())
