@@ -49,7 +49,8 @@ _replica_hex: Final = lru_cache(maxsize=256)(replica_hex)
 
 def dot_document(dot: tuple[int, int]) -> list[str | int]:
     """``[replica as 16 hex digits, seq]``."""
-    return [_replica_hex(dot[0]), dot[1]]
+    replica, seq = dot
+    return [_replica_hex(replica), seq]
 
 
 def fence_document(fence: tuple[int, int, str]) -> list[str | int]:
