@@ -37,7 +37,12 @@ from parkingd.adapters.control.control_wire import (
     encode_request,
     new_packer,
 )
-from parkingd.adapters.documents.document_values import Document, envelope, page_items
+from parkingd.adapters.documents.document_values import (
+    SPARSE_COLUMNS,
+    Document,
+    envelope,
+    page_items,
+)
 from parkingd.adapters.rundir import SOCKET_SUFFIX, lock_holder, lock_path
 from parkingd.errors import UsageError, WireError
 
@@ -241,7 +246,8 @@ def items_of(page: Reply) -> list[Document]:
 def document_of(page: Reply, items: list[Document]) -> Document:
     """The whole answer, from its last page and the items of all its pages."""
     body = dict(page.body)
-    body.pop("texts", None)
+    for column in SPARSE_COLUMNS:
+        body.pop(column, None)
     if body.pop("rows", None) is not None:
         body["items"] = items
     return envelope(page.kind, page.node, page.at_ms, body)

@@ -15,6 +15,7 @@ from pathlib import Path
 from types import NoneType, UnionType
 from typing import Any, Final, Union, get_args, get_origin
 
+from parkingd.adapters.documents.document_values import SPARSE_COLUMNS
 from parkingd.adapters.documents.documents import form_or_type, json_fields
 from parkingd.core.gates import FencingToken
 from parkingd.protocol.api import outcomes
@@ -54,9 +55,7 @@ _DECLARATIONS: Final = {
     "Status.warnings": "warnings: tuple[str, ...] = ()",
     "UnmatchedList.rows": "items: tuple[UnmatchedExit, ...]",
     "Vehicle.rows": "items: tuple[Stay, ...]",
-    "Vehicle.texts": "",
     "VehicleList.rows": "items: tuple[Stay, ...]",
-    "VehicleList.texts": "",
 }
 
 _TRUE_IF: Final = {
@@ -100,6 +99,8 @@ class _Module:
         lines: dict[str, str] = {}
         nested: dict[str, list[str]] = {}
         for field, hint, key in json_fields(record):
+            if key.name in SPARSE_COLUMNS:  # It becomes a field of the items.
+                continue
             outer, _, inner = key.name.rpartition(".")
             place = outer or inner
             if (declared := _DECLARATIONS.get(f"{name}.{place}")) is not None:
@@ -115,7 +116,7 @@ class _Module:
                 line = f"{outer}: {inner_name}"
             lines[place] = line
         summary = " ".join(inspect.cleandoc(record.__doc__ or "").partition("\n\n")[0].split())
-        self._add(name, summary, list(filter(None, lines.values())), is_answer=is_answer)
+        self._add(name, summary, list(lines.values()), is_answer=is_answer)
         return name
 
     def _add(self, name: str, summary: str, lines: list[str], *, is_answer: bool = False) -> None:

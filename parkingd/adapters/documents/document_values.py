@@ -26,6 +26,9 @@ Document: TypeAlias = dict[str, Any]
 Rows: TypeAlias = Sequence[Sequence[Any]]
 """The rows of one page; all have the same columns."""
 
+SPARSE_COLUMNS: Final = {"texts": "text"}
+"""Keys of a page that hold pairs of row index and value, and the field that the item gets."""
+
 WALL_MS_MAX: Final = 253_402_300_799_999
 """The end of the year 9999; later times have no RFC 3339 form."""
 
@@ -161,11 +164,12 @@ _ITEMS_OF_ROWS: Final[Mapping[str, Callable[[Rows], list[Document]]]] = {
 
 
 def page_items(kind: str, body: Mapping[str, Any]) -> list[Document]:
-    """The items for the ``rows`` and ``texts`` of a reply; none for a reply without rows."""
+    """The items for the rows and sparse columns of a reply; none for a reply without rows."""
     convert = _ITEMS_OF_ROWS.get(kind)
     items = convert(body.get("rows", ())) if convert else []
-    for row, text in body.get("texts", ()):
-        items[row]["text"] = text
+    for column, field in SPARSE_COLUMNS.items():
+        for row, value in body.get(column, ()):
+            items[row][field] = value
     return items
 
 

@@ -17,6 +17,7 @@ from types import UnionType
 from typing import Annotated, Any, Final, TypeAlias, Union, get_args, get_origin, get_type_hints
 
 from parkingd.adapters.documents.document_values import (
+    SPARSE_COLUMNS,
     Document,
     dot_document,
     fence_document,
@@ -123,5 +124,6 @@ def _record_writer(record: Any) -> _Writer:
 def _with_items(kind: str, body: Document) -> Document:
     """The body with ``items`` in the place of its rows."""
     body = body | {"rows": page_items(kind, body)}
-    body.pop("texts", None)
-    return {"items" if key == "rows" else key: value for key, value in body.items()}
+    return {
+        "items" if key == "rows" else key: body[key] for key in body if key not in SPARSE_COLUMNS
+    }
