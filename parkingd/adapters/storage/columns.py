@@ -1,4 +1,4 @@
-"""Values as the columns of the database hold them: replica ids, and the events of a run."""
+"""The encoding of replica ids and of runs of events in database columns."""
 
 from __future__ import annotations
 

@@ -1,15 +1,15 @@
-"""How many cars came and went in each quarter of an hour: counted from the lines of the journal,
-kept for a year longer, and without plates.
+"""Entries and exits for each quarter of an hour. The counts are aggregated from the journal,
+contain no plates, and are kept a year longer than its lines.
 
-Every line is counted once, soon after it was written and always before it is forgotten. The number
-of the last line that was counted is written in the same transaction. So what is counted and what is
-not never overlap, and no reader has to put the two together: before the counts are read, the last
-lines are counted too. A line that gets another time moves from one quarter to another.
+Every line is counted once, soon after it is written and always before it expires. The number of the
+last counted line is written in the same transaction, so counted and uncounted lines never overlap.
+The remaining lines are counted before every read. A line whose time is corrected moves from one
+quarter to another.
 
 The hours and days of all time zones are made of such quarters, also on the days when clocks change.
 
-SQLite counts, and hands no line over: Python's interpreter lock would be given away for each of
-them (see `statements`).
+The aggregation runs in SQL, because fetching each line would release and reacquire the GIL (see
+`statements`).
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ LINES_COUNTED_MAX: Final = 5_000
 """Lines counted in one commit: 20 ms. Further lines are counted in later commits."""
 
 READ_MS_MAX: Final = 7 * 24 * 3_600 * 1_000
-"""So much time is in one answer: some 100 KiB for ten busy gates."""
+"""The longest period in one reply: about 100 KiB for ten busy gates."""
 
 META_COUNTED: Final = "journal_counted"
 """A key in ``meta``: see `_Progress`."""
@@ -41,31 +41,31 @@ COUNTS_SCHEMA: Final = (
     "CREATE TABLE IF NOT EXISTS lot_count (quarter INTEGER PRIMARY KEY, more INTEGER NOT NULL,"
     " rise INTEGER NOT NULL)",
 )
-"""Version 0.1.0 does not know these tables, and leaves them alone. So they are made where they are
-missing, and the number of the format stays."""
+"""Version 0.1.0 does not know these tables, and leaves them alone. They are therefore created if
+they are missing, without a new format number."""
 
-_Bound: TypeAlias = tuple[int, ...]
+_Parameters: TypeAlias = tuple[int, ...]
 
 
-def _words(types: tuple[str, ...]) -> str:
+def _sql_strings(types: tuple[str, ...]) -> str:
     return ", ".join(f"'{each}'" for each in types)
 
 
-_MORE: Final = f"""ifnull(CASE
+_OCCUPANCY_CHANGE: Final = f"""ifnull(CASE
     WHEN instr(detail, '"more":') THEN json_extract(detail, '$.more')
-    WHEN type IN ({_words(ENTRIES)}) THEN 1
+    WHEN type IN ({_sql_strings(ENTRIES)}) THEN 1
     WHEN type = 'exited' THEN -1
     WHEN type = 'removed' THEN -json_extract(detail, '$.closed') END, 0)"""
-"""What `car_events.cars_more` says of a line."""
+"""`car_events.cars_more` in SQL: the change in occupancy that a line causes."""
 
 _GATES: Final = f"""
 INSERT INTO gate_count
-SELECT at_ms / {QUARTER_MS}, ifnull(gate, 0), {{sign}} * sum(type IN ({_words(ENTRIES)})),
-    {{sign}} * sum(type IN ({_words(EXITS)})), {{sign}} * sum(type = '{DENIED}'),
+SELECT at_ms / {QUARTER_MS}, ifnull(gate, 0), {{sign}} * sum(type IN ({_sql_strings(ENTRIES)})),
+    {{sign}} * sum(type IN ({_sql_strings(EXITS)})), {{sign}} * sum(type = '{DENIED}'),
     {{sign}} * count(stay_s), {{sign}} * ifnull(sum(stay_s), 0)
 FROM (SELECT at_ms, gate, type,
         CASE type WHEN 'exited' THEN json_extract(detail, '$.stay_s') END AS stay_s
-    FROM journal WHERE {{lines}} AND type IN ({_words((*ENTRIES, *EXITS, DENIED))}))
+    FROM journal WHERE {{lines}} AND type IN ({_sql_strings((*ENTRIES, *EXITS, DENIED))}))
 WHERE true GROUP BY 1, 2
 ON CONFLICT (quarter, gate) DO UPDATE SET entries = entries + excluded.entries,
     exits = exits + excluded.exits, denied = denied + excluded.denied,
@@ -75,15 +75,15 @@ _LOT: Final = f"""
 INSERT INTO lot_count
 SELECT quarter, {{sign}} * sum(more), max(0, max(level))
 FROM (SELECT quarter, more, sum(more) OVER (PARTITION BY quarter ORDER BY at_ms, seq) AS level
-    FROM (SELECT at_ms / {QUARTER_MS} AS quarter, at_ms, seq, {_MORE} AS more
+    FROM (SELECT at_ms / {QUARTER_MS} AS quarter, at_ms, seq, {_OCCUPANCY_CHANGE} AS more
         FROM journal WHERE {{lines}})
     WHERE more != 0)
 WHERE true GROUP BY quarter
 ON CONFLICT (quarter) DO UPDATE SET rise = {{rise}}, more = more + excluded.more"""
 
-_LATER: Final = "max(rise, more + excluded.rise)"
-"""These lines are later than those that were counted before."""
-_LESS: Final = "max(0, more + excluded.more, rise - excluded.rise)"
+_RISE_ON_ADD: Final = "max(rise, more + excluded.rise)"
+"""The new peak rise when lines are added after those already counted."""
+_RISE_ON_SUBTRACT: Final = "max(0, more + excluded.more, rise - excluded.rise)"
 
 
 _SPAN: Final = """
@@ -105,23 +105,23 @@ _READ: Final = tuple(
 
 
 class _Progress(NamedTuple):
-    """What has been counted."""
+    """How far the journal has been counted."""
 
     seq: int = 0
     """The number of the last line."""
     since_ms: int | None = None
-    """Since when the node has counted; None: since the first line, which is still in the journal
-    and may yet get another time."""
+    """The time from which the node has counted. None: from the first line, which is still in the
+    journal and whose time may still be corrected."""
 
 
 class Counts(NamedTuple):
-    """What was counted in some time; see `documents.quarters`."""
+    """The counts of one period; see `documents.quarters`."""
 
     known_ms: int | None
-    """Since when this node has counted; None: it has not begun. Lists and other nodes may have told
-    of earlier cars."""
+    """The time from which this node has counted; None if it has not begun. Imports and other nodes
+    may have reported earlier cars."""
     next_ms: int | None
-    """Counts from here on are in the next answer; None: this is all."""
+    """The start of the next page of counts; None on the last page."""
     gates: list[list[int]]
     lot: list[list[int]]
 
@@ -142,21 +142,21 @@ def count_lines(connection: sqlite3.Connection) -> bool:
     return bool(upto < last)
 
 
-def add_lines(connection: sqlite3.Connection, lines: str, bound: _Bound) -> None:
-    """Count the lines of this condition among those that were counted before. Raises
+def add_lines(connection: sqlite3.Connection, lines: str, parameters: _Parameters) -> None:
+    """Add to the counts the lines that match the SQL condition, up to the last counted line. Raises
     sqlite3.Error."""
-    _count(connection, f"{lines} AND seq <= ?", (*bound, counted_seq(connection)), 1)
+    _count(connection, f"{lines} AND seq <= ?", (*parameters, counted_seq(connection)), 1)
 
 
-def take_lines(connection: sqlite3.Connection, lines: str, bound: _Bound) -> None:
-    """The opposite of `add_lines`."""
-    _count(connection, f"{lines} AND seq <= ?", (*bound, counted_seq(connection)), -1)
+def take_lines(connection: sqlite3.Connection, lines: str, parameters: _Parameters) -> None:
+    """Subtract what `add_lines` adds."""
+    _count(connection, f"{lines} AND seq <= ?", (*parameters, counted_seq(connection)), -1)
 
 
-def _count(connection: sqlite3.Connection, lines: str, bound: _Bound, sign: int) -> None:
-    connection.execute(_GATES.format(lines=lines, sign=sign), bound)
-    rise = _LATER if sign > 0 else _LESS
-    connection.execute(_LOT.format(lines=lines, sign=sign, rise=rise), bound)
+def _count(connection: sqlite3.Connection, lines: str, parameters: _Parameters, sign: int) -> None:
+    connection.execute(_GATES.format(lines=lines, sign=sign), parameters)
+    rise = _RISE_ON_ADD if sign > 0 else _RISE_ON_SUBTRACT
+    connection.execute(_LOT.format(lines=lines, sign=sign, rise=rise), parameters)
 
 
 def counted_seq(connection: sqlite3.Connection) -> int:
@@ -170,7 +170,7 @@ def _progress(connection: sqlite3.Connection) -> _Progress:
 
 
 def _since_ms(connection: sqlite3.Connection) -> int | None:
-    """Since when the node has counted; None: it has not begun."""
+    """The time from which the node has counted; None if it has not begun."""
     since_ms = _progress(connection).since_ms
     if since_ms is not None:
         return since_ms
@@ -184,8 +184,8 @@ def _put_progress(connection: sqlite3.Connection, progress: _Progress) -> None:
 
 
 def forget_counts(connection: sqlite3.Connection, lines_before_ms: int) -> None:
-    """Forget the counts that are too old. ``lines_before_ms``: lines of the journal from before
-    this wall time are forgotten."""
+    """Delete expired counts. Journal lines from before the wall time ``lines_before_ms`` have
+    expired."""
     first = (lines_before_ms - KEPT_LONGER_MS) // QUARTER_MS
     for table in ("gate_count", "lot_count"):
         connection.execute(f"DELETE FROM {table} WHERE quarter < ?", (first,))
@@ -197,7 +197,7 @@ def forget_counts(connection: sqlite3.Connection, lines_before_ms: int) -> None:
 
 
 def read_counts(connection: sqlite3.Connection, since_ms: int) -> Counts:
-    """What was counted since this time, `READ_MS_MAX` at most. Raises sqlite3.Error."""
+    """The counts since this time, for at most `READ_MS_MAX`. Raises sqlite3.Error."""
     begins, newest = connection.execute(_SPAN, (since_ms // QUARTER_MS,)).fetchone()
     ends = (begins or 0) + READ_MS_MAX // QUARTER_MS
     gates, lot = (

@@ -1,10 +1,10 @@
 """The store of this run: on disk, or in memory where there is no data directory.
 
-A store reports from its writer thread. This module hands each report to the loop, as a fact.
+A store reports from its writer thread. This module passes each report to the event loop as a fact.
 
-A commit costs a node as much processor time as several entries, however small it is. What other
-nodes have recorded is on their disks, so nobody waits for this one: such batches gather here for
-some milliseconds and share a commit. The order of the batches stays.
+Even a small commit costs as much CPU time as several entries. Events from other nodes are already
+durable there, so no client waits for their local commit: such batches are delayed for some
+milliseconds and share a commit. The order of batches is preserved.
 """
 
 from __future__ import annotations
@@ -26,11 +26,11 @@ from parkingd.protocol.facts import Fact
 STORE_CLOSE_S: Final = 3.0
 
 PATIENCE_S: Final = 0.02
-"""The events of other nodes are on this disk so much later. Half: twice as many commits while cars
-come in elsewhere. Double: a program that watches this node hears of a car later, and more is lost
-when the disk of its node burns and the others lose power at the same moment."""
+"""The delay before events from other nodes are committed. With half, there are twice as many
+commits while cars enter elsewhere. With double, a watcher of this node learns of a car later, and
+more is lost if the origin loses its disk while the other nodes lose power."""
 
-_USUAL_META: Final = frozenset((META_CONTEXT, META_HYBRID, META_AGREED))
+_PER_EVENT_META: Final = frozenset((META_CONTEXT, META_HYBRID, META_AGREED))
 """The values that change with every event."""
 
 _log = logging.getLogger("parkingd")
@@ -50,27 +50,27 @@ class CurrentStore:
         self._data_dir = data_dir
         self._on_fact = on_fact
         self._store: SqliteStore | EphemeralStore
-        self._held: list[Persist] = []
-        """Batches that the store has not been given yet."""
+        self._delayed: list[Persist] = []
+        """Delayed batches that have not been passed to the store."""
         self._timer: asyncio.TimerHandle | None = None
-        """Gives them to the store."""
+        """Flushes the delayed batches."""
         self._own_seq = 0
-        """The own head after the last batch."""
+        """The seq of this node's last own event, as of the last batch."""
 
     @property
     def is_patient(self) -> bool:
-        """Whether batches wait here because nobody seemed to wait for them: see `flush`."""
-        return bool(self._held)
+        """Whether any batches are delayed: see `flush`."""
+        return bool(self._delayed)
 
     @property
     def store(self) -> SqliteStore | EphemeralStore:
-        """The store, which has been given everything that was submitted."""
+        """The store, after all submitted batches have been passed to it."""
         self.flush()
         return self._store
 
     @property
     def place(self) -> Path | str:
-        """Where the data is stored, as a text for people."""
+        """Where the data is stored, for display."""
         return self._data_dir.database if self._data_dir is not None else "memory"
 
     def open(self) -> StoredState:
@@ -87,26 +87,26 @@ class CurrentStore:
         return stored
 
     def submit(self, batch: Persist) -> None:
-        """Queue a batch; its commit comes as a fact."""
-        self._held.append(batch)
+        """Queue a batch. Its commit is reported as a fact."""
+        self._delayed.append(batch)
         is_own = batch.own_seq != self._own_seq
         self._own_seq = batch.own_seq
-        if is_own or not _is_of_others(batch):
+        if is_own or not _may_be_delayed(batch):
             self.flush()
         elif self._timer is None:
             self._timer = self._loop.call_later(PATIENCE_S, self.flush)
 
     def flush(self) -> None:
-        """Give the store what waits here."""
+        """Pass the delayed batches to the store."""
         if self._timer is not None:
             self._timer.cancel()
             self._timer = None
-        held, self._held = self._held, []
-        for batch in held:
+        delayed, self._delayed = self._delayed, []
+        for batch in delayed:
             self._store.submit(batch)
 
     def watch(self) -> None:
-        """Look whether the disk answers. A change is reported as a fact."""
+        """Check whether the disk responds. A change is reported as a fact."""
         self._store.watch()
 
     def close(self) -> bool:
@@ -119,7 +119,9 @@ class CurrentStore:
             self._loop.call_soon_threadsafe(self._on_fact, fact)
 
 
-def _is_of_others(batch: Persist) -> bool:
-    """Whether a batch without own events has nothing but what other nodes recorded about cars."""
+def _may_be_delayed(batch: Persist) -> bool:
+    """Whether a batch without own events contains only car events from other nodes."""
     is_special = batch.open_ended or batch.wipe or batch.journal_moved or batch.journal_erased
-    return bool(batch.runs) and not is_special and all(key in _USUAL_META for key, _ in batch.meta)
+    return (
+        bool(batch.runs) and not is_special and all(key in _PER_EVENT_META for key, _ in batch.meta)
+    )

@@ -19,11 +19,11 @@ the id of the file system, the inode, and the generation of the inode where the 
 ``incarnation`` finds one more case: a person copied an old database over the present one and left
 ``identity`` in place. The latest start in that database is older than the one in the file.
 
-The daemon cannot see that a whole disk was set back, as with a virtual machine that is rolled back.
+The daemon cannot see that a whole disk was rolled back, as with the snapshot of a virtual machine.
 So a restarted node asks its members whether they hold later events of its replica id (`OwnId`).
 
-Nothing here follows a symbolic link that lies in the directory, and a new record is not begun in a
-directory of another user: the owner could put links and files there.
+Nothing here follows a symbolic link that lies in the directory, and a new database is not created
+in a directory of another user: the owner could put links and files there.
 """
 
 from __future__ import annotations
@@ -44,7 +44,7 @@ from parkingd.errors import ConfigError, StorageError
 IDENTITY_FORMAT: Final = 1
 
 IDENTITY_BYTES_MAX: Final = 4_096
-"""An identity file has some 150 bytes. A file larger than this limit is none."""
+"""An identity file has some 150 bytes. A larger file is not one."""
 
 FS_IOC_GETVERSION: Final = (2 << 30) | (struct.calcsize("l") << 16) | (ord("v") << 8) | 1
 """Linux: read the generation of an inode, which tells two uses of one inode number apart."""
@@ -52,13 +52,13 @@ FS_IOC_GETVERSION: Final = (2 << 30) | (struct.calcsize("l") << 16) | (ord("v") 
 
 @dataclass(frozen=True, slots=True)
 class Identity:
-    """What the ``identity`` file says."""
+    """The content of the ``identity`` file."""
 
     replica: ReplicaId
     name: str
     cluster: str
     created_ms: int
-    """When the file was made, in wall milliseconds. Only people read this."""
+    """When the file was made, in wall milliseconds. Informational only."""
 
 
 def new_replica_id(wall_ms: int) -> ReplicaId:
@@ -82,7 +82,7 @@ def fsync_directory(path: Path) -> None:
 
 
 def _replace_file(path: Path, content: bytes) -> None:
-    """Put a new file, mode 0600, in the place of an old one: after a crash it is one of the two."""
+    """Replace a file atomically and durably. The new file has mode 0600."""
     temporary = path.with_name(path.name + ".tmp")
     temporary.unlink(missing_ok=True)
     descriptor = os.open(temporary, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
@@ -130,8 +130,8 @@ def names_beside(path: Path) -> list[str]:
 
 
 def _parse_identity(content: bytes) -> Identity | None:
-    """What an identity file says; None for any other content. So a damaged file costs only the
-    id."""
+    """Parse an identity file; None if it is invalid. A corrupt file therefore costs only the
+    replica id."""
     try:
         value: object = json.loads(content)
     except (ValueError, RecursionError):
@@ -219,7 +219,7 @@ class DataDir:
         self.identity = identity
 
     def refuse_foreign(self, *, cluster: str, name: str) -> None:
-        """Raise ConfigError unless what is stored here belongs to this node."""
+        """Raise ConfigError unless the stored cluster and name are those of this node."""
         if (cluster, name) != (self.cluster, self.name):
             raise ConfigError(
                 f"the data directory {self.path} belongs to node {name} of cluster {cluster}, "
@@ -237,8 +237,8 @@ class DataDir:
         return self.path / "parkingd.db"
 
     def renew_identity(self, wall_ms: int, replica: ReplicaId | None = None) -> Identity:
-        """Write a new identity with this replica id, or (None) a new one, on the disk when this
-        returns. Raises StorageError."""
+        """Durably write a new identity with this replica id (default: a random one). Raises
+        StorageError."""
         replica = new_replica_id(wall_ms) if replica is None else replica
         identity = Identity(replica, self.name, self.cluster, wall_ms)
         text = json.dumps(
@@ -255,7 +255,8 @@ class DataDir:
         return identity
 
     def fingerprint(self) -> str:
-        """What tells this very ``identity`` file from any copy of it. Raises StorageError."""
+        """A value that distinguishes this ``identity`` file from any copy of it. Raises
+        StorageError."""
         try:
             with self._identity_path.open("rb") as file:
                 file_system = os.fstatvfs(file.fileno()).f_fsid
@@ -271,7 +272,7 @@ class DataDir:
         return f"{file_system:x}:{inode:x}:{generation.hex()}"
 
     def is_original(self, noted: str) -> bool:
-        """Whether this fingerprint was taken of this very ``identity`` file. Raises StorageError.
+        """Whether this fingerprint was taken of this ``identity`` file. Raises StorageError.
 
         An earlier version, or this disk under another device number, may have noted the device
         number as the id of the file system.
@@ -296,7 +297,7 @@ class DataDir:
         return int(content) if content.isdigit() else 0
 
     def record_incarnation(self, incarnation: int) -> None:
-        """Remember a start, after the database does. Raises StorageError."""
+        """Record a start, after the database has recorded it. Raises StorageError."""
         self._write("incarnation", f"{incarnation}\n")
 
     def _write(self, name: str, text: str) -> None:
@@ -319,7 +320,8 @@ class DataDir:
 
 
 def _refuse_foreign_directory(path: Path) -> None:
-    """Raise ConfigError for a directory of another user, unless this user has a record there."""
+    """Raise ConfigError for a directory of another user, unless its identity file belongs to this
+    user or to root."""
     own = (0, os.geteuid())
     owner = path.stat().st_uid
     if owner in own:

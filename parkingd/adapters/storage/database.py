@@ -1,4 +1,4 @@
-"""The SQLite file of a node: its tables, how a `Persist` becomes rows, how rows come back.
+"""The SQLite file of a node: its tables, and the conversion of a `Persist` to rows and back.
 
 One connection, in WAL mode with ``synchronous=FULL``, holding the file exclusively. SQLite
 before 3.51.3 may corrupt a WAL when two connections write or checkpoint at the same moment; with
@@ -15,15 +15,15 @@ an I/O error would be a signal instead of an error.
     store    key, value                     the store's own: replica, fingerprint, incarnation...
 
 All but the journal are WITHOUT ROWID: there is no second index that could disagree with the first.
-Loading reads all rows, and so visits every page: damage to the file's structure shows then. The
-rows of the journal are read too, though none is kept in memory, because a later write that meets
-damage could not be carried out.
+Loading reads all rows and so visits every page, which detects structural corruption. The rows of
+the journal are read too, though none is kept in memory, because a later write to a corrupt page
+would fail.
 
-The journal alone grows with the time, not with the lot. It has an index by time for what must be
-forgotten in time, a prefix of its lines but for those that came late.
+Only the journal grows with time rather than with the size of the lot. Its index on time finds the
+expired lines: they are a prefix of the journal, except for lines that arrived late.
 
-Rows are gathered in memory until a thousand of a table are waiting or the transaction ends, and
-written with *one* statement: see `statements`.
+Rows are buffered until a table has a thousand of them or the transaction ends, and are then written
+with *one* statement: see `statements`.
 """
 
 from __future__ import annotations
@@ -63,27 +63,28 @@ from parkingd.protocol.effects import Occurrence, Persist
 from parkingd.protocol.wire.messages import Run
 
 ROWS_WAITING_MAX: Final = 1_024
-"""Rows in one statement: preparing it costs 1.4 ms, once. Twice as many gained nothing."""
+"""Rows in one statement: preparing it costs 1.4 ms, once. Twice as many rows were no faster."""
 
 RUNS_WAITING_MAX: Final = 64
 """Runs in one statement. A run has up to 48 KiB, so up to 3 MiB wait in memory."""
 
 LOADED_RUN_EVENTS_MAX: Final = 512
-"""Neighbouring runs are loaded as one up to this length: a million of one event each are slow."""
+"""Neighbouring runs are loaded as one up to this length: a million single-event runs are slow to
+load."""
 
 LINES_WAITING_MAX: Final = 256
 """Lines of the journal in one statement: they are as wide as four of the other rows."""
 
 BACKUP_PAGES: Final = 256
-"""Pages of 4 KiB copied between two looks at the queue: about 3 ms."""
+"""Pages of 4 KiB copied between two polls of the queue: about 3 ms."""
 
 CACHE_KIB: Final = 512
-"""The size of SQLite's page cache. Its default, 2,000, is 15 bytes a car of 100,000 more and gained
-nothing where it was measured: imports, exits, deletions all over a table, loading. What is read
-again is in the kernel's cache."""
+"""The size of SQLite's page cache. The default of 2,000 KiB costs 15 more bytes a car at 100,000
+cars, and was no faster for imports, exits, scattered deletes or loading. Pages that are read again
+come from the kernel's cache."""
 
 WAL_BYTES_KEPT: Final = 16 * 1024 * 1024
-"""A WAL that one large transaction has stretched is cut back to this."""
+"""A WAL that a large transaction has grown is truncated to this size."""
 
 LOCK_WAIT_S: Final = 1.0
 """Another program, such as a database browser, may hold the file for a moment while we open it."""
@@ -91,15 +92,16 @@ LOCK_WAIT_S: Final = 1.0
 DAMAGE: Final = frozenset(
     (sqlite3.SQLITE_CORRUPT, sqlite3.SQLITE_NOTADB, sqlite3.SQLITE_FORMAT, sqlite3.SQLITE_ERROR)
 )
-"""Primary result codes that mean: these bytes are no database of ours. SQLITE_ERROR is a missing
-table or column. Not among them: full, busy, I/O error, no permission, which pass or need a person.
+"""Primary result codes that mean that the file is corrupt or is not a parkingd database.
+SQLITE_ERROR is a missing table or column. Disk full, busy, I/O error and permission denied are not
+included: they are transient or need an operator.
 """
 
 _Item = TypeVar("_Item")
 
 
 class Contents(NamedTuple):
-    """Everything that the node has stored, as `StoredState` wants it."""
+    """Everything that the node has stored, in the form of `StoredState`."""
 
     runs: tuple[Run, ...]
     records: tuple[tuple[ReplicaId, int, bytes], ...]
@@ -139,11 +141,11 @@ class Database:
         self._pending_done: list[int] = []
         self._meta: dict[str, bytes] = {}
         self._lines: list[Occurrence] = []
-        self._is_any_waiting = False
+        self._is_buffered = False
         self.has_erased = False
-        """The last commits have erased something that must not be left in the file: see `scrub`."""
+        """Recent commits have erased data that must not remain in the file: see `scrub`."""
         self.overdue_ms: int | None = None
-        """There are more lines of the journal from before this wall time, to be forgotten."""
+        """Journal lines from before this wall time remain to be deleted."""
 
     @classmethod
     def open(cls, path: Path) -> Database:
@@ -167,7 +169,7 @@ class Database:
             connection.execute("PRAGMA journal_mode = WAL")
             connection.execute("PRAGMA synchronous = FULL")
             connection.execute("PRAGMA secure_delete = ON")
-            # macOS alone knows this: its fsync leaves data in the cache of the drive.
+            # Only for macOS, whose fsync leaves data in the cache of the drive.
             connection.execute("PRAGMA fullfsync = ON")
             connection.execute(f"PRAGMA journal_size_limit = {WAL_BYTES_KEPT}")
             settle_format(connection, path)
@@ -184,7 +186,7 @@ class Database:
         return own
 
     def replace_own(self, values: dict[str, str]) -> None:
-        """Forget the store's own values and keep these, in a transaction of its own."""
+        """Replace all of the store's own values, in a transaction of its own."""
         self.begin()
         self._connection.execute("DELETE FROM store")
         self._upsert("store", list(values.items()))
@@ -195,7 +197,7 @@ class Database:
         self._upsert("store", list(values.items()))
 
     def load(self) -> Contents:
-        """Read every row. Damage shows here if it is anywhere in the structure of the file."""
+        """Read every row, which detects structural corruption anywhere in the file."""
         rows = self._connection.execute
         records = rows("SELECT origin, seq, packed FROM record WHERE origin >= 0").fetchall()
         records.extend(
@@ -248,7 +250,7 @@ class Database:
     def apply(self, batch: Persist) -> None:
         """Add a batch to the open transaction, in the order of its fields."""
         if batch.wipe:
-            self._forget_waiting(keep_meta=True)
+            self._clear_buffers(keep_meta=True)
             for table in ("run", "record", "request"):
                 self._connection.execute(f"DELETE FROM {table}")
         for run in batch.runs:
@@ -272,7 +274,7 @@ class Database:
         self._pending_done += batch.pending_done
         self._meta.update(batch.meta)
         self._apply_lines(batch)
-        self._is_any_waiting = True
+        self._is_buffered = True
         if len(self._runs) >= RUNS_WAITING_MAX:
             self._write_runs()
         if sum(map(len, self._records.values())) >= ROWS_WAITING_MAX:
@@ -284,11 +286,11 @@ class Database:
 
     def commit(self) -> None:
         """End the open transaction: everything applied is on the disk when this returns."""
-        if self._is_any_waiting:
-            self._write_waiting()
+        if self._is_buffered:
+            self._flush()
         self._connection.execute("COMMIT")
 
-    def _write_waiting(self) -> None:
+    def _flush(self) -> None:
         if self._runs:
             self._write_runs()
         if self._records:
@@ -300,7 +302,7 @@ class Database:
         if self._pending_done:
             self._delete("pending WHERE n", [], self._pending_done)
         self._upsert("meta", list(self._meta.items()))
-        self._forget_waiting(keep_meta=False)
+        self._clear_buffers(keep_meta=False)
 
     def test_write(self) -> None:
         """Write something and wait until it is on the disk, in a transaction of its own."""
@@ -323,8 +325,8 @@ class Database:
         raise sqlite3.OperationalError(f"{what}: {todo}")
 
     def roll_back(self) -> None:
-        """Forget everything applied since `begin`, if there is anything."""
-        self._forget_waiting(keep_meta=False)
+        """Discard everything that was applied since `begin`."""
+        self._clear_buffers(keep_meta=False)
         if self._connection.in_transaction:
             self._connection.execute("ROLLBACK")
 
@@ -341,8 +343,8 @@ class Database:
             self.forget_lines(batch.journal_before)
 
     def forget_lines(self, before_ms: int) -> None:
-        """Add to the open transaction: forget so many of the lines from before this wall time that
-        the commit is not long. `overdue_ms` then says whether lines are left."""
+        """Delete a bounded number of the journal lines from before this wall time, in the open
+        transaction. `overdue_ms` is set if such lines remain."""
         self._write_lines(len(self._lines))
         is_more = forget_lines(self._connection, before_ms)
         self.overdue_ms = before_ms if is_more else None
@@ -360,14 +362,14 @@ class Database:
         return is_more
 
     def read_counts(self, since_ms: int) -> Counts:
-        """What was counted since this wall time."""
+        """The counts since this wall time."""
         return read_counts(self._connection, since_ms)
 
     def scrub(self) -> None:
-        """Leave nothing in the file and its WAL of what was erased.
+        """Remove every trace of erased data from the file and its WAL.
 
-        What is deleted is overwritten with zeros. A file of an older version may still have deleted
-        rows in it, so it is written anew, once.
+        SQLite overwrites deleted rows with zeros. A file of an older version may still contain
+        deleted rows, so it is vacuumed once.
         """
         self.has_erased = False
         (mark,) = self._connection.execute("PRAGMA application_id").fetchone()
@@ -377,14 +379,14 @@ class Database:
         self._connection.execute("PRAGMA wal_checkpoint(TRUNCATE)").fetchall()
 
     def close(self) -> None:
-        """Close the file; what was not committed is gone. The WAL is folded in and removed."""
+        """Close the file; uncommitted changes are lost. The WAL is checkpointed and removed."""
         self._connection.close()
 
     def copy_to(self, path: Path, between_steps: Callable[[], None]) -> None:
         """Copy the committed state into a new single file that claims no replica id.
 
-        ``between_steps`` is called every 1 MiB and may apply and commit; the copy follows. What it
-        raises ends the copy.
+        ``between_steps`` is called every 1 MiB and may apply and commit; the copy includes those
+        commits. An exception from it aborts the copy.
         """
 
         def progress(_status: int, _remaining: int, _total: int) -> None:
@@ -399,16 +401,16 @@ class Database:
         finally:
             target.close()
 
-    def _forget_waiting(self, *, keep_meta: bool) -> None:
-        for waiting in (self._runs, self._records, self._requests, self._pending_done):
-            waiting.clear()
+    def _clear_buffers(self, *, keep_meta: bool) -> None:
+        for buffer in (self._runs, self._records, self._requests, self._pending_done):
+            buffer.clear()
         if not keep_meta:
             self._meta.clear()
             self._lines.clear()
-            self._is_any_waiting = False
+            self._is_buffered = False
 
     def _rewrite(self, events: Iterable[tuple[ReplicaId, int, bytes]]) -> None:
-        """Give events of the log other bytes."""
+        """Replace the bytes of events in the log."""
         self._write_runs()
         for origin, seq, event in events:
             key = signed(origin)
@@ -450,7 +452,7 @@ class Database:
         self._requests.clear()
 
     def _write_lines(self, count: int) -> None:
-        """Write the first ``count`` of the journal lines that wait."""
+        """Write the first ``count`` buffered journal lines."""
         for part in self._slices(self._lines[:count], self._lines_max):
             insert_lines(self._connection, part)
         del self._lines[:count]

@@ -1,4 +1,4 @@
-"""The tables of a node's database, and how a file of an older format becomes one of this."""
+"""The schema of a node's database, and the migration of older formats."""
 
 from __future__ import annotations
 
@@ -37,8 +37,8 @@ _UPGRADES: Final = {1: JOURNAL_SCHEMA}
 
 
 def settle_format(connection: sqlite3.Connection, path: Path) -> None:
-    """Create the tables in an empty file; bring what an older version wrote up to date, in one
-    transaction; refuse what a newer one wrote."""
+    """Create the tables in an empty file, or migrate an older format, in one transaction. Raises
+    ConfigError for a newer format."""
     (version,) = connection.execute("PRAGMA user_version").fetchone()
     if version > FORMAT:
         raise ConfigError(

@@ -1,19 +1,17 @@
-"""Answers readers of the journal: once for each question, at once or when something has happened.
+"""Serves reads of the journal, with long polling.
 
-How it works. A reader names the number of the last line that it knows, and gets the lines after it.
-The newest `RING_LINES` lines are in memory; older ones are read from the disk, slice by slice, by
-the writer thread of the store. If there is no new line for a reader, it waits: it is an entry in a
-dict until a line comes that it asked for, or until its time is up. The daemon remembers nothing of
-a reader between two questions, so a reader that is slow, or gone, costs nothing. It asks again from
-the last line that it knows. If the lines after that are no longer kept, the answer says how many
-lines the reader has missed.
+A reader sends the number of the last line that it knows, and gets the lines after it. The newest
+`RING_LINES` lines are in memory; the writer thread of the store reads older ones from disk, slice
+by slice. If no line matches, the request waits until one arrives or its timeout expires. The daemon
+keeps no state for a reader between two requests, so a slow or vanished reader costs nothing. If
+lines after the reader's position have expired, the reply says how many the reader has missed.
 
 Lines reach memory when they are on the disk, in order and without a gap, so that ``last`` and
 ``next`` mean the same after a restart.
 
-Invariants: every question is answered exactly once, at the latest when the `JournalReader` is
-closed; at most `WAITING_MAX` readers wait; no answer contains a line that is too old to be kept,
-even if that line is still on the disk.
+Invariants: every request is answered exactly once, at the latest when the `JournalReader` is
+closed; at most `WAITING_MAX` readers wait; no answer contains an expired line, even if that line is
+still on the disk.
 """
 
 from __future__ import annotations
@@ -37,16 +35,16 @@ from parkingd.protocol.api.outcomes import ErrorCode, Failure
 from parkingd.protocol.effects import MOVED, ErasedLines, MovedLines, Occurrence
 
 RING_LINES: Final = 2_048
-"""Lines in memory: some minutes of a busy lot, about 1 MB. Half: watchers that are a little behind
-read the disk. Double: 10 bytes a car more in a lot of 100,000."""
+"""Lines in memory: some minutes of a busy lot, about 1 MB. With half, watchers that lag a little
+read from disk. Double costs 10 more bytes a car in a lot of 100,000."""
 
 WAITING_MAX: Final = 256
-"""Readers that wait, over all clients."""
+"""The maximum number of pending requests, over all clients."""
 
 
 READ_S_MAX: Final = 2.0
-"""One question may keep the disk busy for this long, between commits. The answer then has the lines
-that were found so far, and ``next`` says how far the search has come."""
+"""One request may read from disk for this long, between commits. The reply then has the lines found
+so far, and ``next`` is the position of the scan."""
 
 
 class LineStore(Protocol):
@@ -55,12 +53,12 @@ class LineStore(Protocol):
     def read_journal(
         self, query: LineQuery, on_done: Callable[[LineSlice | StorageError], None]
     ) -> None:
-        """``on_done`` may be called from another thread, later or within this; never after the
-        store was closed."""
+        """``on_done`` may be called from another thread, later or before this method returns; never
+        after the store was closed."""
 
 
 class Answers(Protocol):
-    """Where the answer to a reader goes: mostly to the control server."""
+    """The destination of a reply, usually the control server."""
 
     def reply(self, handle: int, outcome: Failure) -> None:
         """Answer with a failure."""
@@ -71,21 +69,21 @@ class Answers(Protocol):
 
 @dataclass(slots=True)
 class _Reader:
-    """One question that has not been answered."""
+    """One pending request."""
 
     handle: int
     asked: ReadJournal
     answers: Answers
     position: int
-    """The number of the last line that was looked at for this question."""
+    """The number of the last line that was scanned for this request."""
     found: list[Occurrence]
     missed: int | None = None
     """How many lines the reader has missed; None: not known yet."""
     until: asyncio.TimerHandle | None = None
     begun_s: float = 0.0
-    """When the question came, in the loop's time."""
+    """When the request arrived, by the clock of the event loop."""
     slices: int = 0
-    """Slices that the disk was asked for. Only the answer to the last of them counts."""
+    """The number of disk reads started. Only the result of the last one is used."""
 
 
 class JournalReader:
@@ -120,13 +118,13 @@ class JournalReader:
 
     @property
     def waiting(self) -> int:
-        """Readers that wait for something to happen."""
+        """The number of requests that wait for a new line."""
         return len(self._waiting)
 
-    # --- what the node tells -------------------------------------------------------------
+    # --- updates from the node -----------------------------------------------------------
 
     def told(self, lines: Sequence[Occurrence]) -> None:
-        """These lines are on the disk now."""
+        """Publish lines that have been committed."""
         if not lines:
             return
         if lines[0].seq != self._last + 1:
@@ -136,36 +134,36 @@ class JournalReader:
         if self._erased:
             self._erase_in_memory()
         for reader in list(self._waiting.values()):
-            self._go_on(reader)
+            self._advance(reader)
 
     def moved(self, moved: Sequence[MovedLines]) -> None:
-        """These lines have other times now."""
+        """Correct the times of these lines in memory."""
         for lines in moved:
-            for place, line in enumerate(self._ring):
-                self._ring[place] = lines.moved(line)
+            for index, line in enumerate(self._ring):
+                self._ring[index] = lines.moved(line)
 
     def erase(self, erased: Sequence[ErasedLines]) -> None:
-        """These lines have lost the plates that were erased."""
+        """Remove erased plates from these lines in memory."""
         self._erased += erased
         self._erase_in_memory()
 
     def _erase_in_memory(self) -> None:
         for lines in self._erased:
-            for place, line in enumerate(self._ring):
-                self._ring[place] = lines.without(line)
+            for index, line in enumerate(self._ring):
+                self._ring[index] = lines.without(line)
         self._erased = [lines for lines in self._erased if lines.upto > self._last]
 
     def forget(self, before_ms: int) -> None:
-        """Lines from before this wall time are too old: readers do not get them any more."""
+        """Expire the lines from before this wall time: readers no longer get them."""
         self._before_ms = before_ms
         while self._ring and self._ring[0].at_ms < before_ms:
             self._ring.popleft()
 
-    # --- what readers ask ----------------------------------------------------------------
+    # --- requests ------------------------------------------------------------------------
 
     def ask(self, handle: int, asked: ReadJournal, answers: Answers | None = None) -> None:
-        """A reader asks. It gets exactly one answer, now or later, through ``answers``; None:
-        through the control server. No two readers that wait have the same handle."""
+        """Serve a request. It gets exactly one reply, now or later, through ``answers`` (default:
+        the control server). The handles of pending requests must be unique."""
         answers = answers or self._answers
         if len(self._reading) + len(self._waiting) >= WAITING_MAX:
             reason = f"{WAITING_MAX} readers of the journal wait already"
@@ -174,11 +172,11 @@ class JournalReader:
             return
         after = self._last if asked.after is None else asked.after
         reader = _Reader(handle, asked, answers, after, [], begun_s=self._loop.time())
-        if after > self._last:  # That number is of an older journal, whose disk is gone.
+        if after > self._last:  # The position belongs to an older journal that was lost.
             self._answer(reader, next_=0)
             return
         self._reading[handle] = reader
-        self._go_on(reader)
+        self._advance(reader)
 
     def close(self) -> None:
         """Answer every reader with the lines that were found so far. Later results of the disk are
@@ -193,9 +191,8 @@ class JournalReader:
         """The number of the oldest line in memory, or of the next line if memory has none."""
         return self._last + 1 - len(self._ring)
 
-    def _go_on(self, reader: _Reader) -> None:
-        """Look at the lines that this reader has not seen: answer, read on, or let the reader
-        wait."""
+    def _advance(self, reader: _Reader) -> None:
+        """Scan the lines that this reader has not seen; then reply, read from disk, or wait."""
         if reader.position + 1 < self._first:
             limit = reader.asked.limit - len(reader.found)
             query = LineQuery(reader.position, self._first - 1, limit, reader.asked.filter)
@@ -203,7 +200,9 @@ class JournalReader:
             self._reading[reader.handle] = reader
             reader.slices += 1
             number = reader.slices
-            self._store().read_journal(query, lambda found: self._in_loop(reader, number, found))
+            self._store().read_journal(
+                query, lambda found: self._post_result(reader, number, found)
+            )
             return
         if reader.missed is None:
             reader.missed = 0
@@ -233,15 +232,15 @@ class JournalReader:
             return True
         return line.plate is not None and may_be_one(line.plate, plate)
 
-    def _in_loop(self, reader: _Reader, number: int, found: LineSlice | StorageError) -> None:
+    def _post_result(self, reader: _Reader, number: int, found: LineSlice | StorageError) -> None:
         """Called by the store, from its writer thread or from within the loop."""
         with contextlib.suppress(RuntimeError):  # The loop has ended, and no client waits.
-            self._loop.call_soon_threadsafe(self._read, reader, number, found)
+            self._loop.call_soon_threadsafe(self._on_result, reader, number, found)
 
-    def _read(self, reader: _Reader, number: int, found: LineSlice | StorageError) -> None:
-        """The disk has answered a query for this reader."""
+    def _on_result(self, reader: _Reader, number: int, found: LineSlice | StorageError) -> None:
+        """Handle the result of a disk read for this reader."""
         if self._reading.get(reader.handle) is not reader or number != reader.slices:
-            return  # The question was answered meanwhile, or the disk was asked again.
+            return  # The request was answered meanwhile, or a newer read was started.
         if isinstance(found, StorageError):
             self._drop(reader)
             failure = Failure(ErrorCode.STORAGE_FAILED, str(found), "see the log of this node")
@@ -256,7 +255,7 @@ class JournalReader:
         if is_late or len(reader.found) >= reader.asked.limit:
             self._answer(reader)
         else:
-            self._go_on(reader)
+            self._advance(reader)
 
     def _stop_waiting(self, reader: _Reader) -> None:
         self._waiting.pop(reader.handle, None)
@@ -289,14 +288,14 @@ class JournalReader:
 
 
 def _moved_ms(line: Occurrence) -> int:
-    """By how much the time of this line was corrected after it had been told."""
+    """The correction that was applied to the time of this line after it was published."""
     found = next((value for name, value in line.detail if name == MOVED), 0)
     return found if isinstance(found, int) else 0
 
 
 def line_document(line: Occurrence) -> Document:
-    """One line as scripts see it, with the time that it was told with. Fields without a value are
-    left out."""
+    """One line as scripts see it, with the time at which it was first published. Fields without a
+    value are left out."""
     seq, at_ms, type_, plate, gate, member, replica, event, reason, request, detail = line
     item: Document = {"seq": seq, "time": rfc3339(at_ms - _moved_ms(line)), "type": type_}
     optional = (("plate", plate), ("gate", gate), ("member", member), ("reason", reason))

@@ -1,4 +1,4 @@
-"""The journal as a table: lines to rows and back, what a reader asks for, what is too old.
+"""The journal table: inserts, queries, time corrections, erasure and expiry.
 
 ``detail`` is a JSON object, so that the table can be read with any SQLite tool.
 """
@@ -35,13 +35,13 @@ from parkingd.protocol.effects import (
 )
 
 LINES_READ_MAX: Final = 10_000
-"""Lines looked at in one go: 10 ms, after which commits have their turn."""
+"""Lines scanned in one slice: 10 ms, after which commits can proceed."""
 
 LINES_FORGOTTEN_MAX: Final = 20_000
-"""Lines forgotten in one commit: 50 ms. Further lines are forgotten in later commits."""
+"""Lines deleted in one commit: 50 ms. Further lines are deleted in later commits."""
 
 META_JOURNAL_SEQ: Final = "journal_seq"
-"""A key in ``meta``: the greatest line number when lines were last forgotten, so that no number is
+"""A key in ``meta``: the greatest line number when lines were last deleted, so that no number is
 used twice."""
 
 STORE_JOURNAL: Final = "journal"
@@ -54,13 +54,13 @@ JOURNAL_SCHEMA: Final = (
     "CREATE INDEX journal_time ON journal (at_ms)",
 )
 
-_BEYOND_ASCII: Final = "*[^\x01-\x7f]*"
-"""Only a plate with such a letter can have several keys."""
+_NON_ASCII: Final = "*[^\x01-\x7f]*"
+"""Matches a non-ASCII letter. Only a plate with one can have several keys."""
 
 LineRow: TypeAlias = tuple[Value, ...]
 
-_alike: Final = itemgetter(2, 5, 6, 8, 10)
-"""Takes from a line or a row its type, member, replica, reason and detail."""
+_common_columns: Final = itemgetter(2, 5, 6, 8, 10)
+"""The type, member, replica, reason and detail of a line or a row."""
 _SHAPE: Final = "column1, column2, ?, column3, column4, ?, ?, column5, ?, column6, ?"
 
 
@@ -76,8 +76,8 @@ class LineQuery:
 
 @dataclass(frozen=True, slots=True)
 class LineSlice:
-    """The lines that were found. ``upto``: the last number that was looked at. ``oldest``: the
-    oldest line that is kept; None if none is."""
+    """The lines that were found. ``upto``: the last number that was scanned. ``oldest``: the oldest
+    line that is kept; None if none is."""
 
     lines: tuple[Occurrence, ...]
     upto: int
@@ -100,16 +100,18 @@ def _detail_text(detail: Detail) -> str:
 def insert_lines(connection: sqlite3.Connection, lines: Sequence[Occurrence]) -> None:
     """Insert lines with one statement, in the open transaction. Raises sqlite3.Error.
 
-    The lines of an import differ in half of their columns only. What they have in common is handed
-    over once: half of the time.
+    The lines of an import differ in only half of their columns. Binding the common values once
+    halves the time.
     """
     count = len(lines)
     if count > 2:
         columns = list(zip(*lines, strict=True))
         seqs, times, _, plates, gates, _, _, events, _, requests, _ = columns
-        if all(requests) and all(each.count(each[0]) == count for each in _alike(columns)):
+        if all(requests) and all(each.count(each[0]) == count for each in _common_columns(columns)):
             differing = (seqs, times, plates, gates, events, map(bytearray, requests))
-            insert_columns(connection, "journal", count, differing, _SHAPE, _alike(_row(lines[0])))
+            insert_columns(
+                connection, "journal", count, differing, _SHAPE, _common_columns(_row(lines[0]))
+            )
             return
     insert_rows(connection, "journal", list(map(_row, lines)))
 
@@ -122,30 +124,30 @@ def read_lines(connection: sqlite3.Connection, query: LineQuery) -> LineSlice:
     first = max(query.after + 1, oldest)
     last = min(query.upto, first + LINES_READ_MAX - 1)
     asked = query.filter
-    where, bound = ["seq BETWEEN ? AND ?"], list[Value]((first, last))
+    where, parameters = ["seq BETWEEN ? AND ?"], list[Value]((first, last))
     if asked.since_ms is not None:
-        where.append("+at_ms >= ?")  # The plus: by number, not by the index of times.
-        bound.append(asked.since_ms)
+        where.append("+at_ms >= ?")  # The plus keeps SQLite from using the index on time.
+        parameters.append(asked.since_ms)
     if asked.until_ms is not None:
         where.append("+at_ms < ?")
-        bound.append(asked.until_ms)
+        parameters.append(asked.until_ms)
     if asked.types:
         where.append(f"type IN ({','.join('?' * len(asked.types))})")
-        bound += asked.types
+        parameters += asked.types
     if asked.plate is not None:
         connection.create_function("may_be_one", 2, may_be_one, deterministic=True)
         is_other_key = "plate GLOB ? AND may_be_one(plate, ?)"
         where.append(f"(plate = ? OR instr(detail, ?) > 0 OR ({is_other_key}))")
         was = _detail_text((("was", asked.plate),))[1:-1]
-        bound += (asked.plate, was, _BEYOND_ASCII, asked.plate)
+        parameters += (asked.plate, was, _NON_ASCII, asked.plate)
     sql = f"SELECT * FROM journal WHERE {' AND '.join(where)} ORDER BY seq LIMIT ?"
-    lines = tuple(map(_line, connection.execute(sql, [*bound, query.limit])))
+    lines = tuple(map(_line, connection.execute(sql, [*parameters, query.limit])))
     upto = lines[-1].seq if len(lines) == query.limit else last
     return LineSlice(lines, upto, oldest)
 
 
 def _line(row: tuple[object, ...]) -> Occurrence:
-    """Raises sqlite3.DatabaseError for a row that is not one of ours."""
+    """Raises sqlite3.DatabaseError for a malformed row."""
     *plain, detail = row
     try:
         found = json.loads(str(detail))
@@ -162,29 +164,29 @@ def _line(row: tuple[object, ...]) -> Occurrence:
 
 
 def move_lines(connection: sqlite3.Connection, moved: Iterable[MovedLines]) -> None:
-    """Give lines their right times, in the open transaction. Raises sqlite3.Error."""
+    """Correct the times of lines, in the open transaction. Raises sqlite3.Error."""
     for first, last, replica, by_ms in moved:
         lines = "seq BETWEEN ? AND ? AND (event IS NULL OR replica = ?)"
-        bound = first, last, signed(replica)
-        take_lines(connection, lines, bound)
+        parameters = first, last, signed(replica)
+        take_lines(connection, lines, parameters)
         connection.execute(
             "UPDATE journal SET at_ms = max(0, at_ms + ?1), detail = json_set(detail,"
             f" '$.{MOVED}', ifnull(json_extract(detail, '$.{MOVED}'), 0)"
             f" + max(0, at_ms + ?1) - at_ms) WHERE {lines}",
-            (by_ms, *bound),
+            (by_ms, *parameters),
         )
-        add_lines(connection, lines, bound)
+        add_lines(connection, lines, parameters)
 
 
 def erase_lines(connection: sqlite3.Connection, erased: Iterable[ErasedLines]) -> None:
-    """Take erased plates out of lines, in the open transaction. Raises sqlite3.Error.
+    """Remove erased plates from lines, in the open transaction. Raises sqlite3.Error.
 
-    Looks at every line: 1 s for a million.
+    Scans every line: 1 s for a million.
     """
     for lines in erased:
         sql = "SELECT plate FROM journal WHERE plate IS NOT NULL"
-        told = {plate for (plate,) in connection.execute(sql)}  # DISTINCT takes twice as long.
-        plates = list(erased_among(told, [key for key, _ in lines.until]))
+        stored = {plate for (plate,) in connection.execute(sql)}  # DISTINCT takes twice as long.
+        plates = list(erased_among(stored, [key for key, _ in lines.until]))
         found = connection.execute(
             f"SELECT * FROM journal WHERE type = ? OR plate IN ({','.join('?' * len(plates))})",
             [CORRECTED, *plates],
@@ -196,8 +198,8 @@ def erase_lines(connection: sqlite3.Connection, erased: Iterable[ErasedLines]) -
 
 
 def forget_lines(connection: sqlite3.Connection, before_ms: int) -> bool:
-    """Forget old lines, in the open transaction, and count them before. True if there is more to
-    do. Raises sqlite3.Error."""
+    """Count expired lines and then delete them, in the open transaction. True if more remain.
+    Raises sqlite3.Error."""
     has_uncounted = count_lines(connection)
     forget_counts(connection, before_ms)
     (top,) = connection.execute("SELECT max(seq) FROM journal").fetchone()
@@ -214,14 +216,14 @@ def forget_lines(connection: sqlite3.Connection, before_ms: int) -> bool:
 
 
 def used_seq(connection: sqlite3.Connection) -> int:
-    """The greatest number when lines were last forgotten; 0: never."""
+    """The greatest line number at the last deletion; 0 if there was none."""
     sql = "SELECT value FROM meta WHERE key = ?"
     found = connection.execute(sql, (META_JOURNAL_SEQ,)).fetchone()
     return 0 if found is None else int.from_bytes(found[0], "big")
 
 
 def greatest_seq(connection: sqlite3.Connection) -> int:
-    """The greatest number ever used. Visits every page of the table, so that damage shows."""
+    """The greatest number ever used. Visits every page of the table, to detect corruption."""
     # The length of a column that is in no index makes SQLite read the table, and not an index.
     sql = "SELECT max(seq), sum(length(detail)) FROM journal"
     kept, _ = connection.execute(sql).fetchone()

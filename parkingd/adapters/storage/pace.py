@@ -1,8 +1,8 @@
-"""Measures the disk: whether an operation does not return, and whether commits are slow.
+"""Disk latency: detects an operation that hangs, and commits that are slow.
 
-The writer thread says when it begins and ends an operation; the event loop looks a few times a
-second. A pause of the whole process is not the disk's fault: time counts from look to look, and
-`LOOK_S_MAX` at most for each, however long the loop stood still.
+The writer thread marks the start and the end of each operation, and the event loop polls a few
+times a second. A pause of the whole process must not count against the disk, so each interval
+between two polls counts for at most `LOOK_S_MAX`.
 """
 
 from __future__ import annotations
@@ -14,9 +14,9 @@ from typing import Final
 from parkingd.protocol.base.node_context import STALL_MS
 
 HANG_S: Final = 5.0
-"""A disk that does not return from one operation for so long counts as failing. Clients wait as
-long by default. Half: a cheap SD card that rests for 4 s gives all gates of its node away. Double:
-its lane stays shut for 10 s."""
+"""A disk counts as failing when one operation takes this long, which is also the default timeout of
+clients. With half, a cheap SD card that stalls for 4 s would cost its node all gates. With double,
+its lane would stay closed for 10 s."""
 
 SLOW_MS: Final = 50
 """Every acknowledged entry waits for a commit: a longer mean is worth a warning."""
@@ -30,36 +30,37 @@ LOOK_S_MAX: Final = 1.0
 
 
 class DiskPace:
-    """The times of one disk. The writer thread writes them, and the event loop reads them."""
+    """The latencies of one disk. The writer thread records them, and the event loop reads them."""
 
     def __init__(self) -> None:
         self._commits: deque[tuple[float, float]] = deque(maxlen=REMEMBERED_MAX)
         """For each commit: when it ended, and the seconds that it took."""
         self._maybe_slow_until_s = 0.0
-        """Until then a slow commit is remembered. Without such a commit the mean is not slow."""
+        """Until this time the window contains a slow commit. Without one, the mean cannot be
+        slow."""
         self._operation = 0
         """The number of the latest operation."""
         self._is_busy = False
         self._began_s = 0.0
         self._watched = 0
-        """The operation that was under way at the last look."""
-        self._looked_s = 0.0
+        """The operation that was in progress at the last poll."""
+        self._polled_s = 0.0
         self.waited_s = 0.0
         """How long the present operation has lasted, as far as the event loop has seen."""
 
     def begin(self) -> None:
-        """The writer thread turns to the disk."""
+        """Mark the start of a disk operation."""
         self._began_s = time.monotonic()
         self._operation += 1
         self._is_busy = True
 
     def end(self) -> float:
-        """The disk has answered; the seconds that it took."""
+        """Mark the end of the operation, and return its duration in seconds."""
         self._is_busy = False
         return time.monotonic() - self._began_s
 
     def committed(self, took_s: float) -> None:
-        """Remember the length of a commit."""
+        """Record the duration of a commit."""
         now_s = time.monotonic()
         self._commits.append((now_s, took_s))
         if 1000 * took_s > SLOW_MS:
@@ -71,11 +72,12 @@ class DiskPace:
             self._watched = self._operation
             self.waited_s = 0.0
         else:
-            self.waited_s += min(now_s - self._looked_s, LOOK_S_MAX)
-        self._looked_s = now_s
+            self.waited_s += min(now_s - self._polled_s, LOOK_S_MAX)
+        self._polled_s = now_s
 
     def slow_ms(self, now_s: float) -> int:
-        """The mean length of a commit, or the whole of a present one that stalls; 0: not slow."""
+        """The mean commit latency, or the duration so far of a stalled commit; 0 if the disk is not
+        slow."""
         present_ms = 1000 * self.waited_s
         if now_s >= self._maybe_slow_until_s and present_ms <= STALL_MS:
             return 0

@@ -1,14 +1,13 @@
-"""Many rows in one statement of SQLite.
+"""Multi-row inserts: many rows in one SQLite statement.
 
-The reason is the interpreter's lock: ``executemany`` gives it away and asks for it back at every
-row, and beside a busy event loop each request waits up to 5 ms. Measured on two cores, 100,000
-records beside a thread that never rests: 30 s by ``executemany``, 0.5 s so (0.2 s without that
-thread).
+The reason is the GIL: ``executemany`` releases and reacquires it for every row, and beside a busy
+event loop each acquisition waits up to 5 ms. On two cores, 100,000 records beside a busy thread
+took 30 s with ``executemany`` and 0.5 s with these statements (0.2 s without that thread).
 
 A statement has room for a power of two of rows, so that a dozen prepared statements per table serve
-all sizes. Its ``LIMIT`` leaves the unused rows out. Many blobs are best handed over as `bytearray`:
-the module sqlite3 asks every value of another type than int, float, str and bytearray for what it
-wants to be stored as, and that takes five times as long as to store it.
+all sizes. Its ``LIMIT`` leaves the unused rows out. Blobs are best bound as `bytearray`: sqlite3
+looks up an adapter for every value that is not an int, float, str or bytearray, and the lookup
+takes five times as long as the insert.
 """
 
 from __future__ import annotations
@@ -22,7 +21,7 @@ Value: TypeAlias = int | str | bytes | bytearray | None
 
 
 def room_for(count: int) -> int:
-    """The rows of the statement that takes so many."""
+    """The row capacity of the smallest statement for ``count`` rows."""
     return 1 << (count - 1).bit_length()
 
 
@@ -32,17 +31,17 @@ def insert_columns(
     count: int,
     columns: Sequence[Iterable[Value]],
     shape: str = "*",
-    alike: Sequence[Value] = (),
+    constants: Sequence[Value] = (),
 ) -> None:
     """Insert or replace ``count`` rows. Raises sqlite3.Error.
 
-    Values that are ``alike`` in all rows are handed over once. ``shape`` then lists the values of a
-    row: ``?`` for each of those, and ``column1``, ``column2`` and so on for the ``columns``.
+    The ``constants``, which are equal in all rows, are bound once. ``shape`` then lists the values
+    of a row: ``?`` for each of those, and ``column1``, ``column2`` and so on for the ``columns``.
     """
-    width, room, first = len(columns), room_for(count), len(alike)
-    values: list[Value] = [*alike, *[0] * (width * room), count]
-    for place, column in enumerate(columns, first):
-        values[place : first + width * count : width] = column
+    width, room, first = len(columns), room_for(count), len(constants)
+    values: list[Value] = [*constants, *[0] * (width * room), count]
+    for index, column in enumerate(columns, first):
+        values[index : first + width * count : width] = column
     connection.execute(_columns_sql(table, shape, width, room), values)
 
 
@@ -57,7 +56,7 @@ def insert_rows(
     """Insert or replace rows, all of the width of the table. Raises sqlite3.Error."""
     if len(rows) > 2:
         insert_columns(connection, table, len(rows), list(zip(*rows, strict=True)))
-    else:  # One car comes in.
+    else:  # The commit of a single car.
         connection.execute(_rows_sql(table, len(rows[0]), len(rows)), sum(rows, ()))
 
 

@@ -1,21 +1,21 @@
-"""What a node has on disk: one writer thread, commits first in, first out.
+"""The store of a node: one writer thread with group commit, first in, first out.
 
-The node's batches (`Persist`) are queued by the event loop and written by the thread that owns
-the only connection. While one commit waits for the disk the next batches gather, and the thread
-takes them together: one fsync pays for up to `GROUP_MAX` batches. A batch that is ``open_ended``
-keeps its transaction open until the first later batch that is not; what is complete before it is
-committed first and never waits for it.
+The node's batches (`Persist`) are queued by the event loop and written by the thread that owns the
+only connection. While one commit waits for the disk further batches queue up, and the thread
+commits them together: one fsync covers up to `GROUP_MAX` batches. A batch that is ``open_ended``
+keeps its transaction open until the first later batch that is not; complete batches before it are
+committed first and never wait for it.
 
 The queue order is part of the correctness of replication (an own event must not be durable before
-the remote events that it covers), so nothing overtakes: a failed commit is rolled back in SQLite,
-its batches stay at the head of the queue, and the same batches are tried again every second until
-they are in or the store is closed. A commit into a file that was removed counts as a failed one:
-applying a batch again changes nothing.
+the remote events that it covers), so batches are never reordered: a failed commit is rolled back in
+SQLite, its batches stay at the head of the queue, and the same batches are retried every second
+until they are committed or the store is closed. A commit into a file that was removed counts as
+failed; a retry is safe because batches are idempotent.
 
-A disk that gives no answer at all is noticed by `SqliteStore.watch`, which the event loop calls: it
-counts as a failed commit as well. After that the disk has to take a commit within `QUICK_S` before
-it counts as well again; otherwise a disk that rests for some seconds at every write would give the
-gates of the node away and take them back each time.
+`SqliteStore.watch`, which the event loop calls, detects a disk that hangs and reports it as a
+failed commit. The disk counts as recovered only after a commit within `QUICK_S`. Otherwise a disk
+that stalls for some seconds on every write would make the node release and reclaim its gates each
+time.
 """
 
 from __future__ import annotations
@@ -59,19 +59,19 @@ GROUP_MAX: Final = 64
 each batch only waits longer."""
 
 RETRY_S: Final = 1.0
-"""The pause between two attempts of a commit that fails."""
+"""The delay between retries of a failed commit."""
 
 QUICK_S: Final = 1.0
-"""A disk that did not answer is well again when a commit takes no longer than this."""
+"""A disk that hung has recovered when a commit takes no longer than this."""
 
-_MISUSE: Final = (
+_PROGRAMMING_ERRORS: Final = (
     sqlite3.ProgrammingError,
     sqlite3.InterfaceError,
     sqlite3.IntegrityError,
     sqlite3.DataError,
     sqlite3.NotSupportedError,
 )
-"""Errors of this program, not of the disk: the operation must not be tried again."""
+"""Programming errors, as opposed to disk errors: the operation must not be retried."""
 
 OnFact: TypeAlias = Callable[[Fact], None]
 OnBackup: TypeAlias = Callable[[StorageError | None], None]
@@ -98,18 +98,18 @@ class _Count:
 
 
 @dataclass(frozen=True, slots=True)
-class _Forget:
-    """Forget further journal lines from before this wall time: one commit did not take them all."""
+class _Expire:
+    """Delete more journal lines from before this wall time: one commit did not delete them all."""
 
     before_ms: int
 
 
 class _Scrub:
-    """Plates were erased: leave nothing of them in the file."""
+    """Plates were erased: remove every trace of them from the file."""
 
 
-_Job: TypeAlias = _Backup | _Read | _Count | _Forget | _Scrub
-"""What the writer thread does between two commits."""
+_Job: TypeAlias = _Backup | _Read | _Count | _Expire | _Scrub
+"""Work that the writer thread does between two commits."""
 
 
 class SqliteStore:
@@ -132,7 +132,7 @@ class SqliteStore:
         self._reporting = threading.Lock()
         self._failing = False
         self._pace = DiskPace()
-        self._told_slow_ms = 0
+        self._reported_slow_ms = 0
         self._thread = threading.Thread(target=self._write, name="store", daemon=True)
 
     @classmethod
@@ -164,7 +164,7 @@ class SqliteStore:
         self._queue.put(batch)
 
     def watch(self) -> None:
-        """Report a disk that does not answer, and one that has become slow or quick.
+        """Report a disk that hangs, and any change of its latency class.
 
         Never waits for the disk; call it a few times a second from the thread of `submit`.
         """
@@ -175,23 +175,23 @@ class SqliteStore:
                 self._failing = True
                 self._on_fact(StorageFailed(f"the disk has not answered for {HANG_S:.0f} s"))
             slow_ms = self._pace.slow_ms(now_s)
-            if _slowness(slow_ms) != _slowness(self._told_slow_ms):
-                self._told_slow_ms = slow_ms
+            if _latency_class(slow_ms) != _latency_class(self._reported_slow_ms):
+                self._reported_slow_ms = slow_ms
                 self._on_fact(StorageSlow(slow_ms))
 
     def backup(self, path: Path, on_done: OnBackup) -> None:
         """Copy the database, with all that was submitted before, to a new file of mode 0600.
 
-        Commits go on meanwhile. ``on_done`` is called from the writer thread, with None or what
-        went wrong. A database that is restored from the copy takes a new replica id.
+        Commits go on meanwhile. ``on_done`` is called from the writer thread, with None or the
+        error. A database that is restored from the copy takes a new replica id.
         """
         self._queue.put(_Backup(path, on_done))
 
     def read_journal(self, query: LineQuery, on_done: OnLines) -> None:
         """Read lines of the journal, with those that were submitted before.
 
-        ``on_done`` is called from the writer thread, with the lines or what went wrong; not at all
-        after `close`.
+        ``on_done`` is called from the writer thread, with the lines or the error; not at all after
+        `close`.
         """
         self._queue.put(_Read(query, on_done))
 
@@ -200,10 +200,10 @@ class SqliteStore:
         self._queue.put(_Count(since_ms, on_done))
 
     def close(self, timeout_s: float) -> bool:
-        """Commit what is queued, unless commits fail, and close the file.
+        """Commit the queued batches, unless commits fail, and close the file.
 
         True: everything submitted is on the disk. False: something is not, or the disk did not
-        answer within ``timeout_s``. Repeating it does nothing more.
+        answer within ``timeout_s``. The method is idempotent.
         """
         self._closing.set()
         self._queue.put(None)
@@ -217,8 +217,8 @@ class SqliteStore:
                 self._take(wait=not self._jobs or self._database.in_transaction)
                 self._commit_taken()
                 if self._jobs and not self._database.in_transaction:
-                    self._do(self._jobs.popleft())
-                    # A backup that filled the disk has ended: what failed meanwhile goes on.
+                    self._run_job(self._jobs.popleft())
+                    # A backup that filled the disk has ended: retry the commits that failed.
                     self._commit_taken()
                 if self._failing and not (self._ended or self._database.in_transaction):
                     self._test_disk()
@@ -230,7 +230,7 @@ class SqliteStore:
                     job.on_done(StorageError("the daemon stopped before the backup was made"))
 
     def _take(self, *, wait: bool) -> None:
-        """Take what is queued, up to a group."""
+        """Dequeue up to `GROUP_MAX` batches and jobs."""
         for _ in range(GROUP_MAX):
             if not wait and self._queue.empty():
                 return
@@ -249,9 +249,9 @@ class SqliteStore:
                     self._jobs.append(item)
 
     def _commit_taken(self) -> None:
-        """Commit what was taken, however long the disk fails; closing ends the attempts.
+        """Commit the dequeued batches, and retry until that succeeds or the store is closed.
 
-        Backups and reads that are asked for meanwhile are done between two attempts.
+        Backups and reads that are requested meanwhile run between two retries.
         """
         while not self._try_commit():
             if self._closing.wait(RETRY_S):
@@ -259,11 +259,11 @@ class SqliteStore:
                 return
             self._take(wait=False)
             while self._jobs:
-                self._do(self._jobs.popleft())
+                self._run_job(self._jobs.popleft())
 
     def _try_commit(self) -> bool:
-        """Apply the batches that were taken, and commit them but for an open-ended last part. False
-        if the disk refused."""
+        """Apply the dequeued batches and commit them, except for an open-ended tail. False on a
+        disk error."""
         self._pace.begin()
         try:
             while self._applied < len(self._taken):
@@ -279,7 +279,7 @@ class SqliteStore:
                 self._applied += 1
             if self._is_complete():
                 self._commit()
-        except _MISUSE:
+        except _PROGRAMMING_ERRORS:
             raise
         except (sqlite3.Error, StorageError) as error:
             self._applied = 0
@@ -294,7 +294,7 @@ class SqliteStore:
         return True
 
     def _is_complete(self) -> bool:
-        """Whether what has been applied may be committed."""
+        """Whether the applied batches may be committed."""
         return self._applied > 0 and not self._taken[self._applied - 1].open_ended
 
     def _commit(self) -> None:
@@ -305,8 +305,8 @@ class SqliteStore:
         self._committed += self._applied
         self._applied = 0
         self._report_commit()
-        self._plan_forgetting()
-        # Last: the event loop wakes up now, and needs the interpreter's lock.
+        self._schedule_cleanup()
+        # Last: the event loop wakes up now, and needs the GIL.
         self._on_fact(Persisted(newest.token, newest.own_seq))
 
     def _report_commit(self) -> None:
@@ -319,12 +319,12 @@ class SqliteStore:
         self._pace.begin()
 
     def _test_disk(self) -> None:
-        """The disk has answered late: see whether it takes a commit in time now."""
+        """After a hang, test whether the disk commits in time again."""
         self._pace.begin()
         try:
             self._database.test_write()
             self._database.require_in_place()
-        except _MISUSE:
+        except _PROGRAMMING_ERRORS:
             raise
         except sqlite3.Error:
             self._database.roll_back()
@@ -333,14 +333,14 @@ class SqliteStore:
         finally:
             self._pace.end()
 
-    def _plan_forgetting(self) -> None:
+    def _schedule_cleanup(self) -> None:
         overdue_ms, self._database.overdue_ms = self._database.overdue_ms, None
         if overdue_ms is not None:
-            self._jobs.append(_Forget(overdue_ms))
+            self._jobs.append(_Expire(overdue_ms))
         if self._database.has_erased and not any(isinstance(job, _Scrub) for job in self._jobs):
             self._jobs.append(_Scrub())
 
-    def _do(self, job: _Job) -> None:
+    def _run_job(self, job: _Job) -> None:
         self._pace.begin()
         match job:
             case _Backup():
@@ -349,8 +349,8 @@ class SqliteStore:
                 on_done(self._read(query))
             case _Count():
                 self._count(job)
-            case _Forget(before_ms=before_ms):
-                self._forget(before_ms)
+            case _Expire(before_ms=before_ms):
+                self._expire(before_ms)
             case _Scrub():
                 self._scrub()
             case _:
@@ -364,8 +364,7 @@ class SqliteStore:
             return _failed_query("read the journal", error)
 
     def _count(self, job: _Count) -> None:
-        """Answer with the counts when all lines have been counted; until then let others go
-        first."""
+        """Reply with the counts once all lines are counted; until then, requeue the job."""
         found: Counts | StorageError
         try:
             if self._database.count_lines():
@@ -377,25 +376,25 @@ class SqliteStore:
             found = _failed_query("count the cars", error)
         job.on_done(found)
 
-    def _forget(self, before_ms: int) -> None:
-        """Forget old journal lines. If the disk refuses, the next batch that says which lines are
-        too old makes the store try again."""
+    def _expire(self, before_ms: int) -> None:
+        """Delete expired journal lines. After a disk error, the next batch with an expiry time
+        causes a retry."""
         try:
             self._database.begin()
             self._database.forget_lines(before_ms)
             self._database.commit()
-        except _MISUSE:
+        except _PROGRAMMING_ERRORS:
             raise
         except sqlite3.Error:
             self._database.roll_back()
         else:
-            self._plan_forgetting()
+            self._schedule_cleanup()
 
     def _scrub(self) -> None:
-        """If the disk refuses, the next erasure makes the store try again."""
+        """After a disk error, the next erasure causes a retry."""
         try:
             self._database.scrub()
-        except _MISUSE:
+        except _PROGRAMMING_ERRORS:
             raise
         except sqlite3.Error:
             self._database.roll_back()
@@ -409,7 +408,7 @@ class SqliteStore:
             backup.on_done(None)
 
     def _between_steps(self) -> None:
-        """Let the queue move while a backup is made; a full disk or a stop ends the backup."""
+        """Commit queued batches during a backup. A disk error or a stop aborts the backup."""
         self._take(wait=False)
         if not self._try_commit():
             raise StorageError(
@@ -423,7 +422,7 @@ class SqliteStore:
 
 def _failed_query(what: str, error: Exception) -> StorageError:
     """The error for a client whose query of the database has raised this exception."""
-    if isinstance(error, sqlite3.Error) and not isinstance(error, _MISUSE):
+    if isinstance(error, sqlite3.Error) and not isinstance(error, _PROGRAMMING_ERRORS):
         return StorageError(f"cannot {what}: {error}")
     failure = fail_request("database", error)
     return StorageError(failure.reason, failure.hint)
@@ -470,7 +469,7 @@ class EphemeralStore:
         on_done(LineSlice((), query.upto, None))
 
     def read_counts(self, since_ms: int, on_done: OnCounts) -> None:
-        """Nothing is counted here: who wants to know counts the lines in memory."""
+        """This store keeps no counts; the caller counts the lines in memory."""
         on_done(StorageError("an ephemeral node keeps no counts", hint="drop --ephemeral"))
 
     def close(self, timeout_s: float) -> bool:
@@ -478,13 +477,13 @@ class EphemeralStore:
         return True
 
 
-def _slowness(commit_ms: int) -> int:
+def _latency_class(commit_ms: int) -> int:
     """0: quick, 1: slow, 2: a reader should not wait for it."""
     return 0 if commit_ms == 0 else 1 if commit_ms < STALL_MS else 2
 
 
 def _copy(database: Database, path: Path, between_steps: Callable[[], None]) -> None:
-    """Make a backup under a temporary name and give it its own when it is complete."""
+    """Write a backup under a temporary name, and rename it when it is complete."""
     partial = path.with_name(path.name + ".partial")
     try:
         if path.exists():

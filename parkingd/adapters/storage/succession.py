@@ -1,14 +1,12 @@
-"""Under which replica id a node starts, and how it takes another one while it runs.
+"""Chooses the replica id at start, and replaces it while the node runs.
 
-The id in the ``identity`` file is used again only if the database agrees in every respect: it is
-there, it is whole, it names that id and the fingerprint of that very file, and it knows of the
-latest start. Otherwise the node takes a new id, and nothing else changes: the node starts with the
-stored record. The new id is on the disk in ``identity`` before the database names it, so that a
-crash in between costs one more id and never gives one id to two starts that disagree.
+The id in the ``identity`` file is reused only if the database exists, is intact, names that id and
+the fingerprint of that file, and has recorded the latest start. Otherwise the node takes a new id
+and starts with the stored state. The new id is durable in ``identity`` before the database names
+it, so a crash in between wastes one id and never gives one id to two diverging histories.
 
-A WAL must never meet another database than its own: a database is renamed before what lies beside
-it, and what lies beside no database is removed. The other order could leave an older state under
-the same id.
+A WAL must never be applied to another database: a database is renamed before its side files, and
+orphaned side files are removed. The reverse order could leave an older state under the same id.
 """
 
 from __future__ import annotations
@@ -26,7 +24,7 @@ from parkingd.errors import LocalError, StorageError
 from parkingd.protocol.effects import StoredState
 
 SIDE_FILES: Final = ("-wal", "-shm", "-journal")
-"""What SQLite keeps beside a database."""
+"""The suffixes of the files that SQLite keeps beside a database."""
 
 
 def open_latest(data_dir: DataDir, *, wall_ms: int) -> tuple[Database, StoredState]:
@@ -37,12 +35,12 @@ def open_latest(data_dir: DataDir, *, wall_ms: int) -> tuple[Database, StoredSta
     """
     path = data_dir.database
     try:
-        _end_switch(path)
-        database, contents, doubt = _load(path)
+        _recover_replacement(path)
+        database, contents, reason = _load(path)
     except (sqlite3.Error, OSError) as error:
         raise _unusable(path, error) from error
     try:
-        return database, _start(database, contents, data_dir, doubt=doubt, wall_ms=wall_ms)
+        return database, _start(database, contents, data_dir, reason=reason, wall_ms=wall_ms)
     except sqlite3.Error as error:
         database.close()
         raise _unusable(path, error) from error
@@ -52,7 +50,7 @@ def open_latest(data_dir: DataDir, *, wall_ms: int) -> tuple[Database, StoredSta
 
 
 def renew(database: Database, data_dir: DataDir, replica: ReplicaId) -> None:
-    """The running node records under this id from the open transaction on.
+    """Switch the running node to this replica id, starting with the open transaction.
 
     Raises StorageError when the identity cannot be written.
     """
@@ -65,9 +63,9 @@ def _next_path(path: Path) -> Path:
     return path.with_name(path.name + ".next")
 
 
-def _end_switch(path: Path) -> None:
-    """Version 0.1.0 put another database into the place of this one when its node changed the lot:
-    finish or undo that where the machine stopped meanwhile."""
+def _recover_replacement(path: Path) -> None:
+    """Version 0.1.0 replaced the database file when its node changed lots. Finish or undo a
+    replacement that a crash interrupted."""
     successor = _next_path(path)
     if path.exists():
         successor.unlink(missing_ok=True)
@@ -85,7 +83,7 @@ def _remove_side_files(path: Path) -> None:
 
 
 def _set_aside(path: Path, label: str) -> Path:
-    """Rename a database, with what belongs to it, to a numbered name that is free."""
+    """Rename a database and its side files to an unused numbered name."""
     number = 1
     while (target := path.with_name(f"{path.name}.{label}-{number}")).exists():
         number += 1
@@ -99,7 +97,8 @@ def _set_aside(path: Path, label: str) -> Path:
 
 
 def _load(path: Path) -> tuple[Database, Contents, str | None]:
-    """Open and read; a damaged file is set aside and an empty one begun (then: why)."""
+    """Open and load the database. A corrupt file is set aside and replaced by an empty one; the
+    third value then says why."""
     database: Database | None = None
     try:
         database = Database.open(path)
@@ -115,7 +114,7 @@ def _load(path: Path) -> tuple[Database, Contents, str | None]:
 
 
 def _start(
-    database: Database, contents: Contents, data_dir: DataDir, *, doubt: str | None, wall_ms: int
+    database: Database, contents: Contents, data_dir: DataDir, *, reason: str | None, wall_ms: int
 ) -> StoredState:
     """Settle the replica id and the incarnation of this start, and commit them."""
     own = contents.own
@@ -123,12 +122,12 @@ def _start(
         cluster=own.get("cluster", data_dir.cluster), name=own.get("name", data_dir.name)
     )
     warnings = []
-    doubt = doubt or _doubt(own, data_dir)
+    reason = reason or _reason_for_new_id(own, data_dir)
     identity = data_dir.identity
-    is_id_old = identity is not None and doubt is None
-    if identity is None or doubt is not None:
-        if doubt is not None:
-            warnings.append(f"new replica id: {doubt}")
+    is_id_old = identity is not None and reason is None
+    if identity is None or reason is not None:
+        if reason is not None:
+            warnings.append(f"new replica id: {reason}")
         identity = data_dir.renew_identity(wall_ms)
     journal = own.get(STORE_JOURNAL) or new_journal_name()
     incarnation = max(wall_ms, _incarnation(own) + 1, data_dir.incarnation + 1)
@@ -164,7 +163,7 @@ def _incarnation(own: dict[str, str]) -> int:
     return int(text) if text.isdecimal() else 0
 
 
-def _doubt(own: dict[str, str], data_dir: DataDir) -> str | None:
+def _reason_for_new_id(own: dict[str, str], data_dir: DataDir) -> str | None:
     """Why the replica id in the identity file must not be used again; None if it may be used."""
     identity = data_dir.identity
     if not own:

@@ -1,12 +1,11 @@
-"""``import``: many entries and exits from a file, repeatable without doing anything twice.
+"""``import``: records the entries and exits in a file, idempotently.
 
-`CarList` says what a row is. What it has understood of the file is said before the first row is
-recorded. The request id of a row is a hash of what the row says: when the same row is imported
-again, after a time-out, by another person or in a file that has grown, the daemon skips it. A row
-without a time says what was true when the file was written. Equal rows without a time are one entry
-if their files were written on the same day. Rows go in batches, several at a time, so that the
-daemon's disk is never idle. A row that cannot be read is reported with its line and does not stop
-the others.
+`CarList` parses the file, and the detected format is printed before the first row is recorded. The
+request id of a row is a hash of its content, so the daemon skips a row that is imported again:
+after a timeout, by another user, or in a file that has grown. A row without a time takes the
+modification time of its file; equal rows without a time are one entry if their files were written
+on the same day. Batches of rows are pipelined, so the daemon's disk is never idle. An invalid row
+is reported with its line and does not stop the others.
 """
 
 from __future__ import annotations
@@ -29,15 +28,15 @@ from parkingd.cli.session.ctl_session import Session
 from parkingd.cli.text.render import message
 from parkingd.errors import UsageError
 
-REQUESTS_UNDER_WAY: Final = 4
+IN_FLIGHT_MAX: Final = 4
 """While the daemon commits one request, it applies the next, and the others wait in the socket."""
 
 _Rows: TypeAlias = Iterator[Row | LeftRow | BadRow]
 
 
 def run_import(session: Session) -> int:
-    """Carry out the command; the exit status. It is 1 when a row failed or there was none, and
-    otherwise names what stopped the import."""
+    """Run the command and return the exit status: 1 if a row failed or there was none, otherwise
+    the status of the error that stopped the import, if any."""
     given = session.args
     client = session.connect()
     if isinstance(client, Trouble):
@@ -56,7 +55,7 @@ def run_import(session: Session) -> int:
         early = [f"columns that were not used: {', '.join(understood.unused)}"]
         early = early if understood.unused else []
         if not session.wants_json:
-            _tell(session, understood)
+            _print_format(session, understood)
             session.warn(early)
         if given.dry_run:
             tally.readable = sum(1 for _ in tally.good_rows(cars.rows()))
@@ -69,7 +68,7 @@ def run_import(session: Session) -> int:
         for warning in (*(early if session.wants_json else ()), *cars.warnings()):
             tally.warn(warning)
     body = tally.body()
-    if session.wants_json:  # A person has read it before the first row was recorded.
+    if session.wants_json:  # Other formats have printed it before the first row.
         body |= {"understood": _document(understood)}
     words = Words("car", "nothing was recorded", "rows already recorded are skipped")
     return end(session, tally, body, trouble, words)
@@ -85,8 +84,8 @@ def _named_gates(client: ControlClient) -> dict[str, int]:
     return {row["name"]: row["gate"] for row in answer["items"] if row.get("name")}
 
 
-def _tell(session: Session, understood: Understood) -> None:
-    """Say what was understood, to a person."""
+def _print_format(session: Session, understood: Understood) -> None:
+    """Print the detected format and the first row."""
     rows = "1 row" if understood.rows == 1 else f"{understood.rows} rows"
     encoding = f", {understood.encoding}" if understood.encoding else ""
     lines = [f"{session.args.file}: {rows}, {understood.form}{encoding}"]
@@ -98,8 +97,8 @@ def _tell(session: Session, understood: Understood) -> None:
     if understood.first is not None:
         row = understood.first
         word = "left" if isinstance(row, LeftRow) else "entered"
-        said = "before the file was written" if row[-1] is None else _local(row[-1])
-        lines.append(f"line {row.line}: {row.plate} {word} at gate {row.gate}, {said}")
+        when_shown = "before the file was written" if row[-1] is None else _local(row[-1])
+        lines.append(f"line {row.line}: {row.plate} {word} at gate {row.gate}, {when_shown}")
     print("\n  ".join(map(message, lines)), file=session.err, flush=True)
 
 
@@ -135,24 +134,23 @@ def _send_all(
     written_ms: int,
     tally: Tally,
 ) -> Trouble | None:
-    """Send all rows, several requests ahead of their answers; the trouble that stopped it, if
-    any."""
+    """Send all rows in pipelined batches. Returns the error that stopped the import, if any."""
     batches = in_batches(_sent(row, written_ms) for row in tally.good_rows(rows))
-    under_way: set[int] = set()
+    in_flight: set[int] = set()
     more = True
     while True:
-        while more and len(under_way) < REQUESTS_UNDER_WAY:
+        while more and len(in_flight) < IN_FLIGHT_MAX:
             batch = next(batches, None)
             if batch is None:
                 more = False
             else:
-                under_way.add(client.send("import_rows", {"rows": batch}, timeout_s))
-        if not under_way:
+                in_flight.add(client.send("import_rows", {"rows": batch}, timeout_s))
+        if not in_flight:
             return None
-        reply = client.page_of(under_way, time.monotonic() + timeout_s + GRACE_S)
+        reply = client.page_of(in_flight, time.monotonic() + timeout_s + GRACE_S)
         if isinstance(reply, Trouble):
             return reply
-        under_way.remove(reply.id)
+        in_flight.remove(reply.id)
         tally.node = reply.node
         tally.add(reply.body)
 
@@ -175,8 +173,7 @@ def _written_ms(name: str) -> int:
 
 
 def _progress(session: Session, size: int) -> AbstractContextManager[Callable[[int], None] | None]:
-    """A function that moves a bar on a terminal, when it is called with the number of bytes read;
-    None where there is none."""
+    """A function that advances a progress bar by a number of bytes; None if no bar is shown."""
     if session.err.isatty() and session.output in ("table", "tsv"):
         from parkingd.cli.text.progress import progress_bar
 

@@ -1,10 +1,9 @@
-"""A list of cars that `import` reads: what was understood of it, and its rows.
+"""The list of cars that `import` reads: its detected format and its rows.
 
-The list is read twice. The first reading finds the columns, whether the day or the month of a date
-comes first, and whether any column says that a car has left. So everything that could make a whole
-list wrong is known, and said, before the first row is recorded. What is not understood is never
-guessed: a row that cannot be an entry is reported with its line and its reason, and columns and
-lines that were not used are named.
+The file is read in two passes. The first pass finds the columns, the order of day and month, the
+gate names, and whether any column marks exits. Any error that affects the whole list is therefore
+reported before the first row is recorded. The parser never guesses: an invalid row is reported with
+its line and reason, and unused columns and lines are listed.
 """
 
 from __future__ import annotations
@@ -30,9 +29,9 @@ from parkingd.cli.lists.records import BadRow, Record
 from parkingd.cli.lists.separated import TITLE_LINES_MAX, SeparatedText, is_plain_row
 from parkingd.errors import UsageError
 
-PASSED_SHOWN_MAX: Final = 5
+SKIPPED_SHOWN_MAX: Final = 5
 FUTURE_MS: Final = 24 * 3_600 * 1_000
-"""An entry that lies further ahead is worth a warning."""
+"""An entry further in the future than this causes a warning."""
 
 _EXAMPLE_JSON: Final = 'such as {"plate": "KA-PI 314", "gate": 1, "time": "2026-08-01T08:00:00Z"}'
 _FIELDS: Final = "plate,gate[,time]"
@@ -63,7 +62,7 @@ class LeftRow(NamedTuple):
 
 
 class Choices(NamedTuple):
-    """What a person has said about a list."""
+    """The command-line options that describe a list."""
 
     encoding: str | None = None
     dates: str | None = None
@@ -73,7 +72,7 @@ class Choices(NamedTuple):
 
 
 class Understood(NamedTuple):
-    """What the first reading of a list found."""
+    """The format that the first pass detected."""
 
     form: str
     encoding: str | None
@@ -82,10 +81,10 @@ class Understood(NamedTuple):
     header: int | None
     """The line that names the columns."""
     columns: dict[str, str]
-    """What is read, and the name of its column."""
+    """The column name for each field that is read."""
     unused: tuple[str, ...]
     dates: str | None
-    """Whether the day or the month comes first, where that is open."""
+    """The order of day and month, if any date is ambiguous."""
     first: Row | LeftRow | None
 
 
@@ -98,8 +97,9 @@ class CarList:
         named_gates: Callable[[], Mapping[str, int]] = dict,
         choices: Choices | None = None,
     ) -> None:
-        """``named_gates``: the names of gates that the lot knows, asked for when the list has one.
-        Raises UsageError for a list of which no row can be read rightly."""
+        """``named_gates`` returns the gates of the lot by name. It is called at most once, from
+        this constructor, if a row names a gate. Raises UsageError if the list as a whole is
+        unreadable."""
         self._named_gates = named_gates
         self._gates: dict[str, int] | None = None
         """The gates by name; None until the first pass needs them."""
@@ -111,15 +111,15 @@ class CarList:
         """A column says whether a car came or left."""
         self._dates = DateOrders(self._choices.dates)
         self._future_ms = time.time() * 1_000 + FUTURE_MS
-        self._passed: list[str] = []
-        self._passed_count = self._future_count = 0
-        self.understood = self._survey()
+        self._skipped: list[str] = []
+        self._skipped_count = self._future_count = 0
+        self.understood = self._first_pass()
         # The file may grow, but a request for names now would discard replies to rows in flight.
         self._gates = self._gates or {}
 
-    # --- the first reading ---------------------------------------------------------------
+    # --- the first pass ------------------------------------------------------------------
 
-    def _survey(self) -> Understood:
+    def _first_pass(self) -> Understood:
         count, is_readable = 0, False
         used: Columns | None = None
         for record in self._records:
@@ -146,7 +146,7 @@ class CarList:
         )
 
     def _learn_from(self, record: Record, columns: Columns) -> bool:
-        """Note what this row tells about all rows. Returns whether the row may be a car."""
+        """Update the detected format from this row. Returns whether the row may be a car."""
         cell = _Cells(record, columns)
         has_gate = self._gate(cell.gate) is not None
         self._dates.look_at(cell.time)
@@ -187,18 +187,18 @@ class CarList:
 
     def rows(self) -> Iterator[Row | LeftRow | BadRow]:
         """Every row of the file."""
-        self._passed, self._passed_count, self._future_count = [], 0, 0
+        self._skipped, self._skipped_count, self._future_count = [], 0, 0
         for record in self._records:
             row = record if isinstance(record, BadRow) else self._row(record)
             if row is not None:
                 yield row
 
     def warnings(self) -> list[str]:
-        """What a person should know of the rows that `rows` has returned."""
+        """Warnings about the rows that `rows` has returned."""
         found = []
-        if self._passed:
-            more = self._passed_count - len(self._passed)
-            lines = ", ".join(self._passed) + (f" and {more} more" if more else "")
+        if self._skipped:
+            more = self._skipped_count - len(self._skipped)
+            lines = ", ".join(self._skipped) + (f" and {more} more" if more else "")
             found.append(f"not read as cars: {lines}")
         if self._future_count:
             found.append(f"{self._future_count} of the times lie in the future")
@@ -210,14 +210,14 @@ class CarList:
         if columns is None:
             return BadRow(line, "no plate: it has no key such as plate")
         cell = _Cells(record, columns)
-        is_whole = cell.plate and cell.gate and cell.time  # Nearly all rows are.
-        if not is_whole and not any(map(plain, record.cells)):
+        is_complete = cell.plate and cell.gate and cell.time  # Nearly all rows are.
+        if not is_complete and not any(map(plain, record.cells)):
             return None
-        if not is_whole and self._is_remark(record, cell):
-            self._passed_count += 1
-            if len(self._passed) < PASSED_SHOWN_MAX:
+        if not is_complete and self._is_remark(record, cell):
+            self._skipped_count += 1
+            if len(self._skipped) < SKIPPED_SHOWN_MAX:
                 text = next(filter(None, record.cells))
-                self._passed.append(f"line {line} ({text[:40]!r})")
+                self._skipped.append(f"line {line} ({text[:40]!r})")
             return None
         if cell.surplus:
             count = len(record.cells)
@@ -237,7 +237,7 @@ class CarList:
         return LeftRow(line, row.plate, row.gate, None, row.since_ms) if is_exit else row
 
     def _is_remark(self, record: Record, cell: _Cells) -> bool:
-        """Whether this is a sum or a remark that stands among the rows of a table."""
+        """Whether this row is a total or a remark among the rows of a table."""
         if self._text is not None and not isinstance(self._records, SeparatedText):
             return False
         filled = [text for text in record.cells if text]
@@ -254,7 +254,7 @@ class CarList:
         )
 
     def _entry(self, line: int, cell: _Cells, is_utc: bool) -> Row | BadRow:
-        """What the daemon would refuse together with the whole batch is refused here, alone."""
+        """Validate a row here, because the daemon would refuse its whole batch."""
         plate = read_plate(cell.plate, cell.region, cell.gate, self._text)
         if isinstance(plate, BadPlate):
             return BadRow(line, plate.reason)

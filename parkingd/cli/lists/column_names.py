@@ -1,7 +1,7 @@
-"""What the columns of a list mean, by the names that people and parking systems give them.
+"""Maps the column names that people and parking systems use to their meaning.
 
-A name is compared without case, accents, spaces and signs: ``Entry time``, ``entry_time`` and
-``EntryTime`` are one name. Some words say a time in one list and a gate in another (``Einfahrt``,
+A name is compared without case, accents, spaces and punctuation: ``Entry time``, ``entry_time`` and
+``EntryTime`` are one name. Some words mean a time in one list and a gate in another (``Einfahrt``,
 ``entrance``). Such a word is the gate where another column has the time and none has the gate.
 """
 
@@ -24,7 +24,7 @@ def plain(name: str) -> str:
 
 
 def names_of(*languages: str) -> dict[str, None]:
-    """These names, as `plain` makes them. An underscore stands for a space."""
+    """These names, normalised by `plain`. An underscore stands for a space."""
     return {plain(name): None for names in languages for name in names.split()}
 
 
@@ -64,7 +64,7 @@ _DEVICES: Final = names_of(
     "camera camera_id camera_name device device_id device_name terminal station Kamera Säule",
     "caméra borne cámara telecamera câmera камера カメラ 摄像机 카메라",
 )
-"""These count as the gate where no column is called so."""
+"""A device column is the gate if there is no gate column."""
 _ENTRY_TIMES: Final = names_of(
     "entry_time entry_timestamp entry_date_time entered_at entered in_time time_in check_in",
     "check_in_time arrival arrival_time arrived arrived_at since start start_time",
@@ -91,7 +91,7 @@ _DATES: Final = names_of(
     "date day entry_date arrival_date Datum Tag Einfahrtsdatum Einfahrtdatum fecha data dato dag",
     "päivä päivämäärä dátum dată tarih дата ημερομηνία 日付 日期 날짜 تاريخ תאריך",
 )
-_EITHER: Final = names_of(
+_GATE_OR_TIME: Final = names_of(
     "entry entrance in Einfahrt Eingang entrée entrada entrata ingresso inrit ingang wjazd vjezd",
     "infart indkørsel innkjøring bejárat intrare giriş въезд в'їзд είσοδος 入口 입구 دخول כניסה",
 )
@@ -151,21 +151,29 @@ _SUMS: Final = tuple(
 _UTC: Final = ("utc", "gmt")
 _OTHERS: Final = frozenset(
     chain(
-        _GATES, _DEVICES, _ENTRY_TIMES, _TIMES, _DATES, _EITHER, _EXIT_TIMES, _REGIONS, _DIRECTIONS
+        _GATES,
+        _DEVICES,
+        _ENTRY_TIMES,
+        _TIMES,
+        _DATES,
+        _GATE_OR_TIME,
+        _EXIT_TIMES,
+        _REGIONS,
+        _DIRECTIONS,
     )
 )
 
 
 def is_sum(cell: str) -> bool:
-    """Whether a row that begins with this cell is the sum below a table, or a heading of one."""
+    """Whether a row that begins with this cell is the total below a table, or a heading of one."""
     letters = plain(cell)
     word = plain(cell.replace(":", " ").split(" ")[0]) if cell else ""
     return letters in _SUMS or word in _SUMS
 
 
 def names_in(cells: Iterable[str], more: Container[str] = ()) -> int:
-    """How many of these cells name a column of a list of cars that has something else than the
-    plate. 0 if one of them has a digit: then they are a row. ``more``: further names."""
+    """The number of cells that name a known column other than the plate; 0 if any cell has a digit,
+    because the line is then data. ``more`` has further names."""
     texts = [plain(cell) for cell in cells]
     if any(letter.isdecimal() for text in texts for letter in text):
         return 0
@@ -173,8 +181,8 @@ def names_in(cells: Iterable[str], more: Container[str] = ()) -> int:
 
 
 def require_plate(cells: Sequence[str], least: int, more: Container[str] = ()) -> None:
-    """Raise UsageError if this line, of a table in which no line names the plate, names at least
-    so many other columns: what stands in the first column is something else then."""
+    """Raise UsageError if this line of a table without a plate column names at least ``least``
+    other columns. The line is then a header, and the first column is not the plate."""
     if len(cells) > 1 and names_in(cells, more) >= least:
         raise UsageError(
             f"none of the columns says the plate: {', '.join(filter(None, cells))}",
@@ -183,17 +191,17 @@ def require_plate(cells: Sequence[str], least: int, more: Container[str] = ()) -
 
 
 class Columns(NamedTuple):
-    """Where a list has what: numbers of columns, from 0."""
+    """The index of each known column, from 0."""
 
     names: tuple[str, ...]
     plate: int
     gate: int | None = None
     time: int | None = None
     date: int | None = None
-    """It counts in rows where `time` has only the time of day, or nothing."""
+    """Used in rows where `time` is empty or has only the time of day."""
     exit_time: int | None = None
     direction: int | None = None
-    """It counts only if it has words of direction: a type or an event may be something else."""
+    """Used only if it contains directions: a column named type or event may hold something else."""
     region: int | None = None
     """The country or the state of the plate."""
     is_utc: bool = False
@@ -201,24 +209,24 @@ class Columns(NamedTuple):
 
     @classmethod
     def of(cls, names: Sequence[str]) -> Columns | None:
-        """None for names among which there is no plate."""
-        free = {place: plain(name) for place, name in enumerate(names) if name.strip()}
+        """None if no name means the plate."""
+        free = {index: plain(name) for index, name in enumerate(names) if name.strip()}
 
         def take(*known: Iterable[str]) -> int | None:
             for group in known:
-                for place, name in free.items():
+                for index, name in free.items():
                     if name in group:
-                        del free[place]
-                        return place
+                        del free[index]
+                        return index
             return None
 
         plate = take(_PLATES)
         if plate is None:
             return None
         utc = {
-            place: name.removesuffix(zone).removeprefix(zone)
+            index: name.removesuffix(zone).removeprefix(zone)
             for zone in _UTC
-            for place, name in free.items()
+            for index, name in free.items()
             if name.startswith(zone) or name.endswith(zone)
         }
         free.update(utc)
@@ -227,20 +235,20 @@ class Columns(NamedTuple):
         region = take(_REGIONS)
         time, date = take(_ENTRY_TIMES, _TIMES), take(_DATES)
         if gate is None and (time is not None or date is not None):
-            gate = take(_EITHER)
+            gate = take(_GATE_OR_TIME)
         if time is None:
-            time = take(_EITHER)
+            time = take(_GATE_OR_TIME)
         is_utc = time in utc
         return cls(tuple(names), plate, gate, time, date, exit_time, direction, region, is_utc)
 
     @property
     def known(self) -> int:
         """How many columns have a meaning."""
-        return sum(place is not None for place in self[1:-1])
+        return sum(index is not None for index in self[1:-1])
 
     def meanings(self, with_direction: bool) -> dict[str, str]:
-        """What is read, and the name of its column."""
-        places = {
+        """The column name for each field that is read."""
+        indexes = {
             "plate": self.plate,
             "region": self.region,
             "gate": self.gate,
@@ -250,18 +258,18 @@ class Columns(NamedTuple):
             "direction": self.direction if with_direction else None,
         }
         return {
-            meaning: self.names[place].strip()
-            for meaning, place in places.items()
-            if place is not None
+            meaning: self.names[index].strip()
+            for meaning, index in indexes.items()
+            if index is not None
         }
 
     def unused(self, with_direction: bool) -> tuple[str, ...]:
-        """The names of the columns that say nothing here."""
+        """The names of the columns that are not read."""
         used = set(self[1:-1]) - ({None} if with_direction else {None, self.direction})
         return tuple(
             name.strip()
-            for place, name in enumerate(self.names)
-            if name.strip() and place not in used
+            for index, name in enumerate(self.names)
+            if name.strip() and index not in used
         )
 
 

@@ -1,6 +1,6 @@
 """Lists of JSON objects: one a line, or together in an array.
 
-Each object names its cells itself. Objects within an object, as cameras send them, are passed over.
+The keys of each object are its column names. Nested objects, which cameras send, are ignored.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ def is_json(first: str) -> bool:
 
 
 def is_comment(line: str) -> bool:
-    """Whether this line is none of the list."""
+    """Whether this line is a comment or a code fence."""
     return line.lstrip().startswith(_COMMENTS)
 
 
@@ -53,8 +53,8 @@ class ObjectLines:
 
 
 class ObjectArray:
-    """Objects in an array, which may itself be the only array of an object. A row is counted by its
-    place in the array."""
+    """Objects in an array, which may itself be the only array of an object. The line number of a
+    row is its position in the array."""
 
     form = "a JSON array, whose objects are counted from 1"
 
@@ -73,8 +73,8 @@ class ObjectArray:
         self._objects = found if isinstance(found, list) else [found]
 
     def __iter__(self) -> Iterator[Record | BadRow]:
-        for place, found in enumerate(self._objects, 1):
-            yield _record(place, found)
+        for position, found in enumerate(self._objects, 1):
+            yield _record(position, found)
 
 
 def objects_of(source: TextSource) -> ObjectLines | ObjectArray:

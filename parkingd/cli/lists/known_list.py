@@ -1,8 +1,8 @@
 """A list of known plates as people keep it: season tickets, staff, plates that may not come in.
 
-It is read like a list of cars (see `car_list`), and says other things: until when an entry counts,
-the group, whether the car may come in, and why. A list without a header has one plate in each line.
-A date without a time of day counts to the end of that day.
+It is read like a list of cars (see `car_list`), with other columns: the expiry of an entry, its
+group, its access and a reason. A list without a header has one plate in each line. A date without a
+time of day means the end of that day.
 """
 
 from __future__ import annotations
@@ -61,15 +61,15 @@ _DENIED: Final = names_of(
 )
 
 _NAMES: Final = frozenset((*_UNTIL, *_GROUPS, *_ACCESS, *_REASONS))
-_FOR_GOOD: Final = names_of(
+_NO_EXPIRY: Final = names_of(
     "unlimited permanent forever never always unbefristet unbegrenzt dauerhaft illimité permanente",
     "indefinido illimitato onbeperkt bezterminowo бессрочно 無期限 永久 무기한",
 )
-"""What stands in the place of an end where there is none."""
+"""Words in the expiry column that mean: no expiry."""
 
 
 class PlateRow(NamedTuple):
-    """A plate of the file. What the file does not say is None."""
+    """A plate of the file. A missing field is None."""
 
     line: int
     plate: str
@@ -79,8 +79,8 @@ class PlateRow(NamedTuple):
     reason: str | None
 
 
-class _Places(NamedTuple):
-    """Where a list has what: numbers of columns, from 0."""
+class _ColumnIndexes(NamedTuple):
+    """The index of each known column, from 0."""
 
     plate: int
     region: int | None = None
@@ -90,19 +90,19 @@ class _Places(NamedTuple):
     reason: int | None = None
 
     @classmethod
-    def of(cls, names: Sequence[str]) -> _Places | None:
-        """None for names among which there is no plate."""
+    def of(cls, names: Sequence[str]) -> _ColumnIndexes | None:
+        """None if no name means the plate."""
         known = Columns.of(names)
         if known is None:
             return None
         free = {
-            place: plain(name)
-            for place, name in enumerate(names)
-            if name.strip() and place not in (known.plate, known.region)
+            index: plain(name)
+            for index, name in enumerate(names)
+            if name.strip() and index not in (known.plate, known.region)
         }
 
         def take(group: dict[str, None]) -> int | None:
-            found = next((place for place, name in free.items() if name in group), None)
+            found = next((index for index, name in free.items() if name in group), None)
             if found is not None:
                 del free[found]
             return found
@@ -112,7 +112,7 @@ class _Places(NamedTuple):
         )
 
 
-_HEADERLESS: Final = _Places(0)
+_HEADERLESS: Final = _ColumnIndexes(0)
 
 
 class KnownList:
@@ -121,24 +121,25 @@ class KnownList:
     def __init__(
         self, source: IO[bytes], encoding: str | None = None, dates: str | None = None
     ) -> None:
-        """``encoding``, ``dates``: what a person has said. Raises UsageError for a list of which no
-        row can be read rightly."""
+        """``encoding`` and ``dates`` are the command-line options. Raises UsageError if the list as
+        a whole is unreadable."""
         self._records, self._text = open_records(source, encoding)
-        self._places: dict[tuple[str, ...] | None, _Places | None] = {None: _HEADERLESS}
+        self._indexes: dict[tuple[str, ...] | None, _ColumnIndexes | None] = {None: _HEADERLESS}
         self._dates = DateOrders(dates)
         self._has_access = False
-        """A column says which cars may come in. Others may be called so, too."""
+        """The access column contains access words. A column with such a name may hold something
+        else."""
         self.columns: dict[str, str] = {}
-        """What is read, and the name of its column."""
+        """The column name for each field that is read."""
         self.unused: tuple[str, ...] = ()
         self.count = 0
         """Lines that may be plates."""
         self.title: BadRow | None = None
-        """The first line of a list without a header, if it is no plate but says what follows."""
-        self._survey()
+        """The first line of a list without a header, if it is a title rather than a plate."""
+        self._first_pass()
         self.form = self._records.form
 
-    def _survey(self) -> None:
+    def _first_pass(self) -> None:
         names: dict[str, None] = {}
         readable = with_digits = 0
         first: Record | None = None
@@ -146,20 +147,20 @@ class KnownList:
             if _is_comment(record):
                 continue
             self.count += 1
-            places = None if isinstance(record, BadRow) else self._places_of(record)
-            if places is None or isinstance(record, BadRow):
+            indexes = None if isinstance(record, BadRow) else self._indexes_of(record)
+            if indexes is None or isinstance(record, BadRow):
                 continue
             readable += 1
             if record.names is None and self.count <= TITLE_LINES_MAX:
                 require_plate(record.cells, 1, _NAMES)
             first = first or record
-            with_digits += any(map(str.isdecimal, _cell(record, places.plate)))
+            with_digits += any(map(str.isdecimal, _cell(record, indexes.plate)))
             names.update(dict.fromkeys(filter(None, map(str.strip, record.names or ()))))
-            self._dates.look_at(_cell(record, places.until))
-            word = plain(_cell(record, places.access))
+            self._dates.look_at(_cell(record, indexes.until))
+            word = plain(_cell(record, indexes.access))
             self._has_access |= word in _ALLOWED or word in _DENIED
             if record.names is not None:
-                self._note_columns(record.names, places)
+                self._note_columns(record.names, indexes)
         if first is not None and first.names is None and with_digits == readable - 1 > 0:
             text = first.cells[0]
             if not any(map(str.isdecimal, text)):
@@ -177,15 +178,15 @@ class KnownList:
             )
         self.unused = tuple(name for name in names if name not in self.columns.values())
 
-    def _note_columns(self, names: tuple[str, ...], places: _Places) -> None:
-        for what, place in places._asdict().items():
-            if place is not None and (what != "access" or self._has_access):
-                self.columns[what] = names[place].strip()
+    def _note_columns(self, names: tuple[str, ...], indexes: _ColumnIndexes) -> None:
+        for what, index in indexes._asdict().items():
+            if index is not None and (what != "access" or self._has_access):
+                self.columns[what] = names[index].strip()
 
-    def _places_of(self, record: Record) -> _Places | None:
-        if record.names not in self._places:
-            self._places[record.names] = _Places.of(record.names or ())
-        return self._places[record.names]
+    def _indexes_of(self, record: Record) -> _ColumnIndexes | None:
+        if record.names not in self._indexes:
+            self._indexes[record.names] = _ColumnIndexes.of(record.names or ())
+        return self._indexes[record.names]
 
     def rows(self) -> Iterator[PlateRow | BadRow]:
         """Every row of the file."""
@@ -195,14 +196,14 @@ class KnownList:
                 yield row
 
     def _row(self, record: Record) -> PlateRow | BadRow | None:
-        line, places = record.line, self._places_of(record)
-        if places is None:
+        line, indexes = record.line, self._indexes_of(record)
+        if indexes is None:
             return BadRow(line, "no plate: it has no key such as plate")
         if _is_comment(record) or (self.title is not None and self.title.line == line):
             return None
-        group, reason = _cell(record, places.group), _cell(record, places.reason)
+        group, reason = _cell(record, indexes.group), _cell(record, indexes.reason)
         plate = read_plate(
-            _cell(record, places.plate), _cell(record, places.region), group + reason, self._text
+            _cell(record, indexes.plate), _cell(record, indexes.region), group + reason, self._text
         )
         if isinstance(plate, BadPlate):
             return BadRow(line, plate.reason)
@@ -210,16 +211,16 @@ class KnownList:
             what, most = ("group", GROUP_LENGTH_MAX) if group else ("reason", TEXT_LENGTH_MAX)
             return BadRow(line, f"the {what} has more than {most} letters")
         is_denied: bool | None = None
-        word = _cell(record, places.access) if self._has_access else ""
+        word = _cell(record, indexes.access) if self._has_access else ""
         if not word and plain(group) in _DENIED:
-            word = group  # A group that is called so, as "blacklist", may not come in.
+            word = group  # A group with a name such as "blacklist" is denied.
         if plain(word):
             if plain(word) not in _ALLOWED and plain(word) not in _DENIED:
                 return BadRow(line, f"{word!r} does not say whether the car may come in")
             is_denied = plain(word) in _DENIED
         until_ms: int | None = None
-        until = _cell(record, places.until)
-        if plain(until) and plain(until) not in NO_VALUES and plain(until) not in _FOR_GOOD:
+        until = _cell(record, indexes.until)
+        if plain(until) and plain(until) not in NO_VALUES and plain(until) not in _NO_EXPIRY:
             found = end_ms(until, self._dates.order)
             if isinstance(found, str):
                 return BadRow(line, f"the time {until!r} {found}")
@@ -231,5 +232,5 @@ def _is_comment(record: Record | BadRow) -> bool:
     return not isinstance(record, BadRow) and "".join(record.cells[:1]).startswith("#")
 
 
-def _cell(record: Record, place: int | None) -> str:
-    return tidy(record.cells[place]) if place is not None and place < len(record.cells) else ""
+def _cell(record: Record, index: int | None) -> str:
+    return tidy(record.cells[index]) if index is not None and index < len(record.cells) else ""

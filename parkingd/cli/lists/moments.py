@@ -1,8 +1,8 @@
-"""Times as people, cameras and spreadsheets write them.
+"""Parses times as people, cameras and spreadsheets write them.
 
 Year-month-day, dots (always day.month.year), names of months and seconds since 1970 each have one
-meaning. ``01/08/2026`` has two: the dates of the whole list are looked at (`DateOrders`), and where
-they do not settle it, a person has to. A time without a zone is local time of this machine.
+meaning. ``01/08/2026`` has two: the other dates of the list decide (`DateOrders`), and if they do
+not, the user must. A time without a zone is local time of this machine.
 """
 
 from __future__ import annotations
@@ -47,7 +47,7 @@ _COMPACT: Final = re.compile(r"(\d{4})(\d{2})(\d{2})[t ]?(\d{2})(\d{2})(\d{2})(z
 _COMPACT_DATE: Final = re.compile(r"(\d{4})(\d{2})(\d{2})(?!\d)")
 _UNIX: Final = re.compile(r"\d{10}(?:\d{3}){0,2}(?:\.\d+)?")
 _SERIAL: Final = re.compile(r"[3-6]\d{4}(?:[.,]\d+)?")
-"""Days since 1900, or since 1904: spreadsheets keep times so."""
+"""Days since 1900, or since 1904: the serial dates of spreadsheets."""
 _UNIX_MAX_S: Final = 1e10
 _ZONED: Final = re.compile(r":\d{2}\S* ?(?:z|utc|gmt|[+-]\d{2}:?\d{2})$", re.IGNORECASE)
 _MIDNIGHT: Final = re.compile(r"[ T]00:00(?::00(?:\.0+)?)?$")
@@ -81,16 +81,16 @@ _NOT_A_TIME: Final = (
 
 
 class DateOrders:
-    """What the dates of a list with numbers such as ``13/01/2026`` tell about all of them."""
+    """Infers the order of day and month from dates such as ``13/01/2026``."""
 
     def __init__(self, given: str | None = None) -> None:
-        """``given``: what a person has said; None: the dates have to say it."""
+        """``given`` is the order from the command line; None: infer it from the dates."""
         self.given = given
         self.day_first: str | None = None
-        """A date that has its day first for sure."""
+        """A date that can only begin with the day."""
         self.month_first: str | None = None
         self.open: str | None = None
-        """A date that could be either."""
+        """An ambiguous date."""
 
     def look_at(self, text: str) -> None:
         """Learn from one more time of the list."""
@@ -107,12 +107,12 @@ class DateOrders:
 
     @property
     def is_open(self) -> bool:
-        """Whether a date of the list needs the other dates, or a person, to be read."""
+        """Whether the list has an ambiguous date."""
         return self.open is not None
 
     @property
     def order(self) -> str | None:
-        """`DAY_FIRST`, `MONTH_FIRST`, or None where nothing tells."""
+        """`DAY_FIRST`, `MONTH_FIRST`, or None if the order is unknown."""
         if self.given is not None:
             return self.given
         if (self.day_first is None) == (self.month_first is None):
@@ -121,22 +121,22 @@ class DateOrders:
 
 
 def joined(date: str, time: str) -> str:
-    """One time from a column with dates and one with times; either may have all of it."""
+    """One time from a column with dates and one with times; either may hold both."""
     if not date or not time or len(time) > 12 or not _CLOCK.fullmatch(time.lower()):
         return time or date
     return f"{_MIDNIGHT.sub('', date)} {time}"
 
 
 def wall_ms(text: str, order: str | None, is_utc: bool = False) -> int | str:
-    """The time in milliseconds since 1970; else what is wrong with it, as the end of a sentence
-    that begins with the time."""
+    """The time in milliseconds since 1970, or an error text that continues a sentence about the
+    time."""
     try:
         moment = datetime.fromisoformat(text) if text[4:5] == "-" else None
     except ValueError:
         moment = None
     try:
         if moment is None:
-            read = _read(" ".join(text.lower().split()), order)
+            read = _parse(" ".join(text.lower().split()), order)
             if isinstance(read, str):
                 return read
             moment = read
@@ -149,8 +149,8 @@ def wall_ms(text: str, order: str | None, is_utc: bool = False) -> int | str:
 
 
 def end_ms(text: str, order: str | None) -> int | str:
-    """Until when something counts, as `wall_ms`. A date counts to the end of its day, also where a
-    spreadsheet has written midnight behind it; a time with a zone is taken exactly."""
+    """An expiry time, as `wall_ms` returns it. A date means the end of its day, even if a
+    spreadsheet has appended midnight; a time with a zone is exact."""
     at_ms = wall_ms(text, order)
     if isinstance(at_ms, str) or _ZONED.search(text) or _UNIX.fullmatch(text):
         return at_ms
@@ -160,8 +160,8 @@ def end_ms(text: str, order: str | None) -> int | str:
     return min(round((moment + timedelta(days=1)).timestamp() * 1_000), WALL_MS_MAX)
 
 
-def _read(text: str, order: str | None) -> datetime | str:
-    """Raises ValueError for a date that no calendar has."""
+def _parse(text: str, order: str | None) -> datetime | str:
+    """Raises ValueError for a date that does not exist."""
     if _UNIX.fullmatch(text):
         seconds = float(text)
         while seconds >= _UNIX_MAX_S:  # Milliseconds or microseconds.
@@ -192,7 +192,7 @@ def _read(text: str, order: str | None) -> datetime | str:
 
 
 def _date(text: str, order: str | None) -> tuple[tuple[int, int, int], int] | str | None:
-    """(year, month, day) and where the date ends; what is wrong with it; None for no date."""
+    """(year, month, day) and where the date ends; or an error text; None if there is no date."""
     if found := _YEAR_FIRST.match(text):
         return (int(found["year"]), int(found["month"]), int(found["day"])), found.end()
     if found := _SHORT_YEAR.match(text):

@@ -1,4 +1,4 @@
-"""Finds out what kind of list a file is."""
+"""Detects the file format of a list."""
 
 from __future__ import annotations
 
@@ -17,8 +17,8 @@ _OTHER_FORMS: Final = {b"%PDF": "a PDF", b"\x1f\x8b": "a compressed file", b"SQL
 
 
 def open_records(source: IO[bytes], encoding: str | None) -> tuple[Records, TextSource | None]:
-    """The records of this file, and its text if it is one. ``encoding``: what a person has said.
-    Raises UsageError."""
+    """The records of this file, and its text if it is a text file. ``encoding`` is the command-line
+    option. Raises UsageError."""
     source.seek(0)
     beginning = source.read(SAMPLE_BYTES)
     for mark, form in _OTHER_FORMS.items():

@@ -1,4 +1,4 @@
-"""The plate in a cell of a list: what spreadsheets and programs have made of it is noticed."""
+"""Reads the plate in a cell, and detects damage by spreadsheets and other programs."""
 
 from __future__ import annotations
 
@@ -16,13 +16,14 @@ _ROUNDED: Final = re.compile(r"\d[.,]\d+E\+\d+")
 _POINT_ZERO: Final = re.compile(r"(\d{3,})\.0")
 """A program took a plate of digits for a number."""
 _USUAL: Final = re.compile(r"[A-Za-z0-9]+(?:[ -][A-Za-z0-9]+)*")
-"""Nearly all plates are like this, and are plates unless they are too long."""
+"""The form of nearly all plates. A match is valid unless it is too long."""
 _CONTROL: Final = re.compile(r"[\x00-\x1f\x7f-\x9f]")
-"""A terminal's colours, for example: their letters and digits would become part of the plate."""
+"""Control characters, as in ANSI colour codes, whose letters and digits would become part of the
+plate."""
 _MARKUP: Final = re.compile(r"</?[A-Za-z][^<>]*>|&(?:[A-Za-z]+|#x?[0-9A-Fa-f]+);")
 """A tag or an entity of HTML: its letters would become part of the plate, too."""
 NO_VALUES: Final = ("nan", "na", "null", "none", "inf", "infinity")
-"""Programs and spreadsheets write these where a value is missing; and an error begins with #."""
+"""Placeholders that programs and spreadsheets write for a missing value."""
 
 
 class BadPlate(NamedTuple):
@@ -32,16 +33,15 @@ class BadPlate(NamedTuple):
 
 
 def tidy(text: str) -> str:
-    """The text with plain spaces, and each letter with its accent as one character: programs save
-    equal texts in several ways, and they would count as different ones."""
+    """The text with normalised white space, in Unicode NFC, so that equal texts compare equal."""
     if text.isascii() and text.isprintable():
         return text
     return " ".join(unicodedata.normalize("NFC", text.replace("\0", "")).split())
 
 
 def read_plate(cell: str, region: str, others: str, text: TextSource | None) -> str | BadPlate:
-    """The plate in this cell, with its region. ``others``: further cells of the row whose letters
-    must be certain; ``text``: the file, if the list is a text."""
+    """The plate in this cell, with its region. ``others``: further cells of the row that must be
+    decoded reliably; ``text``: the file, if it is a text file."""
     cell = tidy(cell)
     plate = _POINT_ZERO.sub(r"\1", cell) if cell.endswith(".0") else cell
     has_region = plain(region) and plain(region) not in NO_VALUES

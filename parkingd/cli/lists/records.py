@@ -1,4 +1,4 @@
-"""What every form of a list comes to: one record for each car, with named cells."""
+"""The common form of all list formats: one record for each car, with named cells."""
 
 from __future__ import annotations
 
@@ -10,23 +10,23 @@ class Record(NamedTuple):
     """One row of a table, or one JSON object."""
 
     line: int
-    """Where the list has it, counted from 1: the line, the row, or the place in a JSON array."""
+    """The line, the spreadsheet row or the position in a JSON array, from 1."""
     names: tuple[str, ...] | None
-    """The names of its columns; None: no line of the list names them."""
+    """The column names; None if the list has no header."""
     cells: Sequence[str]
 
 
 class BadRow(NamedTuple):
-    """A line that is no entry, and why."""
+    """An invalid row, and the reason."""
 
     line: int
     reason: str
 
 
 class Records(Protocol):
-    """A list that was opened. It can be read again and again."""
+    """An open list. It can be iterated more than once."""
 
     form: str
-    """What it is, in words for people."""
+    """The name of the format, for display."""
 
     def __iter__(self) -> Iterator[Record | BadRow]: ...

@@ -1,4 +1,4 @@
-"""Tables as text: fields with commas, semicolons, tabs or bars between them.
+"""Delimited text: fields separated by commas, semicolons, tabs or bars.
 
 A header names the columns, in any order; lines above it are a title. Without a header the columns
 are plate, gate and perhaps a time. A field in quotes may go on over several lines.
@@ -17,15 +17,15 @@ from parkingd.cli.lists.records import BadRow, Record
 from parkingd.cli.lists.text_source import LINE_LENGTH_MAX, TextSource
 
 TITLE_LINES_MAX: Final = 30
-"""A header is looked for in so many first lines."""
+"""The header must be among this many first lines."""
 QUOTED_LINES_MAX: Final = 50
-"""A field in quotes that goes on for longer was never closed."""
+"""A quoted field with more lines than this counts as unterminated."""
 
 SEPARATORS: Final = {",": "commas", ";": "semicolons", "\t": "tabs", "|": "bars"}
 _SEPARATOR_LINE: Final = "sep="
-"""With this Excel says in the first line what stands between the fields."""
+"""The prefix of a first line in which Excel declares the separator."""
 _FENCE: Final = "```"
-"""It stands around a table that was copied from a chat."""
+"""The Markdown code fence around a table that was copied from a chat."""
 
 
 def named_columns(text: str) -> int:
@@ -47,18 +47,20 @@ class SeparatedText:
         else:
             self.header, self._names = 0, None
             first = beginning[0][1] if beginning else ""
-            said = first.removeprefix(_SEPARATOR_LINE) if first.startswith(_SEPARATOR_LINE) else ""
-            if said in SEPARATORS:
-                self.header, self._separator = 1, said
+            declared = (
+                first.removeprefix(_SEPARATOR_LINE) if first.startswith(_SEPARATOR_LINE) else ""
+            )
+            if declared in SEPARATORS:
+                self.header, self._separator = 1, declared
             else:
                 texts = [line for _, line in beginning]
                 self._separator = max(SEPARATORS, key=lambda each: _rows_with(each, texts))
         self.form = f"text with {SEPARATORS[self._separator]}"
 
     def __iter__(self) -> Iterator[Record | BadRow]:
-        return chain.from_iterable(self._stretches())
+        return chain.from_iterable(self._record_groups())
 
-    def _stretches(self) -> Iterator[Iterable[Record | BadRow]]:
+    def _record_groups(self) -> Iterator[Iterable[Record | BadRow]]:
         """The records: many at a time while the lines are plain, else one by one."""
         blocks = self._source.blocks()
         ahead: deque[str | None] = deque()
@@ -95,8 +97,8 @@ class SeparatedText:
     def _next(
         self, line: int, ahead: deque[str | None], blocks: Iterator[list[str | None]]
     ) -> tuple[Record | BadRow | None, int]:
-        """Take the next row out of the lines ``ahead``. Returns its record, if it is not empty,
-        and the number of its lines."""
+        """Remove the next row from the lines ``ahead``. Returns its record, if it is not empty, and
+        the number of its lines."""
         text = ahead.popleft()
         if text is None:
             return BadRow(line, f"longer than {LINE_LENGTH_MAX} characters"), 1

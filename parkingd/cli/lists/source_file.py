@@ -1,4 +1,4 @@
-"""The file of a list, as a person names it."""
+"""Opens the file of a list, or standard input, so that it can be read twice."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ SPOOL_BYTES_MAX: Final = 16 * 1024 * 1024
 
 
 def open_file(name: str) -> AbstractContextManager[IO[bytes]]:
-    """The file, or a copy of what can be read only once. Raises UsageError."""
+    """The file, or a temporary copy if it is not seekable. Raises UsageError."""
     try:
         if name == "-":
             return _spooled(sys.stdin.buffer)
@@ -39,8 +39,8 @@ def _spooled(source: IO[bytes]) -> IO[bytes]:
 
 
 def size_of(source: IO[bytes]) -> int:
-    """Bytes in the file. Reads it once, so that a disk that fails is noticed before anything is
-    recorded. Goes back to the beginning. Raises UsageError."""
+    """The size of the file in bytes. Reads the whole file and rewinds it, so that a read error is
+    detected before anything is recorded. Raises UsageError."""
     size = 0
     try:
         while block := source.read(READ_BYTES):

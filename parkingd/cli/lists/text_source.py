@@ -1,9 +1,9 @@
-"""The lines of a text file, in whatever encoding and with whatever ends it was saved.
+"""The lines of a text file, in any encoding and with any line endings.
 
-A byte order mark says the encoding. Without one, a file is UTF-8 if most of its other lines are
-that. Otherwise it has the code page of some Windows machine. If the names of its columns have a
-meaning in just one code page, that is the one. Else only the letters Ä, Ö and Ü are believed, which
-have the same bytes in the code pages of all countries that use them on plates.
+A byte order mark determines the encoding. Without one, a file is UTF-8 if most of its non-ASCII
+characters are valid UTF-8. Otherwise it has a Windows code page: the one in which its column names
+have a meaning, if there is exactly one. Failing that, only the letters Ä, Ö and Ü are trusted,
+which have the same bytes in the code pages of all countries that use them on plates.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from parkingd.adapters.text_files import encoding_of
 
 LINE_LENGTH_MAX: Final = 65_536
 BLOCK_LENGTH: Final = LINE_LENGTH_MAX
-"""So many characters are read at once."""
+"""The number of characters that are read at once."""
 BEGINNING_BYTES: Final = 65_536
 """Enough to see how a file is encoded and which columns it has."""
 
@@ -27,12 +27,12 @@ CODE_PAGES: Final = (
     "cp1252", "cp1250", "cp1251", "cp1253", "cp1254", "cp932", "gb18030", "cp949", "cp950",
     "cp1255", "cp1256",
 )  # fmt: skip
-"""Of Western and Central Europe, Cyrillic, Greek, Turkish, Japanese, Chinese, Korean, traditional
-Chinese, Hebrew and Arabic Windows."""
+"""The Windows code pages for Western and Central Europe, Cyrillic, Greek, Turkish, Japanese,
+Chinese, Korean, traditional Chinese, Hebrew and Arabic."""
 
 _UNDECODED: Final = "\N{REPLACEMENT CHARACTER}"
-"""Stands for bytes that are no letter in this encoding."""
-_DOUBTFUL: Final = re.compile(r"[^\x00-\x7fÄÖÜäöü]")
+"""Replaces bytes that are invalid in the encoding."""
+_AMBIGUOUS: Final = re.compile(r"[^\x00-\x7fÄÖÜäöü]")
 
 
 class TextSource:
@@ -41,7 +41,8 @@ class TextSource:
     def __init__(
         self, source: IO[bytes], named_by: Callable[[str], int], encoding: str | None = None
     ) -> None:
-        """``named_by``: how many columns this text names; ``encoding``: what a person has said."""
+        """``named_by`` counts the known column names in a text. ``encoding`` is the command-line
+        option."""
         self._source = source
         self._is_certain = True
         source.seek(0)
@@ -51,8 +52,8 @@ class TextSource:
             self.encoding, self._is_certain = _code_page(beginning, named_by)
 
     def is_known(self, cell: str) -> bool:
-        """Whether each letter of this cell is known for sure."""
-        return _UNDECODED not in cell and (self._is_certain or not _DOUBTFUL.search(cell))
+        """Whether every character of this cell was decoded reliably."""
+        return _UNDECODED not in cell and (self._is_certain or not _AMBIGUOUS.search(cell))
 
     def lines(self) -> Iterator[tuple[int, str | None]]:
         """Line numbers from 1 and lines without their ends; None for a line that is too long."""
@@ -63,16 +64,16 @@ class TextSource:
         self._source.seek(0)
         text = io.TextIOWrapper(self._source, self.encoding, errors="replace", newline=None)
         try:
-            begun = ""
+            partial = ""
             while block := text.read(BLOCK_LENGTH):
                 read = block.replace("\0", "").split("\n")
                 # Only this line can be too long: the other lines are shorter than their block.
-                read[0] = (begun + read[0])[: LINE_LENGTH_MAX + 1]
-                begun = read.pop()
+                read[0] = (partial + read[0])[: LINE_LENGTH_MAX + 1]
+                partial = read.pop()
                 if read:
                     yield [_unless_long(read[0]), *read[1:]]
-            if begun:
-                yield [_unless_long(begun)]
+            if partial:
+                yield [_unless_long(partial)]
         finally:
             text.detach()
 
@@ -85,7 +86,8 @@ class TextSource:
         return read if len(read) <= length_max else None
 
     def _is_utf8(self) -> bool:
-        """Whether the file has more letters beyond ASCII in UTF-8 than it has other bytes."""
+        """Whether the file has at least as many valid non-ASCII characters in UTF-8 as invalid
+        bytes."""
         decoder = codecs.getincrementaldecoder("utf-8")(errors="replace")
         self._source.seek(0)
         balance = 0

@@ -17,13 +17,13 @@ from parkingd.cli.lists.records import BadRow, Record
 from parkingd.cli.lists.separated import TITLE_LINES_MAX
 from parkingd.errors import UsageError
 
-_BEGINNINGS: Final = (b"PK\x03\x04", b"\xd0\xcf\x11\xe0")
-"""Of .xlsx and .ods, and of .xls."""
+_MAGIC_BYTES: Final = (b"PK\x03\x04", b"\xd0\xcf\x11\xe0")
+"""The magic bytes of .xlsx and .ods files, and of .xls files."""
 
 
 def is_workbook(beginning: bytes) -> bool:
     """Whether a file that begins like this is a spreadsheet."""
-    return beginning.startswith(_BEGINNINGS)
+    return beginning.startswith(_MAGIC_BYTES)
 
 
 class Workbook:

@@ -1,1 +1,1 @@
-"""What nodes say to each other, and its bytes."""
+"""The messages between nodes, their encoding and their validation."""

@@ -1,4 +1,4 @@
-"""Checks: from an untrusted object to a checked value, or `WireError("malformed")`.
+"""Validation: an untrusted object becomes a typed value, or raises `WireError("malformed")`.
 
 Every value that came out of a frame, a packed event or a packed record passes one of these
 functions before any other module sees it. They compare exact types: a bool is not accepted as an
@@ -19,7 +19,7 @@ from parkingd.protocol.limits import NAME_LENGTH_MAX, RAW_LENGTH_MAX, TEXT_LENGT
 
 TIME_MAX: Final = 2**63 - 1
 """The greatest hybrid time that is accepted, in the year 6429. A node that merged a greater one
-could mint no later event."""
+could not create a later event."""
 WALL_MS_MAX: Final = 2**48 - 1
 INCARNATION_MAX: Final = 2**63 - 1
 NONCE_MAX: Final = 2**64 - 1
@@ -30,7 +30,7 @@ _PLAIN: Final = frozenset((NoneType, bool, int, float, str, bytes))
 _NAME: Final = re.compile(r"[A-Za-z0-9][A-Za-z0-9._-]*", re.ASCII)
 
 NAMES_MAX: Final = 1_024
-"""So many results of `_is_name` are remembered: every frame has the same few names."""
+"""The size of the cache of `_is_name`. Every frame has the same few names."""
 
 
 def malformed(what: str) -> WireError:
@@ -84,7 +84,7 @@ def _is_name(short: str) -> bool:
 
 
 def plate(value: object) -> str:
-    """A plate as it is used for a key."""
+    """A normalised plate, as it is used for a key."""
     if type(value) is str and is_key(value):
         return value
     raise malformed("plate")

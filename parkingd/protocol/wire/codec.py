@@ -1,13 +1,13 @@
 """Messages as bytes: MessagePack arrays in a versioned envelope. Only this module knows the frames.
 
 A frame is [wire version, kind, cluster, name, replica, incarnation, body]. It is refused in this
-order: by size, by version, by cluster, by kind, by content. Of a frame of another version only the
-first number is interpreted. Long arrays are deflated: where an array is expected, a binary may
-stand instead. It holds the deflated MessagePack of that array, and is inflated only within a bound.
+order: by size, by version, by cluster, by kind, by content. In a frame of another version, only the
+version is read. Long arrays are deflated: where an array is expected, a binary may stand instead.
+It holds the deflated MessagePack of that array, and is inflated only within a bound.
 
 Functions that end in ``_untrusted`` raise `WireError` and nothing else, for any bytes, in time and
 memory bounded by the limit of the frame. Packing trusts its caller to keep the ranges, and raises
-ValueError only for what does not fit in a frame. Arrays are checked in `message_arrays`,
+ValueError only for a message that does not fit in a frame. Arrays are checked in `message_arrays`,
 `event_arrays` and `record_arrays`.
 """
 
@@ -67,8 +67,8 @@ ValueT = TypeVar("ValueT")
 DEFLATE_FROM_BYTES: Final = 512
 """Arrays with fewer bytes are not deflated: that would take more time than it saves."""
 DEFLATE_LEVEL: Final = 1
-"""The fastest level: 0.2 ms for 500 enters. Higher levels gain nothing, because what remains are
-random ids."""
+"""The fastest level: 0.2 ms for 500 enters. Higher levels gain nothing, because the remaining bytes
+are random ids."""
 
 _DEFLATED: Final = {
     KIND_DELTA: (0, DELTA_BYTES_MAX),
@@ -76,28 +76,27 @@ _DEFLATED: Final = {
     KIND_SNAPSHOT_HEADER: (5, DELTA_BYTES_MAX),
     KIND_SNAPSHOT_CHUNK: (2, CHUNK_BYTES_MAX + 16),
 }
-"""kind -> (place of the field in the body that may be deflated, its greatest size when
-inflated)."""
+"""kind -> (index of the body field that may be deflated, its maximum inflated size)."""
 
 _ENVELOPE_FIELDS: Final = 7
 _HEAD: Final = bytes((0x90 | _ENVELOPE_FIELDS, WIRE_VERSION))
-"""How every frame of this version begins."""
+"""The first bytes of every frame of this version."""
 _TEXT_BYTES_MAX: Final = 1_024
 _PACKED_BYTES_MAX: Final = 4 * 1024 * 1024
-"""The greatest size of bytes that are unpacked without a frame: from a snapshot or the own disk."""
+"""The maximum size of packed data outside a frame: from a snapshot or the local disk."""
 
 _pack: Final[Callable[[object], bytes]] = msgpack.Packer(use_bin_type=True, autoreset=True).pack
-"""All threads use one packer: packing plain data never releases the interpreter's lock."""
+"""All threads use one packer: packing plain data never releases the GIL."""
 
-_unpack_alone: Final[Callable[[bytes], object]] = partial(msgpack.unpackb, use_list=False)
-"""For short bytes that may hold anything: no part of them can be longer than the whole."""
+_unpack_short: Final[Callable[[bytes], object]] = partial(msgpack.unpackb, use_list=False)
+"""Unpacks short untrusted input without limits: no part can be longer than the whole."""
 
 _ARRAY_32: Final = 0xDD
 _array_head: Final = struct.Struct(">BI").pack
 
 
 class Decoded(NamedTuple):
-    """A message, and the node that sent it, as the envelope says."""
+    """A message, with the identity of its sender from the envelope."""
 
     name: str
     replica: ReplicaId
@@ -113,8 +112,8 @@ def encode(
     body = LAYOUTS[kind].pack(message, 0)
     frame = _pack((WIRE_VERSION, kind, cluster, name, replica, incarnation, body))
     if len(frame) > DEFLATE_FROM_BYTES and kind in _DEFLATED:
-        place, inflated_max = _DEFLATED[kind]
-        body = (*body[:place], _deflated(body[place], inflated_max), *body[place + 1 :])
+        index, inflated_max = _DEFLATED[kind]
+        body = (*body[:index], _deflated(body[index], inflated_max), *body[index + 1 :])
         frame = _pack((WIRE_VERSION, kind, cluster, name, replica, incarnation, body))
     if len(frame) > FRAME_BYTES_MAX and len(frame) > _frame_bytes_max(kind):
         raise ValueError(f"{type(message).__name__} of {len(frame)} bytes is over the limit")
@@ -137,18 +136,18 @@ def decode_untrusted(frame: bytes, *, cluster: str) -> Decoded:
         _refuse_by_head(frame, cluster)
         raise
     fields = checks.fields(envelope, _ENVELOPE_FIELDS, "envelope")
-    _, kind, of_cluster, name, replica, incarnation, array = fields[:_ENVELOPE_FIELDS]
-    if of_cluster != cluster or type(kind) is not int or kind not in LAYOUTS:
+    _, kind, sender_cluster, name, replica, incarnation, array = fields[:_ENVELOPE_FIELDS]
+    if sender_cluster != cluster or type(kind) is not int or kind not in LAYOUTS:
         _refuse_by_head(frame, cluster)
         raise checks.malformed("envelope")
     layout = LAYOUTS[kind]
     body = checks.fields(array, layout.required, "body")
     if kind in _DEFLATED:
-        place, inflated_max = _DEFLATED[kind]
-        deflated = body[place]
+        index, inflated_max = _DEFLATED[kind]
+        deflated = body[index]
         if type(deflated) is bytes:
             inflated = _unpack(_inflated_untrusted(deflated, inflated_max))
-            body = (*body[:place], inflated, *body[place + 1 :])
+            body = (*body[:index], inflated, *body[index + 1 :])
     return Decoded(
         checks.name(name),
         checks.replica_id(replica),
@@ -182,12 +181,12 @@ def pack_entries(entries: PlainEntries) -> list[bytes]:
 def unpack_entries_untrusted(
     origin: ReplicaId, first: int, packed: Sequence[bytes]
 ) -> PlainEntries | None:
-    """What `unpack_event_untrusted` makes of each of these events, if all of them are plain
-    entries. None: one is not, or is not valid."""
+    """The same result as `unpack_event_untrusted` gives for each event, if all are plain entries.
+    None if any event is invalid or is not a plain entry."""
     if max(map(len, packed)) > EVENT_BYTES_MAX:
         return None
     try:
-        rows = list(map(_unpack_alone, packed))
+        rows = list(map(_unpack_short, packed))
         if set(map(type, rows)) != {tuple}:
             return None
         return plain_entries(origin, first, cast("list[tuple[object, ...]]", rows))
@@ -217,7 +216,7 @@ def unpack_small_untrusted(small: Iterable[bytes]) -> list[Event]:
 
 
 def pack_rows(records: Sequence[Record]) -> Iterable[bytes]:
-    """Each record alone, as the disk keeps it."""
+    """One packed row for each record, as it is stored on disk."""
     return map(_pack, record_rows(records))
 
 
@@ -229,7 +228,7 @@ def unpack_record_untrusted(packed: bytes) -> Record:
 def unpack_rows_untrusted(rows: Sequence[bytes]) -> list[Record]:
     """The records that `pack_rows` packed: stays, then marks, then unread events.
 
-    A node reads a million cars from its disk in this way: it is eight times as fast as one by one.
+    A node reads a million cars from its disk with this function, eight times as fast as row by row.
     """
     return [record for array in _arrays_untrusted(rows) for record in records_of_rows(array)]
 
@@ -287,7 +286,7 @@ def _arrays_untrusted(rows: Sequence[bytes]) -> Iterator[object]:
         yield _unpack(_array_head(_ARRAY_32, len(part)) + b"".join(part))
 
 
-# --- below -------------------------------------------------------------------------------------
+# --- MessagePack -------------------------------------------------------------------------------
 
 
 def _frame_bytes_max(kind: int) -> int:
@@ -345,8 +344,7 @@ def _head_untrusted(frame: bytes) -> tuple[object, ...]:
 
 
 def _refuse_by_head(frame: bytes, cluster: str) -> None:
-    """Raise the refusal of this envelope, if there is a reason for one. The body is not looked
-    at."""
+    """Raise WireError if the head of the envelope is invalid. The body is not read."""
     head = _head_untrusted(frame)
     if not head or type(head[0]) is not int:
         raise checks.malformed("envelope")

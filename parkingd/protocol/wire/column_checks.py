@@ -1,6 +1,6 @@
-"""Checks of whole columns: a dozen calls of C code instead of a call of Python code for each value.
+"""Validation of whole columns, with a dozen C calls instead of a Python call for each value.
 
-As in `checks`, what is not valid raises `WireError("malformed")`, and ``what`` names the field."""
+As in `checks`, an invalid value raises `WireError("malformed")`, and ``what`` names the field."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ def optional_binaries(column: Column, what: str) -> None:
 
 
 def plates(column: Column) -> None:
-    """A column of plates as they are used for keys."""
+    """A column of normalised plates."""
     if set(map(type, column)) != {str}:
         raise checks.malformed("plate")
     plates = cast("tuple[str, ...]", column)

@@ -1,8 +1,8 @@
-"""What nodes say to each other. `codec` turns these messages into bytes and back.
+"""The messages between nodes. `codec` turns them into bytes and back.
 
 Every message travels in an envelope [wire, kind, cluster, name, replica, incarnation, body]. Events
-travel as packed bytes inside runs. A node that lacks them decodes them one by one, and passes them
-on exactly as they came."""
+travel as packed bytes inside runs. A node that lacks them decodes them one by one, and forwards the
+bytes unchanged."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ REFUSED_FENCED: Final = "fenced"
 
 @dataclass(frozen=True, slots=True)
 class Address:
-    """Where a ROUTER listens. IPv6 without brackets."""
+    """The address of a ROUTER socket. An IPv6 host has no brackets."""
 
     host: str
     port: int
@@ -48,7 +48,7 @@ def host_and_port(text: str) -> tuple[str, int | None]:
 
 
 class Route(NamedTuple):
-    """A peer's connection to this node's ROUTER: the way back for an answer."""
+    """A peer's connection to this node's ROUTER, on which a reply is sent."""
 
     id: bytes
     host: str
@@ -56,7 +56,7 @@ class Route(NamedTuple):
 
 
 class Sender(NamedTuple):
-    """The node that sent a message, as the envelope says, and the way on which the message came."""
+    """The sender of a message, from its envelope, and the link on which the message arrived."""
 
     name: str
     replica: ReplicaId
@@ -67,7 +67,7 @@ class Sender(NamedTuple):
 
 
 ContextWire: TypeAlias = tuple[Part, ...]
-"""A causal context on the wire, ascending by origin: what `CausalContext.parts` gives."""
+"""A causal context on the wire, ascending by origin: the result of `CausalContext.parts`."""
 
 
 class Run(NamedTuple):
@@ -84,7 +84,7 @@ class Run(NamedTuple):
 
 
 class Whereabouts(NamedTuple):
-    """Where a member that is not alive was last met, as the sender knows it."""
+    """The last address that the sender knows of a member that is not alive."""
 
     name: str
     replica: ReplicaId
@@ -94,7 +94,7 @@ class Whereabouts(NamedTuple):
 
     @property
     def address(self) -> Address:
-        """The same, as one value."""
+        """The host and the port as an `Address`."""
         return Address(self.host, self.port)
 
 
@@ -111,21 +111,21 @@ class Hello(NamedTuple):
     context: ContextWire
     ephemeral: bool
     version: str
-    """Software version, for people."""
+    """The software version, for display only."""
     founded: bool
     """The sender has the founding event of ``lot``. Otherwise it only waits for the record of that
     lot."""
     peers: tuple[Address, ...]
-    """The addresses of the living members that the sender knows. So a node that knows one member
+    """The addresses of the live members that the sender knows. So a node that knows one member
     finds all of them."""
     level: int = FIRST_LEVEL
-    """What the program of the sender understands: see `core/levels`. Version 0.1.0 does not say."""
+    """The feature level of the sender: see `core/levels`. Version 0.1.0 omits it."""
     away: tuple[Whereabouts, ...] = ()
     """The other members that the sender knows. So two members find each other that were never up at
     the same time, also when the sender is down. Version 0.1.0 ignores them."""
     told: Dot | None = None
-    """The last event of its own of which the receiver has told the sender, whether the sender holds
-    that event or not."""
+    """The last own event that the receiver has announced to the sender, whether or not the sender
+    holds that event."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -135,7 +135,7 @@ class Refused:
     reason: str
     detail: str
     held: ContextWire = ()
-    """If the replica was let go: its events that are on the sender's disk, or that exist at all if
+    """If the replica was forgotten: its events that are on the sender's disk, or all its events if
     the replica is sealed."""
 
 
@@ -146,7 +146,7 @@ def let_go(replica: ReplicaId, held: ContextWire) -> Refused:
 
 
 class Suspicion(NamedTuple):
-    """The sender has not heard this member for a while, or a connection to it was refused."""
+    """The sender has not heard from this member for a while, or a connection to it was refused."""
 
     name: str
     incarnation: int
@@ -157,8 +157,8 @@ class Suspicion(NamedTuple):
 
 
 class Heartbeat(NamedTuple):
-    """Sent four times a second, from the loop that serves the gates. Among many members a node
-    leaves heartbeats out that would say nothing new."""
+    """Sent four times a second, from the loop that serves the gates. In a large cluster a node
+    skips heartbeats that carry no new information."""
 
     beat: int
     """Counts up from 1 within an incarnation."""
@@ -175,11 +175,11 @@ class Heartbeat(NamedTuple):
     its name."""
     contested: tuple[tuple[int, str], ...] = ()
     """(gate, name of the other node) of every gate that the sender and another node served at the
-    same time. The sender says so for some seconds after it has noticed."""
+    same time. The sender reports a conflict for some seconds after it has detected it."""
     is_clock_wrong: bool = False
-    """The sender does not believe the wall clock that it names."""
+    """The sender does not trust its own wall clock, which ``wall_ms`` shows."""
     every: int = 1
-    """The sender publishes at least one heartbeat in so many."""
+    """The sender publishes at least one in ``every`` heartbeats."""
     watchers: tuple[str, ...] = ()
     """The members that get each heartbeat that is not published."""
     calls: int = 0
@@ -195,8 +195,8 @@ class Goodbye:
 
 
 class Delta(NamedTuple):
-    """Events. Published: the sender's own events, in order. Sent to one node: events that it
-    lacked."""
+    """A batch of events. A published delta has the sender's own events, in order. A delta for one
+    node has events that this node lacked."""
 
     runs: tuple[Run, ...]
 
@@ -215,8 +215,8 @@ class Pull(NamedTuple):
 
 
 class PullReply(NamedTuple):
-    """The answer to a `Pull`: the events that the asking node lacks, contiguous for each origin and
-    the oldest first, and what the sender of this answer holds."""
+    """The reply to a `Pull`: the events that the requester lacks, contiguous for each origin and
+    oldest first, and the causal context of the sender."""
 
     nonce: int
     lot: bytes
@@ -224,8 +224,8 @@ class PullReply(NamedTuple):
     more: bool
     """More events are missing than fit into one message: pull again."""
     behind: bool
-    """The asking node lacks events that are not in the sender's log any more. Other members may
-    still have them; otherwise it needs a snapshot."""
+    """The requester lacks events that are not in the sender's log any more. Other members may still
+    have them; otherwise it needs a snapshot."""
     context: ContextWire
     durable: ContextWire | None
     root: bytes | None
@@ -245,12 +245,12 @@ class SnapshotRequest:
     nonce: int
     lot: bytes
     join_seq: int
-    """The seq of the asking node's join."""
+    """The seq of the requester's `Join`."""
 
 
 @dataclass(frozen=True, slots=True)
 class SnapshotHeader:
-    """The frozen context, and the part of the state that is small."""
+    """The start of a snapshot: the frozen causal context and the metadata of the lot."""
 
     nonce: int
     lot: bytes
@@ -276,7 +276,7 @@ class SnapshotChunk:
 
 @dataclass(frozen=True, slots=True)
 class SnapshotAck:
-    """The receiver has taken the chunks up to ``index``. The sender may send more."""
+    """Acknowledges the chunks up to ``index``, so that the source of the snapshot may send more."""
 
     nonce: int
     index: int
@@ -295,7 +295,8 @@ class SnapshotTrailer:
 
 @dataclass(frozen=True, slots=True)
 class SnapshotAbort:
-    """The snapshot with this nonce ends here. Its receiver forgets what it has staged."""
+    """Aborts the snapshot with this nonce. The receiver of the snapshot discards what it has
+    staged."""
 
     nonce: int
     reason: str
@@ -303,7 +304,7 @@ class SnapshotAbort:
 
 @dataclass(frozen=True, slots=True)
 class RootQuery:
-    """A question for the root of a node's state."""
+    """A request for the root (the state checksum) of a node."""
 
     nonce: int
 
@@ -324,15 +325,16 @@ class FreezeReport(NamedTuple):
 
     held: Part
     waited: tuple[ReplicaId, ...]
-    """Every replica that the sender knows, without those that were let go. They must report too."""
+    """Every replica that the sender knows, except those that were forgotten. They must report
+    too."""
     gone: tuple[ReplicaId, ...]
-    """Every replica whose freeze or seal the sender has. It takes nothing from them any more."""
+    """Every replica whose freeze or seal the sender has. It accepts no more events from them."""
 
 
 @dataclass(frozen=True, slots=True)
 class EnterAsk:
-    """A car stands at a gate that the receiver serves, as far as the sender knows. The receiver
-    decides about the car. It never passes the question on.
+    """Asks the owner of a gate, as far as the sender knows, to decide whether a car may enter. The
+    receiver never forwards the request.
 
     ``epoch`` and ``owner`` are those of the greatest claim that the sender knows.
     """
@@ -347,10 +349,10 @@ class EnterAsk:
     remaining_ms: int
     """How long the sender still waits for the answer."""
     seen: FencingToken | None = None
-    """The greatest fence that the barrier has seen, if it has refused a smaller one."""
+    """The greatest fencing token that the barrier has seen, if it has refused a smaller one."""
     wall_ms: int | None = None
-    """What the sender's wall clock showed then. A question that arrives later than its sender waits
-    must do nothing. Version 0.1.0 does not say it."""
+    """The sender's wall time when it sent the request. A request that arrives after the sender's
+    timeout must have no effect. Version 0.1.0 omits the field."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -366,13 +368,14 @@ class EnterAnswer:
     owner: str
     """Empty: the sender knows no owner."""
     incarnation: int
-    """The incarnation in the owner's claim. Gate, epoch, owner and incarnation make the fence."""
+    """The incarnation in the owner's claim. Gate, epoch, owner and incarnation form the fencing
+    token."""
     free: int
     """Spaces left in the sender's replica."""
     detail: str = ""
-    """With ``failed``: the error in words."""
+    """With ``failed``: the error message."""
     hint: str = ""
-    """What to do next, for people; may be empty."""
+    """A hint for the user; may be empty."""
     warnings: tuple[str, ...] = ()
     group: str = ""
     """The group that the car belongs to; empty: none."""

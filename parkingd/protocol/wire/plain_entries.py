@@ -1,8 +1,8 @@
-"""Many entries at once, as an import makes them.
+"""Bulk encoding and validation of entries, as an import creates them.
 
-An entry is *plain* when it closes nothing, is not recorded anew, and has no field of a later
-version. A run of plain entries is checked in columns, and a node takes it in as a whole: a third of
-the time that they take one by one.
+An entry is *plain* if it covers no record, does not repeat an earlier entry, and has no field of a
+later version. A node validates a run of plain entries by column and applies it as a whole, in a
+third of the time that the entries take one by one.
 """
 
 from __future__ import annotations
@@ -34,8 +34,8 @@ NewCar: TypeAlias = tuple[str, int, bytes, StayExtra | None]
 
 
 class PlainEntries:
-    """Consecutive plain entries of one origin. A stay says all that its entry says, so only the
-    stays are kept, and the events are made for a reader that asks for them."""
+    """Consecutive plain entries of one origin. A stay holds every field of its entry, so only the
+    stays are stored, and the events are built on iteration."""
 
     __slots__ = ("stays",)
 
@@ -72,8 +72,8 @@ def new_entries(
 
 
 def entry_arrays(entries: PlainEntries) -> list[tuple[object, ...]]:
-    """What `event_arrays.event_fields` makes of each entry: without the last fields that say
-    nothing."""
+    """The same array as `event_arrays.event_fields` gives for each entry, without trailing
+    defaults."""
     return [
         (KIND_ENTER, time, plate, gate, cause)
         if extra is None
@@ -87,8 +87,8 @@ def entry_arrays(entries: PlainEntries) -> list[tuple[object, ...]]:
 def plain_entries(
     origin: ReplicaId, first: int, rows: Sequence[tuple[object, ...]]
 ) -> PlainEntries | None:
-    """What these arrays of events are if all of them are plain entries; None if one is not. Raises
-    WireError for a value that no entry has."""
+    """The entries in these event arrays, or None if any of them is not a plain entry. Raises
+    WireError for an invalid value."""
     lengths = set(map(len, rows))
     if min(lengths) < _FIELDS_MIN or max(lengths) > _FIELDS:
         return None

@@ -1,10 +1,9 @@
 """Records and remembered requests as rows and as columns, checked in bulk.
 
-One record alone is a row, [tag, *fields]. Many records are columns: the values of one field stand
-side by side, seqs and times as differences, origins as places in a table. A dozen calls of C code
-parse and check the columns of 2,500 stays and turn them into tuples, instead of 2,500 calls of
-Python code. And deflated columns are little more than their random causes. Both forms pass the same
-checks.
+A single record is a row, [tag, *fields]. Many records are stored by column: seqs and times are
+delta-encoded, and origins are indexes into a table. A dozen C calls parse and validate the columns
+of 2,500 stays and turn them into tuples, instead of 2,500 Python calls. Deflated columns are little
+larger than their random causes. Both forms pass the same checks.
 
 Unpacked records share their origins: there is one int object for each replica, and not for each
 car."""
@@ -171,15 +170,15 @@ def requests_of(column: object) -> list[tuple[bytes, RequestEffect]]:
 
 
 def _packed(rows: Sequence[Column], seq: int, origin: int, time: int) -> Column:
-    """Columns of rows, with the table of origins in front. ``seq``, ``origin`` and ``time`` are the
-    places of these fields in a row."""
+    """The columns of these rows, preceded by the table of origins. The rows have a seq, an origin
+    and a time at the given indexes."""
     if not rows:
         return ()
     columns: list[Column] = list(zip(*rows, strict=True))
     origins = cast("tuple[int, ...]", columns[origin])
     table = tuple(dict.fromkeys(origins))
-    place = {replica: index for index, replica in enumerate(table)}
-    columns[origin] = tuple(map(place.__getitem__, origins))
+    index_of = {replica: index for index, replica in enumerate(table)}
+    columns[origin] = tuple(map(index_of.__getitem__, origins))
     for delta in (seq, time):
         numbers = cast("tuple[int, ...]", columns[delta])
         columns[delta] = tuple(map(sub, numbers, (0, *numbers)))
@@ -193,8 +192,8 @@ def _unpacked(packed: object, count: int, seq: int, origin: int, time: int) -> C
     columns = [checks.array(column, CHUNK_RECORDS_MAX, "column") for column in group[1 : count + 1]]
     if len(set(map(len, columns))) != 1 or not columns[0]:
         raise checks.malformed("columns of unequal length")
-    places = column_checks.integers(columns[origin], 0, len(table) - 1, "origin")
-    columns[origin] = tuple(map(table.__getitem__, places))
+    positions = column_checks.integers(columns[origin], 0, len(table) - 1, "origin")
+    columns[origin] = tuple(map(table.__getitem__, positions))
     for delta in (seq, time):
         differences = column_checks.integers(
             columns[delta], -checks.TIME_MAX, checks.TIME_MAX, "difference"
@@ -204,15 +203,15 @@ def _unpacked(packed: object, count: int, seq: int, origin: int, time: int) -> C
 
 
 def _stays(columns: Columns) -> list[Stay]:
-    _heads(columns)
+    _check_common_fields(columns)
     column_checks.optional_binaries(columns[CAUSE], "cause")
     if extras := [extra for extra in columns[EXTRA] if extra is not None]:
-        _extras(extras)
+        _check_extras(extras)
     return cast("list[Stay]", list(zip(*columns, strict=True)))
 
 
 def _marks(columns: Columns) -> list[Mark]:
-    _heads(columns)
+    _check_common_fields(columns)
     column_checks.optional_binaries(columns[REQUEST], "request")
     for causes in columns[CAUSES]:
         if causes != ():
@@ -249,7 +248,7 @@ def _listed(row: object) -> Listed:
     )
 
 
-def _heads(columns: Columns) -> None:
+def _check_common_fields(columns: Columns) -> None:
     """Check the fields that stays and marks have in common."""
     column_checks.integers(columns[SEQ], 1, SEQ_MAX, "seq")
     column_checks.integers(columns[ORIGIN], 1, REPLICA_MAX, "origin")
@@ -272,7 +271,7 @@ def _effects(columns: Columns) -> list[RequestEffect]:
     return cast("list[RequestEffect]", list(zip(*columns, strict=True)))
 
 
-def _extras(values: list[object]) -> None:
+def _check_extras(values: list[object]) -> None:
     extras = cast("list[Column]", values)
     if set(map(type, values)) != {tuple} or min(lengths := set(map(len, extras))) < EXTRA_FIELDS:
         raise checks.malformed("extra")
