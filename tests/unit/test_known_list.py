@@ -127,3 +127,8 @@ def test_a_day_counts_to_its_end_and_a_time_exactly() -> None:
         parse_end("--until", "soon", now_ms)
     (row,) = rows('{"plate": "A1", "until": "2026-12-31T00:00:00.000Z"}')
     assert row[3] == round(datetime.fromisoformat("2026-12-31T00:00:00Z").timestamp() * 1_000)
+
+
+def test_a_reason_that_is_too_long_is_not_blamed_on_the_group() -> None:
+    found = rows(f"plate,group,reason\nA1,season,{'x' * 201}\n")
+    assert found == [BadRow(2, "the reason has more than 200 letters")]

@@ -207,9 +207,10 @@ class KnownList:
         )
         if isinstance(plate, BadPlate):
             return BadRow(line, plate.reason)
-        if len(group) > GROUP_LENGTH_MAX or len(reason) > TEXT_LENGTH_MAX:
-            what, most = ("group", GROUP_LENGTH_MAX) if group else ("reason", TEXT_LENGTH_MAX)
-            return BadRow(line, f"the {what} has more than {most} letters")
+        if len(group) > GROUP_LENGTH_MAX:
+            return BadRow(line, f"the group has more than {GROUP_LENGTH_MAX} letters")
+        if len(reason) > TEXT_LENGTH_MAX:
+            return BadRow(line, f"the reason has more than {TEXT_LENGTH_MAX} letters")
         is_denied: bool | None = None
         word = _cell(record, indexes.access) if self._has_access else ""
         if not word and plain(group) in _DENIED:
