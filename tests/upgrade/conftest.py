@@ -1,4 +1,4 @@
-"""Version 0.1.0 for all tests of this folder, and a cluster for each."""
+"""Each released version in turn, and a cluster for each test."""
 
 from __future__ import annotations
 
@@ -9,17 +9,19 @@ from pathlib import Path
 import pytest
 
 from tests.daemon.harness import Cluster
-from tests.upgrade.release import COMMIT, CommitMissingError, Release, installed
+from tests.upgrade.release import COMMITS, CommitMissingError, Release, installed
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="session", params=COMMITS)
 def release(request: pytest.FixtureRequest) -> Release:
-    """Version 0.1.0. Installed once for each interpreter, in the cache of pytest."""
+    """A released version. It is installed once for each interpreter, in the cache of pytest."""
     cache = request.config.cache
     assert cache is not None
-    version = "".join(map(str, sys.version_info[:2]))
+    python = "".join(map(str, sys.version_info[:2]))
     try:
-        return installed(cache.mkdir(f"parkingd-{COMMIT}-py{version}"))
+        return installed(
+            request.param, cache.mkdir(f"parkingd-{COMMITS[request.param]}-py{python}")
+        )
     except CommitMissingError as error:
         pytest.fail(str(error), pytrace=False)
 

@@ -1,6 +1,6 @@
-"""parkingd-ctl of one version asks a daemon of the other, with every command of 0.1.0.
+"""parkingd-ctl of one version asks a daemon of the other, with every command of a release.
 
-What 0.1.0 answers to itself is what programs rely on: exit status, keys and types of every JSON
+What a release answers to itself is what programs rely on: exit status, keys and types of every JSON
 object, codes of errors, columns of tables. A newer version may add to that.
 """
 
@@ -24,6 +24,8 @@ pytestmark = pytest.mark.timeout(600)
 
 FILES: Final = "FILES"
 """In the words below: a folder for files."""
+PORT: Final = "PORT"
+"""In the words below: the port of the second node."""
 CARS: Final = "plate,gate\nIMPORT1,1\nIMPORT2,2\n"
 REQUEST: Final = "3f0a9c5e7d214b86a1c2d3e4f5061728"
 
@@ -76,12 +78,46 @@ ASKED: Final = (
     "watch --from 1 --count 5",
     f"backup {FILES}/copy.db",
     "completion bash",
-    "members forget second",
-    "members",
-    "leave",
-    "status",
 )
-"""In this order, with --json."""
+"""The commands of 0.1.0. They are asked in this order, with --json."""
+
+ADDED_IN_020: Final = (
+    "set gate-name 1 North",
+    "set apart share",
+    "set reread-seconds 20",
+    "set policy strict",
+    "set count likely",
+    "set spaces 5 --group season",
+    "list add SEASON1 --group season --until 30d",
+    "list add DENIED1 --deny --reason unpaid",
+    f"list import {FILES}/cars.csv --group season",
+    "list",
+    "list remove IMPORT1",
+    "enter SEASON1 3",
+    "enter DENIED1 3",
+    "track BORDER1 1 --region F",
+    "where BORDER1 --region F",
+    "track --no-plate 1",
+    "exit --no-plate 1",
+    "track EARLIER1 1 --time 2h",
+    "correct EARLIER1 --exit",
+    "forget ENTER1",
+    "lot",
+    "settings",
+    "report",
+    "report --by day --each-gate",
+    "remove --older-than 3d --reason counted",
+    "invite third",
+    f"join 127.0.0.1:{PORT}",
+    "demo --day nowhere",
+)
+LAST: Final = ("members forget second", "members", "leave", "status")
+ASKED_OF: Final = {"0.1.0": (*ASKED, *LAST), "0.2.0": (*ASKED, *ADDED_IN_020, *LAST)}
+COMMAND_TABLES: Final = {
+    "0.1.0": "parkingd.cli.ctl_options",
+    "0.2.0": "parkingd.cli.grammar.commands",
+}
+"""Version -> the module that has its ``COMMANDS``."""
 
 DRAWN: Final = ("top --once",)
 """For people: only the exit status counts."""
@@ -117,17 +153,18 @@ class Ctl:
         return Said(*json.loads(stdout.readline()))
 
 
-def answers(python: str, command: Sequence[str], root: Path) -> dict[str, Said]:
-    """What parkingd-ctl of this interpreter says to everything, and daemons of this command."""
+def answers(version: str, python: str, command: Sequence[str], root: Path) -> dict[str, Said]:
+    """The answers to a version's commands, by this interpreter's parkingd-ctl and these daemons."""
     (root / "cars.csv").write_text(CARS)
     said = {}
     with Cluster(root) as cluster, Ctl(python, cluster) as ctl:
         first, second = two_with_a_conflict(cluster, command)
-        for number, words in enumerate(ASKED):
+        port = str(second.port)
+        for number, words in enumerate(ASKED_OF[version]):
             if words == "members forget second":
                 second.end()
                 until(lambda: "dead" in states(first), "the death of second is seen")
-            typed = words.replace(FILES, str(root)).split()
+            typed = words.replace(f":{PORT}", f":{port}").replace(FILES, str(root)).split()
             if words in DRAWN:
                 said[f"{number}. {words}"] = Said(ctl.ask(first, *typed).status, "", "")
                 continue
@@ -155,8 +192,10 @@ def states(daemon: Daemon) -> list[str]:
 
 @pytest.fixture(scope="module")
 def promised(release: Release, tmp_path_factory: pytest.TempPathFactory) -> dict[str, Said]:
-    """What 0.1.0 answers to itself."""
-    return answers(release.python, release.daemon, tmp_path_factory.mktemp("promised"))
+    """What the release answers to itself."""
+    return answers(
+        release.version, release.python, release.daemon, tmp_path_factory.mktemp("promised")
+    )
 
 
 def test_every_command_of_the_release_is_asked(release: Release) -> None:
@@ -165,13 +204,13 @@ def test_every_command_of_the_release_is_asked(release: Release) -> None:
             release.python,
             "-P",
             "-c",
-            "from parkingd.cli.ctl_options import COMMANDS; print(*COMMANDS)",
+            f"from {COMMAND_TABLES[release.version]} import COMMANDS; print(*COMMANDS)",
         ],
         capture_output=True,
         text=True,
         check=True,
     )
-    assert {words.split()[0] for words in ASKED} == set(listed.stdout.split())
+    assert {words.split()[0] for words in ASKED_OF[release.version]} == set(listed.stdout.split())
 
 
 @pytest.mark.parametrize("is_ctl_old", [True, False], ids=["old-ctl", "old-daemon"])
@@ -179,6 +218,6 @@ def test_a_program_written_for_the_release_works_with_a_pair_of_two_versions(
     is_ctl_old: bool, release: Release, promised: dict[str, Said], tmp_path: Path
 ) -> None:
     python = release.python if is_ctl_old else sys.executable
-    said = answers(python, COMMAND if is_ctl_old else release.daemon, tmp_path)
+    said = answers(release.version, python, COMMAND if is_ctl_old else release.daemon, tmp_path)
     broken = {words: lost(was, said[words]) for words, was in promised.items()}
     assert {words: losses for words, losses in broken.items() if losses} == {}

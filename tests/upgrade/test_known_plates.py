@@ -8,7 +8,10 @@ from tests.daemon.harness import Cluster, agree
 from tests.polling import until
 from tests.upgrade.release import Release
 
-pytestmark = pytest.mark.timeout(600)
+pytestmark = [
+    pytest.mark.timeout(600),
+    pytest.mark.parametrize("release", ["0.1.0"], indirect=True),
+]
 
 
 def test_the_list_begins_after_the_last_node_was_upgraded(

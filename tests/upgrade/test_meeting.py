@@ -1,4 +1,4 @@
-"""Two records that began apart, one of 0.1.0 and one of this version, become one."""
+"""Two records that began apart, one of a release and one of this version, become one."""
 
 from __future__ import annotations
 

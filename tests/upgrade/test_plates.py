@@ -9,7 +9,10 @@ from tests.daemon.harness import Cluster, Daemon, agree
 from tests.polling import until
 from tests.upgrade.release import Release
 
-pytestmark = pytest.mark.timeout(600)
+pytestmark = [
+    pytest.mark.timeout(600),
+    pytest.mark.parametrize("release", ["0.1.0"], indirect=True),
+]
 
 TYPED_AND_READ = {
     "А 123 ВС 77": "A123BC77",

@@ -1,0 +1,76 @@
+"""What a released version has stored, as ``tests/golden/VERSION`` keeps it.
+
+The wall clock of a daemon that opens a sample is set back to five minutes after the sample's last
+journal line, since request ids are kept for a day and the journal for some weeks.
+"""
+
+from __future__ import annotations
+
+import fcntl
+import json
+import os
+import sqlite3
+import time
+from contextlib import closing
+from datetime import datetime
+from pathlib import Path
+from typing import Any, Final
+
+from parkingd.adapters.storage.data_dir import FS_IOC_GETVERSION
+from tests.daemon.harness import Cluster, Daemon, with_clock_ahead
+
+GOLDEN: Final = Path(__file__).parents[1] / "golden"
+PLAIN_FILES: Final = ("identity", "incarnation")
+"""The files of a data directory besides its database."""
+
+
+class Sample:
+    """A folder with data directories, and with what a node answered before it stopped."""
+
+    def __init__(self, name: str) -> None:
+        self.folder = GOLDEN / name
+        self.answers: dict[str, Any] = json.loads((self.folder / "answers.json").read_text())
+
+    def restore(self, node: str, cluster: Cluster) -> Path:
+        """Make the data directory of this node as the release left it; its path."""
+        path = cluster.root / f"{node}-data"
+        path.mkdir(mode=0o700)
+        for name in PLAIN_FILES:
+            (path / name).write_bytes((self.folder / node / name).read_bytes())
+        with closing(sqlite3.connect(path / "parkingd.db")) as connection:
+            connection.executescript((self.folder / node / "database.sql").read_text())
+            connection.execute(
+                "UPDATE store SET value = ? WHERE key = 'fingerprint'",
+                (fingerprint(path / "identity"),),
+            )
+            connection.commit()
+        return path
+
+    def start(self, cluster: Cluster, name: str, *flags: str | Path) -> Daemon:
+        """A daemon of this version whose clock is set back to the time of the sample."""
+        stopped_s = datetime.fromisoformat(self.answers["log"][-1]["time"]).timestamp()
+        command = with_clock_ahead(int(stopped_s + 300 - time.time()))
+        return cluster.start(name, *flags, command=command)
+
+
+def fingerprint(identity: Path) -> str:
+    """What the releases note of an identity file, to tell the file from a copy of it."""
+    with identity.open("rb") as file:
+        generation = bytearray(8)
+        try:
+            fcntl.ioctl(file.fileno(), FS_IOC_GETVERSION, generation)
+        except OSError:
+            generation = bytearray()
+        file_system, inode = os.fstatvfs(file.fileno()).f_fsid, os.fstat(file.fileno()).st_ino
+    return f"{file_system:x}:{inode:x}:{generation.hex()}"
+
+
+def is_in(old: object, new: object) -> bool:
+    """Whether an answer still says all that it said; it may say more."""
+    match old, new:
+        case dict(), dict():
+            return all(key in new and is_in(value, new[key]) for key, value in old.items())
+        case list(), list():
+            return len(old) == len(new) and all(map(is_in, old, new))
+        case _:
+            return old == new

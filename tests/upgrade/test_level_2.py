@@ -1,0 +1,57 @@
+"""Version 0.2.0 and this version in one cluster, with the features that 0.1.0 lacks."""
+
+from __future__ import annotations
+
+import shutil
+from pathlib import Path
+
+import pytest
+
+from tests.daemon.harness import Cluster, Daemon, agree
+from tests.polling import until
+from tests.strong.engine import EtcdCluster
+from tests.upgrade.release import Release
+
+pytestmark = [
+    pytest.mark.timeout(600),
+    pytest.mark.parametrize("release", ["0.2.0"], indirect=True),
+]
+
+
+def change_at_one_and_read_at_the_other(writer: Daemon, reader: Daemon) -> None:
+    denied, abroad, private = (f"{word}{writer.name.upper()}" for word in ("NO", "FAR", "GONE"))
+    writer.read("list", "add", denied, "--deny")
+    writer.read("enter", abroad, 1, "--region", "F")
+    writer.read("enter", private, 2)
+    writer.read("exit", private, 2)
+    until(lambda: private in reader.ctl("log").out, "the other node has the visit")
+    writer.read("forget", private)
+    until(lambda: private not in reader.ctl("log").out, "the other node has erased the plate")
+    agree([writer, reader])
+    assert reader.ctl("enter", denied, 1).document["reason"] == "plate_denied"
+    assert not reader.ctl("where", abroad, "--region", "D").document["inside"]
+    assert reader.read("exit", abroad, 1, "--region", "F")["matched"] == "exact"
+
+
+@pytest.mark.parametrize("admission", ["local", "strong"])
+def test_lists_regions_and_erasures_pass_between_the_versions(
+    admission: str, cluster: Cluster, release: Release, request: pytest.FixtureRequest
+) -> None:
+    flags = ["--admission", admission]
+    if admission == "strong":
+        flags += request.getfixturevalue("etcd").flags
+    old = cluster.start("gary", *flags, command=release.daemon)
+    new = cluster.start("diane", *flags)
+    for daemon in (old, new):
+        daemon.wait_for("members=2", "synced", "gates=4")
+    change_at_one_and_read_at_the_other(old, new)
+    change_at_one_and_read_at_the_other(new, old)
+    until(lambda: old.plates() == new.plates() == [], "no car is inside")
+
+
+@pytest.fixture
+def etcd(tmp_path: Path):
+    if shutil.which("etcd") is None:
+        pytest.skip("etcd is not installed")
+    with EtcdCluster(tmp_path / "etcd") as etcd:
+        yield etcd
