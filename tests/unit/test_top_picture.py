@@ -28,7 +28,7 @@ def test_the_picture_in_the_readme_is_current(tmp_path: Path) -> None:
     )
     assert "](docs/top.svg)" in README
     assert "](top.svg)" in PAGE
-    assert "`parkingd-ctl top --demo --svg docs/top.svg`" in PAGE
+    assert "`parkingd-ctl top --demo`" in PAGE
 
 
 def test_it_is_the_same_wherever_it_is_made(
