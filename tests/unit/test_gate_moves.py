@@ -7,6 +7,7 @@ from parkingd.core.gates import PHASE_OWNED, PHASE_RELEASED
 from parkingd.protocol.api.commands import Leave, ReadStatus, Track
 from parkingd.protocol.api.outcomes import Status
 from parkingd.protocol.effects import Stop
+from parkingd.protocol.facts import Candidate
 from parkingd.protocol.wire.messages import Delta, Goodbye, Heartbeat, Pull, PullReply
 from tests.unit.scripted import Box, Stage
 from tests.unit.watching import (
@@ -104,6 +105,23 @@ def test_the_same_gate_moves_at_most_every_five_seconds() -> None:
     stage.pass_ms(800)
     assert [len(serves(box)) for box in (a, b, c, d)] == [1, 1, 1, 1]
     assert joined_ms < moved_ms
+
+
+def test_a_gate_does_not_move_for_five_seconds_when_a_snapshot_hides_a_rival_claim() -> None:
+    """Seed 20334. Both nodes claim every gate, and the snapshot has only the greatest claims."""
+    stage = Stage()
+    (c,) = stage.found("c", gates=16, log_events_max=2)
+    b = stage.box("b", 2, gates=16).start()
+    wait_until(stage, lambda: b.node.counters["gates_claimed"] > 0)
+    b.observe(Candidate(c.address, "static"))
+    stage.pass_ms(1_000)
+    won = serves(b)
+    assert b.heard("snapshot_joined")
+    assert len(won) > 8, "the names and start times must give b more than its share"
+    stage.pass_ms(3_900)
+    assert serves(b) == won
+    stage.pass_ms(1_000)
+    assert len(serves(b)) == 8
 
 
 def test_the_owner_releases_and_the_target_accepts_at_the_next_epoch() -> None:

@@ -7,7 +7,8 @@ import pytest
 from parkingd.core.records import PLATE
 from parkingd.protocol.api.commands import ReadLot, ReadStatus, Track
 from parkingd.protocol.api.outcomes import Entry, ErrorCode, Failure, Lot, Status
-from parkingd.protocol.facts import Candidate
+from parkingd.protocol.base.members import DEAD
+from parkingd.protocol.facts import Candidate, ConnectionFailed, LinkFailure
 from parkingd.protocol.wire.messages import Hello, PullReply, SnapshotHeader
 from tests.unit.scripted import Box, Stage
 
@@ -273,3 +274,22 @@ def test_a_configuration_that_differs_from_the_lot_is_a_warning() -> None:
     said = "spaces is 100 in the lot and 50 in this configuration"
     assert f"{said}: `parkingd-ctl set spaces 50` changes the lot" in warnings
     assert a.ask(ReadStatus(), Status).warnings == ()
+
+
+def test_hellos_end_with_a_member_that_has_no_lot_and_still_counts_as_dead() -> None:
+    """Seed 940022. The member's machine has just refused a connection, and its disk is slow."""
+    stage = Stage()
+    (a,) = stage.found("a")
+    b = stage.box("b", 2)
+    b.commits = False
+    b.start(knows=["a"])
+    stage.pass_ms(100)
+    a.observe(ConnectionFailed(b.address, LinkFailure.REFUSED))
+    stage.pass_ms(10)
+    assert [(member.state, member.lot) for member in a.node.members] == [(DEAD, None)]
+    stage.holds = (Hello,)
+    a.receive(b.sender(b.route), b.has_sent(Hello)[0])
+    for _ in range(10):
+        for letter in stage.waiting(Hello):
+            stage.deliver(letter)
+    assert not stage.waiting(Hello)

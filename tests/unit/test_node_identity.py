@@ -226,6 +226,7 @@ def test_a_late_message_under_an_id_that_was_given_up_does_not_bring_that_id_bac
     stage.heal()
     stage.pass_ms(8_000)
     c.receive(before, Heartbeat(1, 0, 0))
+    assert b.replica in [member.replica for member in c.node.members]
     b.track("KB1")
     stage.pass_ms(3_000)
     assert {each.name: each.replica for each in c.node.members}["b"] == b.replica

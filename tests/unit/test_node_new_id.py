@@ -131,6 +131,20 @@ def test_a_node_whose_disk_fails_before_it_has_the_new_id_gives_its_gates_up() -
     assert len(serves(a)) == len(serves(b)) == 2
 
 
+def test_a_member_that_has_never_shown_a_lot_gives_its_gates_up_when_its_disk_fails(
+    monkeypatch,
+) -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=4)
+    as_released(a, monkeypatch)
+    a.disk.fail("disk full")
+    renew(a, b)
+    b.start(knows=["a"])
+    stage.pass_ms(6_000)
+    assert [member.lot for member in b.node.members] == [None]
+    assert len(serves(b)) == 4
+
+
 @pytest.mark.parametrize("kind", [Heartbeat, Pull])
 def test_the_head_in_a_late_message_is_not_taken_for_a_head_of_the_new_id(kind) -> None:
     stage = Stage()

@@ -197,6 +197,20 @@ def test_an_exit_that_is_told_some_seconds_ahead_of_a_wrong_clock_gets_its_own_t
     assert a.shown("KB1") == b.shown("KB1") == {came}
 
 
+def test_an_exit_with_a_given_time_is_repaired_after_a_second_wrong_clock() -> None:
+    """Seed 760292. The given time is in the future, so the exit hides the car until its repair."""
+    stage = Stage()
+    a, b = wrong_from_boot(stage, HOUR_MS)
+    b.ask(RecordExit("KB1", 1, REQUEST, b.now.wall_ms + 20_000), Exit)
+    b.skew_ms = TEN_YEARS_MS
+    stage.pass_ms(20_000)
+    came = a.track("KB1")
+    b.skew_ms = 0
+    stage.pass_ms(20_000)
+    meet(stage)
+    assert a.shown("KB1") == b.shown("KB1") == {came}
+
+
 def test_a_time_that_a_person_has_told_is_not_that_of_the_wrong_clock() -> None:
     stage = Stage()
     _, b = wrong_from_boot(stage, HOUR_MS)
