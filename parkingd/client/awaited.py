@@ -15,7 +15,7 @@ from types import TracebackType
 from typing import Any, Concatenate, Final, ParamSpec, TypeVar
 
 from parkingd.client.answers import Event
-from parkingd.client.car_park import CarPark
+from parkingd.client.car_park import CarPark, Requests
 from parkingd.client.connections import Connections
 from parkingd.client.events import Events
 
@@ -54,7 +54,7 @@ def _iterated(
     return iterated
 
 
-class AsyncCarPark:
+class AsyncCarPark(Requests):
     """As `CarPark`. `log` and `watch` are for ``async for``, and begin with its first step."""
 
     def __init__(self, connections: Connections, timeout_s: float) -> None:
@@ -83,38 +83,13 @@ class AsyncCarPark:
         """What one call needs."""
         return _Call(self._connections, self._timeout_s, self._threads)
 
-    track = _awaited(CarPark.track)
-    enter = _awaited(CarPark.enter)
-    exit = _awaited(CarPark.exit)
-    import_cars = _awaited(CarPark.import_cars)
-    vehicles = _awaited(CarPark.vehicles)
-    where = _awaited(CarPark.where)
-    correct = _awaited(CarPark.correct)
-    remove = _awaited(CarPark.remove)
-    conflicts = _awaited(CarPark.conflicts)
-    unmatched = _awaited(CarPark.unmatched)
-    lot = _awaited(CarPark.lot)
-    gates = _awaited(CarPark.gates)
-    settings = _awaited(CarPark.settings)
-    set = _awaited(CarPark.set)
-    set_mode = _awaited(CarPark.set_mode)
-    name_gate = _awaited(CarPark.name_gate)
-    known_plates = _awaited(CarPark.known_plates)
-    list_plate = _awaited(CarPark.list_plate)
-    unlist_plate = _awaited(CarPark.unlist_plate)
-    status = _awaited(CarPark.status)
-    members = _awaited(CarPark.members)
-    discover = _awaited(CarPark.discover)
-    join = _awaited(CarPark.join)
-    invite = _awaited(CarPark.invite)
-    forget_member = _awaited(CarPark.forget_member)
-    leave = _awaited(CarPark.leave)
-    backup = _awaited(CarPark.backup)
-    digest = _awaited(CarPark.digest)
-    version = _awaited(CarPark.version)
-    wait = _awaited(CarPark.wait)
     log = _iterated(CarPark.log)
     watch = _iterated(CarPark.watch)
+
+
+for _name, _method in vars(Requests).items():
+    if not _name.startswith("_"):
+        setattr(AsyncCarPark, _name, _awaited(_method))
 
 
 class _Call:

@@ -6,12 +6,12 @@ effect, however often and on whichever node it is repeated.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Coroutine, Iterable, Sequence
 from dataclasses import replace
 from datetime import datetime, timedelta
 from pathlib import Path
 from types import TracebackType
-from typing import Any, Final, TypeVar
+from typing import Any, Concatenate, Final, ParamSpec, Protocol, TypeVar, cast, overload
 
 from parkingd.adapters.asking import LONGER_TIMEOUTS_S, condition_of, request_id, setting_of
 from parkingd.adapters.import_rows import in_batches, sent_row
@@ -57,9 +57,331 @@ RECONNECT_S: Final = 60.0
 INVITATION_TIME: Final = timedelta(hours=1)
 
 AnswerT = TypeVar("AnswerT", bound=Answer | Lot)
+P = ParamSpec("P")
+T_co = TypeVar("T_co", covariant=True)
 
 
-class CarPark:
+class _Request(Protocol[P, T_co]):
+    """The type of a method of `Requests`. It blocks in a `CarPark`, and is a coroutine function
+    with the same arguments in an `AsyncCarPark`."""
+
+    @overload
+    def __get__(
+        self, instance: None, owner: type, /
+    ) -> Callable[Concatenate[CarPark, P], T_co]: ...
+    @overload
+    def __get__(self, instance: CarPark, owner: type, /) -> Callable[P, T_co]: ...
+    @overload
+    def __get__(
+        self, instance: Requests, owner: type, /
+    ) -> Callable[P, Coroutine[Any, Any, T_co]]: ...
+
+
+def _request(method: Callable[Concatenate[Requests, P], T_co]) -> _Request[P, T_co]:
+    """Give a method both of its types. At run time it is unchanged."""
+    return cast("_Request[P, T_co]", method)
+
+
+class Requests:
+    """The methods that `CarPark` and `AsyncCarPark` share, each written once as a blocking call."""
+
+    _connections: Connections
+    _timeout_s: float
+    _is_wanted: Callable[[], bool]
+
+    # --- cars ------------------------------------------------------------------------------------
+
+    @_request
+    def track(
+        self, plate: str, gate: int, *, time: datetime | None = None, request: str | None = None
+    ) -> Entry:
+        """Record a car that has come in, now or at an earlier ``time``."""
+        return self._change(Entry, "track", request, plate=plate, gate=gate, time_ms=_ms(time))
+
+    @_request
+    def enter(
+        self, plate: str, gate: int, *, seen: Fence | None = None, request: str | None = None
+    ) -> Decision:
+        """Ask whether a car may come in. The answer is true if it was admitted, and false if a node
+        has denied it.
+
+        ``seen``: the greatest fence that the barrier has seen, if it has refused a smaller one.
+        """
+        fence = None if seen is None else [seen[0], _number(seen[1]), seen[2]]
+        return self._change(Decision, "enter", request, plate=plate, gate=gate, seen=fence)
+
+    @_request
+    def exit(
+        self, plate: str, gate: int, *, time: datetime | None = None, request: str | None = None
+    ) -> Exit:
+        """Record a car that has left, now or at an earlier ``time``."""
+        return self._change(Exit, "exit", request, plate=plate, gate=gate, time_ms=_ms(time))
+
+    @_request
+    def import_cars(self, cars: Iterable[PastCar]) -> ImportResult:
+        """Record cars of the past. A car that comes again is the same entry or exit, so a list may
+        be imported again at any time."""
+        try:
+            rows = [
+                sent_row(line, car.plate, car.gate, _ms(car.time), _ms(car.exit_time))
+                for line, car in enumerate(cars, 1)
+            ]
+            if not rows:
+                raise UsageError("the list has no car")
+        except UsageError as error:
+            raise senseless(error) from None
+        found = [self._ask(ImportResult, "import_rows", rows=batch) for batch in in_batches(rows)]
+        return replace(
+            found[-1],
+            accepted=sum(result.accepted for result in found),
+            skipped=sum(result.skipped for result in found),
+            failed=tuple(row for result in found for row in result.failed),
+            failed_count=sum(result.failed_count for result in found),
+            warnings=tuple(dict.fromkeys(line for result in found for line in result.warnings)),
+        )
+
+    @_request
+    def vehicles(self) -> VehicleList:
+        """The cars inside."""
+        return self._ask(VehicleList, "vehicles")
+
+    @_request
+    def where(self, plate: str) -> Vehicle:
+        """One car. The answer is true if it is inside."""
+        return self._ask(Vehicle, "where", plate=plate)
+
+    @_request
+    def correct(self, old: str, new: str, *, request: str | None = None) -> Change:
+        """Repair a misread plate."""
+        return self._change(Change, "correct", request, old=old, new=new)
+
+    @_request
+    def correct_to_exit(self, plate: str, *, request: str | None = None) -> Exit:
+        """Turn the last entry of a car into its exit, at the same gate and time."""
+        return self._change(Exit, "correct_to_exit", request, plate=plate)
+
+    @_request
+    def remove(
+        self,
+        plate: str,
+        *,
+        dot: Dot | None = None,
+        exit: Dot | None = None,
+        reason: str = "",
+        request: str | None = None,
+    ) -> Change:
+        """Take a car out of the record that is not there: all its stays, the stay with this
+        ``dot``, or the stays that an unmatched ``exit`` has ended."""
+        named = {"dot": _pair(dot), "exit": _pair(exit), "reason": reason or None}
+        return self._change(Change, "remove", request, plate=plate, **named)
+
+    @_request
+    def forget_plate(self, plate: str) -> Change:
+        """Erase a plate from the history and the list of known plates, on every node. A car that
+        is inside has to leave first."""
+        return self._ask(Change, "forget_plate", plate=plate)
+
+    @_request
+    def conflicts(self) -> ConflictList:
+        """The plates that are inside more than once."""
+        return self._ask(ConflictList, "conflicts")
+
+    @_request
+    def unmatched(self) -> UnmatchedList:
+        """The exits that matched no car."""
+        return self._ask(UnmatchedList, "unmatched")
+
+    # --- the lot ---------------------------------------------------------------------------------
+
+    @_request
+    def lot(self) -> Lot:
+        """Spaces, cars inside, state."""
+        return self._ask(Lot, "lot")
+
+    @_request
+    def gates(self) -> GateList:
+        """The gates, and which node serves each."""
+        return self._ask(GateList, "gates")
+
+    @_request
+    def settings(self) -> SettingList:
+        """Every setting of the lot, with its last change."""
+        return self._ask(SettingList, "settings")
+
+    @_request
+    def set(
+        self,
+        what: str,
+        value: int | str,
+        *,
+        clear: int | None = None,
+        current: int | str | None = None,
+        group: str | None = None,
+        reason: str = "",
+        request: str | None = None,
+    ) -> Change:
+        """Change a setting, as ``parkingd-ctl set`` does; with ``current`` only if that is its
+        value now.
+
+        ``clear``: of ``almost-full`` and ``full``, the percentage below which the word goes again.
+        ``group``: of ``spaces``, the group of known plates for which they are kept.
+        """
+        try:
+            verb, args = setting_of(what, value, group)
+        except UsageError as error:
+            raise senseless(error) from None
+        return self._set(verb, request, reason, clear=clear, current=current, **args)
+
+    @_request
+    def set_mode(
+        self,
+        gate: int,
+        mode: str,
+        *,
+        current: str | None = None,
+        reason: str = "",
+        request: str | None = None,
+    ) -> Change:
+        """Hold a gate ``open`` or ``closed``, or let the usual rules hold again: ``auto``."""
+        return self._set("set_mode", request, reason, gate=gate, mode=mode, current=current)
+
+    @_request
+    def name_gate(
+        self, gate: int, name: str, *, reason: str = "", request: str | None = None
+    ) -> Change:
+        """Give a gate the name by which people know it."""
+        return self._set("name_gate", request, reason, gate=gate, name=name)
+
+    # --- known plates ----------------------------------------------------------------------------
+
+    @_request
+    def known_plates(self, group: str | None = None) -> PlateList:
+        """The list of known plates, or those of one group."""
+        return self._ask(PlateList, "list", group=group)
+
+    @_request
+    def list_plate(
+        self,
+        plate: str,
+        *,
+        group: str | None = None,
+        until: datetime | None = None,
+        deny: bool = False,
+        reason: str = "",
+    ) -> Change:
+        """Put a plate on the list, or change what the list says of it. With ``until`` the entry
+        counts until that time."""
+        access = "deny" if deny else "allow"
+        args = {"group": group, "until_ms": _ms(until), "reason": reason or None}
+        return self._ask(Change, "list_add", plate=plate, access=access, **args)
+
+    @_request
+    def unlist_plate(self, plate: str) -> Change:
+        """Take a plate off the list."""
+        return self._ask(Change, "list_remove", plate=plate)
+
+    # --- the nodes -------------------------------------------------------------------------------
+
+    @_request
+    def status(self) -> Status:
+        """How the node and its cluster are."""
+        return self._ask(Status, "status")
+
+    @_request
+    def members(self) -> MemberList:
+        """The nodes."""
+        return self._ask(MemberList, "members")
+
+    @_request
+    def discover(self) -> CandidateList:
+        """The addresses where nodes were looked for, and what became of each."""
+        return self._ask(CandidateList, "discover")
+
+    @_request
+    def join(self, address: str) -> Join:
+        """Let the node look for another one at ``HOST[:PORT]``. `wait` tells when they have met,
+        and `discover` why they have not."""
+        from parkingd.adapters.invitation import peer_address  # It takes long to load.
+
+        try:
+            peer = peer_address(address)
+        except UsageError as error:
+            raise senseless(error) from None
+        return self._ask(Join, "join", host=peer.host, port=peer.port)
+
+    @_request
+    def invite(self, valid: timedelta = INVITATION_TIME) -> Invitation:
+        """What a new machine has to be told. Its ``command("lane-2")`` is the line to type there.
+        Everybody who reads the line has the cookie."""
+        return self._ask(Invitation, "invite", valid_s=round(valid.total_seconds()))
+
+    @_request
+    def forget_member(self, name: str) -> Change:
+        """Let a dead node go that will not come back, so that nobody waits for it."""
+        return self._ask(Change, "forget_member", name=name)
+
+    @_request
+    def leave(self) -> Left:
+        """Let the node hand over and its daemon stop. Returns when its files are free."""
+        left = self._once(Left, "leave")
+        self._connections.await_end()
+        return left
+
+    @_request
+    def backup(self, path: str | Path) -> Backup:
+        """Copy the node's database into a new file, while it runs."""
+        return self._once(Backup, "backup", path=str(Path(path).absolute()))
+
+    @_request
+    def digest(self) -> Digest:
+        """Which nodes hold equal records."""
+        return self._ask(Digest, "digest")
+
+    @_request
+    def version(self) -> Version:
+        """Which software answers."""
+        return self._ask(Version, "version")
+
+    @_request
+    def wait(self, *conditions: str, timeout: float = LONGER_TIMEOUTS_S["wait"]) -> Wait:
+        """Wait until all these are met, or ``timeout`` seconds. The answer is true if they were.
+
+        The conditions are those of ``parkingd-ctl wait``: ``members=3``, ``inside>=1``, ``synced``.
+        """
+        wanted = [condition_of(text) for text in conditions]
+        if None in wanted:
+            wrong = conditions[wanted.index(None)]
+            hint = "there are members=N, gates=N, inside=N, members>=N, synced and ready"
+            raise Refused("usage", f"{wrong!r} is no condition to wait for", hint)
+        args = {"conditions": wanted}
+        return answer_of(Wait, self._connections.ask("wait", args, timeout, self._is_wanted))
+
+    # --- how it is asked -------------------------------------------------------------------------
+
+    def _ask(self, kind: type[AnswerT], verb: str, **args: Any) -> AnswerT:
+        given = {key: value for key, value in args.items() if value is not None}
+        document = self._connections.ask(verb, given, self._timeout_s, self._is_wanted)
+        return answer_of(kind, document)
+
+    def _once(self, kind: type[AnswerT], verb: str, **args: Any) -> AnswerT:
+        """As `_ask`, for what takes longer and must not be repeated."""
+        timeout_s = max(self._timeout_s, LONGER_TIMEOUTS_S[verb])
+        return answer_of(
+            kind, self._connections.ask(verb, args, timeout_s, self._is_wanted, once=True)
+        )
+
+    def _change(self, kind: type[AnswerT], verb: str, request: str | None, **args: Any) -> AnswerT:
+        try:
+            id_ = request_id(request)
+        except UsageError as error:
+            raise senseless(error) from None
+        return self._ask(kind, verb, request=id_, **args)
+
+    def _set(self, verb: str, request: str | None, reason: str, **args: Any) -> Change:
+        return self._change(Change, verb, request, reason=reason or None, **args)
+
+
+class CarPark(Requests):
     """A car park, as one of its daemons knows it. Any thread may use it.
 
     Every method raises `parkingd.Refused` or `parkingd.NoAnswer`. The argument ``request`` of a
@@ -96,234 +418,6 @@ class CarPark:
         """End the connections. A call that waits in another thread ends, too."""
         self._connections.close()
 
-    # --- cars ------------------------------------------------------------------------------------
-
-    def track(
-        self, plate: str, gate: int, *, time: datetime | None = None, request: str | None = None
-    ) -> Entry:
-        """Record a car that has come in, now or at an earlier ``time``."""
-        return self._change(Entry, "track", request, plate=plate, gate=gate, time_ms=_ms(time))
-
-    def enter(
-        self, plate: str, gate: int, *, seen: Fence | None = None, request: str | None = None
-    ) -> Decision:
-        """Ask whether a car may come in. The answer is true if it was admitted, and false if a node
-        has denied it.
-
-        ``seen``: the greatest fence that the barrier has seen, if it has refused a smaller one.
-        """
-        fence = None if seen is None else [seen[0], _number(seen[1]), seen[2]]
-        return self._change(Decision, "enter", request, plate=plate, gate=gate, seen=fence)
-
-    def exit(
-        self, plate: str, gate: int, *, time: datetime | None = None, request: str | None = None
-    ) -> Exit:
-        """Record a car that has left, now or at an earlier ``time``."""
-        return self._change(Exit, "exit", request, plate=plate, gate=gate, time_ms=_ms(time))
-
-    def import_cars(self, cars: Iterable[PastCar]) -> ImportResult:
-        """Record cars of the past. A car that comes again is the same entry or exit, so a list may
-        be imported again at any time."""
-        try:
-            rows = [
-                sent_row(line, car.plate, car.gate, _ms(car.time), _ms(car.exit_time))
-                for line, car in enumerate(cars, 1)
-            ]
-            if not rows:
-                raise UsageError("the list has no car")
-        except UsageError as error:
-            raise senseless(error) from None
-        found = [self._ask(ImportResult, "import_rows", rows=batch) for batch in in_batches(rows)]
-        return replace(
-            found[-1],
-            accepted=sum(result.accepted for result in found),
-            skipped=sum(result.skipped for result in found),
-            failed=tuple(row for result in found for row in result.failed),
-            failed_count=sum(result.failed_count for result in found),
-            warnings=tuple(dict.fromkeys(line for result in found for line in result.warnings)),
-        )
-
-    def vehicles(self) -> VehicleList:
-        """The cars inside."""
-        return self._ask(VehicleList, "vehicles")
-
-    def where(self, plate: str) -> Vehicle:
-        """One car. The answer is true if it is inside."""
-        return self._ask(Vehicle, "where", plate=plate)
-
-    def correct(self, old: str, new: str, *, request: str | None = None) -> Change:
-        """Repair a misread plate."""
-        return self._change(Change, "correct", request, old=old, new=new)
-
-    def remove(
-        self,
-        plate: str,
-        *,
-        dot: Dot | None = None,
-        exit: Dot | None = None,
-        reason: str = "",
-        request: str | None = None,
-    ) -> Change:
-        """Take a car out of the record that is not there: all its stays, the stay with this
-        ``dot``, or the stays that an unmatched ``exit`` has ended."""
-        named = {"dot": _pair(dot), "exit": _pair(exit), "reason": reason or None}
-        return self._change(Change, "remove", request, plate=plate, **named)
-
-    def conflicts(self) -> ConflictList:
-        """The plates that are inside more than once."""
-        return self._ask(ConflictList, "conflicts")
-
-    def unmatched(self) -> UnmatchedList:
-        """The exits that matched no car."""
-        return self._ask(UnmatchedList, "unmatched")
-
-    # --- the lot ---------------------------------------------------------------------------------
-
-    def lot(self) -> Lot:
-        """Spaces, cars inside, state."""
-        return self._ask(Lot, "lot")
-
-    def gates(self) -> GateList:
-        """The gates, and which node serves each."""
-        return self._ask(GateList, "gates")
-
-    def settings(self) -> SettingList:
-        """Every setting of the lot, with its last change."""
-        return self._ask(SettingList, "settings")
-
-    def set(
-        self,
-        what: str,
-        value: int | str,
-        *,
-        clear: int | None = None,
-        current: int | str | None = None,
-        group: str | None = None,
-        reason: str = "",
-        request: str | None = None,
-    ) -> Change:
-        """Change a setting, as ``parkingd-ctl set`` does; with ``current`` only if that is its
-        value now.
-
-        ``clear``: of ``almost-full`` and ``full``, the percentage below which the word goes again.
-        ``group``: of ``spaces``, the group of known plates for which they are kept.
-        """
-        try:
-            verb, args = setting_of(what, value, group)
-        except UsageError as error:
-            raise senseless(error) from None
-        return self._set(verb, request, reason, clear=clear, current=current, **args)
-
-    def set_mode(
-        self,
-        gate: int,
-        mode: str,
-        *,
-        current: str | None = None,
-        reason: str = "",
-        request: str | None = None,
-    ) -> Change:
-        """Hold a gate ``open`` or ``closed``, or let the usual rules hold again: ``auto``."""
-        return self._set("set_mode", request, reason, gate=gate, mode=mode, current=current)
-
-    def name_gate(
-        self, gate: int, name: str, *, reason: str = "", request: str | None = None
-    ) -> Change:
-        """Give a gate the name by which people know it."""
-        return self._set("name_gate", request, reason, gate=gate, name=name)
-
-    # --- known plates ----------------------------------------------------------------------------
-
-    def known_plates(self, group: str | None = None) -> PlateList:
-        """The list of known plates, or those of one group."""
-        return self._ask(PlateList, "list", group=group)
-
-    def list_plate(
-        self,
-        plate: str,
-        *,
-        group: str | None = None,
-        until: datetime | None = None,
-        deny: bool = False,
-        reason: str = "",
-    ) -> Change:
-        """Put a plate on the list, or change what the list says of it. With ``until`` the entry
-        counts until that time."""
-        access = "deny" if deny else "allow"
-        args = {"group": group, "until_ms": _ms(until), "reason": reason or None}
-        return self._ask(Change, "list_add", plate=plate, access=access, **args)
-
-    def unlist_plate(self, plate: str) -> Change:
-        """Take a plate off the list."""
-        return self._ask(Change, "list_remove", plate=plate)
-
-    # --- the nodes -------------------------------------------------------------------------------
-
-    def status(self) -> Status:
-        """How the node and its cluster are."""
-        return self._ask(Status, "status")
-
-    def members(self) -> MemberList:
-        """The nodes."""
-        return self._ask(MemberList, "members")
-
-    def discover(self) -> CandidateList:
-        """The addresses where nodes were looked for, and what became of each."""
-        return self._ask(CandidateList, "discover")
-
-    def join(self, address: str) -> Join:
-        """Let the node look for another one at ``HOST[:PORT]``. `wait` tells when they have met,
-        and `discover` why they have not."""
-        from parkingd.adapters.invitation import peer_address  # It takes long to load.
-
-        try:
-            peer = peer_address(address)
-        except UsageError as error:
-            raise senseless(error) from None
-        return self._ask(Join, "join", host=peer.host, port=peer.port)
-
-    def invite(self, valid: timedelta = INVITATION_TIME) -> Invitation:
-        """What a new machine has to be told. Its ``command("lane-2")`` is the line to type there.
-        Everybody who reads the line has the cookie."""
-        return self._ask(Invitation, "invite", valid_s=round(valid.total_seconds()))
-
-    def forget_member(self, name: str) -> Change:
-        """Let a dead node go that will not come back, so that nobody waits for it."""
-        return self._ask(Change, "forget_member", name=name)
-
-    def leave(self) -> Left:
-        """Let the node hand over and its daemon stop. Returns when its files are free."""
-        left = self._once(Left, "leave")
-        self._connections.await_end()
-        return left
-
-    def backup(self, path: str | Path) -> Backup:
-        """Copy the node's database into a new file, while it runs."""
-        return self._once(Backup, "backup", path=str(Path(path).absolute()))
-
-    def digest(self) -> Digest:
-        """Which nodes hold equal records."""
-        return self._ask(Digest, "digest")
-
-    def version(self) -> Version:
-        """Which software answers."""
-        return self._ask(Version, "version")
-
-    def wait(self, *conditions: str, timeout: float = LONGER_TIMEOUTS_S["wait"]) -> Wait:
-        """Wait until all these are met, or ``timeout`` seconds. The answer is true if they were.
-
-        The conditions are those of ``parkingd-ctl wait``: ``members=3``, ``inside>=1``, ``synced``.
-        """
-        wanted = [condition_of(text) for text in conditions]
-        if None in wanted:
-            wrong = conditions[wanted.index(None)]
-            hint = "there are members=N, gates=N, inside=N, members>=N, synced and ready"
-            raise Refused("usage", f"{wrong!r} is no condition to wait for", hint)
-        args = {"conditions": wanted}
-        return answer_of(Wait, self._connections.ask("wait", args, timeout, self._is_wanted))
-
-    # --- the journal -----------------------------------------------------------------------------
-
     def log(
         self,
         *,
@@ -351,30 +445,6 @@ class CarPark:
         return coming_events(
             self._connections, self._timeout_s, self._is_wanted, chosen, after, reconnect
         )
-
-    # --- how it is asked -------------------------------------------------------------------------
-
-    def _ask(self, kind: type[AnswerT], verb: str, **args: Any) -> AnswerT:
-        given = {key: value for key, value in args.items() if value is not None}
-        document = self._connections.ask(verb, given, self._timeout_s, self._is_wanted)
-        return answer_of(kind, document)
-
-    def _once(self, kind: type[AnswerT], verb: str, **args: Any) -> AnswerT:
-        """As `_ask`, for what takes longer and must not be repeated."""
-        timeout_s = max(self._timeout_s, LONGER_TIMEOUTS_S[verb])
-        return answer_of(
-            kind, self._connections.ask(verb, args, timeout_s, self._is_wanted, once=True)
-        )
-
-    def _change(self, kind: type[AnswerT], verb: str, request: str | None, **args: Any) -> AnswerT:
-        try:
-            id_ = request_id(request)
-        except UsageError as error:
-            raise senseless(error) from None
-        return self._ask(kind, verb, request=id_, **args)
-
-    def _set(self, verb: str, request: str | None, reason: str, **args: Any) -> Change:
-        return self._change(Change, verb, request, reason=reason or None, **args)
 
 
 def _ms(time: datetime | None) -> int | None:

@@ -12,6 +12,7 @@ import pytest
 
 import parkingd
 from tests.daemon.harness import Cluster
+from tests.polling import until
 
 PAGE = Path(__file__).parents[2] / "docs/howto-python.md"
 
@@ -66,3 +67,23 @@ def test_a_program_copies_a_node_and_stops_it(cluster: Cluster) -> None:
         assert line.startswith("parkingd --name lane-2 --join parkingd1.")
         assert lot.leave().node == "gary"
     assert gary.wait() == 0
+
+
+def test_a_program_turns_an_entry_into_an_exit_and_erases_the_plate(cluster: Cluster) -> None:
+    gary = cluster.start("gary")
+    request = "3f0a9c5e7d214b86a1c2d3e4f5061728"
+    with parkingd.connect(control=f"ipc://{gary.control}", timeout=20) as lot:
+        lot.track("GONE 1", 2)
+        with pytest.raises(parkingd.Refused) as refusal:
+            lot.forget_plate("GONE 1")
+        assert refusal.value.code == "still_inside"
+
+        left = lot.correct_to_exit("GONE 1", request=request)
+        assert (left.plate, left.gate) == ("GONE1", 2)
+        assert not lot.where("GONE 1")
+        assert lot.correct_to_exit("GONE 1", request=request).dot == left.dot
+
+        assert list(lot.log(plate="GONE 1"))
+        lot.forget_plate("GONE 1")
+        until(lambda: not list(lot.log(plate="GONE 1")), "the journal has no line with the plate")
+    gary.stop()

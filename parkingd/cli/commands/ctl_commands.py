@@ -16,6 +16,7 @@ from parkingd.adapters.control.control_wire import CONTROL_VERSION
 from parkingd.adapters.documents.document_values import Document
 from parkingd.adapters.rundir import ENDED_WAIT_S, await_end
 from parkingd.cli.grammar.arguments import GATE_NAME
+from parkingd.cli.grammar.commands import COMMANDS
 from parkingd.cli.session.ctl_session import (
     EXIT_DONE,
     EXIT_NO,
@@ -41,11 +42,15 @@ _FENCE: Final = re.compile(
 
 def run(command: str, session: Session) -> int:
     """Carry out this command; the exit status."""
-    return _RUNNERS[command](session)
-
-
-def _reader(verb: str) -> Callable[[Session], int]:
-    return lambda session: session.tell(session.ask(verb, {}))
+    described = COMMANDS[command]
+    if not described.verb:
+        return _RUNNERS[command](session)
+    args = {
+        name: session.plate if name == "plate" else getattr(session.args, name)
+        for name in described.sends
+    }
+    send = session.change if described.changes else session.ask
+    return session.tell(send(described.verb, args))
 
 
 def _track(session: Session) -> int:
@@ -186,10 +191,6 @@ def _list(session: Session) -> int:
     from parkingd.cli.commands.plate_listing import run_list
 
     return run_list(session)
-
-
-def _forget(session: Session) -> int:
-    return session.tell(session.ask("forget_plate", {"plate": session.plate}))
 
 
 def _wait(session: Session) -> int:
@@ -345,25 +346,17 @@ _RUNNERS: Final[Mapping[str, Callable[[Session], int]]] = {
     "track": _track,
     "enter": _enter,
     "exit": _exit,
-    "lot": _reader("lot"),
     "vehicles": _vehicles,
     "where": _where,
     "conflicts": _conflicts,
-    "unmatched": _reader("unmatched"),
-    "gates": _reader("gates"),
     "members": _members,
-    "status": _reader("status"),
-    "digest": _reader("digest"),
-    "discover": _reader("discover"),
     "invite": _invite,
     "join": _join,
     "set": _set,
-    "settings": _reader("settings"),
     "gate": _gate,
     "correct": _correct,
     "remove": _remove,
     "list": _list,
-    "forget": _forget,
     "wait": _wait,
     "import": _import,
     "export": _export,

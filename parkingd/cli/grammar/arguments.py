@@ -1,6 +1,7 @@
-"""What each command of parkingd-ctl takes, and which arguments go together.
+"""Arguments of parkingd-ctl that several commands share, or that need a check.
 
-The flags of all commands are in `flags`, the arguments of `watch` and `log` in `journal_arguments`.
+Other arguments stand in the row of their command in `commands`. The flags of all commands are in
+`flags`, the arguments of `watch` and `log` in `journal_arguments`.
 """
 
 from __future__ import annotations
@@ -8,7 +9,8 @@ from __future__ import annotations
 import argparse
 import re
 import shlex
-from typing import Final
+from collections.abc import Callable
+from typing import Any, Final, TypeAlias
 
 from parkingd.adapters.asking import THRESHOLDS
 from parkingd.cli.demo.days import DAYS
@@ -16,6 +18,8 @@ from parkingd.cli.grammar.flags import PROGRAM
 from parkingd.cli.text.flag_parser import did_you_mean
 from parkingd.core.registers import RULES
 from parkingd.errors import UsageError
+
+AddArguments: TypeAlias = Callable[[argparse.ArgumentParser], object]
 
 PLATE: Final = "the plate as typed or read; it has 1 to 16 letters or digits"
 _GATE_NUMBER: Final = re.compile(r"[0-9]{1,18}")
@@ -58,6 +62,16 @@ def add_nothing(parser: argparse.ArgumentParser) -> None:
     """For a command without arguments of its own."""
 
 
+def argument(name: str, **options: Any) -> AddArguments:
+    """One argument or flag, with the options of `argparse.ArgumentParser.add_argument`."""
+    return lambda parser: parser.add_argument(name, **options)
+
+
+def all_of(*parts: AddArguments) -> AddArguments:
+    """These arguments, in this order."""
+    return lambda parser: [add(parser) for add in parts]
+
+
 def check_nothing(command: str, given: argparse.Namespace) -> None:
     """For a command whose parser finds every mistake."""
 
@@ -65,18 +79,8 @@ def check_nothing(command: str, given: argparse.Namespace) -> None:
 # --- cars ----------------------------------------------------------------------------------------
 
 
-def add_vehicles(parser: argparse.ArgumentParser) -> None:
-    """The arguments of `vehicles`."""
-    parser.add_argument(
-        "--older-than",
-        metavar="TIME",
-        help="only the cars that came before this time, the first of them first: 3d (ago), 12h,"
-        " yesterday or 2026-08-01; default: every car",
-    )
-
-
 def add_plate(parser: argparse.ArgumentParser) -> None:
-    """The arguments of `forget`."""
+    """A plate and its region."""
     parser.add_argument("plate", metavar="PLATE", help=PLATE)
     _add_region(parser)
 
@@ -514,49 +518,6 @@ def check_members(_: str, given: argparse.Namespace) -> None:
         )
     if given.member is None:
         raise UsageError("the name of the member is missing", f"{PROGRAM} members forget NAME")
-
-
-def add_invite(parser: argparse.ArgumentParser) -> None:
-    """The arguments of `invite`."""
-    parser.add_argument(
-        "node",
-        metavar="NODE",
-        nargs="?",
-        help="the name of the new node; default: lane-N, which no member has",
-    )
-    parser.add_argument(
-        "--valid",
-        metavar="TIME",
-        default="1h",
-        help="for how long the line can be used, such as 30m or 2d; default: 1h",
-    )
-
-
-def add_join(parser: argparse.ArgumentParser) -> None:
-    """The arguments of `join`."""
-    parser.add_argument(
-        "address",
-        metavar="HOST[:PORT]",
-        help="where the other node listens; port 7744 unless another is given",
-    )
-
-
-def add_wait(parser: argparse.ArgumentParser) -> None:
-    """The arguments of `wait`."""
-    parser.add_argument(
-        "--for",
-        metavar="COND",
-        action="append",
-        dest="conditions",
-        help="members=N, gates=N (gates that exactly one node serves), inside=N, synced or ready;"
-        " KEY>=N works too; repeat the flag for several conditions; at least one is needed;"
-        " default: none",
-    )
-
-
-def add_backup(parser: argparse.ArgumentParser) -> None:
-    """The arguments of `backup`."""
-    parser.add_argument("file", metavar="FILE", help="the copy, a new file on the daemon's machine")
 
 
 def add_top(parser: argparse.ArgumentParser) -> None:

@@ -11,7 +11,13 @@ from collections.abc import Callable
 from typing import Final, NamedTuple
 
 from parkingd.cli.grammar import arguments
-from parkingd.cli.grammar.arguments import add_nothing, check_nothing
+from parkingd.cli.grammar.arguments import (
+    AddArguments,
+    add_nothing,
+    all_of,
+    argument,
+    check_nothing,
+)
 from parkingd.cli.grammar.flags import PROGRAM, add_global_flags
 from parkingd.cli.grammar.journal_arguments import (
     add_log_flags,
@@ -37,11 +43,16 @@ class CommandHelp(NamedTuple):
     arguments: str
     summary: str
     examples: tuple[str, ...]
-    add_arguments: Callable[[argparse.ArgumentParser], None]
+    add_arguments: AddArguments = add_nothing
     check: Callable[[str, argparse.Namespace], None] = check_nothing
     """What the parser cannot see: which arguments go together. Raises UsageError."""
     changes: bool = False
     """The command takes a request id: repeated under the same id it has one effect."""
+    verb: str = ""
+    """The command sends this verb and shows the answer. Empty: it has a function in
+    `ctl_commands`."""
+    sends: tuple[str, ...] = ()
+    """The arguments of the command line that go with ``verb``, under the same names."""
 
 
 _ID: Final = "3f0a9c5e7d214b86a1c2d3e4f5061728"
@@ -92,7 +103,7 @@ COMMANDS: Final = {
         changes=True,
     ),
     "lot": CommandHelp(
-        "", "Show how many spaces are taken and free.", ("lot", "lot --json"), add_nothing
+        "", "Show how many spaces are taken and free.", ("lot", "lot --json"), verb="lot"
     ),
     "vehicles": CommandHelp(
         "",
@@ -103,7 +114,12 @@ COMMANDS: Final = {
             "vehicles -o tsv",
             "vehicles --json --name gary",
         ),
-        arguments.add_vehicles,
+        argument(
+            "--older-than",
+            metavar="TIME",
+            help="only the cars that came before this time, the first of them first: 3d (ago), 12h,"
+            " yesterday or 2026-08-01; default: every car",
+        ),
     ),
     "where": CommandHelp(
         "PLATE",
@@ -115,19 +131,18 @@ COMMANDS: Final = {
         "",
         "List plates that are inside more than once.",
         ("conflicts", "conflicts --json"),
-        add_nothing,
     ),
     "unmatched": CommandHelp(
         "",
         "List exits that matched no car, and similar plates.",
         ("unmatched", "unmatched --json"),
-        add_nothing,
+        verb="unmatched",
     ),
     "gates": CommandHelp(
         "",
         "List the gates and which node serves each.",
         ("gates", "gates --json", "gates -o tsv"),
-        add_nothing,
+        verb="gates",
     ),
     "members": CommandHelp(
         "[forget NAME]",
@@ -137,31 +152,48 @@ COMMANDS: Final = {
         arguments.check_members,
     ),
     "status": CommandHelp(
-        "", "Show how this node and its cluster are.", ("status", "status --json"), add_nothing
+        "", "Show how this node and its cluster are.", ("status", "status --json"), verb="status"
     ),
     "digest": CommandHelp(
         "",
         "Compare the records of all members.",
         ("digest", "digest --json"),
-        add_nothing,
+        verb="digest",
     ),
     "discover": CommandHelp(
         "",
         "List the addresses that were tried, and the outcome.",
         ("discover", "discover -o tsv"),
-        add_nothing,
+        verb="discover",
     ),
     "invite": CommandHelp(
         "[NODE]",
         "Print what to type on another machine to add it.",
         ("invite", "invite lane-2 --valid 2d", "invite lane-2 > /media/usb/invitation"),
-        arguments.add_invite,
+        all_of(
+            argument(
+                "node",
+                metavar="NODE",
+                nargs="?",
+                help="the name of the new node; default: lane-N, which no member has",
+            ),
+            argument(
+                "--valid",
+                metavar="TIME",
+                default="1h",
+                help="for how long the line can be used, such as 30m or 2d; default: 1h",
+            ),
+        ),
     ),
     "join": CommandHelp(
         "HOST[:PORT]",
         "Connect this node to another one, by its address.",
         ("join 10.0.0.2", "join gate-2.lan:7744 --timeout 20"),
-        arguments.add_join,
+        argument(
+            "address",
+            metavar="HOST[:PORT]",
+            help="where the other node listens; port 7744 unless another is given",
+        ),
     ),
     "set": CommandHelp(
         "WHAT VALUE [NAME]",
@@ -186,7 +218,7 @@ COMMANDS: Final = {
         "",
         "Show what was set, by whom, when and why.",
         ("settings", "settings --json"),
-        add_nothing,
+        verb="settings",
     ),
     "gate": CommandHelp(
         "open|close|auto N",
@@ -243,6 +275,8 @@ COMMANDS: Final = {
         "Take a plate out of the record of the past, everywhere.",
         ("forget ABC123", "forget 'KA 12 AB 3456' --json"),
         arguments.add_plate,
+        verb="forget_plate",
+        sends=("plate",),
     ),
     "wait": CommandHelp(
         "--for COND",
@@ -252,7 +286,15 @@ COMMANDS: Final = {
             "wait --for members=3 --for synced --timeout 10",
             "wait --for 'gates>=4'",
         ),
-        arguments.add_wait,
+        argument(
+            "--for",
+            metavar="COND",
+            action="append",
+            dest="conditions",
+            help="members=N, gates=N (gates that exactly one node serves), inside=N, synced or"
+            " ready; KEY>=N works too; repeat the flag for several conditions; at least one is"
+            " needed; default: none",
+        ),
     ),
     "import": CommandHelp(
         "FILE",
@@ -277,7 +319,7 @@ COMMANDS: Final = {
         "FILE",
         "Copy this node's database while it runs.",
         ("backup /var/backups/gary.db",),
-        arguments.add_backup,
+        argument("file", metavar="FILE", help="the copy, a new file on the daemon's machine"),
     ),
     "top": CommandHelp(
         "",
@@ -327,16 +369,14 @@ COMMANDS: Final = {
         ),
         add_report_flags,
     ),
-    "leave": CommandHelp("", "Hand over and stop the daemon.", ("leave --name gary",), add_nothing),
+    "leave": CommandHelp("", "Hand over and stop the daemon.", ("leave --name gary",)),
     "completion": CommandHelp(
         "SHELL",
         "Print what makes a shell complete both commands.",
         ("completion bash", "completion zsh", "completion fish | source"),
         arguments.add_completion,
     ),
-    "version": CommandHelp(
-        "", "Show the versions of this command and the daemon.", ("version",), add_nothing
-    ),
+    "version": CommandHelp("", "Show the versions of this command and the daemon.", ("version",)),
 }
 
 
