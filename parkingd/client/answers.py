@@ -25,7 +25,7 @@ from typing import (
 )
 
 Dot: TypeAlias = tuple[str, int]
-"""The name of one event: a replica and a number."""
+"""The id of an event: a replica and a sequence number."""
 
 Fence: TypeAlias = tuple[int, str, str]
 """Epoch, score and owner. Of two fences of one gate, the greater is the later one."""
@@ -35,17 +35,17 @@ T = TypeVar("T")
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Answer:
-    """What every answer has."""
+    """The fields that every answer has."""
 
     node: str
     """The node that answered."""
     at: datetime
-    """When it did."""
+    """The time of the answer."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ListAnswer(Answer, Generic[T]):
-    """An answer that is a list of ``items``. It can be walked through and counted as one."""
+    """An answer with a list of ``items``. It supports iteration, `len` and indexing."""
 
     items: tuple[T, ...]
 
@@ -73,9 +73,9 @@ class Stay:
     dot: Dot
     conflict: bool
     text: str | None = None
-    """The plate as it was given, if that has other letters than ``plate``."""
+    """The plate as it was typed, if it has other letters than ``plate``."""
     settle: str | None = None
-    """The command that removes this stay, where it may be wrong."""
+    """The command that removes this stay, if the stay may be wrong."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -99,7 +99,7 @@ class Conflict:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class UnmatchedExit:
-    """An exit of a car that was not inside, and the cars inside that are like it."""
+    """An exit that matched no car, and the cars inside with similar plates."""
 
     plate: str
     time: datetime
@@ -111,7 +111,7 @@ class UnmatchedExit:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ListedPlate:
-    """What the list of known plates says of one plate."""
+    """An entry of the list of known plates."""
 
     plate: str
     access: str
@@ -139,8 +139,8 @@ class Entry(Answer):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Decision(Answer):
-    """What the owner of a gate decided about a car, or why no owner did. It is true if the car was
-    admitted."""
+    """The decision of a gate's owner about a car, or the reason why no owner decided. It is true if
+    the car was admitted."""
 
     decision: str
     reason: str
@@ -236,7 +236,7 @@ class LotCounts:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class VehicleList(ListAnswer[Stay]):
-    """One row per stay; sent in pages."""
+    """All cars that are inside, one item per stay."""
 
     items: tuple[Stay, ...]
     warnings: tuple[str, ...] = ()
@@ -257,7 +257,7 @@ class Vehicle(ListAnswer[Stay]):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ConflictList(ListAnswer[Conflict]):
-    """The stays of plates that are inside more than once, the stays of one plate together."""
+    """The plates that are inside more than once, each with its stays."""
 
     items: tuple[Conflict, ...]
 
@@ -272,7 +272,7 @@ class UnmatchedList(ListAnswer[UnmatchedExit]):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class PlateList(ListAnswer[ListedPlate]):
-    """The list of known plates; sent in pages."""
+    """The list of known plates."""
 
     items: tuple[ListedPlate, ...]
 
@@ -321,7 +321,7 @@ class VersionNodes:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Majority:
-    """What a node of the mode `strong` hears of the majority that has to agree."""
+    """The quorum of the admission mode `strong`, as this node sees it."""
 
     heard: bool
     round_ms: int | None
@@ -331,7 +331,7 @@ class Majority:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Status(Answer):
-    """How this node and its cluster are."""
+    """The state of this node and its cluster."""
 
     replica: str
     incarnation: int
@@ -379,7 +379,7 @@ class Candidate:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class CandidateList(ListAnswer[Candidate]):
-    """What discovery found and what became of it."""
+    """The addresses that discovery found, with the state of each."""
 
     items: tuple[Candidate, ...]
 
@@ -414,7 +414,7 @@ class SettingChange:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Change(Answer):
-    """A repair, a removal, a setting or a forgotten member."""
+    """The result of a repair, a removal, a change of a setting, or forgetting a member."""
 
     closed: tuple[Dot, ...]
     created: tuple[Dot, ...]
@@ -465,8 +465,8 @@ class Wait(Answer):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Left(Answer):
-    """The node has left. The disk of ``safe_with`` has all its events (None: no other node was
-    there)."""
+    """The node has left. ``safe_with`` is a node that has all its events on disk; None: there was
+    no other node."""
 
     final_seq: int
     safe_with: str | None
@@ -482,7 +482,7 @@ class Lot(LotCounts):
     node: str
     """The node that answered."""
     at: datetime
-    """When it did."""
+    """The time of the answer."""
 
 
 # --- classes without an outcome -------------------------------------------------------------------
@@ -508,8 +508,8 @@ class Invitation(Answer):
     until: datetime
 
     def command(self, name: str) -> str:
-        """What starts a new node of this name on another machine."""
-        from parkingd.adapters.invitation import joining_command  # It takes long to load.
+        """The shell command that starts a new node with this name on another machine."""
+        from parkingd.adapters.invitation import joining_command  # Slow to import.
 
         return joining_command(name, self.cluster, self.invitation)
 
@@ -539,7 +539,7 @@ class Version(Answer):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Event:
-    """Something that happened, as the journal of the node has it."""
+    """An event from the journal of the node."""
 
     seq: int
     time: datetime
@@ -581,8 +581,7 @@ def event_of(document: Mapping[str, Any]) -> Event:
 
 @cache
 def _readers(kind: Any) -> tuple[tuple[str, _Reader | None], ...]:
-    """The fields of a class, each with the function that makes its value; None: it is as in
-    JSON."""
+    """The fields of a class, each with its converter; None: the JSON value is used as it is."""
     hints = get_type_hints(kind)
     return tuple((each.name, _reader(hints[each.name])) for each in fields(kind))
 

@@ -332,7 +332,7 @@ def test_a_bug_in_a_thread_shows_where_the_messages_are_taken(path: Path) -> Non
             raised.set()
             raise ValueError("a bug")
 
-        feed._say = fail  # type: ignore[method-assign]
+        feed._publish = fail  # type: ignore[method-assign]
         feed.start()
         try:
             assert raised.wait(5)

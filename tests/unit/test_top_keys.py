@@ -87,7 +87,7 @@ def test_whatever_a_terminal_sends_little_is_held_and_letters_still_come(
         for key in decoder.feed(piece):
             assert key
             assert key.isprintable()
-        assert len(decoder._held) <= SEQUENCE_BYTES_MAX
+        assert len(decoder._buffer) <= SEQUENCE_BYTES_MAX
     decoder.flush()
     assert decoder.feed(b"qq")[-1] == "q"
 

@@ -1,4 +1,4 @@
-"""What an event of the journal, as a document, says of the number of cars inside."""
+"""How a journal event changes the occupancy."""
 
 from __future__ import annotations
 
@@ -11,13 +11,13 @@ DENIED: Final = "denied"
 QUARTER_MS: Final = 900_000
 """Cars are counted for each quarter of an hour: see `quarters`."""
 RECOUNTED: Final = "recounted"
-"""A daemon of version 0.1.0 knows no such events, and refuses to look for them."""
+"""Version 0.1.0 lacks this event type, and rejects it as a filter."""
 MOVES: Final = (*ENTRIES, *EXITS, "removed", RECOUNTED)
-"""The types of events that change the number of cars, or tell of a car that came or left."""
+"""The event types that change the occupancy or report an entry or exit."""
 
 
 def cars_more(event: Mapping[str, Any]) -> int:
-    """By how many cars this event changed the number inside."""
+    """The change in occupancy that this event caused."""
     kind = event["type"]
     if "more" in event:
         return int(event["more"])

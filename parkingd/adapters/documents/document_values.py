@@ -1,12 +1,11 @@
-"""How single values look to people and scripts: times, dots, stays, the envelope.
+"""The JSON form of times, dots, fences and rows, and the envelope of a document.
 
-Both sides of the control socket use this module, so it imports nothing that takes time to load.
-Times are RFC 3339 in UTC with milliseconds, replicas 16 hex digits, dots ``[replica, seq]``, fences
+Both sides of the control socket use this module, so it imports nothing that is slow to load. Times
+are RFC 3339 in UTC with milliseconds, replicas 16 hex digits, dots ``[replica, seq]`` and fences
 ``[epoch, score, owner]``.
 
-Rows of a newer daemon may have more columns, which are ignored here. Version 0.1.0 refuses such
-rows. So a daemon that has more to say to clients of all versions adds a field to the body of a
-page.
+Extra columns in the rows of a newer daemon are ignored here, but version 0.1.0 rejects them. New
+data therefore goes beside the rows: see `SPARSE_COLUMNS`.
 """
 
 from __future__ import annotations
@@ -33,9 +32,9 @@ WALL_MS_MAX: Final = 253_402_300_799_999
 """The end of the year 9999; later times have no RFC 3339 form."""
 
 
-@lru_cache(maxsize=4)  # The cars of one crowd have one time.
+@lru_cache(maxsize=4)  # The cars of one batch have the same time.
 def rfc3339(wall_ms: int) -> str:
-    """``2026-08-01T12:00:00.000Z``. Times before 1970 and after 9999 are shown as the nearest."""
+    """``2026-08-01T12:00:00.000Z``. Times are clamped to the years 1970 to 9999."""
     wall_ms = min(max(wall_ms, 0), WALL_MS_MAX)
     seconds, ms = divmod(wall_ms, 1_000)
     return f"{_second(seconds)}.{ms:03d}Z"
@@ -43,7 +42,7 @@ def rfc3339(wall_ms: int) -> str:
 
 @lru_cache(maxsize=64)
 def _second(seconds: int) -> str:
-    """Entries come many a second, and each is answered with its time."""
+    """Cached, because many answers have the same second."""
     return time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime(seconds))
 
 
@@ -57,24 +56,24 @@ def dot_document(dot: tuple[int, int]) -> list[str | int]:
 
 
 def fence_document(fence: tuple[int, int, str]) -> list[str | int]:
-    """``[epoch, score as 16 hex digits, owner]``: such lists sort as fences do, place by place."""
+    """``[epoch, score as 16 hex digits, owner]``. These lists sort in the order of the fences."""
     epoch, score, owner = fence
     return [epoch, f"{score:016x}", owner]
 
 
 def envelope(kind: str, node: str | None, at_ms: int, body: Mapping[str, Any]) -> Document:
-    """The object as scripts see it: the body, and which node answered what and when."""
+    """The complete document: the body, with its kind and the node and time of the answer."""
     return {"api": API, "kind": kind, "node": node, "at": rfc3339(at_ms), **body}
 
 
 def vehicle_items(rows: Rows) -> list[Document]:
     """Items of a VehicleList from rows (`outcomes.VehicleRow`).
 
-    A hundred thousand rows have to pass in a tenth of a second: the part of a time that whole
-    minutes share, and the hex of a replica, are made once.
+    The goal is 100,000 rows in a tenth of a second, so each minute and each replica is formatted
+    once.
     """
     minutes = _Minutes()
-    seconds, rests = _ends_of_times()
+    seconds, rests = _time_suffixes()
     replicas = _Replicas()
     return [
         {
@@ -85,15 +84,15 @@ def vehicle_items(rows: Rows) -> list[Document]:
             "plate": plate,
             "since": f"{minutes[ms // 60_000]}{seconds[ms // 1_000 % 60]}{rests[ms % 1_000]}",
         }
-        for plate, ms, gate, node, replica, seq, conflict in _known(rows, 7)
+        for plate, ms, gate, node, replica, seq, conflict in _without_new_columns(rows, 7)
     ]
 
 
 def log_items(rows: Rows) -> list[Document]:
-    """Items of an EventList from rows (`outcomes.LogRow`): what an event lacks is left out."""
+    """Items of an EventList from rows (`outcomes.LogRow`). Fields that are None are omitted."""
     replicas = _Replicas()
     items: list[Document] = []
-    for replica, seq, at_ms, kind, plate, gate, detail in _known(rows, 7):
+    for replica, seq, at_ms, kind, plate, gate, detail in _without_new_columns(rows, 7):
         item: Document = {
             "dot": [replicas[replica], seq],
             "seq": seq,
@@ -133,7 +132,7 @@ def unmatched_items(rows: Rows) -> list[Document]:
                 for stay in vehicle_items(alike)
             ],
         }
-        for plate, at_ms, gate, node, replica, seq, alike in _known(rows, 7)
+        for plate, at_ms, gate, node, replica, seq, alike in _without_new_columns(rows, 7)
     ]
 
 
@@ -149,7 +148,7 @@ def listed_items(rows: Rows) -> list[Document]:
             "by": node,
             "time": rfc3339(at_ms),
         }
-        for plate, access, until_ms, group, reason, node, at_ms in _known(rows, 7)
+        for plate, access, until_ms, group, reason, node, at_ms in _without_new_columns(rows, 7)
     ]
 
 
@@ -173,7 +172,7 @@ def page_items(kind: str, body: Mapping[str, Any]) -> list[Document]:
     return items
 
 
-def _known(rows: Rows, columns: int) -> Rows:
+def _without_new_columns(rows: Rows, columns: int) -> Rows:
     """The rows without the columns that a newer daemon has added."""
     if not rows or len(rows[0]) == columns:
         return rows
@@ -181,7 +180,7 @@ def _known(rows: Rows, columns: int) -> Rows:
 
 
 @lru_cache(maxsize=1)
-def _ends_of_times() -> tuple[list[str], list[str]]:
+def _time_suffixes() -> tuple[list[str], list[str]]:
     """The texts of all seconds of a minute, and of all milliseconds of a second."""
     return [f"{s:02d}" for s in range(60)], [f".{ms:03d}Z" for ms in range(1_000)]
 

@@ -1,14 +1,14 @@
-"""Cars in and out by gate during the last 24 hours, counted from the events of a journal.
+"""Entries and exits by gate during the last 24 hours, counted from the events of a journal.
 
-The day is cut into slots of equal length. They keep sums and no event, so events may come in any
-order, and a day takes the same memory however busy it was. The journal says what changed. So the
-cars that were inside are counted back from those that are inside now.
+The day is divided into slots of equal length that hold only sums. Events may therefore arrive in
+any order, and memory does not grow with traffic. The journal records changes, so past occupancy is
+computed backwards from the current one.
 
-Nothing is known of the number of cars before the first line or the first car of the journal. Nor is
-anything known of it before this node took over the whole record of another one
-(``snapshot_joined``), because what had happened meanwhile is not in this journal one by one.
+Occupancy is unknown before the first line or car of the journal. It is also unknown before the
+node's last snapshot transfer (``snapshot_joined``), because the journal lacks the events that the
+snapshot covers.
 
-Invariant: no plate is kept.
+Invariant: no plate is stored.
 """
 
 from __future__ import annotations
@@ -26,22 +26,22 @@ DAY_MS: Final = 24 * 3_600 * 1_000
 JOINED: Final = "snapshot_joined"
 
 COUNTED: Final = (*MOVES, JOINED)
-"""The types of events that are counted. The journal may be asked for these only."""
+"""The event types that are counted, for use as a filter of the journal."""
 
 
 @dataclass(slots=True)
 class Slot:
-    """The cars of a short time."""
+    """The traffic of one time slot."""
 
     entries: Counter[int] = field(default_factory=Counter)
     """Gate -> cars that came in."""
     exits: Counter[int] = field(default_factory=Counter)
     more: int = 0
-    """By how many cars the number inside has grown."""
+    """The net change in occupancy."""
 
 
 class LastDay:
-    """The last 24 hours, as far as one journal tells."""
+    """The traffic of the last 24 hours, according to one journal."""
 
     def __init__(self, slot_ms: int) -> None:
         """``slot_ms``: the length of a slot. A day is a whole number of slots."""
@@ -51,7 +51,7 @@ class LastDay:
         self._begun_ms: int | None = None
         """The time of the first line or car of the journal; None: nothing was read yet."""
         self._joined_ms = 0
-        """When the node last took over a whole record."""
+        """The time of the node's last snapshot transfer."""
         self._slots: dict[int, Slot] = {}
         """Number of the slot since 1970 -> its cars."""
 
@@ -61,12 +61,12 @@ class LastDay:
         return self._begun_ms is not None
 
     def begin(self, oldest: Mapping[str, Any], now_ms: int) -> None:
-        """Take the page with the oldest line of the journal."""
+        """Set the start of the journal from the page with its oldest line."""
         found = right_times(oldest)
         self._begun_ms = wall_ms_of(found[0]) if found else now_ms
 
     def since_ms(self, now_ms: int) -> int:
-        """When the first slot of the day begins. What is older is forgotten."""
+        """The start of the oldest slot of the day. Older slots are discarded."""
         first = self.numbers(now_ms)[0]
         for old in [number for number in self._slots if number < first]:
             del self._slots[old]
@@ -102,12 +102,12 @@ class LastDay:
         return self._slots.get(number) or Slot()
 
     def known_ms(self, now_ms: int) -> int:
-        """Since when the number of cars is known."""
+        """The time from which the occupancy is known."""
         return max(self._joined_ms, now_ms if self._begun_ms is None else self._begun_ms)
 
     def grown(self, now_ms: int) -> list[int | None]:
-        """By how many cars the number inside has grown since the end of each slot, the oldest slot
-        first; None: not known."""
+        """The growth in occupancy since the end of each slot, oldest slot first; None: not
+        known."""
         known_ms = self.known_ms(now_ms)
         found: list[int | None] = []
         grown = 0

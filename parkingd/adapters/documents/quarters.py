@@ -1,10 +1,10 @@
-"""The cars of each quarter of an hour, counted from the events of a journal.
+"""The traffic of each quarter of an hour, counted from the events of a journal.
 
-The hours and days of all time zones are made of such quarters, also on the days when clocks change.
-A daemon keeps their counts for longer than its journal, and counts in the same way
-(`storage.counts_table`). Here the events of a daemon are counted that keeps none.
+Hours and days consist of whole quarters in every time zone, even when daylight saving time changes.
+A daemon keeps the same counts for longer than its journal (`storage.counts_table`). This module
+computes them for an older daemon that keeps none.
 
-Invariant: no plate is kept.
+Invariant: no plate is stored.
 """
 
 from __future__ import annotations
@@ -26,23 +26,23 @@ class GateCount(NamedTuple):
     exits: int
     denied: int
     stays: int
-    """Cars that left and of which it is known how long they had been inside."""
+    """The number of exits with a known length of stay."""
     stays_s: int
-    """How long all of them had been inside."""
+    """The total length of these stays."""
 
 
 class LotCount(NamedTuple):
-    """How the number of cars inside has changed."""
+    """The change in occupancy during one quarter."""
 
     quarter: int
     more: int
-    """By how many cars it grew in this quarter of an hour."""
+    """The net change."""
     rise: int
-    """By how many it had grown at most since the beginning of this quarter."""
+    """The highest occupancy in the quarter, relative to its start."""
 
 
 class Quarters(NamedTuple):
-    """What is known of some time. There may be several counts of one gate and quarter."""
+    """The counts of a period. One gate and quarter may have several counts."""
 
     gates: list[GateCount]
     lot: list[LotCount]

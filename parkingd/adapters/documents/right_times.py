@@ -1,7 +1,7 @@
-"""The right times of events that a wrong clock had dated.
+"""Corrected times for events that were stamped by a wrong clock.
 
-An event is told with the same time for ever, because readers know a journal again by its events.
-``moved`` in an EventList says which of the events have another right time.
+The time of a journal event never changes, because readers identify a journal by its events.
+Instead, ``moved`` in an EventList holds the correction for each affected event.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ def wall_ms_of(event: Mapping[str, Any]) -> int:
 
 
 def right_times(page: Mapping[str, Any]) -> list[Document]:
-    """The events of an EventList, each with its right time."""
+    """The events of an EventList, with the corrections applied to their times."""
     moved = dict(page.get("moved") or ())
     return [
         event | {"time": rfc3339(wall_ms_of(event) + moved[event["seq"]])}

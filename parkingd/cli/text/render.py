@@ -1,12 +1,12 @@
-"""Documents as people and scripts read them: an aligned table, TSV, or JSON.
+"""Renders documents as an aligned table, TSV or JSON.
 
-A table is for people: nothing is cut off, and colour only repeats what a word says. A decision
-becomes a sentence, and trouble with a gate is described in words. TSV is for other programs: one
-header line and one line per item, or ``field<TAB>value`` for a single object. JSON is one line with
-sorted keys; ``jsonl`` has one line per item.
+A table is for people: nothing is truncated, and colour only repeats a word. A decision becomes a
+sentence, and a gate's problems are described in a note. TSV is for programs: a header and one line
+per item, or ``field<TAB>value`` for a single object. JSON is one line with sorted keys; ``jsonl``
+has one line per item.
 
-Invariants: text from outside cannot move the cursor or break a column, because every character that
-is not printable is escaped.
+Invariant: untrusted text cannot move the cursor or break a column, because every character that is
+not printable is escaped.
 """
 
 from __future__ import annotations
@@ -68,7 +68,7 @@ _EMPTY: Final[Mapping[str, str]] = {
     "PlateList": "(none: `parkingd-ctl list add PLATE` puts a plate on the list)",
     "UnmatchedList": "(none: every exit of the last 24 hours matched a car, or was settled)",
 }
-"""What a table without lines says; for other kinds ``(none)``."""
+"""The text of an empty table; the default is ``(none)``."""
 
 _HIDDEN: Final = frozenset({"warnings", "counters", "settings"})
 """Fields that tables leave out: warnings go to standard error, counters are for programs, and a
@@ -171,7 +171,7 @@ def as_table(document: Document, colour: bool) -> Iterator[str]:
     rows = [tuple(_cell(column, item.get(column)) for column in columns) for item in items]
     if kind in ("VehicleList", "Vehicle"):
         for place, item in enumerate(items):
-            if "text" in item:  # The plate as it was given, beside its key.
+            if "text" in item:  # The plate as it was typed, beside its key.
                 plate, *others = rows[place]
                 rows[place] = (f"{plate} ({_text(item['text'])})", *others)
     if not rows:
@@ -239,8 +239,8 @@ def _decision(decision: Document, colour: bool) -> str:
 
 
 def _gate_note(gate: Document) -> str:
-    """The name of a gate and what is unusual about it; empty for a gate without a name that one
-    owner serves and keeps and that is in use."""
+    """The name of a gate and anything unusual about its owner or mode; empty if there is
+    neither."""
     return "; ".join(filter(None, (gate.get("name"), _owner_note(gate), _mode_note(gate))))
 
 
@@ -392,8 +392,8 @@ def _unmatched(exit_: Document) -> list[Document]:
 def _flat(
     document: Mapping[str, Any], prefix: str = "", whole: Sequence[str] = ()
 ) -> Iterator[tuple[str, object]]:
-    """The fields with their path, such as ``gates.owned``; ``whole``: fields that are not taken
-    apart."""
+    """The fields with their paths, such as ``gates.owned``. The fields in ``whole`` are not
+    flattened."""
     for field, value in document.items():
         if not prefix and field in _ENVELOPE:
             continue
@@ -429,7 +429,7 @@ def _text(value: object, empty: str = "-", words: tuple[str, str] = ("yes", "no"
 
 
 def _object_text(value: object) -> str:
-    """An object that stands in a cell of a table."""
+    """A nested object as a table cell."""
     match value:
         case {"plate": str(plate)}:
             return plate
@@ -459,12 +459,11 @@ def printable(text: str) -> str:
 
 
 LINE_LETTERS_MAX: Final = 400
-"""The greatest length of a line in a message: enough for a sentence with a long path in it."""
+"""The maximum length of a line in a message: enough for a sentence with a long path."""
 
 
 def message(text: str) -> str:
-    """The text of an error or a warning for a terminal: printable, and without the middle of a
-    line that quotes a very long argument."""
+    """An error or warning for a terminal: printable, with very long lines shortened."""
     return "\n".join(shortened(printable(line)) for line in text.splitlines())
 
 

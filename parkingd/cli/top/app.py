@@ -1,7 +1,7 @@
-"""`parkingd-ctl top`: one frame, one picture, or the dashboard until the user leaves.
+"""`parkingd-ctl top`: prints one frame, writes an SVG image, or runs the live dashboard.
 
-The loop waits for a key, a signal, news from the daemon or the next second. It folds what has come
-into the model, and draws a frame when the last one has been written.
+The event loop waits for a key, a signal, a message from the feed or the next tick. It applies the
+messages to the model, and draws a frame once the previous frame has been written.
 """
 
 from __future__ import annotations
@@ -31,22 +31,21 @@ from parkingd.cli.top.ui import Extent, Ui, press
 from parkingd.errors import UsageError
 
 TICK_S: Final = 1.0
-"""How often the dashboard is drawn while nothing happens: ages and clocks show seconds."""
+"""The redraw interval while idle. Ages and clocks show seconds."""
 
 FRAME_S_MIN: Final = 0.1
-"""The least time between two frames, unless the user presses a key: a storm of events is drawn
-ten times a second."""
+"""The minimum interval between frames, except after a key press. It limits a burst of events to ten
+frames a second."""
 
 EVENTS_WAIT_S: Final = 0.5
-"""How long a single frame waits for the first events, the day and the roots, after everything else
-has come."""
+"""How long a single frame waits for events, traffic and roots after the first poll."""
 
 ONCE_EVENTS: Final = 10
 ONCE_STAYS: Final = 5
 """The number of events and of the longest stays in a single frame."""
 
 SVG_WIDTH: Final = 120
-"""The size of the picture is the same in every window in which it is made."""
+"""The width of the image in columns, independent of the terminal."""
 
 SVG_TITLE: Final = "parkingd-ctl top"
 SVG_DESCRIPTION: Final = (
@@ -56,7 +55,7 @@ SVG_DESCRIPTION: Final = (
 
 
 def run_top(session: Session, environ: Mapping[str, str]) -> int:
-    """Carry out the command; the exit status. Raises UsageError."""
+    """Run the command and return the exit status. Raises UsageError."""
     args = session.args
     if args.output not in (None, "table"):
         raise UsageError("top has no output for programs", "use parkingd-ctl status --json")
@@ -64,7 +63,7 @@ def run_top(session: Session, environ: Mapping[str, str]) -> int:
     if args.demo and not single:
         raise UsageError("--demo draws one frame", "add --once or --svg FILE")
     if not single:
-        _insist_on_terminal(session, environ)
+        _require_terminal(session, environ)
     glyphs = glyphs_of(environ, session.out.encoding)
     ui = Ui(interval_s=args.interval, glyphs=glyphs)
     if args.demo:
@@ -74,11 +73,11 @@ def run_top(session: Session, environ: Mapping[str, str]) -> int:
         return session.fail(client)
     assert session.socket is not None
     if single:
-        found = _look_once(session.socket, session.timeout_s)
+        found = _poll_once(session.socket, session.timeout_s)
         if isinstance(found, Trouble):
             return session.fail(found)
         return _show(session, found, ui, read_moment())
-    ended_by = _live(session, session.socket, ui)
+    ended_by = _run_live(session, session.socket, ui)
     if ended_by is signal.SIGINT:
         raise KeyboardInterrupt
     if ended_by is not None:
@@ -86,7 +85,7 @@ def run_top(session: Session, environ: Mapping[str, str]) -> int:
     return EXIT_DONE
 
 
-def _insist_on_terminal(session: Session, environ: Mapping[str, str]) -> None:
+def _require_terminal(session: Session, environ: Mapping[str, str]) -> None:
     if not (os.isatty(0) and session.out.isatty()):
         raise UsageError("top needs a terminal", "parkingd-ctl top --once prints one frame")
     if environ.get("TERM", "dumb") in ("", "dumb"):
@@ -114,14 +113,13 @@ def glyphs_of(environ: Mapping[str, str], encoding: str | None) -> Glyphs:
 # --- one frame -----------------------------------------------------------------------------------
 
 
-def _look_once(path: Path, timeout_s: float) -> Model | Trouble:
-    """The model with everything that the daemon can say at once; without events if none come
-    soon."""
+def _poll_once(path: Path, timeout_s: float) -> Model | Trouble:
+    """The model after one poll, with the events and the traffic if they arrive in time."""
     came = threading.Event()
     feed = Feed(path, timeout_s, timeout_s, came.set)
     feed.start()
     model = Model()
-    looked = False
+    has_polled = False
     until_s = time.monotonic() + timeout_s
     try:
         while time.monotonic() < until_s:
@@ -131,9 +129,9 @@ def _look_once(path: Path, timeout_s: float) -> Model | Trouble:
                 model = after(model, message)
             if model.lost is not None:
                 return Trouble(model.lost.code, model.lost.reason, model.lost.hint)
-            if model.polled is not None and not looked:
-                looked, until_s = True, min(until_s, time.monotonic() + EVENTS_WAIT_S)
-            if looked and model.groups is not None and _knows_day(model):
+            if model.polled is not None and not has_polled:
+                has_polled, until_s = True, min(until_s, time.monotonic() + EVENTS_WAIT_S)
+            if has_polled and model.groups is not None and _has_history(model):
                 break
     finally:
         feed.stop()
@@ -142,8 +140,8 @@ def _look_once(path: Path, timeout_s: float) -> Model | Trouble:
     return model
 
 
-def _knows_day(model: Model) -> bool:
-    """Whether the events, the day and the longest stays have come, or will not come."""
+def _has_history(model: Model) -> bool:
+    """Whether events, traffic and the longest stays have arrived, or the daemon lacks them."""
     has_day = model.traffic is not None and model.tells_stays is not None
     return model.tells_events is False or (model.tells_events is True and has_day)
 
@@ -168,7 +166,7 @@ def draw_svg(model: Model, ui: Ui, now: Moment) -> str:
 
 
 def _whole_frame(model: Model, ui: Ui, width: int, now: Moment) -> list[Row]:
-    """The frame, as high as its lines need."""
+    """The frame, tall enough for all its lines."""
     stays = None if model.stays is None else model.stays[:ONCE_STAYS]
     model = replace(model, events=model.events[-ONCE_EVENTS:], stays=stays)
     size = Size(width, natural_height(model, ui, width, now))
@@ -183,8 +181,8 @@ def frame_rows(frame: Frame, size: Size, ui: Ui) -> list[Row]:
 # --- the dashboard -------------------------------------------------------------------------------
 
 
-def _live(session: Session, path: Path, ui: Ui) -> signal.Signals | None:
-    """Show the dashboard until the user leaves; the signal that ended it, if one did."""
+def _run_live(session: Session, path: Path, ui: Ui) -> signal.Signals | None:
+    """Run the dashboard until the user quits. Returns the signal that ended it, if any."""
     ink = Ink(session.wants_colour, "ascii" if ui.glyphs is ASCII else "utf-8")
     with Screen(0, session.out.fileno()) as screen:
         feed = Feed(path, ui.interval_s, session.timeout_s, screen.wake)
@@ -196,7 +194,7 @@ def _live(session: Session, path: Path, ui: Ui) -> signal.Signals | None:
 
 
 class _Dashboard:
-    """The loop of the dashboard, and what it works with."""
+    """The event loop of the live dashboard."""
 
     def __init__(self, screen: Screen, feed: Feed, painter: Painter, ui: Ui) -> None:
         self._screen = screen
@@ -204,8 +202,8 @@ class _Dashboard:
         self._painter = painter
         self._ui = ui
         self._model = Model()
-        self._standing: tuple[Model, Moment] | None = None
-        """The text in the header while the picture stands still."""
+        self._frozen: tuple[Model, Moment] | None = None
+        """The model and the time that the panels show while the display is paused."""
         self._extent = Extent()
 
     def run(self) -> signal.Signals | None:
@@ -235,13 +233,13 @@ class _Dashboard:
         self._ui = press(self._ui, key, self._extent)
         self._feed.set_interval(self._ui.interval_s)
         if not self._ui.paused:
-            self._standing = None
-        elif self._standing is None:
-            self._standing = self._model, read_moment()
+            self._frozen = None
+        elif self._frozen is None:
+            self._frozen = self._model, read_moment()
 
     def _draw(self, now: Moment) -> None:
         size = self._screen.size()
-        model, then = self._standing or (self._model, now)
+        model, then = self._frozen or (self._model, now)
         frame = compose(model, self._ui, size, then, (self._model, now))
         self._extent = frame.extents.get(self._ui.focus, Extent())
         self._screen.draw(self._painter.paint(frame_rows(frame, size, self._ui)))

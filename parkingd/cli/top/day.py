@@ -1,7 +1,7 @@
-"""The last 24 hours: the cars inside as a curve, and beside it the cars of each gate. Pure.
+"""The last 24 hours: an occupancy curve, and the traffic of each gate beside it. Pure.
 
-The height of a row of the curve is chosen so that the number of spaces lies exactly between two
-rows: a full lot touches that line, and what is above it is in another colour.
+The curve is scaled so that the capacity falls exactly between two rows. A full lot touches that
+line, and overbooking above it has another colour.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ CURVE_WIDTH_MIN: Final = 30
 """A narrower window shows the curve without the gates."""
 
 HEADS: Final = f"{'last hour':>23}{'24 hours':>13}"
-"""Stands above the columns of the gates."""
+"""The heading above the columns of the gates."""
 
 TICKS_MS: Final = 15 * MINUTE_MS
 """In every time zone a full hour is a full quarter of an hour."""
@@ -32,28 +32,29 @@ TICKS_MS: Final = 15 * MINUTE_MS
 WIDE_HOURS: Final = 3
 NARROW_HOURS: Final = 6
 NARROW_WIDTH: Final = 60
-"""Hours between two times below the curve; a curve narrower than this has fewer times."""
+"""The hours between two labels of the time axis. A curve below this width has fewer labels."""
 
 MIDDLE_ROWS: Final = 6
-"""From this height on the middle below the number of spaces has a number, too."""
+"""From this height on, the vertical axis also has a label at half the capacity."""
 
 
 class _Scale(NamedTuple):
-    """How many cars a row stands for."""
+    """The vertical scale of the curve."""
 
     rows: int
     limit_rows: int
-    """The rows below the number of spaces."""
+    """The number of rows below the capacity line."""
     spaces: int
 
     def height(self, cars: int, steps: int) -> int:
-        """The height of a column in steps; no car is nothing, and one car is something."""
+        """The height of a column in steps; at least 1 if any car is inside."""
         height = round(cars * self.limit_rows * steps / max(1, self.spaces))
         return min(self.rows * steps, max(int(cars > 0), height))
 
 
 def day_lines(model: Model, ui: Ui, width: int, height: int) -> list[Line]:
-    """At most ``height`` lines. An even number of rows has a middle."""
+    """At most ``height`` lines. The curve gets an even number of rows, so that half the capacity
+    falls between two."""
     lot, traffic = model.lot, model.traffic
     if lot is None or traffic is None:
         waits = model.tells_events is not False
@@ -74,7 +75,7 @@ def day_lines(model: Model, ui: Ui, width: int, height: int) -> list[Line]:
 def _curve(
     traffic: Traffic, inside: int, spaces: int, width: int, height: int, glyphs: Glyphs
 ) -> list[Line]:
-    """The rows from above, and the times below them."""
+    """The rows from top to bottom, then the time axis."""
     levels = traffic.levels(inside)
     most = max((level for level in levels if level is not None), default=0)
     rows = height - 1
@@ -89,7 +90,7 @@ def _curve(
     for row in range(rows, 0, -1):
         cells = [_cell(cars, row, scale, glyphs) for cars in columns]
         if row == (rows + 1) // 2:
-            _say_unknown(cells, columns, traffic, levels)
+            _label_unknown(cells, columns, traffic, levels)
         runs = groupby(cells, key=lambda cell: cell[1])
         parts = [("".join(text for text, _ in run), style) for style, run in runs]
         drawn.append(line((f"{numbers.get(row, ''):>{margin - 1}} ", "dim"), *parts))
@@ -97,7 +98,7 @@ def _curve(
 
 
 def _columns(levels: Sequence[int | None], width: int) -> list[int | None]:
-    """The most cars in the time of each column."""
+    """The peak occupancy in the interval of each column."""
     edges = [len(levels) * at // width for at in range(width + 1)]
     pieces = [levels[begin:end] for begin, end in pairwise(edges)]
     return [max((each for each in piece if each is not None), default=None) for piece in pieces]
@@ -112,13 +113,13 @@ def _cell(cars: int | None, row: int, scale: _Scale, glyphs: Glyphs) -> tuple[st
     return (glyphs.limit, "dim") if row == scale.limit_rows else (" ", "plain")
 
 
-def _say_unknown(
+def _label_unknown(
     cells: list[tuple[str, str]],
     columns: Sequence[int | None],
     traffic: Traffic,
     levels: Sequence[int | None],
 ) -> None:
-    """Say since when the number of cars is known, if there is room for that."""
+    """Write the start of the known data into the empty part of the curve, if it fits."""
     unknown = next((at for at, cars in enumerate(columns) if cars is not None), len(columns))
     missing = next((at for at, cars in enumerate(levels) if cars is not None), len(levels))
     since_ms = traffic.ends_ms - (len(levels) - missing) * MINUTE_MS
@@ -128,7 +129,7 @@ def _say_unknown(
 
 
 def _times(ends_ms: int, width: int) -> str:
-    """Full hours below the columns to which they belong."""
+    """The time axis, with labels at full hours."""
     begins_ms = ends_ms - 24 * 60 * MINUTE_MS
     step = WIDE_HOURS if width >= NARROW_WIDTH else NARROW_HOURS
     text = ""
@@ -141,7 +142,7 @@ def _times(ends_ms: int, width: int) -> str:
 
 
 def _gates(model: Model, traffic: Traffic, height: int, glyphs: Glyphs) -> list[Line]:
-    """The cars of each gate, and of all of them."""
+    """The traffic of each gate, and the total."""
     names = {gate.gate: f"{gate.gate} {gate.name}".rstrip() for gate in model.gates}
     counted = {each.gate: each for each in traffic.gates}
     numbers = sorted({*names, *counted})

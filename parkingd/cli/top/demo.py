@@ -1,7 +1,7 @@
-"""An invented day at a car park, which the picture in the README shows.
+"""Invented data for ``top --demo`` and for the picture in the README.
 
-The documents look like those of a daemon and pass through the same fold, so that the picture cannot
-show what the dashboard does not.
+The documents have the format of a daemon's and pass through the same fold, so the picture shows
+only what the dashboard can show.
 """
 
 from __future__ import annotations
@@ -121,8 +121,7 @@ def _latest() -> list[dict[str, Any]]:
 
 
 def _traffic() -> Traffic:
-    """The cars of the last 24 hours: as many as change the number inside, and as many again that
-    come while others go."""
+    """The traffic of the last 24 hours: the net change of each hour, plus some turnover."""
     day = LastDay(MINUTE_MS)
     items: list[dict[str, Any]] = []
     for hour, (before, after_) in enumerate(pairwise(_LEVELS)):

@@ -1,4 +1,4 @@
-"""What stands above and below the panels: header, lot, key hints, help. Pure and deterministic."""
+"""The parts around the panels: header, lot, key hints and help. Pure and deterministic."""
 
 from __future__ import annotations
 
@@ -13,14 +13,13 @@ from parkingd.cli.top.ui import Panel, Ui
 from parkingd.client.answers import LotCounts, Majority, Thresholds
 
 BAR_WIDTH_MAX: Final = 100
-"""The greatest width of the bar: one column for each space of a lot of a hundred. A longer bar
-tells nothing more."""
+"""The maximum width of the bar: one column per percent."""
 
 GROUPS_MAX: Final = 3
-"""So many groups of known plates have room beside the bar. `lot` shows all."""
+"""The number of groups that fit beside the bar. `lot` shows all of them."""
 
 BARS_MIN: Final = MINUTE_BUCKETS
-"""The least number of bars in a sparkline: one minute, whose sum stands beside it."""
+"""The minimum length of a sparkline: one minute, the period of the rate beside it."""
 
 _FLOW_CAPTION_WIDTH: Final = 100
 """A narrower window leaves out the caption of the sparkline."""
@@ -42,7 +41,7 @@ HELP: Final = (
 
 
 def badges(model: Model, ui: Ui, now: Moment) -> list[Part]:
-    """What everybody has to see at once, in words and not only in colours."""
+    """The status badges. Each has a word, so that none depends on colour."""
     found: list[Part] = []
     concerns = model.concerns()
     if model.lost is not None:
@@ -59,7 +58,7 @@ def badges(model: Model, ui: Ui, now: Moment) -> list[Part]:
 
 
 def header(model: Model, ui: Ui, width: int, now: Moment) -> list[Line]:
-    """How full the lot is, whether all is well, and what to do if not; then what is behind it."""
+    """Two lines: occupancy, health and advice, then the details."""
     right = line(*badges(model, ui, now), "  ", (clock(now.wall_ms), "dim"))
     parts = [*_how_full(model), f" {ui.glyphs.dot} ", _advice(model, ui, now)]
     return [sided(line(*parts), right, width, ui.glyphs), _message(model, ui, width, now)]
@@ -81,7 +80,7 @@ def _how_full(model: Model) -> list[Part]:
 
 
 def _advice(model: Model, ui: Ui, now: Moment) -> Part:
-    """Whether all is well; otherwise what to do first."""
+    """The most urgent advice, or a note that all is well."""
     if model.polled is None:
         return "one moment"
     if model.lost is not None:
@@ -109,7 +108,7 @@ def _message(model: Model, ui: Ui, width: int, now: Moment) -> Line:
         return line((fit(text, width, glyphs), "warn"))
     concerns = model.concerns()
     if not concerns:
-        return line((fit(_day_words(model), width, glyphs), "dim"))
+        return line((fit(_traffic_summary(model), width, glyphs), "dim"))
     texts = [each.text for each in concerns]
     shown = len(texts)
     while True:
@@ -123,8 +122,8 @@ def _message(model: Model, ui: Ui, width: int, now: Moment) -> Line:
     return line((fit(text, width, glyphs), "warn" if concerns[0].has_lasted else "plain"))
 
 
-def _day_words(model: Model) -> str:
-    """The day in one line, for windows that have no room for its curve."""
+def _traffic_summary(model: Model) -> str:
+    """The traffic of the last 24 hours in one line, for windows too small for the curve."""
     if model.traffic is None or model.lot is None:
         return "nothing to warn of"
     gates = model.traffic.gates
@@ -140,7 +139,7 @@ def _day_words(model: Model) -> str:
 
 
 def lot_summary(model: Model, now: Moment) -> str:
-    """Which car park it is and which node shows it, for the title of the panel."""
+    """The cluster and the connected node, for the title of the panel."""
     if model.polled is None:
         return ""
     since_s = 0.0 if model.lost is not None else model.age_s(now) or 0.0
@@ -150,7 +149,7 @@ def lot_summary(model: Model, now: Moment) -> str:
 
 
 def _majority(majority: Majority | None) -> str:
-    """How a majority answers; empty where none is asked."""
+    """The state of the quorum; empty unless the admission mode is `strong`."""
     if majority is None:
         return ""
     if not majority.heard:
@@ -228,7 +227,7 @@ def _flow(model: Model, lot: LotCounts, width: int, ui: Ui, now: Moment) -> Line
 
 
 def spark(counts: Sequence[int], most: int, glyphs: Glyphs) -> str:
-    """One character for each count. The lowest character stands for no car and never for one."""
+    """One character for each count. The lowest character means exactly zero."""
     levels = glyphs.sparks
     top = len(levels) - 1
     return "".join(levels[-(-count * top // most) if count else 0] for count in counts)

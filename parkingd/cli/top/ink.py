@@ -1,11 +1,10 @@
-"""Styled lines, and their way to a terminal. The only module of the dashboard that knows rich.
+"""Styled lines and their encoding for a terminal. No other module of the dashboard imports rich.
 
-Panels make `Line`s with `line`; a style is a word of `PALETTE`. `cells` takes a line apart into
-what stands in each column, which is what the painter compares, and `Ink` turns cells into the
-bytes of one terminal.
+Panels build a `Line` with `line`; a style is a key of `PALETTE`. `cells` splits a line into one
+cell per column, which the painter compares, and `Ink` encodes cells for one terminal.
 
-Invariants: a state is never a colour alone, so that nothing is lost without colours; every line
-has exactly the width that was asked for, whatever alphabet its text is written in.
+Invariants: no state is shown by colour alone; every line has exactly the requested width, in any
+script.
 """
 
 from __future__ import annotations
@@ -22,7 +21,7 @@ from rich.text import Text
 
 Line: TypeAlias = Text
 Part: TypeAlias = str | tuple[str, str]
-"""Text, or text with a word of the palette."""
+"""Text, or text with a key of `PALETTE`."""
 
 PALETTE: Final[Mapping[str, Style]] = {
     "plain": Style(),
@@ -42,7 +41,7 @@ PALETTE: Final[Mapping[str, Style]] = {
     "curve": Style(color="cyan", dim=True),
     "over": Style(color="red", dim=True),
 }
-"""The styles use the 16 colours that every terminal has and that its user has chosen."""
+"""The styles use only the 16 ANSI colours, so they follow the user's theme."""
 
 
 class Glyphs(NamedTuple):
@@ -59,7 +58,7 @@ class Glyphs(NamedTuple):
     dot: str
     limit: str
     steps: str
-    """A column of a curve, from nearly nothing to a whole row."""
+    """The characters for one cell of a curve, from the lowest to a full cell."""
 
 
 UNICODE: Final = Glyphs("─", "█", "░", "┊", "▁▂▃▄▅▆▇█", "…", "▶", "→", "·", "▔", "▁▂▃▄▅▆▇█")
@@ -95,7 +94,7 @@ def width_of(text: str) -> int:
 
 
 def fit(text: str, width: int, glyphs: Glyphs, right: bool = False) -> str:
-    """The text in exactly this many columns: filled with blanks, or cut with an ellipsis."""
+    """The text padded or truncated with an ellipsis to exactly ``width`` columns."""
     excess = cell_len(text) - width
     if excess > 0:
         return set_cell_size(text, width - 1) + glyphs.ellipsis if width > 0 else ""
@@ -113,7 +112,7 @@ def sided(left: Line, right: Line, width: int, glyphs: Glyphs) -> Line:
 
 
 def cut(made: Line, width: int, glyphs: Glyphs) -> Line:
-    """A copy in exactly this many columns."""
+    """A copy, padded or truncated to exactly ``width`` columns."""
     copy = made.copy()
     if copy.cell_len > width:
         copy.truncate(max(0, width - 1))
@@ -124,7 +123,7 @@ def cut(made: Line, width: int, glyphs: Glyphs) -> Line:
 
 
 def faded(made: Line) -> Line:
-    """The line, less bright."""
+    """A dimmed copy of the line."""
     copy = made.copy()
     copy.stylize(PALETTE["dim"])
     return copy
@@ -156,12 +155,12 @@ def _styles(made: Line) -> list[Style]:
     for start, end, style in made.spans:
         if isinstance(style, Style):
             for place in range(start, min(end, len(styles))):
-                styles[place] = _sum(styles[place], style)
+                styles[place] = _combined(styles[place], style)
     return styles
 
 
 @lru_cache(maxsize=256)
-def _sum(under: Style, over: Style) -> Style:
+def _combined(under: Style, over: Style) -> Style:
     return under + over
 
 
@@ -169,17 +168,17 @@ class Ink:
     """Writes styled cells to one kind of terminal."""
 
     def __init__(self, colour: bool, encoding: str = "utf-8") -> None:
-        """``colour``: False leaves bold, dimmed and reversed text."""
+        """Without ``colour``, only bold, dim and reverse attributes are written."""
         self._colour = colour
         self._encoding = encoding
 
     def text_of(self, row: Iterable[Cell]) -> str:
-        """The cells with their styles, written from the present place of the cursor."""
+        """The cells with their escape sequences, to be written at the cursor."""
         runs = groupby(row, key=lambda cell: cell.style)
         return "".join(self._run(style, "".join(cell.text for cell in run)) for style, run in runs)
 
     def bytes_of(self, row: Iterable[Cell]) -> bytes:
-        """The same as bytes, in the encoding of the terminal."""
+        """`text_of` in the encoding of the terminal."""
         return self.text_of(row).encode(self._encoding, "replace")
 
     def _run(self, style: Style, text: str) -> str:
@@ -189,12 +188,12 @@ class Ink:
 
 
 def plain_text(row: Row) -> str:
-    """The row without styles and without blanks at its end."""
+    """The row without styles and trailing blanks."""
     return "".join(cell.text for cell in row).rstrip()
 
 
 class Look(NamedTuple):
-    """A style in simple words, for output that is no terminal."""
+    """The attributes of a style, for output other than a terminal."""
 
     colour: str | None
     bold: bool
@@ -204,7 +203,7 @@ class Look(NamedTuple):
 
 
 def look_of(style: Style) -> Look:
-    """The colours of the style by their names in the palette."""
+    """The attributes of the style, with the name of its colour."""
     colour = style.color.name if style.color is not None else None
     return Look(
         colour, bool(style.bold), bool(style.dim), bool(style.underline), bool(style.reverse)

@@ -1,11 +1,10 @@
-"""Keys: a terminal that passes on every key at once, and names for the bytes that it sends.
+"""Keyboard input: the terminal's non-canonical mode, and a decoder from bytes to key names.
 
-`Decoder` is a pure state machine: bytes go in, names of keys come out. A letter is its own name;
-the other names are in `_SEQUENCES` and `_CONTROLS`. An escape without more bytes is the Escape key
-itself: the caller says with `flush` that it has waited long enough. Unknown sequences are dropped
-as a whole.
+`Decoder` is a pure state machine. A printable character is its own name; the other names are in
+`_SEQUENCES` and `_CONTROLS`. A lone escape byte is the Escape key: the caller calls `flush` when no
+more bytes arrive in time. Unknown sequences are dropped.
 
-Ctrl-C, Ctrl-Z and Ctrl-\\ stay with the terminal driver, which makes signals of them.
+The terminal driver still turns Ctrl-C, Ctrl-Z and Ctrl-\\ into signals.
 """
 
 from __future__ import annotations
@@ -64,18 +63,18 @@ class Decoder:
     """Turns the bytes of a terminal into names of keys."""
 
     def __init__(self) -> None:
-        self._held = b""
+        self._buffer = b""
         self._text = codecs.getincrementaldecoder("utf-8")("ignore")
 
     @property
     def is_waiting(self) -> bool:
-        """An escape has come, and perhaps not all bytes that belong to it."""
-        return bool(self._held)
+        """Whether the decoder holds an escape sequence that may be incomplete."""
+        return bool(self._buffer)
 
     def feed(self, data: bytes) -> list[str]:
         """The keys that are complete after these bytes."""
         keys: list[str] = []
-        data, self._held = self._held + data, b""
+        data, self._buffer = self._buffer + data, b""
         while data:
             place = data.find(b"\x1b")
             if place != 0:
@@ -87,7 +86,7 @@ class Decoder:
                 keys += [name] if name is not None else []
                 data = data[found.end() :]
             elif len(data) <= SEQUENCE_BYTES_MAX and _UNFINISHED.fullmatch(data):
-                self._held = data
+                self._buffer = data
                 break
             else:
                 keys.append(ESCAPE)
@@ -95,9 +94,8 @@ class Decoder:
         return keys
 
     def flush(self) -> list[str]:
-        """The keys when no more bytes come: an escape was the Escape key, and half a sequence is
-        no key."""
-        held, self._held = self._held, b""
+        """End of input: a lone escape is the Escape key, and a partial sequence is dropped."""
+        held, self._buffer = self._buffer, b""
         return [ESCAPE] if held == b"\x1b" else []
 
     def _sequence(self, found: re.Match[bytes]) -> str | None:
@@ -118,14 +116,14 @@ class Decoder:
 
 
 class RawTerminal:
-    """A terminal that passes on every key at once and does not show it, until `leave`."""
+    """Puts a terminal into non-canonical mode without echo, until `leave`."""
 
     def __init__(self, fd: int) -> None:
         self._fd = fd
         self._before: list[int | list[bytes | int]] | None = None
 
     def enter(self) -> None:
-        """Remember the settings of the terminal, and change them."""
+        """Save the terminal settings and change them."""
         before = termios.tcgetattr(self._fd)
         if self._before is None:
             self._before = before
@@ -138,9 +136,9 @@ class RawTerminal:
         termios.tcsetattr(self._fd, termios.TCSANOW, changed)
 
     def leave(self) -> bool:
-        """Put the settings back; False when the terminal has gone.
+        """Restore the settings. Returns False if the terminal is gone.
 
-        Keys that were not read are dropped: they were meant for the dashboard.
+        Unread input is discarded, because it was meant for the dashboard.
         """
         if self._before is None:
             return True

@@ -1,11 +1,9 @@
-"""Where everything stands: from the model, the user's choices and the size to the lines of one
-frame. Pure.
+"""Lays out one frame from the model, the view state and the window size. Pure.
 
-Up to 109 columns the panels lie above each other, with the gates beside the replicas. From 110
-columns on there are two columns of panels. A higher window also shows the day. 80x24 has no room
-for it: the day is seen when the panel of the lot has the whole window, and the longest stays stand
-in the place of the replicas when the user chooses them. Each panel first gets the lines that it
-cannot do without, then the lines that it asks for; the events and the stays take what is left.
+Up to 109 columns the panels are stacked, with the gates beside the replicas. From 110 columns there
+are two columns of panels. A tall window also shows the 24-hour curve. At 80x24 the curve appears
+only when the lot panel is maximised, and the stays replace the replicas when they have the focus.
+Each panel first gets its minimum height, then its preferred height; events and stays take the rest.
 """
 
 from __future__ import annotations
@@ -22,10 +20,10 @@ from parkingd.cli.top.ui import Extent, Panel, Ui
 
 WIDTH_MIN: Final = 60
 HEIGHT_MIN: Final = 18
-"""A lower window has no room for a line of each panel."""
+"""A shorter window cannot show a line of each panel."""
 
 PANEL_HEIGHT_MIN: Final = 3
-"""The least height of a panel: a title, a head and a row."""
+"""The minimum height of a panel: title, column headings and one row."""
 
 COLUMNS: Final = (
     (Panel.MEMBERS, Panel.GATES, Panel.STAYS),
@@ -37,14 +35,14 @@ COLUMN_GAP: Final = 2
 REPLICAS_WIDTH_MIN: Final = 24
 
 DAY_ROOM: Final = 24
-"""Lines below the lot, from which on the day has a place of its own."""
+"""The number of lines below the lot from which the 24-hour curve is shown."""
 DAY_SHARE: Final = 0.3
-"""The part of these lines that the day takes."""
+"""The fraction of these lines that the curve takes."""
 DAY_HEIGHT_MAX: Final = 19
-"""A higher curve says nothing more."""
+"""A taller curve adds no information."""
 
 STAYS_ROOM: Final = 22
-"""Lines for panels that lie above each other, from which on the stays have a place of their own."""
+"""The height of the stacked layout from which the stays get a panel of their own."""
 
 LOT_HEIGHT: Final = 3
 """The title of the lot, its bar and its sparklines."""
@@ -80,7 +78,8 @@ class Frame:
 def compose(
     model: Model, ui: Ui, size: Size, now: Moment, live: tuple[Model, Moment] | None = None
 ) -> Frame:
-    """One frame. ``live``: the text in the header while the panels stand still."""
+    """One frame. ``live``: the current model and time for the header while the panels are
+    paused."""
     if size.width < WIDTH_MIN or size.height < HEIGHT_MIN:
         return _too_small(size, ui.glyphs)
     if ui.help:
@@ -103,7 +102,7 @@ def natural_height(model: Model, ui: Ui, width: int, now: Moment) -> int:
     """The height that shows every line."""
     ui = replace(ui, whole=False)
     drawn = {panel: _DRAW[panel](model, ui, width // 2, now) for panel in _DRAW}
-    wants = {panel: max(PANEL_HEIGHT_MIN, _asked(each)) for panel, each in drawn.items()}
+    wants = {panel: max(PANEL_HEIGHT_MIN, _preferred_height(each)) for panel, each in drawn.items()}
     if width >= TWO_COLUMNS_WIDTH:
         left = wants[Panel.MEMBERS] + wants[Panel.GATES] + wants[Panel.STAYS]
         panels_height = max(left, wants[Panel.REPLICAS] + wants[Panel.EVENTS])
@@ -119,7 +118,7 @@ def natural_height(model: Model, ui: Ui, width: int, now: Moment) -> int:
 
 
 def _day_height(model: Model, below: int) -> int:
-    """The lines for the day, of those below the lot; 0: there is no room for it, or no day."""
+    """The height of the 24-hour curve; 0 if it does not fit or the daemon has no events."""
     if below < DAY_ROOM or model.tells_events is False:
         return 0
     height = min(round(below * DAY_SHARE), DAY_HEIGHT_MAX)
@@ -164,9 +163,9 @@ def _stacked(
     }
     drawn = {panel: _DRAW[panel](model, ui, width, now) for panel, width in widths.items()}
     rows = [panel for panel in widths if panel is not side]
-    asked = {panel: _asked(drawn[panel]) for panel in rows}
+    asked = {panel: _preferred_height(drawn[panel]) for panel in rows}
     if side is Panel.REPLICAS:
-        asked[Panel.GATES] = max(asked[Panel.GATES], _asked(drawn[side]))
+        asked[Panel.GATES] = max(asked[Panel.GATES], _preferred_height(drawn[side]))
     heights = share(room.height, (PANEL_HEIGHT_MIN,) * len(rows), list(asked.values()))
     lines: list[Line] = []
     for panel, height in zip(rows, heights, strict=True):
@@ -186,7 +185,9 @@ def _two_columns(
     columns: list[list[Line]] = []
     for width, chosen in zip(widths, COLUMNS, strict=True):
         drawn = [_DRAW[panel](model, ui, width, now) for panel in chosen]
-        heights = share(room.height, (PANEL_HEIGHT_MIN,) * len(drawn), list(map(_asked, drawn)))
+        heights = share(
+            room.height, (PANEL_HEIGHT_MIN,) * len(drawn), list(map(_preferred_height, drawn))
+        )
         columns.append(
             [
                 made
@@ -198,10 +199,10 @@ def _two_columns(
 
 
 def share(room: int, least: Sequence[int], asked: Sequence[int]) -> list[int]:
-    """The heights that fill the room: first what each panel must have, then what it asks for; the
-    last panel takes what is left.
+    """Divide ``room`` among the panels: first the minimum heights, then the preferred ones. The
+    last panel takes the rest.
 
-    Where there is not enough room, the smaller wishes are met first.
+    If space is short, the panel with the fewest lines grows first.
     """
     given = list(least)
     left = room - sum(given)
@@ -216,20 +217,20 @@ def share(room: int, least: Sequence[int], asked: Sequence[int]) -> list[int]:
     return given
 
 
-def _asked(drawing: Drawing) -> int:
-    return _fixed(drawing) + max(1, drawing.rows.total)
+def _preferred_height(drawing: Drawing) -> int:
+    return _heading_height(drawing) + max(1, drawing.rows.total)
 
 
-def _fixed(drawing: Drawing) -> int:
+def _heading_height(drawing: Drawing) -> int:
     return 1 + (drawing.head is not None)
 
 
 def _panel(
     panel: Panel, drawing: Drawing, ui: Ui, size: Size, extents: dict[Panel, Extent]
 ) -> list[Line]:
-    """The title, perhaps a head, and as many rows as there is room for."""
+    """The title, the column headings if any, and the rows that fit."""
     total = drawing.rows.total
-    visible = max(0, size.height - _fixed(drawing))
+    visible = max(0, size.height - _heading_height(drawing))
     extents[panel] = Extent(drawing.first, total, visible)
     last = max(0, total - visible)
     begin = last if panel is Panel.EVENTS else 0
@@ -273,7 +274,7 @@ def _beside(left: Sequence[Line], right: Sequence[Line]) -> list[Line]:
 
 
 def _filled(lines: Sequence[Line], size: Size, glyphs: Glyphs) -> list[Line]:
-    """Exactly as many lines as there is room for, each of full width."""
+    """The lines, padded or truncated to exactly this size."""
     full = [cut(each, size.width, glyphs) for each in lines[: size.height]]
     return full + [line(" " * size.width)] * (size.height - len(full))
 

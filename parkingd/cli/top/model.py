@@ -1,12 +1,11 @@
-"""What the dashboard knows: a pure fold over the daemon's answers and events, in the order they
-came.
+"""The state of the dashboard: a pure fold over the messages of the feed.
 
-`after` takes a model and one message of the feed and gives the next model. Rates and the history of
-the sparkline come from successive messages. This module reads no clock: each message carries the
-moment at which it came, and the caller says what time it is when it draws.
+`after` returns the next model for one message. Rates and sparklines are derived from successive
+messages. This module reads no clock: each message carries its time of arrival, and the caller
+passes the current time when it draws.
 
-Cars in and out come from the event stream, if the daemon has one. Otherwise they are the difference
-between two counts, which does not see a car that came while another left.
+Entries and exits are counted from the journal, if the daemon has one. Otherwise they are the
+difference between two polls, in which an entry and an exit cancel out.
 """
 
 from __future__ import annotations
@@ -39,16 +38,15 @@ BUCKETS: Final = 30
 MINUTE_BUCKETS: Final = 60 // BUCKET_S
 
 EVENTS_MAX: Final = 1_000
-"""So many events can be scrolled back to; they take some 300 KB."""
+"""The size of the scrollback, which takes about 300 KB."""
 
 RATE_WINDOW_S: Final = 10.0
-"""Rates are means over this time. The difference between two single answers changes too much to
-be read."""
+"""Rates are averaged over this window, because the difference between two polls is too noisy."""
 
 STALE_AFTER_S: Final = 3.0
-"""A daemon that runs but has not answered for this long stands still, or its machine does."""
+"""The data is stale if a running daemon has not answered for this long."""
 STALE_INTERVALS: Final = 2.5
-"""The same in intervals, for a dashboard that asks less often."""
+"""The same limit in poll intervals, for a dashboard that polls less often."""
 
 NO_EVENTS: Final = "this daemon tells no events"
 
@@ -70,7 +68,7 @@ class Moment(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Polled:
-    """One round of answers. ``gates`` is None while the node has no lot."""
+    """The answers of one poll. ``gates`` is None while the node has no lot."""
 
     at: Moment
     status: Document
@@ -113,7 +111,7 @@ class Counted:
 
 @dataclass(frozen=True, slots=True)
 class Listed:
-    """The longest stays. ``stays`` is None if the daemon cannot tell them."""
+    """The longest stays. ``stays`` is None if the daemon is too old to list them."""
 
     at: Moment
     stays: tuple[Stay, ...] | None
@@ -153,10 +151,10 @@ Flow: TypeAlias = tuple[int, int, int]
 
 @dataclass(frozen=True, slots=True)
 class Model:
-    """Everything that can be shown. The first fields come from the last round of answers."""
+    """Everything that the dashboard can show. The first fields come from the last poll."""
 
     polled: Moment | None = None
-    """The moment of that round; None: there was none yet."""
+    """The time of the last poll; None before the first."""
     cluster: str = ""
     node: str = ""
     version: str = ""
@@ -192,22 +190,22 @@ class Model:
     stays: tuple[Stay, ...] | None = None
     """The longest stays; None: not known."""
     tells_stays: bool | None = None
-    """Whether the daemon can tell them; None: not known yet."""
+    """Whether the daemon can list the longest stays; None: not known yet."""
 
     noticed: Mapping[str, float] = field(default_factory=dict)
-    """Key of a concern -> since when it has been there, monotonic seconds."""
+    """The monotonic time in seconds at which each concern first appeared, by its key."""
     lost: Lost | None = None
     """Since when the daemon has been gone, and why."""
 
     def root_of(self, name: str) -> str | None:
-        """The root of this member's replica, if the member has said it."""
+        """The root of this member's replica, if the member has reported it."""
         for group in self.groups or ():
             if name in group.nodes:
                 return group.root
         return None
 
     def rate(self, counter: str) -> float | None:
-        """Events per second over the last answers; None when there were too few."""
+        """The rate of a counter per second; None if there are too few samples."""
         if len(self.samples) < 2:
             return None
         first, last = self.samples[0], self.samples[-1]
@@ -226,7 +224,7 @@ class Model:
         return sum(entered for entered, _ in minute), sum(left for _, left in minute)
 
     def age_s(self, now: Moment) -> float | None:
-        """The age of the last round of answers."""
+        """The age of the last poll."""
         return None if self.polled is None else max(0.0, now.mono_s - self.polled.mono_s)
 
     def is_stale(self, now: Moment, interval_s: float) -> bool:
@@ -236,8 +234,7 @@ class Model:
         return self.lost is None and age_s is not None and age_s > limit_s
 
     def concerns(self) -> tuple[Concern, ...]:
-        """What may not be as it should be, each with the time that it has lasted. What has lasted
-        too long comes first."""
+        """The current concerns with their durations. Those that have lasted too long come first."""
         found = []
         for each in self._found():
             since_s = self.noticed.get(each.key)
@@ -260,7 +257,7 @@ def after(model: Model, message: Message) -> Model:
     following = _folded(model, message)
     if not isinstance(message, Polled | Compared):
         return following
-    # What the first look finds may be as old as the daemon; what differs is compared only now.
+    # A concern in the first poll may be as old as the daemon. Differing roots count from now.
     is_first = isinstance(message, Polled) and model.polled is None
     since_s = message.at.mono_s - (following.uptime_s if is_first else 0.0)
     noticed = {each.key: model.noticed.get(each.key, since_s) for each in following._found()}
@@ -274,7 +271,7 @@ def _folded(model: Model, message: Message) -> Model:
         case Compared(digest=digest):
             return _compared(model, read(Digest, digest))
         case Told():
-            return _told(model, message)
+            return _with_events(model, message)
         case TellsNothing(reason=reason):
             return replace(model, tells_events=False, no_events_reason=reason)
         case Counted(traffic=traffic):
@@ -297,15 +294,19 @@ def _polled(model: Model, message: Polled) -> Model:
     status = read(Status, message.status)
     members = read(MemberList, message.members).items
     lot = status.lot
-    goes_on = status.incarnation == model.incarnation
+    is_same_process = status.incarnation == model.incarnation
     flows = model.flows
-    if not model.tells_events and goes_on and lot is not None and model.lot is not None:
+    if not model.tells_events and is_same_process and lot is not None and model.lot is not None:
         change = lot.inside - model.lot.inside
         at_ms = read_time_ms(message.status.get("at"), message.at.wall_ms)
-        flows = _counted(flows, at_ms, max(0, change), max(0, -change))
+        flows = _with_cars(flows, at_ms, max(0, change), max(0, -change))
     sample = Sample(message.at.mono_s, status.counters)
     oldest_s = message.at.mono_s - RATE_WINDOW_S
-    kept = [each for each in model.samples if goes_on and oldest_s <= each.mono_s < sample.mono_s]
+    kept = [
+        each
+        for each in model.samples
+        if is_same_process and oldest_s <= each.mono_s < sample.mono_s
+    ]
     return replace(
         model,
         polled=message.at,
@@ -327,14 +328,14 @@ def _polled(model: Model, message: Polled) -> Model:
     )
 
 
-def _told(model: Model, message: Told) -> Model:
+def _with_events(model: Model, message: Told) -> Model:
     events = tuple(read_event(item, message.at.wall_ms) for item in message.items)
     flows, last_cars = model.flows, dict(model.last_cars)
     for event in events:
         direction = direction_of(event.type)
         if direction is None:
             continue
-        flows = _counted(flows, event.at_ms, int(direction == "in"), int(direction == "out"))
+        flows = _with_cars(flows, event.at_ms, int(direction == "in"), int(direction == "out"))
         if event.gate is not None and event.plate is not None:
             last_cars[event.gate] = LastCar(event.plate, direction, event.at_ms)
     together = (*model.events, *events)
@@ -355,7 +356,7 @@ def direction_of(type_: str) -> str | None:
     return _DIRECTIONS.get(type_)
 
 
-def _counted(flows: tuple[Flow, ...], at_ms: int, entered: int, left: int) -> tuple[Flow, ...]:
+def _with_cars(flows: tuple[Flow, ...], at_ms: int, entered: int, left: int) -> tuple[Flow, ...]:
     """The buckets with these cars added; at most `BUCKETS` stay."""
     if not entered and not left:
         return flows

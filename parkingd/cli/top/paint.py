@@ -1,9 +1,8 @@
-"""From one frame to the next in as few bytes as possible: a pure comparison.
+"""Computes the bytes that update the terminal from one frame to the next. Pure.
 
-A `Painter` remembers what the terminal shows. For each row it writes only the columns from the
-first that differs to the last one, after one cursor movement; two differences that lie close
-together are one stretch, because moving the cursor costs bytes too. All of it is one piece of
-bytes, between the marks of synchronised output, so that no terminal shows half a frame.
+A `Painter` remembers what the terminal shows and writes only the changed spans of each row. It
+merges changes that are close together, because a cursor movement costs bytes too. The update is
+wrapped in the markers of synchronised output, so that no terminal shows a partial frame.
 """
 
 from __future__ import annotations
@@ -20,11 +19,11 @@ END_UPDATE: Final = b"\x1b[?2026l"
 CLEAR: Final = b"\x1b[0m\x1b[2J"
 
 MOVE_COLUMNS: Final = 8
-"""To move the cursor takes about as many bytes as this many unstyled columns."""
+"""A cursor movement costs about as many bytes as this many unstyled columns."""
 
 
 class Painter:
-    """Knows what a terminal shows, and how to make it show something else."""
+    """Tracks the content of a terminal and computes updates to it."""
 
     def __init__(self, ink: Ink) -> None:
         self._ink = ink
@@ -41,16 +40,16 @@ class Painter:
         pieces = [CLEAR] if whole else []
         for number, row in enumerate(rows):
             before = None if whole or shown is None else shown[number]
-            for start, end in _stretches(before, row):
+            for start, end in _changed_spans(before, row):
                 at = b"\x1b[%d;%dH" % (number + 1, start + 1)
                 pieces.append(at + self._ink.bytes_of(row[start:end]))
         return b"".join((BEGIN_UPDATE, *pieces, END_UPDATE)) if pieces else b""
 
 
-def _stretches(before: Row | None, row: Row) -> Iterator[tuple[int, int]]:
-    """The columns of the row that have to be written anew: from, to.
+def _changed_spans(before: Row | None, row: Row) -> Iterator[tuple[int, int]]:
+    """The start and end column of each span that must be rewritten.
 
-    No wide letter is cut in two: its second column differs whenever its first column came or went.
+    No wide character is split: its second column differs whenever it appears or disappears.
     """
     if before is row:
         return

@@ -1,7 +1,7 @@
-"""The panels: from the model and the choices to a title and lines. Pure and deterministic.
+"""The title and the rows of each panel, from the model and the view state. Pure.
 
-Every panel gives all its lines; `layout` decides which of them there is room for. Columns that do
-not fit are left out, the least important first. A state is a word; colour only repeats it.
+A panel offers all its rows, and `layout` selects those that fit. Columns that do not fit are
+dropped, the least important first. Every state is shown as a word; colour only repeats it.
 """
 
 from __future__ import annotations
@@ -19,13 +19,13 @@ from parkingd.client.answers import Gate, Member, Stay
 from parkingd.core.plates import mask_plate
 
 WIDE_GAP_WIDTH: Final = 60
-"""In a panel of at least this width two blanks stand between columns."""
+"""From this panel width, two blanks separate the columns."""
 
 WEEK_MS: Final = 6 * 24 * 3_600 * 1_000
-"""After six days the name of a day may mean two of them."""
+"""Beyond six days, the name of a weekday is ambiguous."""
 
 FRESH_S: Final = 1.0
-"""A member that was heard within this time, four heartbeats, counts as heard now."""
+"""A member whose last message is younger than this (four heartbeats) is shown as "now"."""
 
 STATE_STYLES: Final = {
     "alive": "good",
@@ -42,7 +42,7 @@ STATE_STYLES: Final = {
     "closed": "bad",
 }
 _MODE_STYLES: Final = {"open": "warn", "closed": "bad"}
-"""The mark of a gate that a person holds open or closed."""
+"""The style of a gate that an operator holds open or closed."""
 _MEMBER_RANK: Final = {"suspect": 0, "dead": 1, "alive": 2, "left": 3}
 _GATE_RANK: Final = {"unowned": 0, "contested": 1, "moving": 2, "served": 3}
 
@@ -61,11 +61,11 @@ _EVENT_STYLES: Final = {
 
 
 class Rows(NamedTuple):
-    """Lines that are made only when they are shown: of a thousand events most are not."""
+    """Rows that are rendered on demand, because most of a thousand events are not visible."""
 
     total: int
     lines: Callable[[int, int], list[Line]]
-    """Gives the lines from one number up to another; the last one is not included."""
+    """Renders the rows from a start index up to, but not including, an end index."""
 
 
 class Drawing(NamedTuple):
@@ -93,14 +93,14 @@ class Column(NamedTuple, Generic[RowT]):
 
 
 def fixed(lines: Sequence[Line]) -> Rows:
-    """Lines that are made already."""
+    """Rows for lines that are already rendered."""
     return Rows(len(lines), lambda start, stop: list(lines[start:stop]))
 
 
 def table(
     columns: Sequence[Column[RowT]], rows: Sequence[RowT], width: int, glyphs: Glyphs
 ) -> tuple[Line, Rows]:
-    """A head and a line for each row."""
+    """The column headings and a line for each row."""
     shown = [column for column in columns if width >= column.from_width]
     gap = "  " if width >= WIDE_GAP_WIDTH else " "
     taken = sum(column.width for column in shown) + len(gap) * (len(shown) - 1)
@@ -130,8 +130,7 @@ def clock(wall_ms: int) -> str:
 
 
 def duration(seconds: float) -> str:
-    """A time in larger units the longer it is, so that it is not the only thing that changes on
-    the screen."""
+    """A duration whose precision falls as it grows, so that it rarely forces a redraw."""
     minutes, hours, days = int(seconds // 60), int(seconds // 3_600), int(seconds // 86_400)
     if days:
         return f"{days} d {hours % 24} h"
@@ -173,7 +172,7 @@ def members(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
     def heard(member: Member) -> Part:
         if member.name == model.node:
             return "-"
-        # While the daemon does not answer, the ages of its news are not known.
+        # If the daemon does not answer, the age of its last report is added.
         silence_s = member.last_heard_s + (late_s if late_s > STALE_AFTER_S else 0.0)
         return "now" if silence_s < FRESH_S else f"{ago(silence_s)} ago"
 
@@ -385,7 +384,7 @@ def _what(event: Event, ui: Ui) -> str:
 
 
 def _event_words(event: Event, ui: Ui) -> tuple[object, ...]:
-    """The filter does not find what is masked."""
+    """The values that the filter searches. They exclude masked plates."""
     plate = plate_shown(event.plate, ui) if event.plate else None
     return (event.type, plate, event.gate, _what(event, ui))
 
@@ -410,14 +409,16 @@ def stays(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
         Column(
             "inside", 11, lambda s: duration(now.wall_ms / 1_000 - s.since.timestamp()), right=True
         ),
-        Column("since", 9, lambda s: (_day_clock(s.since.timestamp(), now), "dim"), from_width=32),
+        Column(
+            "since", 9, lambda s: (_weekday_time(s.since.timestamp(), now), "dim"), from_width=32
+        ),
         Column("gate", 0, lambda s: f"{s.gate} {names.get(s.gate, '')}", from_width=38),
     )
     head, rows = table(columns, chosen, width, ui.glyphs)
     return Drawing("the longest", head, rows)
 
 
-def _day_clock(wall_s: float, now: Moment) -> str:
-    """``Wed 14:05``, or ``12 Dec`` for what is a week old."""
+def _weekday_time(wall_s: float, now: Moment) -> str:
+    """``Wed 14:05``, or ``12 Dec`` for a time that is more than six days ago."""
     is_old = now.wall_ms - wall_s * 1_000 > WEEK_MS
     return time.strftime("%d %b" if is_old else "%a %H:%M", time.localtime(wall_s))

@@ -58,8 +58,8 @@ class Traffic:
     ends_ms: int
     """When the last minute ends."""
     grown: tuple[int | None, ...]
-    """By how many cars the number inside has grown since the end of each minute, the oldest minute
-    first; None: not known."""
+    """The growth in occupancy since the end of each minute, oldest minute first; None: not
+    known."""
     gates: tuple[GateCars, ...]
     """The gates with cars, by number."""
 
@@ -68,7 +68,7 @@ class Traffic:
         return [None if more is None else max(0, inside - more) for more in self.grown]
 
     def peak(self, inside: int) -> tuple[int, int] | None:
-        """The most cars that were inside, and the wall milliseconds at which they first were."""
+        """The peak occupancy, and the wall milliseconds at which it was first reached."""
         levels = [-1 if level is None else level for level in self.levels(inside)]
         most = max(levels, default=-1)
         if most < 0:
@@ -77,7 +77,7 @@ class Traffic:
 
 
 def read_traffic(day: LastDay, now_ms: int) -> Traffic:
-    """The numbers of the day as they are now."""
+    """The traffic of the 24 hours up to ``now_ms``."""
     numbers = day.numbers(now_ms)
     counts: dict[int, list[int]] = {}
     for number in numbers:

@@ -1,14 +1,13 @@
-"""The terminal while the dashboard uses it, and its state afterwards.
+"""Takes over the terminal for the dashboard, and restores it afterwards.
 
-`Screen` is a context. It switches the terminal to raw keys and the alternate screen, without cursor
-and wrapping; and however it ends, it undoes all of that. Signals only wake `wait`, so that nothing
-is interrupted in the middle: resizing, suspending, coming back and leaving are handled between two
-frames.
+`Screen` is a context manager. It switches to non-canonical input and the alternate screen, and
+turns off the cursor and line wrapping. It undoes all of that on every exit path. Signal handlers
+only wake `wait`, so resize, suspend, resume and termination are handled between frames.
 
-A frame is one write, if the terminal takes it at once. What the terminal does not take waits until
-it takes more. So on a slow line keys are still read while a frame is on its way, and frames that
-could not be seen in time are never made. The terminal is opened a second time for this, because a
-descriptor that does not block would change every program that shares it, the shell included.
+Writes do not block: what the terminal does not accept is buffered. On a slow line keys are still
+read while a frame is sent, and frames that would be late are skipped. The terminal is reopened for
+this, because O_NONBLOCK on the inherited descriptor would affect every process that shares it,
+including the shell.
 """
 
 from __future__ import annotations
@@ -27,14 +26,13 @@ from parkingd.cli.top.paint import END_UPDATE
 
 ENTER_SCREEN: Final = b"\x1b[?1049h\x1b[?25l\x1b[?7l\x1b[0m\x1b[2J"
 LEAVE_SCREEN: Final = END_UPDATE + b"\x1b[0m\x1b[?7h\x1b[?25h\x1b[?1049l"
-"""This also ends an update that was cut off in the middle."""
+"""This also ends an interrupted synchronised update."""
 
 LEAVE_WAIT_S: Final = 1.0
-"""When the terminal takes nothing for this long, the dashboard leaves without writing the end of
-its frame."""
+"""The timeout for writing to a blocked terminal when the dashboard starts or quits."""
 
 READ_BYTES: Final = 1_024
-"""Pasted text is read in pieces of this size, so that it cannot stop the picture."""
+"""Input is read in chunks of this size, so that pasted text cannot stall the display."""
 
 _HANDLED: Final = (
     signal.SIGWINCH,
@@ -44,25 +42,25 @@ _HANDLED: Final = (
     signal.SIGTERM,
     signal.SIGHUP,
 )
-_ENDING: Final = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
+_TERMINATING: Final = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 
 
 class Happened(NamedTuple):
-    """Why `Screen.wait` came back."""
+    """Why `Screen.wait` returned."""
 
     keys: tuple[str, ...] = ()
     redraw: bool = False
-    """The window has another size, or another program has written to it."""
+    """The window was resized, or another program may have written to it."""
     ended_by: signal.Signals | None = None
-    """Leave: the user has interrupted, a signal has come, or the terminal is gone."""
+    """The signal that ends the dashboard; SIGHUP if the terminal is gone."""
 
 
 class Screen:
-    """One terminal, from ``with`` to its end. Signals only reach the main thread: use it there."""
+    """One terminal, as a context manager. Use it in the main thread, which gets the signals."""
 
     def __init__(self, read_fd: int, write_fd: int) -> None:
         self._read_fd = read_fd
-        self._write_fd = _opened_anew(write_fd)
+        self._write_fd = _reopened(write_fd)
         self._raw = RawTerminal(read_fd)
         self._decoder = Decoder()
         self._pending = b""
@@ -77,12 +75,12 @@ class Screen:
 
     def __enter__(self) -> Screen:
         for number in _HANDLED:
-            self._handlers[number] = signal.signal(number, self._note)
+            self._handlers[number] = signal.signal(number, self._on_signal)
         self._signal_fd_before = signal.set_wakeup_fd(self._wake_write, warn_on_full_buffer=False)
         with contextlib.ExitStack() as undo:
-            undo.callback(self._give_back_signals)
-            self._take()
-            undo.pop_all()  # The terminal is taken: from here on `__exit__` gives all back.
+            undo.callback(self._restore_signals)
+            self._acquire_terminal()
+            undo.pop_all()  # From here on, `__exit__` restores everything.
         return self
 
     def __exit__(
@@ -92,16 +90,16 @@ class Screen:
         trace: TracebackType | None,
     ) -> None:
         try:
-            self._give_back()
+            self._restore_terminal()
         finally:
-            self._give_back_signals()
+            self._restore_signals()
 
     def wake(self) -> None:
-        """Let `wait` return; may be called from any thread."""
+        """Make `wait` return. Any thread may call this."""
         try:
             os.write(self._wake_write, b"\0")
         except BlockingIOError:
-            return  # The pipe is full of such signs already.
+            return  # The pipe is full, so a wake-up is pending.
 
     def size(self) -> Size:
         """The size of the window; 80x24 if the terminal does not know, such as a serial line."""
@@ -114,7 +112,7 @@ class Screen:
 
     @property
     def is_idle(self) -> bool:
-        """Everything that was drawn has been written: time for the next frame."""
+        """Whether all output has been written, so that the next frame may be drawn."""
         return not self._pending
 
     def draw(self, data: bytes) -> None:
@@ -123,7 +121,7 @@ class Screen:
         self._write_some(0.0)
 
     def wait(self, timeout_s: float) -> Happened:
-        """Wait for a key, a signal, `wake` or room for more of a frame, at most this long."""
+        """Wait for a key, a signal, `wake` or a writable terminal, or until the timeout."""
         if self._decoder.is_waiting:
             timeout_s = min(timeout_s, ESCAPE_WAIT_S)
         readers = [self._read_fd, self._wake_read]
@@ -146,43 +144,43 @@ class Screen:
         redraw = "redraw" in keys
         while self._signals:
             number = self._signals.pop(0)
-            if number in _ENDING:
+            if number in _TERMINATING:
                 return Happened(ended_by=number)
             if number is signal.SIGTSTP:
                 self._suspend()
             elif number is signal.SIGCONT:
-                self._give_back()
-                self._take()
+                self._restore_terminal()
+                self._acquire_terminal()
             redraw = True
         return Happened(keys, redraw)
 
     def _suspend(self) -> None:
-        """Stop when the shell says so, and go on when the shell says so."""
-        self._give_back()
+        """Restore the terminal and suspend the process; take the terminal again on resume."""
+        self._restore_terminal()
         handler = signal.signal(signal.SIGTSTP, signal.SIG_DFL)
         os.kill(os.getpid(), signal.SIGTSTP)
         signal.signal(signal.SIGTSTP, handler)
         self._signals = [number for number in self._signals if number is not signal.SIGCONT]
-        self._take()
+        self._acquire_terminal()
 
-    def _take(self) -> None:
+    def _acquire_terminal(self) -> None:
         self._raw.enter()
         self._pending = b""
         self._write_all(ENTER_SCREEN)
 
-    def _give_back(self) -> None:
+    def _restore_terminal(self) -> None:
         self._pending = b""
         self._write_all(LEAVE_SCREEN)
         self._is_gone = not self._raw.leave() or self._is_gone
 
-    def _give_back_signals(self) -> None:
+    def _restore_signals(self) -> None:
         signal.set_wakeup_fd(self._signal_fd_before)
         for number, handler in self._handlers.items():
             signal.signal(number, handler)
         for fd in (self._wake_read, self._wake_write, self._write_fd):
             os.close(fd)
 
-    def _note(self, number: int, frame: FrameType | None) -> None:
+    def _on_signal(self, number: int, frame: FrameType | None) -> None:
         self._signals.append(signal.Signals(number))
 
     def _read(self) -> bytes:
@@ -205,15 +203,14 @@ class Screen:
             try:
                 written = os.write(self._write_fd, self._pending)
             except BlockingIOError:
-                return  # The kernel has less room than it said.
+                return  # select() may report a spurious readiness.
             except OSError:
                 self._is_gone, written = True, len(self._pending)
             self._pending = self._pending[written:]
 
 
-def _opened_anew(fd: int) -> int:
-    """A descriptor of the same terminal that does not block; a copy if the terminal may not be
-    opened."""
+def _reopened(fd: int) -> int:
+    """A non-blocking descriptor for the same terminal, or a duplicate if it cannot be reopened."""
     try:
         return os.open(os.ttyname(fd), os.O_WRONLY | os.O_NOCTTY | os.O_NONBLOCK)
     except OSError:
@@ -221,6 +218,6 @@ def _opened_anew(fd: int) -> int:
 
 
 def die_of(number: signal.Signals) -> None:
-    """End as if the signal had not been caught, so that its sender sees that it has worked."""
+    """Terminate by the signal's default action, so that the parent sees the signal."""
     signal.signal(number, signal.SIG_DFL)
     os.kill(os.getpid(), number)

@@ -30,7 +30,7 @@ _COLOURS: Final = {
     "red": "#ff7b72",
     "blue": "#79b8ff",
 }
-"""The colours can be read on the background, dimmed text too."""
+"""These colours are legible on the background, even when dimmed."""
 
 DIM_OPACITY: Final = 0.65
 
@@ -41,7 +41,7 @@ _FONTS: Final = "ui-monospace, 'DejaVu Sans Mono', 'Liberation Mono', Menlo, Con
 
 
 def svg(rows: Sequence[Row], title: str, description: str) -> str:
-    """The picture. ``title`` and ``description`` are for people who cannot see it."""
+    """The SVG document. ``title`` and ``description`` are for screen readers."""
     columns = max((len(row) for row in rows), default=0)
     width = _number(columns * CELL_WIDTH + 2 * MARGIN)
     height = len(rows) * CELL_HEIGHT + 2 * MARGIN
@@ -61,7 +61,7 @@ shape-rendering="crispEdges">
 
 
 def _shapes(number: int, row: Row) -> Iterator[str]:
-    """One row: each run of one style is a text, and a rectangle behind it where reversed."""
+    """One row: a text element for each run of one style, on a rectangle if it is reversed."""
     y = MARGIN + number * CELL_HEIGHT
     column = 0
     for (style, kind), run in groupby(row, key=lambda cell: (cell.style, _kind(cell))):
@@ -75,7 +75,7 @@ def _shapes(number: int, row: Row) -> Iterator[str]:
 
 
 def _kind(cell: Cell) -> str:
-    """Shapes stand alone, so that text beside them keeps its place."""
+    """Each shape forms a run of its own, so that adjacent text keeps its position."""
     return cell.text if cell.text in _DRAWN else "text"
 
 
@@ -98,7 +98,7 @@ def _run(
     attributes += ' font-weight="bold"' if look.bold else ""
     attributes += ' text-decoration="underline"' if look.underline else ""
     attributes += _opacity(opacity)
-    # Blanks are not drawn, because viewers differ in what they make of several.
+    # Blanks are not written, because viewers treat repeated blanks differently.
     for found in _WORDS.finditer(text):
         at = x + width_of(text[: found.start()]) * CELL_WIDTH
         length = width_of(found[0]) * CELL_WIDTH
@@ -150,4 +150,4 @@ _JOINED: Final = {
     step: _Shape(1.0 - at / len(UNICODE.steps), at / len(UNICODE.steps))
     for at, step in enumerate(UNICODE.steps, 1)
 }
-"""The rows of a curve do."""
+"""The cells of a curve, which touch the rows above and below."""

@@ -1,7 +1,6 @@
-"""What the person at the keyboard has chosen, and what each key does to it. Pure.
+"""The view state of the dashboard, and the effect of each key on it. Pure.
 
-`press` takes the choices, a key and what the focused panel can show, and gives the next choices.
-No key changes anything in the car park: the dashboard only looks.
+`press` returns the next state for a key. No key changes the car park: the dashboard is read-only.
 """
 
 from __future__ import annotations
@@ -14,7 +13,7 @@ from typing import Final, NamedTuple, TypeVar
 from parkingd.cli.top.ink import UNICODE, Glyphs
 
 INTERVALS_S: Final = (0.2, 0.5, 1.0, 2.0, 5.0, 10.0, 30.0, 60.0)
-"""The intervals for + and -. Each round of answers costs the daemon some 2 ms."""
+"""The poll intervals for + and -. A poll costs the daemon about 2 ms."""
 
 FILTER_LENGTH_MAX: Final = 40
 
@@ -34,13 +33,13 @@ SORTS: Final[Mapping[Panel, tuple[str, ...]]] = {
     Panel.MEMBERS: ("trouble", "name", "last heard", "round trip", "gates"),
     Panel.GATES: ("number", "trouble", "owner", "epoch", "last car"),
 }
-"""The orders of the panels that have more than one; a panel begins with the first."""
+"""The sort orders of each sortable panel. The first is the default."""
 
 ValueT = TypeVar("ValueT")
 
 
 class Extent(NamedTuple):
-    """How many rows a panel has. ``first`` counts also rows that are no longer kept."""
+    """The scroll range of a panel. ``first`` is the number of rows that were discarded."""
 
     first: int = 0
     rows: int = 0
@@ -49,7 +48,7 @@ class Extent(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Ui:
-    """The user's choices. The maps hold only what differs from the beginning."""
+    """The view state. The maps hold only values that differ from the default."""
 
     focus: Panel = Panel.EVENTS
     whole: bool = False
@@ -63,8 +62,8 @@ class Ui:
     filters: Mapping[Panel, str] = field(default_factory=dict)
     sorts: Mapping[Panel, int] = field(default_factory=dict)
     tops: Mapping[Panel, int] = field(default_factory=dict)
-    """The number of the first row that is shown. Without one the panel of events follows the
-    newest."""
+    """The first visible row of each scrolled panel. Without an entry, the events panel follows the
+    newest event."""
     glyphs: Glyphs = UNICODE
     ended: bool = False
 
@@ -75,31 +74,30 @@ class Ui:
         return self.filters.get(panel, "")
 
     def sort_of(self, panel: Panel) -> str:
-        """The name of the order of a panel; empty for a panel that has only one."""
+        """The name of the panel's sort order; empty if the panel is not sortable."""
         orders = SORTS.get(panel)
         return orders[self.sorts.get(panel, 0) % len(orders)] if orders else ""
 
     @property
     def follows(self) -> bool:
-        """Whether the newest event stays in sight."""
+        """Whether the events panel follows the newest event."""
         return Panel.EVENTS not in self.tops
 
 
 def press(ui: Ui, key: str, extent: Extent) -> Ui:
-    """The choices after this key. ``extent`` is the extent of the focused panel."""
+    """The view state after this key. ``extent`` belongs to the focused panel."""
     if ui.typing is not None:
         return _type(ui, ui.typing, key)
     if ui.help:
         return replace(ui, help=False, ended=key == "q")
     if key.isdecimal() and key.isascii():
-        return _choose(ui, int(key))
+        return _focus_panel(ui, int(key))
     act = _KEYS.get(key)
     return act(ui) if act is not None else _scroll(ui, key, extent)
 
 
-def _choose(ui: Ui, digit: int) -> Ui:
-    """Focus the panel of this digit. The same digit again lets the panel fill the window, and
-    once more ends that."""
+def _focus_panel(ui: Ui, digit: int) -> Ui:
+    """Focus the panel with this digit, or toggle maximising if it has the focus already."""
     try:
         panel = Panel(digit)
     except ValueError:
@@ -109,7 +107,7 @@ def _choose(ui: Ui, digit: int) -> Ui:
 
 
 def _back(ui: Ui) -> Ui:
-    """Undo one thing: the filter, otherwise the full window, otherwise the scrolling."""
+    """Undo the first that applies: filter, maximised panel, scrolling."""
     if ui.filters.get(ui.focus):
         return _with_filter(ui, "")
     if ui.whole:
@@ -171,18 +169,18 @@ def _scroll(ui: Ui, key: str, extent: Extent) -> Ui:
     return replace(ui, tops={**ui.tops, ui.focus: top})
 
 
-def _go(ui: Ui, step: int) -> Ui:
-    """Focus the next panel."""
+def _move_focus(ui: Ui, step: int) -> Ui:
+    """Move the focus forward or backward."""
     panels = list(Panel)
     return replace(ui, focus=panels[(panels.index(ui.focus) + step) % len(panels)])
 
 
-def _look_less(ui: Ui) -> Ui:
+def _poll_slower(ui: Ui) -> Ui:
     steps = [step for step in INTERVALS_S if step > ui.interval_s]
     return replace(ui, interval_s=min(steps, default=ui.interval_s))
 
 
-def _look_more(ui: Ui) -> Ui:
+def _poll_faster(ui: Ui) -> Ui:
     steps = [step for step in INTERVALS_S if step < ui.interval_s]
     return replace(ui, interval_s=max(steps, default=ui.interval_s))
 
@@ -194,17 +192,17 @@ def _without(choices: Mapping[Panel, ValueT], panel: Panel) -> dict[Panel, Value
 _KEYS: Final[Mapping[str, Callable[[Ui], Ui]]] = {
     "q": lambda ui: replace(ui, ended=True),
     "?": lambda ui: replace(ui, help=True),
-    "tab": lambda ui: _go(ui, 1),
-    "backtab": lambda ui: _go(ui, -1),
+    "tab": lambda ui: _move_focus(ui, 1),
+    "backtab": lambda ui: _move_focus(ui, -1),
     "enter": lambda ui: replace(ui, whole=not ui.whole),
     "escape": _back,
     " ": lambda ui: replace(ui, paused=not ui.paused),
     "m": lambda ui: replace(ui, masked=not ui.masked),
     "/": lambda ui: replace(ui, typing=""),
     "s": _sort,
-    "+": _look_less,
-    "=": _look_less,
-    "-": _look_more,
-    "_": _look_more,
+    "+": _poll_slower,
+    "=": _poll_slower,
+    "-": _poll_faster,
+    "_": _poll_faster,
 }
 """Every other key scrolls, or does nothing."""

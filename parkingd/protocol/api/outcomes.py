@@ -18,7 +18,7 @@ from parkingd.core.registers import DEFAULT_THRESHOLDS, Thresholds
 from parkingd.protocol.api.json_forms import Form, HexDot, HexReplica, Key, WallMs
 
 
-@dataclass(slots=True, unsafe_hash=True)  # Never changed; a frozen class is slow to fill.
+@dataclass(slots=True, unsafe_hash=True)  # Immutable by convention: frozen is slower.
 class Entry:
     """A car was recorded as inside."""
 
@@ -31,14 +31,14 @@ class Entry:
 
 @dataclass(frozen=True, slots=True)
 class Decision:
-    """What the owner of a gate decided about a car, or why no owner did."""
+    """The decision of a gate's owner about a car, or the reason why no owner decided."""
 
     decision: str
     """``admitted`` or ``denied``."""
     reason: str
     """``ok``, or one of `denials.Denial`."""
     plate: str
-    """The plate, normalised. A text that is no plate stays as it was typed."""
+    """The normalised plate. An invalid plate stays as it was typed."""
     gate: int
     epoch: int | None
     """The epoch of the claim under which the owner decided; None: no owner has decided."""
@@ -46,8 +46,8 @@ class Decision:
     free: int | None
     """Spaces left in the replica that decided; None without a lot."""
     fence: FencingToken | None = None
-    """The device that opens the barrier compares this with the greatest fence that it has seen.
-    Only a car that is admitted has one."""
+    """The fencing token, which the barrier compares with the greatest that it has seen. Only an
+    admitted car has one."""
     warnings: tuple[str, ...] = ()
     hint: str = ""
     group: str = ""
@@ -61,14 +61,14 @@ class GateRow(NamedTuple):
 
     gate: int
     owner: str | None
-    """The living node that serves the gate; None: no node does."""
+    """The live node that serves the gate; None: no node does."""
     epoch: int
     """The epoch of the greatest claim that is known; 0: the gate was never claimed."""
     state: str
     """``served``, ``moving`` (released to another node that has not accepted yet), ``unowned`` or
     ``contested``."""
     claims: tuple[str, ...]
-    """The names of all living nodes that serve the gate, sorted."""
+    """The sorted names of all live nodes that serve the gate."""
     target: str | None = None
     """The node that the gate is moving to."""
     mode: str = "auto"
@@ -76,7 +76,7 @@ class GateRow(NamedTuple):
     mode_reason: str = ""
     """Why the mode was set, in the words of the operator."""
     name: str = ""
-    """The name that people gave the gate."""
+    """The name that an operator gave the gate."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -143,7 +143,7 @@ PlateTexts: TypeAlias = Annotated[tuple[PlateText, ...], Form.ROWS, Key("texts",
 
 @dataclass(frozen=True, slots=True)
 class VehicleList:
-    """One row per stay; sent in pages."""
+    """All cars that are inside, one item per stay."""
 
     rows: Annotated[tuple[VehicleRow, ...], Form.ROWS]
     warnings: tuple[str, ...] = ()
@@ -163,13 +163,13 @@ class Vehicle:
 
 @dataclass(frozen=True, slots=True)
 class ConflictList:
-    """The stays of plates that are inside more than once, the stays of one plate together."""
+    """The plates that are inside more than once, each with its stays."""
 
     rows: Annotated[tuple[VehicleRow, ...], Form.ROWS]
 
 
 UnmatchedRow: TypeAlias = tuple[str, int, int, str, ReplicaId, int, tuple[VehicleRow, ...]]
-"""plate, time (wall ms), gate, node, replica, seq, and the most alike stays, best first."""
+"""plate, time (wall ms), gate, node, replica, seq, and the most similar stays, best first."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -186,7 +186,7 @@ ListedRow: TypeAlias = tuple[str, str, int | None, str, str, str, int]
 
 @dataclass(frozen=True, slots=True)
 class PlateList:
-    """The list of known plates; sent in pages."""
+    """The list of known plates."""
 
     rows: Annotated[tuple[ListedRow, ...], Form.ROWS]
 
@@ -207,12 +207,11 @@ class MemberRow:
     gates: int
     version: str
     events_behind: int | None = None
-    """The number of events that this node has and that may be missing on the member's disk. The
-    member says every 2 s what its disk has. None: it has not said so yet, or this row is about the
-    node itself."""
+    """The number of this node's events that the member's disk may lack. The member reports its
+    durable state every 2 s. None: it has not reported yet, or this row is the node itself."""
     synced_s: float | None = None
-    """Seconds since this node last had every event of the member; None: that was never so, or this
-    row is about the node itself."""
+    """Seconds since this node last had every event of the member. None: it never had, or this row
+    is the node itself."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -224,16 +223,16 @@ class MemberList:
 
 @dataclass(frozen=True, slots=True)
 class Majority:
-    """What a node of the mode `strong` hears of the majority that has to agree."""
+    """The quorum of the admission mode `strong`, as this node sees it."""
 
     heard: bool
     """False: requests about cars are refused, except exits."""
     round_ms: int | None
-    """How long the last answer took; None: there was none yet."""
+    """The duration of the last round trip to the quorum; None: there was none yet."""
     behind: int
-    """Agreed events that this node lacked at that answer."""
+    """The number of committed events that this node lacked at that round trip."""
     exits_waiting: int
-    """Cars that left while no majority answered, and whose exits are not recorded yet."""
+    """The exits that occurred without a quorum and are not recorded yet."""
 
 
 class VersionNodes(NamedTuple):
@@ -245,7 +244,7 @@ class VersionNodes(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Status:
-    """How this node and its cluster are."""
+    """The state of this node and its cluster."""
 
     replica: HexReplica
     incarnation: int
@@ -270,7 +269,7 @@ class Status:
     versions: tuple[VersionNodes, ...] = ()
     """The versions of this node and the members that are not gone."""
     majority: Annotated[Majority | None, Key("majority", omit_empty=True)] = None
-    """None: no majority is asked in this lot."""
+    """None: the admission mode needs no quorum."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -302,7 +301,7 @@ class CandidateRow:
 
 @dataclass(frozen=True, slots=True)
 class CandidateList:
-    """What discovery found and what became of it."""
+    """The addresses that discovery found, with the state of each."""
 
     items: tuple[CandidateRow, ...]
 
@@ -343,7 +342,7 @@ class SettingList:
 
 @dataclass(frozen=True, slots=True)
 class Change:
-    """A repair, a removal, a setting or a forgotten member."""
+    """The result of a repair, a removal, a change of a setting, or forgetting a member."""
 
     closed: tuple[HexDot, ...]
     created: tuple[HexDot, ...]
@@ -395,15 +394,15 @@ LogRow: TypeAlias = tuple[ReplicaId, int, int, str, str | None, int | None, str 
 
 @dataclass(frozen=True, slots=True)
 class LogPage:
-    """Events of the log; sent in pages."""
+    """One page of the event log."""
 
     rows: Annotated[tuple[LogRow, ...], Form.ROWS]
 
 
 @dataclass(frozen=True, slots=True)
 class Left:
-    """The node has left. The disk of ``safe_with`` has all its events (None: no other node was
-    there)."""
+    """The node has left. ``safe_with`` is a node that has all its events on disk; None: there was
+    no other node."""
 
     final_seq: int
     safe_with: str | None
@@ -442,8 +441,8 @@ class ErrorCode:
 
 @dataclass(frozen=True, slots=True)
 class Failure:
-    """The command was not carried out. With ``storage_failed`` and ``no_majority`` it may have been
-    carried out."""
+    """The command failed. After ``storage_failed`` or ``no_majority`` it may still have taken
+    effect."""
 
     code: str
     reason: str
