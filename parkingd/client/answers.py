@@ -348,6 +348,7 @@ class Status(Answer):
     versions: tuple[VersionNodes, ...] = ()
     majority: Majority | None = None
     warnings: tuple[str, ...] = ()
+    warning_codes: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -14,6 +14,7 @@ from typing import Final, NamedTuple, TypeAlias
 
 from parkingd.core.erased import erased_key
 from parkingd.core.ids import Dot, ReplicaId
+from parkingd.protocol.api.node_warnings import NodeWarning
 from parkingd.protocol.api.outcomes import Outcome
 from parkingd.protocol.facts import LogRun
 from parkingd.protocol.wire.messages import Address, Message, Route, Run
@@ -178,8 +179,8 @@ class StoredState:
     journal: str = ""
     """16 hex digits that name the journal. A journal with another name counts its lines from 1
     again."""
-    warnings: tuple[str, ...] = ()
-    """What the store noticed: a new replica id and why, a slow disk, an old SQLite."""
+    warnings: tuple[NodeWarning, ...] = ()
+    """What the store noticed: a new replica id, and why."""
 
 
 class Publish(NamedTuple):

@@ -31,6 +31,7 @@ from parkingd.protocol.api.commands import (
     Track,
     WaitFor,
 )
+from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.base.members import LEFT, Member
 from parkingd.protocol.base.node_context import NodeContext
 from parkingd.protocol.base.outbox import NOTHING
@@ -83,11 +84,6 @@ from parkingd.protocol.wiring import wire
 HOUSEKEEPING_MS: Final = 1_000
 """Collection, trimming and forgetting: each is cheap when there is nothing to do."""
 
-FEW_DESCRIPTORS: Final = (
-    "too few file descriptors are left, so new clients and members have to wait: end programs that "
-    "stay connected, or raise the limit (`ulimit -n`, or LimitNOFILE under systemd)"
-)
-
 
 class Node:
     """One node of a cluster."""
@@ -111,8 +107,8 @@ class Node:
         )
         shared.advertised, shared.configured = advertised, configured
         self._now = now
-        for number, warning in enumerate(stored.warnings):
-            shared.warnings[f"store_{number}"] = warning
+        for warning in stored.warnings:
+            shared.warn(warning)
         parts, self._reactions, self._readiness = wire(shared, now)
         self._founding, self._membership = parts.founding, parts.membership
         self._claims, self._gates = parts.claims, parts.gates
@@ -432,21 +428,21 @@ class Node:
         match fact:
             case StorageFailed(reason=reason):
                 shared.replica.failing = True
-                shared.warnings["storage"] = f"storage_failed: {reason}"
+                shared.warn(WarningKind.STORAGE_FAILED.of(reason=reason))
                 shared.outbox.notice(Level.ERROR, "storage_failed", reason=reason)
                 shared.replies.fail()
             case StorageRecovered():
                 self._gates.on_recovery(now)
                 shared.replica.failing = False
-                shared.warnings.pop("storage", None)
+                shared.clear_warnings(WarningKind.STORAGE_FAILED)
                 shared.outbox.notice(Level.WARNING, "storage_recovered")
             case StorageSlow(commit_ms=commit_ms):
                 shared.disk_is_slow(commit_ms)
             case DescriptorsScarce(is_scarce=True):
-                shared.warnings["descriptors"] = FEW_DESCRIPTORS
-                shared.outbox.notice(Level.WARNING, "few_descriptors", reason=FEW_DESCRIPTORS)
+                warning = shared.warn(WarningKind.FEW_DESCRIPTORS.of())
+                shared.outbox.notice(Level.WARNING, "few_descriptors", reason=warning.text)
             case DescriptorsScarce():
-                shared.warnings.pop("descriptors", None)
+                shared.clear_warnings(WarningKind.FEW_DESCRIPTORS)
                 shared.outbox.notice(Level.INFO, "few_descriptors_ended")
 
     # --- the lot is told to others -------------------------------------------------------

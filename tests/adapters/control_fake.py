@@ -279,6 +279,7 @@ _STATUS = Status(
     gates_unowned=(3,),
     gates_contested=(),
     warnings=("clock joe +3600 s",),
+    warning_codes=("clock_skew",),
     counters=(("control_requests", 1),),
     versions=(VersionNodes("0.1.0", ("joe",)), VersionNodes("0.2.0", ("gary",))),
 )

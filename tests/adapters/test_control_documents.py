@@ -69,6 +69,7 @@ FIELDS: list[tuple[Command, str, set[str]]] = [
             "members",
             "gates",
             "warnings",
+            "warning_codes",
         },
     ),
     (ReadDigest(), "Digest", {"items", "unreachable"}),

@@ -357,8 +357,9 @@ def test_a_damaged_database_is_set_aside_and_another_replica_begins_empty(
     assert state.replica != node.state.replica
     assert state.incarnation > node.state.incarnation
     (warning,) = state.warnings
-    assert "damaged" in warning
-    assert "parkingd.db.corrupt-1" in warning
+    assert warning.kind.code == "new_replica_id"
+    assert "damaged" in warning.text
+    assert "parkingd.db.corrupt-1" in warning.text
     assert (path / "parkingd.db.corrupt-1").stat().st_size > 0
     again = started(path)
     assert again.replica == state.replica
@@ -384,7 +385,7 @@ def test_a_malformed_run_is_damage_and_not_a_traceback(tmp_path: Path) -> None:
         started(path)
         with closing(sqlite3.connect(path / "parkingd.db", isolation_level=None)) as other:
             other.execute("INSERT OR REPLACE INTO run VALUES (7, 1, 2, ?)", (packed,))
-        assert "damaged" in started(path).warnings[0]
+        assert "damaged" in started(path).warnings[0].text
 
 
 def test_a_missing_database_is_another_replica(tmp_path: Path) -> None:
@@ -395,7 +396,7 @@ def test_a_missing_database_is_another_replica(tmp_path: Path) -> None:
     assert state.fresh
     assert state.replica != before.replica
     assert state.incarnation > before.incarnation
-    assert "missing" in state.warnings[0]
+    assert "missing" in state.warnings[0].text
 
 
 @pytest.mark.parametrize("content", [None, b"{}"], ids=["missing", "damaged"])
@@ -412,7 +413,7 @@ def test_without_an_identity_file_everything_is_kept_under_a_new_id(
     state = started(path)
     assert seqs(state) == [1]
     assert state.replica != node.state.replica
-    assert "identity" in state.warnings[0]
+    assert "identity" in state.warnings[0].text
     assert started(path).replica == state.replica
 
 
@@ -424,7 +425,7 @@ def test_a_copied_directory_takes_a_new_id_and_keeps_everything(tmp_path: Path) 
     copy, original = started(tmp_path / "copy"), started(tmp_path / "n")
     assert seqs(copy) == seqs(original) == [1]
     assert original.replica == node.state.replica != copy.replica
-    assert "copy" in copy.warnings[0]
+    assert "copy" in copy.warnings[0].text
     assert started(tmp_path / "copy").replica == copy.replica
 
 
@@ -458,7 +459,7 @@ def test_an_older_copy_of_the_database_alone_takes_a_new_id(tmp_path: Path) -> N
     state = started(path)
     assert seqs(state) == [1]
     assert state.replica != node.state.replica
-    assert "restored" in state.warnings[0]
+    assert "restored" in state.warnings[0].text
 
 
 def test_a_restored_backup_takes_a_new_id_even_beside_its_own_identity(tmp_path: Path) -> None:
@@ -473,7 +474,7 @@ def test_a_restored_backup_takes_a_new_id_even_beside_its_own_identity(tmp_path:
     assert seqs(state) == [1]
     assert state.replica != node.state.replica
     assert state.incarnation > node.state.incarnation
-    assert "restored" in state.warnings[0]
+    assert "restored" in state.warnings[0].text
 
 
 def test_a_backup_restored_into_an_empty_directory_is_another_replica(tmp_path: Path) -> None:
@@ -680,7 +681,7 @@ def test_a_database_of_another_program_is_set_aside(tmp_path: Path) -> None:
         other.execute("CREATE TABLE music (title TEXT)")
     state = started(path)
     assert state.fresh
-    assert "not a database of parkingd" in state.warnings[0]
+    assert "not a database of parkingd" in state.warnings[0].text
 
 
 def test_a_wal_without_its_database_does_not_meet_the_next_one(tmp_path: Path) -> None:

@@ -280,5 +280,5 @@ def test_damage_in_the_journal_shows_at_the_start(tmp_path: Path) -> None:
     content[middle : middle + 4_096] = bytes(4_096)
     (path / "parkingd.db").write_bytes(content)
     node = Node(path)
-    assert "the database was damaged" in node.state.warnings[0]
+    assert "the database was damaged" in node.state.warnings[0].text
     node.close()

@@ -13,7 +13,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 from parkingd.cli.ctl import main as ctl
-from tests.docs import client_answers, index, manual, objects, reference, verbs, wire
+from tests.docs import client_answers, index, manual, objects, reference, verbs, warning_table, wire
 
 ROOT = Path(__file__).parents[2]
 
@@ -52,6 +52,7 @@ MADE: dict[str, Callable[[], str]] = {
     "docs/reference-json.md": _inserted("docs/reference-json.md", objects.kinds),
     "docs/reference-verbs.md": _inserted("docs/reference-verbs.md", verbs.table),
     "docs/reference-wire.md": _inserted("docs/reference-wire.md", wire.tables),
+    "docs/failures.md": _inserted("docs/failures.md", warning_table.table),
     "docs/top.svg": _picture,
     "docs/README.md": _inserted("docs/README.md", index.pages),
     "parkingd/client/answers.py": _inserted(

@@ -24,7 +24,7 @@ from tests.net.meanwhile import Watch
 from tests.polling import until
 from tests.strong.clients import rush
 
-CONTESTED = f"contested: gates {', '.join(map(str, range(1, GATES + 1)))} had two owners"
+CONTESTED = f"gates {', '.join(map(str, range(1, GATES + 1)))} "
 PARTITION_S = 15.0
 ONE_WAY_S = 8.0
 FLAPS = ((0.4, 0.4),) * 6 + ((1.5, 0.5),) * 2 + ((3.0, 1.0),) * 2
@@ -34,7 +34,11 @@ FLAPS = ((0.4, 0.4),) * 6 + ((1.5, 0.5),) * 2 + ((3.0, 1.0),) * 2
 def tells_of_all_gates(daemon: Daemon) -> None:
     """Each gate had two owners: its status says so, and its journal with one line for each."""
     daemon.until_status(
-        lambda status: any(line.startswith(CONTESTED) for line in status["warnings"]), CONTESTED
+        lambda status: any(
+            code == "gates_were_contested" and CONTESTED in text
+            for code, text in zip(status["warning_codes"], status["warnings"], strict=True)
+        ),
+        "every gate was contested",
     )
 
     def lines() -> list[str]:

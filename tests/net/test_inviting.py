@@ -74,9 +74,10 @@ def test_a_machine_with_a_record_and_a_cookie_of_its_own_is_told_and_joins(
     own = (strangers.home_of("lane-2") / DEFAULT_FILE).read_text()
 
     def warned() -> bool:
+        status = second.read("status")
         return any(
-            address in warning and "parkingd-ctl invite" in warning
-            for warning in second.read("status")["warnings"]
+            code == "peer_rejected" and address in text
+            for code, text in zip(status["warning_codes"], status["warnings"], strict=True)
         )
 
     until(warned, "lane-2 says that lane-1 has another cookie", PATIENCE_S)

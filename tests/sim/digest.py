@@ -21,7 +21,7 @@ from parkingd.protocol.effects import Occurrence, Persist, Reply
 MESSAGES: Final = "messages"
 PARTS: Final = ("state", "frames", "replies", "journal", "rows", MESSAGES)
 
-MESSAGE_KEYS: Final = frozenset({"hint", "warnings"})
+MESSAGE_KEYS: Final = frozenset({"hint", "warnings", "warning_codes"})
 """Keys of a reply that belong to `MESSAGES`, at any depth. So does the reason of an error."""
 
 WARNING_TYPES: Final = frozenset({"warning", "warning_ended"})

@@ -18,6 +18,7 @@ from operator import attrgetter
 
 from parkingd.core.ids import ReplicaId
 from parkingd.core.state import LotState
+from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.base.event_log import EventLog
 from parkingd.protocol.base.saved_values import load_meta
 from parkingd.protocol.effects import Persist, StoredState
@@ -134,7 +135,9 @@ class FakeDisk:
         if image.replica is None:
             created = (wall_ms // 1000) & 0xFFFF_FFFF
             image.replica = created << 32 | self._rng.randrange(1, 1 << 32)
-        warnings = () if image.doubt is None else (f"new replica id: {image.doubt}",)
+        warnings = (
+            () if image.doubt is None else (WarningKind.NEW_REPLICA_ID.of(reason=image.doubt),)
+        )
         image.doubt = None
         image.incarnation = max(wall_ms, image.incarnation + 1)
         self._last_token = self._last_own_seq = 0

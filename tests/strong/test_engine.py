@@ -32,9 +32,10 @@ def etcdctl(member: EtcdMember, *words: str) -> str:
     return ended.stdout
 
 
-def warnings(daemon: Daemon) -> str:
-    """All of them: a busy disk has its own."""
-    return "\n".join(daemon.read("status")["warnings"])
+def warnings(daemon: Daemon) -> dict[str, str]:
+    """The text of each warning, by code."""
+    status = daemon.read("status")
+    return dict(zip(status["warning_codes"], status["warnings"], strict=True))
 
 
 def certificate(folder: Path, name: str) -> tuple[Path, Path]:
@@ -98,7 +99,7 @@ def test_an_engine_that_wants_to_see_a_certificate(cluster: Cluster, tmp_path: P
         stranger = cluster.start("stranger", *known, apart=True, lot=False)
         larry = cluster.start("larry", *known, "--etcd-cert", own_cert, "--etcd-cert-key", own_key)
         assert larry.read("enter", "KA1", 1)["decision"] == "admitted"
-        until(lambda: "no majority answers" in warnings(stranger), "a warning")
+        until(lambda: "no_quorum" in warnings(stranger), "a warning")
         assert stranger.ctl("lot").error["code"] == "no_majority"
     finally:
         member.send(signal.SIGKILL)
@@ -125,7 +126,7 @@ def test_an_engine_that_wants_a_password(
     assert larry.read("enter", "KA1", 1)["decision"] == "admitted"
     stranger = cluster.start("stranger", *known, apart=True, lot=False)
     assert stranger.ctl("lot").error["code"] == "no_majority"
-    assert "user name is empty" in warnings(stranger)
+    assert "user name is empty" in warnings(stranger)["no_quorum"]
 
 
 def test_a_new_engine_takes_up_the_log_after_the_old_one_is_lost(
@@ -144,8 +145,7 @@ def test_a_new_engine_takes_up_the_log_after_the_old_one_is_lost(
         daemons = [start(cluster, each.name, successor, lot=False) for each in daemons]
         larry = daemons[0]
         assert larry.ctl("enter", "KA10", 1).error["code"] == "engine_lost"
-        (warning,) = (each for each in larry.read("status")["warnings"] if "engine_lost" in each)
-        end = warning.split("'")[1]
+        end = warnings(larry)["engine_lost"].split("'")[1]  # An operator copies it from there.
         etcdctl(successor.members[0], "put", "/parkingd/default/head", end)
         for number, daemon in enumerate(daemons):
             until(lambda d=daemon: d.ctl("lot").status == 0, "the lot can be read")

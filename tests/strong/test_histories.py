@@ -123,7 +123,7 @@ def test_what_clients_are_told_has_one_order_while_clocks_are_an_hour_apart(clus
         start(cluster, name, one, command=with_clock_ahead(seconds))
         for name, seconds in zip(NAMES, (0, 3_600, -3_600), strict=True)
     ]
-    daemons[0].until_status(lambda status: "clock" in str(status["warnings"]), "warning")
+    daemons[0].until_status(lambda status: "clock_skew" in status["warning_codes"], "warning")
     check_history(daemons, lambda: None)
 
 

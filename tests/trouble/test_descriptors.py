@@ -31,7 +31,7 @@ def without_descriptors(daemon, more=None):
 
 
 def is_warned(client):
-    return any("file descriptor" in each for each in client.call("status", {})["warnings"])
+    return "few_descriptors" in client.call("status", {})["warning_codes"]
 
 
 def test_a_new_client_waits_and_a_connected_client_is_served(cluster):

@@ -118,8 +118,7 @@ def test_when_two_lots_meet_the_older_stays_and_every_car_of_both_is_there_once(
         assert daemon.read("lot")["lot"] == kept
         assert daemon.plates() == ["BOTH1", "OLD1", "OLD2", "YOUNG1", "YOUNG2"]
         assert lot(daemon)["conflicts"] == 0
-    warnings = younger.read("status")["warnings"]
-    assert [warning for warning in warnings if warning.startswith("lots_merged")]
+    assert "lots_merged" in younger.read("status")["warning_codes"]
     assert not list(cluster.data_dir(younger.name).glob("parkingd.db.set-aside-*"))
 
 

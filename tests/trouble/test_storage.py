@@ -171,7 +171,8 @@ def test_a_data_directory_that_is_removed_under_a_node_is_a_failing_disk_that_na
         answer = gary.ctl(verb, "LOST1", 1)
         assert (answer.status, answer.error["code"]) == (6, "storage_failed")
     assert gary.read("where", "KEPT1")["inside"]
-    (line,) = [line for line in gary.read("status")["warnings"] if "storage_failed" in line]
+    status = gary.read("status")
+    line = status["warnings"][status["warning_codes"].index("storage_failed")]
     assert str(cluster.data_dir("gary")) in line
     (event,) = gary.told("storage_failed")
     assert event["reason"] in line

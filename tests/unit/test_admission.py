@@ -9,6 +9,7 @@ import pytest
 
 from parkingd.core.gates import fence_of
 from parkingd.protocol.api.commands import Leave, ReadLot, SetMode, SetSpaces
+from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Change, Decision, ErrorCode, Failure, Lot
 from parkingd.protocol.wire.messages import Delta, EnterAnswer, EnterAsk, Pull, PullReply
 from tests.unit.scripted import Box, Stage
@@ -20,9 +21,8 @@ from tests.unit.watching import (
     enter,
     owners,
     serves,
-    status,
     wait_until,
-    warnings,
+    warns,
 )
 
 
@@ -99,10 +99,9 @@ def test_a_car_waits_for_another_owner_until_its_deadline_where_the_mode_is_unkn
 def test_status_names_an_unknown_admission_mode_and_the_next_step() -> None:
     stage = Stage()
     (a,) = stage.found("a", admission="escrow")
-    (line,) = [line for line in status(a).warnings if "escrow" in line]
-    assert "upgrade this node" in line
+    assert warns(a, WarningKind.UNKNOWN_ADMISSION_MODE, mode="escrow")
     (b,) = Stage().found("b")
-    assert "admission mode" not in warnings(b)
+    assert not warns(b, WarningKind.UNKNOWN_ADMISSION_MODE)
 
 
 # --- the disk --------------------------------------------------------------------------------

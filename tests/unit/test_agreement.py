@@ -23,6 +23,7 @@ from parkingd.protocol.api.commands import (
     Where,
 )
 from parkingd.protocol.api.list_arguments import ImportRow, ListRow
+from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import (
     Change,
     Decision,
@@ -38,7 +39,7 @@ from parkingd.protocol.facts import ConnectionFailed, LinkFailure, Unanswered
 from parkingd.protocol.wire.messages import Address
 from tests.rows import ROW_PLATE
 from tests.unit.scripted import Box, Stage
-from tests.unit.watching import REQUEST, owners, status, warnings
+from tests.unit.watching import REQUEST, owners, status, warns
 
 
 def found(spaces: int = 3, *names: str) -> tuple[Stage, list[Box]]:
@@ -110,14 +111,12 @@ def test_without_a_majority_nothing_is_told_of_cars(command: Command) -> None:
     assert failure.code == "no_majority"
     assert status(a).majority is not None
     assert not status(a).majority.heard  # type: ignore[union-attr]
-    assert any(
-        "no majority answers (no answer in time)" in line for line in warnings(a).splitlines()
-    )
+    assert warns(a, WarningKind.NO_QUORUM, reason="no answer in time")
     assert inside(b) == 0
     a.hears_engine = True
     stage.pass_ms(1_500)
     assert not isinstance(a.answer(a.submit(command)), Failure)
-    assert "majority" not in warnings(a)
+    assert not warns(a, WarningKind.NO_QUORUM)
 
 
 def test_a_node_that_is_always_late_is_let_go_first() -> None:
@@ -287,9 +286,9 @@ def test_an_engine_that_is_full_goes_on_answering_what_is_read() -> None:
     a.hears_engine = True
     stage.pass_ms(300)
     assert inside(a) == 0
-    assert "engine_full" in warnings(a)
+    assert warns(a, WarningKind.ENGINE_FULL)
     a.track("KA1")
-    assert "engine_full" not in warnings(a)
+    assert not warns(a, WarningKind.ENGINE_FULL)
 
 
 def test_a_newcomer_gets_from_the_others_what_the_engine_has_deleted() -> None:
@@ -407,7 +406,7 @@ def test_a_machine_that_is_cut_off_takes_no_gate_of_the_others() -> None:
     assert set(owners(a).values()) == {"a", "b", "c"}
     for box in boxes:
         assert not box.lines("gate_contested")
-        assert not warnings(box)
+        assert not status(box).warnings
 
 
 def test_nodes_keep_their_gates_when_all_of_them_hear_no_majority_for_a_while() -> None:
@@ -424,7 +423,7 @@ def test_nodes_keep_their_gates_when_all_of_them_hear_no_majority_for_a_while() 
     for box in boxes:
         assert owners(box) == before
         assert not box.lines("gate_contested")
-        assert not warnings(box)
+        assert not status(box).warnings
 
 
 def test_a_car_that_is_read_again_is_recorded_once_while_a_member_is_away() -> None:
@@ -448,7 +447,7 @@ def test_a_node_of_another_admission_mode_does_not_begin_a_record_of_its_own() -
     (b,) = Stage().found("b")
     b.observe(ConnectionFailed(Address("10.0.0.9", 7744), LinkFailure.OTHER_ADMISSION))
     assert b.end is None
-    assert "another --admission" in warnings(b)
+    assert warns(b, WarningKind.ADMISSION_MISMATCH)
 
 
 def test_a_founding_whose_answer_was_lost_stands() -> None:

@@ -169,4 +169,6 @@ def test_the_openapi_document_of_0_2_0_is_unchanged_except_for_new_paths_and_cod
         for each in (document, released)
     )
     assert set(codes) >= set(released_codes)
+    warning_codes = document["components"]["schemas"]["Answer"]["properties"].pop("warning_codes")
+    assert "no_quorum" in warning_codes["items"]["examples"]
     assert document == released

@@ -18,6 +18,7 @@ from parkingd.protocol.api.commands import (
     SetThreshold,
     Track,
 )
+from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import (
     Change,
     Entry,
@@ -31,7 +32,7 @@ from parkingd.protocol.api.outcomes import (
 )
 from tests.rows import LOG_DETAIL
 from tests.unit.scripted import Box, Stage
-from tests.unit.watching import REQUEST, enter, is_whole, rows, serves, warnings
+from tests.unit.watching import REQUEST, enter, is_whole, rows, serves, warns
 
 
 def setting(box: Box, key: str) -> SettingRow:
@@ -234,9 +235,9 @@ def test_the_founder_takes_its_thresholds_from_its_configuration_and_others_warn
     b.node._shared.configured = frozenset({"almost_full", "full"})
     stage.pass_ms(5_000)
     assert lot(b).thresholds == Thresholds(80, 75, 100, 100)
-    assert "almost_full is 80 in the lot and 90 in this configuration" in warnings(b)
-    assert "in this configuration" not in warnings(a)
-    assert "full is 100" not in warnings(b)
+    assert warns(b, WarningKind.CONFIGURATION_DIFFERS, key="almost_full", value=80, own=90)
+    assert not warns(a, WarningKind.CONFIGURATION_DIFFERS)
+    assert not warns(b, WarningKind.CONFIGURATION_DIFFERS, key="full")
 
 
 # --- gates held open or closed -------------------------------------------------------------------
@@ -268,7 +269,7 @@ def test_an_open_gate_admits_into_a_full_lot_but_no_car_that_is_inside() -> None
     assert (said.decision, said.reason, said.free) == ("admitted", "ok", -1)
     assert enter(b, "KB1", gate).reason == "already_inside"
     assert [(lot(box).inside, lot(box).overbooked) for box in (a, b)] == [(3, 1)] * 2
-    assert f"gate {gate} is held open: fire" in warnings(b)
+    assert warns(b, WarningKind.GATE_HELD_OPEN, gate=gate, note=": fire")
 
 
 def test_an_open_gate_waits_for_no_other_owner() -> None:

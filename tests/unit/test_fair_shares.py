@@ -7,9 +7,10 @@ from hashlib import blake2b
 import pytest
 
 from parkingd.protocol.api.commands import ForgetMember, Leave, ReadLot, SetRule, SetSpaces
+from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Change, Lot
 from tests.unit.scripted import Box, Stage
-from tests.unit.watching import ask_in, decision, serves, wait_until, warnings
+from tests.unit.watching import ask_in, decision, serves, wait_until, warns
 
 SPACES = 30
 
@@ -97,7 +98,7 @@ def test_a_car_is_told_for_which_node_the_spaces_are_kept_and_forgetting_release
     said = decision(a, ask_in(a, "LATE", min(serves(a))))
     assert (said.decision, said.reason, said.free) == ("denied", "full", 15)
     assert said.hint == "15 spaces are kept for b, which cannot be heard"
-    assert "`parkingd-ctl members forget b` releases them" in warnings(a)
+    assert warns(a, WarningKind.SPACES_RESERVED, name="b")
     a.ask(ForgetMember("b"), Change)
     stage.pass_ms(1_000)
     assert kept(a) == {}

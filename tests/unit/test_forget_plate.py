@@ -23,6 +23,7 @@ from parkingd.protocol.api.commands import (
     Track,
 )
 from parkingd.protocol.api.list_arguments import ImportRow
+from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import (
     Change,
     Entry,
@@ -34,7 +35,7 @@ from parkingd.protocol.api.outcomes import (
 from parkingd.protocol.wire.messages import Delta
 from tests.rows import ROW_PLATE
 from tests.unit.scripted import WALL_MS, Box, Stage
-from tests.unit.watching import warnings
+from tests.unit.watching import warns
 
 CAME, LEFT, AGAIN = b"c" * 16, b"l" * 16, b"a" * 16
 
@@ -127,7 +128,10 @@ def test_an_erased_stay_that_arrives_ahead_of_its_register_is_no_damage() -> Non
     stage.pass_ms(30_000)
     assert a.node.state.context == b.node.state.context
     assert len(roots(a, b)) == 2
-    assert "damaged" not in warnings(a) + warnings(b)
+    assert not warns(a, WarningKind.REPLICAS_DIFFER)
+    assert not warns(a, WarningKind.REPAIR_IMPOSSIBLE)
+    assert not warns(b, WarningKind.REPLICAS_DIFFER)
+    assert not warns(b, WarningKind.REPAIR_IMPOSSIBLE)
     c.start(knows=["a"])
     stage.pass_ms(6_000)
     assert len(roots(a, b, c)) == 1

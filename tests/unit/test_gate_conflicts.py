@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable
+from typing import cast
 
 import pytest
 
 from parkingd.core.gates import Barrier, fence_of
 from parkingd.protocol.api.commands import AskToEnter, Leave, Track
+from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.limits import DISPUTES_MAX
 from parkingd.protocol.wire.messages import Delta, EnterAsk, Heartbeat, PullReply
 from tests.unit.scripted import Box, Stage
@@ -26,6 +27,7 @@ from tests.unit.watching import (
     status,
     wait_until,
     warnings,
+    warns,
 )
 
 CUTS = [("abc", "a", 3_000), ("abc", "a", 15_000), ("abcd", "ab", 30_000), ("abcde", "c", 15_000)]
@@ -78,8 +80,8 @@ def test_after_a_partition_each_gate_has_the_owner_with_the_greatest_fence() -> 
 
 def disputed(box: Box) -> set[int]:
     """The gates that its status says two had."""
-    lines = [line for line in status(box).warnings if line.startswith("contested")]
-    return {int(number) for line in lines for number in re.findall(r"\d+", line)}
+    found = warnings(box, WarningKind.GATES_WERE_CONTESTED)
+    return {gate for values in found for gate in cast("tuple[int, ...]", values["gates"])}
 
 
 def disputes(box: Box) -> dict[int | None, set[object]]:
@@ -181,7 +183,7 @@ def test_an_owner_that_hears_of_a_greater_claim_steps_down_before_that_claim_com
     stage.release()
     stage.pass_ms(500)
     assert is_whole([a, b, c])
-    assert "contested" in warnings(a)
+    assert warns(a, WarningKind.GATES_CONTESTED) or warns(a, WarningKind.GATES_WERE_CONTESTED)
 
 
 def test_a_claim_that_was_only_heard_of_bars_nobody_once_its_owner_is_gone() -> None:
@@ -337,7 +339,8 @@ def test_a_mere_pause_leaves_no_warning_of_two_owners(ms: int, sockets_first: bo
     b.wake(sockets_first=sockets_first)
     stage.pass_ms(5_000)
     for box in (a, b, c):
-        assert "contested" not in warnings(box)
+        assert not warns(box, WarningKind.GATES_CONTESTED)
+        assert not warns(box, WarningKind.GATES_WERE_CONTESTED)
         assert "gates_contested" not in box.node.counters
 
 
@@ -403,7 +406,8 @@ def test_an_owner_that_is_gone_leaves_no_warning_of_two_owners(
     stage.pass_ms(10_000)
     assert not b.runs
     for box in (a, c, d):
-        assert "contested" not in warnings(box)
+        assert not warns(box, WarningKind.GATES_CONTESTED)
+        assert not warns(box, WarningKind.GATES_WERE_CONTESTED)
 
 
 @pytest.mark.parametrize("sockets_first", [True, False])
@@ -423,7 +427,8 @@ def test_a_death_that_a_node_slept_through_leaves_no_warning_of_two_owners(
     stage.pass_ms(5_000)
     assert is_whole([a, c])
     for box in (a, c):
-        assert "contested" not in warnings(box)
+        assert not warns(box, WarningKind.GATES_CONTESTED)
+        assert not warns(box, WarningKind.GATES_WERE_CONTESTED)
 
 
 def with_a_failing_disk() -> tuple[Stage, Box, Box, Box]:

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from parkingd.core.events import Claim
 from parkingd.core.gates import PHASE_OWNED, PHASE_RELEASED
-from parkingd.protocol.api.commands import Leave, ReadStatus, Track
-from parkingd.protocol.api.outcomes import Status
+from parkingd.protocol.api.commands import Leave, Track
+from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.effects import Stop
 from parkingd.protocol.facts import Candidate
 from parkingd.protocol.wire.messages import Delta, Goodbye, Heartbeat, Pull, PullReply
@@ -23,6 +23,7 @@ from tests.unit.watching import (
     state,
     states,
     wait_until,
+    warns,
 )
 
 
@@ -68,10 +69,10 @@ def test_a_node_that_died_three_times_in_a_minute_gets_no_gate_for_half_a_minute
         died_ms = stage.mono_ms
         b.start(knows=["a"])
         stage.pass_ms(1_000)
-    assert any("b died 3 times" in line for line in a.ask(ReadStatus(), Status).warnings)
+    assert warns(a, WarningKind.MEMBER_FLAPPING, name="b", deaths=3)
     wait_until(stage, lambda: len(serves(b)) > 0, 40_000)
     assert stage.mono_ms >= died_ms + 29_000
-    assert not any("b died" in line for line in a.ask(ReadStatus(), Status).warnings)
+    assert not warns(a, WarningKind.MEMBER_FLAPPING)
 
 
 def test_a_move_waits_until_the_view_has_been_stable_for_300_ms() -> None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from parkingd.protocol.api.commands import Leave, SetGates, Track, WaitFor
 from parkingd.protocol.api.list_arguments import Condition
+from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Change, Wait
 from parkingd.protocol.wire.messages import (
     Delta,
@@ -28,7 +29,7 @@ from tests.unit.watching import (
     states,
     status,
     wait_until,
-    warnings,
+    warns,
 )
 
 
@@ -295,7 +296,7 @@ def test_nodes_that_start_together_serve_every_gate_once() -> None:
     stage.pass_ms(12_000)
     assert is_whole(boxes)
     assert shares(boxes) == [2, 2, 2, 2, 3]
-    assert not any("had two owners" in warnings(box) for box in boxes)
+    assert not any(warns(box, WarningKind.GATES_WERE_CONTESTED) for box in boxes)
 
 
 def test_nodes_that_stop_together_and_start_again_serve_every_gate_once() -> None:
@@ -311,7 +312,7 @@ def test_nodes_that_stop_together_and_start_again_serve_every_gate_once() -> Non
     assert is_whole(boxes)
     assert shares(boxes) == [2, 2, 3]
     assert all(epoch > before[gate] for gate, epoch in epochs(boxes[0]).items())
-    assert not any("had two owners" in warnings(box) for box in boxes)
+    assert not any(warns(box, WarningKind.GATES_WERE_CONTESTED) for box in boxes)
 
 
 # --- disks that fail -------------------------------------------------------------------------
@@ -373,7 +374,7 @@ def test_without_a_node_that_can_serve_every_gate_is_unowned_until_a_node_can() 
     let_disk_fail(a)
     stage.pass_ms(10_000)
     assert gate_states(a) == {"unowned"}
-    assert "gates 1, 2, 3, 4 are unowned" in warnings(a)
+    assert warns(a, WarningKind.GATES_UNOWNED, gates=(1, 2, 3, 4))
     mend_disk(a)
     stage.pass_ms(500)
     assert is_whole([a])

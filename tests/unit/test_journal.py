@@ -237,7 +237,8 @@ def test_a_warning_begins_and_ends_and_another_number_is_no_other_warning() -> N
     a.exit("KD4")
     stage.pass_ms(CALM_MS + 2_000)
     assert len(a.lines("warning")) == 1
-    assert [line.detail for line in a.lines("warning_ended")] == [(("text", "overbooked by 1"),)]
+    (ended,) = a.lines("warning_ended")
+    assert ended.detail == (("text", "overbooked by 1"), ("code", "overbooked"))
 
 
 # --- when it is told -------------------------------------------------------------------------

@@ -17,6 +17,7 @@ from parkingd.core.lot import value_of
 from parkingd.core.meeting import Source
 from parkingd.core.meeting_notes import held, keys_of
 from parkingd.protocol.api.commands import SetMode, SetSpaces, SetThreshold
+from parkingd.protocol.api.node_warnings import Value
 from parkingd.protocol.requests.dropped_settings import DroppedSettings
 from tests.unit.lanes import DAY_MS, Clock, Lane, exchange, greet, record, settle
 
@@ -282,35 +283,46 @@ def test_of_three_wishes_the_heaviest_holds_whichever_nodes_meet_first(first: in
     meet([[lane] for lane in lanes], first)
     for lane in lanes:
         assert lane.small.spaces == 320
-        lines = "\n".join(told(lane))
-        assert lines.count("`parkingd-ctl set spaces 300`") == 1
-        assert lines.count("`parkingd-ctl set spaces 340`") == 1
+        commands = [values["command"] for values in warned(lane)]
+        assert commands.count("set spaces 300") == commands.count("set spaces 340") == 1
 
 
 # --- what people are told ------------------------------------------------------------------------
 
 
-def told(lane: Lane) -> list[str]:
-    return list(DroppedSettings(lane.shared).warnings(lane.now))
+def warned(lane: Lane) -> list[dict[str, Value]]:
+    """The values of each warning about a dropped setting."""
+    return [warning.values for warning in DroppedSettings(lane.shared).warnings(lane.now)]
 
 
 def test_all_lanes_warn_of_what_was_dropped_and_say_how_to_bring_it_back() -> None:
     lanes = meet(spare_tried_a_month_before(Clock(), 0), "at once")
-    assert [told(lane) for lane in lanes] == len(lanes) * [
+    assert [warned(lane) for lane in lanes] == len(lanes) * [
         [
-            "spaces is 400; in the record that came with spare it was 50: "
-            "`parkingd-ctl set spaces 50` brings that back",
-            "gate 1 is auto; in the record that came with spare it was closed: "
-            "`parkingd-ctl gate close 1` brings that back",
+            {
+                "key": "spaces",
+                "value": "400",
+                "name": "spare",
+                "old": "50",
+                "command": "set spaces 50",
+            },
+            {
+                "key": "gate 1",
+                "value": "auto",
+                "name": "spare",
+                "old": "closed",
+                "command": "gate close 1",
+            },
         ]
     ]
 
 
 def test_a_threshold_is_brought_back_with_both_its_numbers() -> None:
     lanes = meet(thresholds_in_both_halves(Clock(), 0), 0)
-    (line,) = told(lanes[0])
-    assert line.startswith("almost-full is 80, clear at 60; ")
-    assert "it was 95, clear at 90: `parkingd-ctl set almost-full 95 --clear 90`" in line
+    (values,) = warned(lanes[0])
+    assert (values["key"], values["value"]) == ("almost-full", "80, clear at 60")
+    assert values["old"] == "95, clear at 90"
+    assert values["command"] == "set almost-full 95 --clear 90"
 
 
 @pytest.mark.parametrize("clock", CLOCKS)
@@ -328,16 +340,16 @@ def test_no_wish_of_a_person_is_dropped_in_silence(situation: Situation, clock: 
     lanes = meet(records, "at once")
     dropped = [(keys, was) for keys, was in wishes if held(lanes[0].small, keys).values != was]
     for lane in lanes:
-        lines = "\n".join(told(lane))
-        assert all(f"it was {', clear at '.join(map(str, was))}:" in lines for _, was in dropped)
-        assert len(told(lane)) >= len(dropped)
+        shown = {values["old"] for values in warned(lane)}
+        assert all(", clear at ".join(map(str, was)) in shown for _, was in dropped)
+        assert len(warned(lane)) >= len(dropped)
 
 
 def test_a_warning_ends_when_somebody_sets_the_value_again() -> None:
     lanes = meet(spare_tried_a_month_before(Clock(), 0), 0)
     lanes[1].type(SetSpaces(50, None), SetMode(1, "auto", None))
     settle(lanes)
-    assert [told(lane) for lane in lanes] == [[]] * len(lanes)
+    assert [warned(lane) for lane in lanes] == [[]] * len(lanes)
 
 
 @pytest.mark.parametrize("clock", CLOCKS)
@@ -360,4 +372,4 @@ def test_the_words_of_an_operator_outlast_a_meeting() -> None:
 
 def test_a_machine_that_never_had_a_member_adopts_what_it_meets_in_silence() -> None:
     lanes = meet(newcomer_configured_otherwise(Clock(), 0), 0)
-    assert [told(lane) for lane in lanes] == [[]] * len(lanes)
+    assert [warned(lane) for lane in lanes] == [[]] * len(lanes)

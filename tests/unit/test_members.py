@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from parkingd.protocol.api.commands import Leave, ReadCandidates, ReadMembers
+from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import CandidateList, MemberList
 from parkingd.protocol.effects import Stop
 from parkingd.protocol.facts import Candidate, ConnectionFailed, LinkFailure
@@ -21,7 +22,7 @@ from tests.unit.watching import (
     state,
     states,
     wait_until,
-    warnings,
+    warns,
 )
 
 # --- refused connections ---------------------------------------------------------------------
@@ -305,7 +306,7 @@ def test_of_two_nodes_of_one_name_the_newer_gives_up_its_gates_and_warns() -> No
     _, newer, others = two_that_meet(stage)
     wait_until(stage, lambda: newer.heard("namesake"))
     assert not serves(newer)
-    assert "a second node calls itself b" in warnings(newer)
+    assert warns(newer, WarningKind.NAME_CONFLICT, name="b")
     stage.pass_ms(4_000)
     assert not serves(newer)
     assert beats(newer)[-1].gates is None
@@ -320,13 +321,13 @@ def test_a_node_that_its_own_lot_refuses_gives_up_its_gates_and_greets_its_names
     older, newer, others = two_that_meet(stage, discovered=False)
     wait_until(stage, lambda: newer.heard("namesake"))
     assert older.heard("namesake")
-    assert "this one serves no gates" in warnings(older)
+    assert warns(older, WarningKind.NAME_TAKEN)
     claimed = older.node.counters["gates_claimed"] + newer.node.counters["gates_claimed"]
     for _ in range(8):
         stage.pass_ms(4_000)
         assert not serves(older)
         assert not serves(newer)
-        assert all("a second node calls itself b" in warnings(box) for box in others)
+        assert all(warns(box, WarningKind.NAME_CONFLICT, name="b") for box in others)
     assert claimed == older.node.counters["gates_claimed"] + newer.node.counters["gates_claimed"]
     assert is_whole(others)
 
@@ -347,8 +348,8 @@ def test_a_name_that_is_free_again_gives_the_gates_back() -> None:
     assert serves(older)
     assert is_whole([older, a, c])
     for box in (older, a, c):
-        assert "calls itself b" not in warnings(box)
-        assert "another node" not in warnings(box)
+        assert not warns(box, WarningKind.NAME_CONFLICT, name="b")
+        assert not warns(box, WarningKind.NAME_TAKEN)
 
 
 # --- restarts, clocks and versions ---------------------------------------------------------------
@@ -394,7 +395,7 @@ def test_a_clock_set_back_by_an_hour_changes_nothing_of_members_and_gates() -> N
         stage.pass_ms(200)
         assert {*states(a).values(), *states(b).values(), *states(c).values()} == {"alive"}
     assert claims(a) == claims(b) == claims(c) == before
-    assert "clock b -3600 s" in warnings(a)
+    assert warns(a, WarningKind.CLOCK_SKEW, name="b", offset_s=-3600)
 
 
 def test_a_node_started_with_its_clock_set_back_is_still_the_newer_incarnation() -> None:

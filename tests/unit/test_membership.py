@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from parkingd.protocol.api.commands import Leave, SetGates
+from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Change
 from parkingd.protocol.facts import ConnectionFailed, LinkFailure, StorageFailed
 from parkingd.protocol.wire.messages import Heartbeat, Hello, Pull, RootQuery, Suspicion
@@ -24,7 +25,7 @@ from tests.unit.watching import (
     state,
     states,
     wait_until,
-    warnings,
+    warns,
 )
 
 
@@ -265,11 +266,12 @@ def test_the_warning_names_the_broken_link_where_it_is_broken_and_until_it_is_me
     a, b, c = stage.found("a", "b", "c")
     stage.cut_one_way(b, a)
     stage.pass_ms(5_000)
-    assert "only this node does not hear b" in warnings(a)
-    assert "does not hear" not in warnings(b) + warnings(c)
+    assert warns(a, WarningKind.ONE_WAY_LINK, name="b")
+    assert not warns(b, WarningKind.ONE_WAY_LINK)
+    assert not warns(c, WarningKind.ONE_WAY_LINK)
     stage.heal()
     stage.pass_ms(1_000)
-    assert "does not hear" not in warnings(a)
+    assert not warns(a, WarningKind.ONE_WAY_LINK)
 
 
 # --- own pauses ------------------------------------------------------------------------------

@@ -32,7 +32,6 @@ from parkingd.protocol.api.commands import (
 )
 from parkingd.protocol.api.list_arguments import ImportRow, ListRow
 from parkingd.protocol.api.outcomes import Decision, Entry, Exit, Failure, Status
-from parkingd.protocol.base.outbox import STORAGE_WARNING
 from parkingd.protocol.effects import Effects, Level, Notice, Reply
 from tests.adapters.ops_stage import OpsOnStage
 from tests.unit.scripted import Box, Stage
@@ -292,7 +291,7 @@ def test_counts_of_the_sockets_and_of_refusals_show_by_reason(ops: OpsOnStage) -
 
 def test_a_failing_disk_degrades_and_makes_nothing_unready(ops: OpsOnStage) -> None:
     look = ops.look()
-    failing = replace(look, status=replace(look.status, warnings=(STORAGE_WARNING,)))
+    failing = replace(look, status=replace(look.status, warning_codes=("disk_failing",)))
     rows = {
         sample.labels["reason"]: sample.value
         for family in families(failing)

@@ -7,13 +7,15 @@ import pytest
 from parkingd.core.hybrid import physical_ms
 from parkingd.core.ids import DOT_SEQ
 from parkingd.core.records import CAUSES, TIME, dot_of
-from parkingd.protocol.api.commands import ImportRows, ReadStatus, RecordExit, Track
+from parkingd.protocol.api.commands import ImportRows, RecordExit, Track
 from parkingd.protocol.api.list_arguments import ImportRow
-from parkingd.protocol.api.outcomes import Entry, Exit, ImportResult, Status
+from parkingd.protocol.api.node_warnings import Value, WarningKind
+from parkingd.protocol.api.outcomes import Entry, Exit, ImportResult
 from parkingd.protocol.base.members import CLOCK_LOWER_AFTER_MS
 from parkingd.protocol.base.wall_clock import STEADY_MS
 from parkingd.protocol.wire.messages import Heartbeat
 from tests.unit.scripted import WALL_MS, Box, Stage
+from tests.unit.watching import warnings
 
 HOUR_MS = 3_600_000
 
@@ -28,8 +30,9 @@ def minted_ms(box: Box, plate: str) -> int:
     return box.ask(Track(plate, 1, None), Entry).time
 
 
-def clock_warnings(box: Box) -> list[str]:
-    return [line for line in box.ask(ReadStatus(), Status).warnings if line.startswith("clock")]
+def clock_warnings(box: Box) -> dict[Value, Value]:
+    """The offset of each clock that the box warns of, in seconds, by node."""
+    return {each["name"]: each["offset_s"] for each in warnings(box, WarningKind.CLOCK_SKEW)}
 
 
 def test_a_deviating_clock_is_not_minted_with_and_named_on_all() -> None:
@@ -40,15 +43,15 @@ def test_a_deviating_clock_is_not_minted_with_and_named_on_all() -> None:
     stage.pass_ms(2_000)
     assert abs(minted_ms(c, "KC1") - wall_ms(stage)) < 1_000
     for box in boxes:
-        assert clock_warnings(box) == ["clock c +3600 s"]
+        assert clock_warnings(box) == {"c": 3600}
     c.skew_ms = -HOUR_MS
     stage.pass_ms(CLOCK_LOWER_AFTER_MS + 2_000)
     assert abs(minted_ms(c, "KC2") - wall_ms(stage)) < 1_000
     for box in boxes:
-        assert clock_warnings(box) == ["clock c -3600 s"]
+        assert clock_warnings(box) == {"c": -3600}
     c.skew_ms = 0
     stage.pass_ms(2_000)
-    assert [clock_warnings(box) for box in boxes] == [[], [], []]
+    assert [clock_warnings(box) for box in boxes] == [{}, {}, {}]
 
 
 def test_a_clock_within_five_seconds_is_believed() -> None:
@@ -57,7 +60,7 @@ def test_a_clock_within_five_seconds_is_believed() -> None:
     boxes[2].skew_ms = 4_000
     stage.pass_ms(2_000)
     assert abs(minted_ms(boxes[2], "KC1") - wall_ms(stage) - 4_000) < 100
-    assert [clock_warnings(box) for box in boxes] == [[], [], []]
+    assert [clock_warnings(box) for box in boxes] == [{}, {}, {}]
 
 
 def test_of_two_clocks_the_earlier_is_believed() -> None:
@@ -68,7 +71,7 @@ def test_of_two_clocks_the_earlier_is_believed() -> None:
     stage.pass_ms(2_000)
     for box, plate in ((a, "KA1"), (b, "KB1")):
         assert abs(minted_ms(box, plate) - wall_ms(stage)) < 1_000
-        assert clock_warnings(box) == ["clock b +3600 s"]
+        assert clock_warnings(box) == {"b": 3600}
 
 
 def test_alone_the_own_clock_is_all_there_is() -> None:
@@ -76,7 +79,7 @@ def test_alone_the_own_clock_is_all_there_is() -> None:
     (a,) = stage.found("a")
     a.skew_ms = HOUR_MS
     assert minted_ms(a, "KA1") == wall_ms(stage) + HOUR_MS
-    assert clock_warnings(a) == []
+    assert clock_warnings(a) == {}
 
 
 def test_a_substituted_clock_goes_on_with_the_own_monotonic_time() -> None:
@@ -97,13 +100,13 @@ def test_a_cut_off_node_goes_on_from_the_time_about_which_clocks_agreed() -> Non
     stage.pass_ms(3_000)
     b.skew_ms = HOUR_MS
     assert minted_ms(b, "KB1") == wall_ms(stage)
-    assert clock_warnings(b) == ["clock b +3600 s"]
+    assert clock_warnings(b) == {"b": 3600}
     stage.heal()
     stage.pass_ms(8_000)
-    assert clock_warnings(a) == clock_warnings(b) == ["clock b +3600 s"]
+    assert clock_warnings(a) == clock_warnings(b) == {"b": 3600}
     b.skew_ms = 0
     stage.pass_ms(CLOCK_LOWER_AFTER_MS + 1_000)
-    assert clock_warnings(a) == clock_warnings(b) == []
+    assert clock_warnings(a) == clock_warnings(b) == {}
 
 
 @pytest.mark.parametrize("skew_ms", [-WALL_MS + HOUR_MS, HOUR_MS])
@@ -175,11 +178,11 @@ def test_a_clock_behind_its_own_record_is_not_believed() -> None:
     a.start()
     stage.pass_ms(3_000)
     assert last_ms <= minted_ms(a, "KA2") <= last_ms + 10_000
-    assert clock_warnings(a) == [f"clock a {3600 - 21 * 24 * 3600:+d} s"]
+    assert clock_warnings(a) == {"a": 3600 - 21 * 24 * 3600}
     a.skew_ms = 0
     stage.pass_ms(1_000)
     assert minted_ms(a, "KA3") == wall_ms(stage)
-    assert clock_warnings(a) == []
+    assert clock_warnings(a) == {}
 
 
 def test_of_two_clocks_that_differ_neither_is_reason_to_forget_an_exit() -> None:
@@ -195,7 +198,7 @@ def test_of_two_clocks_that_differ_neither_is_reason_to_forget_an_exit() -> None
     stage.pass_ms(60_000)
     b.start(knows=["a"])
     stage.pass_ms(5_000)
-    assert clock_warnings(b) == [f"clock b {-a.skew_ms // 1000:+d} s"]
+    assert clock_warnings(b) == {"b": -a.skew_ms // 1000}
     for box in (a, b):
         assert box.node.state.stays.marks_of("KA1")
 
@@ -213,7 +216,7 @@ def test_a_new_node_with_a_wrong_date_forgets_no_exit_of_the_record_that_it_meet
     stage.pass_ms(60_000)
     a.start(knows=["b"])
     stage.pass_ms(5_000)
-    assert clock_warnings(a) == [f"clock a {-b.skew_ms // 1000:+d} s"]
+    assert clock_warnings(a) == {"a": -b.skew_ms // 1000}
     stage.cut("b")
     stage.pass_ms(30_000)
     for box in (a, b):
@@ -270,7 +273,7 @@ def test_heartbeats_that_come_a_minute_late_do_not_make_a_clock_look_slow() -> N
         for box in (b, c):
             beat = Heartbeat(10_000 + late, 0, wall_ms(stage) - 60_000 + 1_000 * late)
             a.receive(box.sender(None), beat)
-        assert clock_warnings(a) == [], "the next ones are less late"
+        assert clock_warnings(a) == {}, "the next ones are less late"
         assert abs(minted_ms(a, f"KA{late}") - wall_ms(stage)) < 1_000
 
 

@@ -15,6 +15,7 @@ from parkingd.protocol.api.commands import (
     Where,
 )
 from parkingd.protocol.api.list_arguments import ImportRow
+from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import (
     Entry,
     ErrorCode,
@@ -25,6 +26,7 @@ from parkingd.protocol.api.outcomes import (
     Vehicle,
     VehicleList,
 )
+from parkingd.protocol.base.outbox import STALL_WARNING, STORAGE_WARNING
 from parkingd.protocol.facts import StorageSlow
 from parkingd.protocol.replication import exit_marks
 from parkingd.protocol.wire.messages import (
@@ -42,6 +44,7 @@ from parkingd.protocol.wire.messages import (
 )
 from tests.rows import ROW_PLATE
 from tests.unit.scripted import Box, Stage
+from tests.unit.watching import warns
 
 REQUEST = b"r" * 16
 
@@ -221,13 +224,13 @@ def test_a_failed_commit_answers_waiting_clients_and_refuses_new_writes_while_re
     assert failure.code == ErrorCode.STORAGE_FAILED
     assert "will be recorded" in failure.reason
     assert isinstance(lot, Lot)
-    assert any("disk is failing" in warning for warning in lot.warnings)
+    assert STORAGE_WARNING in lot.warnings
     refused = a.ask(Track("KA2", 1, None), Failure)
     assert refused.code == ErrorCode.STORAGE_FAILED
     assert "nothing was recorded" in refused.reason
     assert a.ask(ReadLot(), Lot).warnings == lot.warnings
     assert a.ask(Where("KA1"), Vehicle).warnings == lot.warnings
-    assert any("disk is failing" in line for line in a.ask(ReadStatus(), Status).warnings)
+    assert warns(a, WarningKind.DISK_FAILING)
     listing = a.submit(ReadVehicles())
     a.tick()
     vehicles = a.answer(listing)
@@ -242,9 +245,9 @@ def test_a_disk_that_takes_seconds_keeps_entries_waiting_and_no_reader() -> None
     a.observe(StorageSlow(4_000))
     for lot in (a.answer(early), a.ask(ReadLot(), Lot)):
         assert isinstance(lot, Lot)
-        assert any("very slow" in warning for warning in lot.warnings)
+        assert STALL_WARNING in lot.warnings
     assert a.answer(handle) is None
-    assert any("4000 ms" in line for line in a.ask(ReadStatus(), Status).warnings)
+    assert warns(a, WarningKind.SLOW_DISK, commit_ms=4_000)
     a.commits = True
     a.persist()
     assert isinstance(a.answer(handle), Entry)

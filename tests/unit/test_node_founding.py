@@ -6,11 +6,13 @@ import pytest
 
 from parkingd.core.records import PLATE
 from parkingd.protocol.api.commands import ReadLot, ReadStatus, Track
+from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Entry, ErrorCode, Failure, Lot, Status
 from parkingd.protocol.base.members import DEAD
 from parkingd.protocol.facts import Candidate, ConnectionFailed, LinkFailure
 from parkingd.protocol.wire.messages import Hello, PullReply, SnapshotHeader
 from tests.unit.scripted import Box, Stage
+from tests.unit.watching import warns
 
 # --- founding ----------------------------------------------------------------------------------
 
@@ -270,9 +272,8 @@ def test_a_configuration_that_differs_from_the_lot_is_a_warning() -> None:
     b.node._shared.configured = frozenset({"spaces"})
     stage.pass_ms(3_000)
     assert a.node.state.small.spaces == b.node.state.small.spaces == 100
-    warnings = b.ask(ReadStatus(), Status).warnings
-    said = "spaces is 100 in the lot and 50 in this configuration"
-    assert f"{said}: `parkingd-ctl set spaces 50` changes the lot" in warnings
+    note = ": `parkingd-ctl set spaces 50` changes the lot"
+    assert warns(b, WarningKind.CONFIGURATION_DIFFERS, key="spaces", value=100, own=50, note=note)
     assert a.ask(ReadStatus(), Status).warnings == ()
 
 

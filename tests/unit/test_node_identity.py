@@ -11,6 +11,7 @@ from parkingd.core.ids import (
     make_replica_id,
 )
 from parkingd.protocol.api.commands import ReadCandidates, ReadStatus, Track
+from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import CandidateList, Entry, Status
 from parkingd.protocol.effects import Stop
 from parkingd.protocol.facts import Candidate, ConnectionFailed, LinkFailure
@@ -25,6 +26,7 @@ from parkingd.protocol.wire.messages import (
 )
 from tests.sim.disk import FakeDisk
 from tests.unit.scripted import Box, Stage
+from tests.unit.watching import warns
 
 
 def candidates(box: Box) -> dict[str, str]:
@@ -293,7 +295,7 @@ def test_a_newcomer_whose_name_is_held_by_a_living_member_stops_and_names_the_ho
     assert newcomer.end.error is not None
     assert str(b.address) in newcomer.end.error
     assert "--name" in newcomer.end.hint
-    assert any("calls itself b" in line for line in a.ask(ReadStatus(), Status).warnings)
+    assert warns(a, WarningKind.NAME_CONFLICT, name="b")
     assert b.runs
 
 
@@ -311,7 +313,7 @@ def test_the_warning_of_a_second_node_of_a_name_stands_as_long_as_there_is_one()
     newcomer.start(knows=["a"])
 
     def is_told() -> bool:
-        return any("calls itself b" in line for line in a.ask(ReadStatus(), Status).warnings)
+        return warns(a, WarningKind.NAME_CONFLICT, name="b")
 
     stage.pass_ms(100)
     assert is_told()

@@ -5,11 +5,12 @@ from __future__ import annotations
 import pytest
 
 from parkingd.protocol.api.commands import SetMode, SetSpaces
+from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Change
 from parkingd.protocol.facts import Candidate
 from parkingd.protocol.wire.messages import Delta, PullReply
 from tests.unit.scripted import Box, Stage
-from tests.unit.watching import status, warnings
+from tests.unit.watching import status, warnings, warns
 
 LANES = ("lane-1", "lane-2", "lane-3")
 
@@ -67,8 +68,9 @@ def test_spare_machines_that_are_plugged_in_at_once_change_nothing(
     for box in boxes:
         assert settings(box) == (400, ["auto", "closed", "auto", "auto"])
         assert box.node.state.small.mode_reason(2).startswith("barrier is broken; ")
+        commands = [each["command"] for each in warnings(box, WarningKind.SETTING_DROPPED)]
         for command in ("set spaces 50", "set spaces 60", "gate close 1", "gate open 2"):
-            assert warnings(box).count(f"`parkingd-ctl {command}`") == 1
+            assert commands.count(command) == 1
         assert box.node.is_synced()
     assert len({status(box).root for box in boxes}) == 1
 
@@ -83,7 +85,7 @@ def test_what_a_meeting_dropped_can_be_brought_back() -> None:
     stage.pass_ms(8_000)
     for box in boxes:
         assert settings(box)[0] == 50
-        assert "set spaces" not in warnings(box)
+        assert not warns(box, WarningKind.SETTING_DROPPED, key="spaces")
 
 
 def test_a_partition_is_no_meeting() -> None:
@@ -103,7 +105,7 @@ def test_a_partition_is_no_meeting() -> None:
     stage.pass_ms(8_000)
     for box in (*lanes, joiner):
         assert settings(box)[0] == 380
-        assert "in the record that came" not in warnings(box)
+        assert not warns(box, WarningKind.SETTING_DROPPED)
 
 
 def test_a_car_park_keeps_its_settings_against_a_spare_that_has_overheard_one_event() -> None:

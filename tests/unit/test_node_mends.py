@@ -92,7 +92,7 @@ def test_a_restarted_members_hello_that_comes_late_does_not_make_its_clock_look_
     assert {box.name: box.incarnation for box in (b, c)} == {
         member.name: member.incarnation for member in a.node.members
     }
-    assert clock_warnings(a) == []
+    assert clock_warnings(a) == {}
     assert abs(minted_ms(a, "KA1") - (WALL_MS + stage.mono_ms)) < 1_000
 
 
@@ -105,7 +105,7 @@ def test_a_minute_of_old_heartbeats_makes_no_clock_look_slow_while_they_come() -
         for box in (b, c):
             sent_ms = WALL_MS + stage.mono_ms - 60_000 + 1_000 * late
             a.receive(box.sender(None), Heartbeat(10_000 + late, 0, sent_ms))
-        assert clock_warnings(a) == []
+        assert clock_warnings(a) == {}
         assert abs(minted_ms(a, f"KA{late}") - (WALL_MS + stage.mono_ms)) < 1_000
 
 

@@ -18,6 +18,7 @@ from parkingd.protocol.api.commands import (
     Where,
 )
 from parkingd.protocol.api.list_arguments import Condition, ImportRow
+from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import (
     Change,
     Entry,
@@ -35,6 +36,7 @@ from parkingd.protocol.replication import exit_marks
 from parkingd.protocol.requests import reports
 from tests.rows import LOG_PLATE, LOG_TYPE, ROW_CONFLICT, ROW_DOT, ROW_GATE, ROW_PLATE
 from tests.unit.scripted import Box, Stage
+from tests.unit.watching import warnings, warns
 
 
 def fill(box: Box, cars: int, first: int = 1) -> None:
@@ -66,7 +68,7 @@ def test_a_lot_is_open_almost_full_or_full_and_says_by_how_much_it_is_overbooked
     fill(a, cars)
     lot = a.ask(ReadLot(), Lot)
     assert (lot.inside, lot.state, lot.free, lot.overbooked) == (cars, word, free, overbooked)
-    warned = f"overbooked by {overbooked}" in a.ask(ReadStatus(), Status).warnings
+    warned = warns(a, WarningKind.OVERBOOKED, cars=overbooked)
     assert warned == bool(overbooked)
 
 
@@ -99,7 +101,7 @@ def test_a_conflict_is_listed_until_it_is_settled() -> None:
         rows = box.ask(Where("KA1"), Vehicle).rows
         assert {row[ROW_DOT] for row in rows} == {first, second}
         assert [row[ROW_CONFLICT] for row in rows] == [True, True]
-        assert any("inside more than once" in w for w in box.ask(ReadStatus(), Status).warnings)
+        assert warns(box, WarningKind.PLATE_CONFLICT)
     left = b.ask(RecordExit("KA1", 1, None), Exit)
     assert left.matched == "conflict"
     assert a.ask(ReadLot(), Lot).conflicts == ()
@@ -230,13 +232,7 @@ def test_exits_that_cannot_be_collected_name_the_members_that_they_wait_for(
     a.exit("KA1")
     stage.pass_ms(5_000)
     for box in (a, b):
-        (line,) = (
-            line
-            for line in box.ask(ReadStatus(), Status).warnings
-            if "exits older than a month" in line
-        )
-        assert "until c has" in line
-        assert "members forget" in line
+        assert warnings(box, WarningKind.TOMBSTONES_RETAINED) == [{"names": "c"}]
 
 
 # --- wait --------------------------------------------------------------------------------------

@@ -5,8 +5,9 @@ from __future__ import annotations
 import pytest
 
 from parkingd.core.records import CAUSE, GATE, PLATE, TIME, Stay
-from parkingd.protocol.api.commands import ReadDigest, ReadStatus, Remove, Track
-from parkingd.protocol.api.outcomes import Change, Digest, Entry, Status
+from parkingd.protocol.api.commands import ReadDigest, Remove, Track
+from parkingd.protocol.api.node_warnings import WarningKind
+from parkingd.protocol.api.outcomes import Change, Digest, Entry
 from parkingd.protocol.wire.messages import (
     Delta,
     Pull,
@@ -19,6 +20,7 @@ from parkingd.protocol.wire.messages import (
     SnapshotTrailer,
 )
 from tests.unit.scripted import Box, Stage
+from tests.unit.watching import warns
 
 # --- what is compared --------------------------------------------------------------------------
 
@@ -118,7 +120,7 @@ def damage(box: Box, how: str) -> None:
 
 def is_alarmed(box: Box) -> bool:
     """Whether its status tells of replicas that differ."""
-    return any("differ" in line for line in box.ask(ReadStatus(), Status).warnings)
+    return warns(box, WarningKind.REPLICAS_DIFFER) or warns(box, WarningKind.REPAIR_IMPOSSIBLE)
 
 
 def damaged_one_of_three(how: str) -> tuple[Stage, Box, Box, Box]:
@@ -212,8 +214,8 @@ def test_of_two_that_differ_nobody_is_believed_and_an_operator_is_asked() -> Non
     damage(b, "lost stay")
     stage.pass_ms(30_000)
     for box in (a, b):
-        warnings = box.ask(ReadStatus(), Status).warnings
-        assert any("restore one of them from a backup" in line for line in warnings)
+        assert warns(box, WarningKind.REPAIR_IMPOSSIBLE)
+        assert not warns(box, WarningKind.REPLICAS_DIFFER)
         assert not box.has_sent(SnapshotRequest)
     assert a.shown("KA1")
     assert not b.shown("KA1")

@@ -5,12 +5,13 @@ from __future__ import annotations
 import pytest
 
 from parkingd.protocol.api.commands import Leave
+from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.base.members import ALIVE
 from parkingd.protocol.effects import Level
 from parkingd.protocol.facts import Candidate, ConnectionFailed, LinkFailure, LookUp
 from parkingd.protocol.wire.messages import Address, SnapshotChunk, SnapshotTrailer
 from tests.unit.scripted import PORT, Stage
-from tests.unit.watching import state, warnings
+from tests.unit.watching import state, warns
 
 ELSEWHERE = Address("10.9.9.9", PORT)
 
@@ -20,14 +21,14 @@ def test_a_node_that_is_left_alone_warns_until_a_member_is_back() -> None:
     a, b, _ = stage.found("a", "b", "c")
     stage.cut("a")
     stage.pass_ms(8_000)
-    assert "alone" not in warnings(a)
+    assert not warns(a, WarningKind.ISOLATED)
     stage.pass_ms(10_000)
-    assert "this node is alone: b, c cannot be reached" in warnings(a)
-    assert "alone" not in warnings(b)
+    assert warns(a, WarningKind.ISOLATED, names="b, c")
+    assert not warns(b, WarningKind.ISOLATED)
     assert [notice.level for notice in a.notices if notice.event == "alone"] == [Level.WARNING]
     stage.heal()
     stage.pass_ms(7_000)
-    assert "alone" not in warnings(a)
+    assert not warns(a, WarningKind.ISOLATED)
     assert a.heard("alone_ended")
 
 
@@ -41,11 +42,11 @@ def test_no_status_says_alone_beside_a_living_member(alone_ms: int, is_restarted
         a.stop()
         a.start()
     stage.pass_ms(alone_ms)
-    assert "alone" in warnings(a)
+    assert warns(a, WarningKind.ISOLATED)
     stage.heal()
     while not any(member.state is ALIVE for member in a.node.members):
         stage.pass_ms(5)
-    assert "alone" not in warnings(a)
+    assert not warns(a, WarningKind.ISOLATED)
 
 
 def test_a_node_that_restarts_alone_still_knows_that_it_was_one_of_several() -> None:
@@ -55,7 +56,7 @@ def test_a_node_that_restarts_alone_still_knows_that_it_was_one_of_several() -> 
         box.stop()
     a.start()
     stage.pass_ms(12_000)
-    assert "this node is alone: b, c, d and 1 more cannot be reached" in warnings(a)
+    assert warns(a, WarningKind.ISOLATED, names="b, c, d and 1 more")
 
 
 def test_a_node_that_the_others_have_left_on_purpose_does_not_warn() -> None:
@@ -64,7 +65,7 @@ def test_a_node_that_the_others_have_left_on_purpose_does_not_warn() -> None:
     b.submit(Leave())
     stage.pass_ms(15_000)
     assert state(a, "b") == "left"
-    assert "alone" not in warnings(a)
+    assert not warns(a, WarningKind.ISOLATED)
 
 
 @pytest.mark.parametrize("source", ["static", "srv"])
@@ -74,10 +75,10 @@ def test_a_node_whose_named_peers_never_answer_warns_until_one_does(source: str)
     a.start(patient=True)
     a.observe(Candidate(b.address, source))
     stage.pass_ms(12_000)
-    assert "no node answers at the addresses that were given with --peer or --srv" in warnings(a)
+    assert warns(a, WarningKind.NO_PEER_FOUND)
     b.start()
     stage.pass_ms(7_000)
-    assert "--peer" not in warnings(a)
+    assert not warns(a, WarningKind.NO_PEER_FOUND)
 
 
 def test_a_name_that_cannot_be_looked_up_is_a_peer_that_never_answers() -> None:
@@ -85,7 +86,7 @@ def test_a_name_that_cannot_be_looked_up_is_a_peer_that_never_answers() -> None:
     a = stage.box("a", 1).start(patient=True)
     a.observe(LookUp("static", "lane-1:7744", "unknown_name", "no such name"))
     stage.pass_ms(12_000)
-    assert "--peer" in warnings(a)
+    assert warns(a, WarningKind.NO_PEER_FOUND)
 
 
 def test_a_node_that_is_its_only_named_peer_or_was_given_none_does_not_warn() -> None:
@@ -94,7 +95,8 @@ def test_a_node_that_is_its_only_named_peer_or_was_given_none_does_not_warn() ->
     a.start(knows=["a"], patient=True)
     b.start()
     stage.pass_ms(15_000)
-    assert "--peer" not in warnings(a) + warnings(b)
+    assert not warns(a, WarningKind.NO_PEER_FOUND)
+    assert not warns(b, WarningKind.NO_PEER_FOUND)
 
 
 def test_nodes_with_another_cookie_are_named_as_long_as_they_are_there() -> None:
@@ -102,10 +104,10 @@ def test_nodes_with_another_cookie_are_named_as_long_as_they_are_there() -> None
     a, _ = stage.found("a", "b")
     a.observe(Candidate(ELSEWHERE, "mdns", "gary", LinkFailure.OTHER_COOKIE))
     stage.pass_ms(12_000)
-    assert "gary at 10.9.9.9:7744 cannot be talked to: the cookie" in warnings(a)
+    assert warns(a, WarningKind.PEER_REJECTED, names="gary at 10.9.9.9:7744")
     a.observe(Candidate(ELSEWHERE, "mdns", "gary", LinkFailure.OTHER_COOKIE, gone=True))
     stage.pass_ms(2_000)
-    assert "cookie" not in warnings(a)
+    assert not warns(a, WarningKind.PEER_REJECTED)
 
 
 def test_a_handshake_that_fails_again_and_again_is_named_too() -> None:
@@ -115,7 +117,7 @@ def test_a_handshake_that_fails_again_and_again_is_named_too() -> None:
     for _ in range(15):
         stage.pass_ms(1_000)
         a.observe(ConnectionFailed(ELSEWHERE, LinkFailure.OTHER_COOKIE))
-    assert "10.9.9.9:7744 cannot be talked to: the cookie" in warnings(a)
+    assert warns(a, WarningKind.PEER_REJECTED, names="10.9.9.9:7744")
 
 
 def test_another_cluster_on_the_same_network_is_named_only_by_a_node_that_met_nobody() -> None:
@@ -125,8 +127,8 @@ def test_another_cluster_on_the_same_network_is_named_only_by_a_node_that_met_no
     for box in (a, c):
         box.observe(Candidate(ELSEWHERE, "mdns", "gary", LinkFailure.OTHER_CLUSTER))
     stage.pass_ms(12_000)
-    assert "cluster name" not in warnings(a)
-    assert "cluster name" in warnings(c)
+    assert not warns(a, WarningKind.PEER_REJECTED)
+    assert warns(c, WarningKind.PEER_REJECTED)
 
 
 def test_a_network_that_swallows_large_packets_is_named_while_the_transfer_stands_still() -> None:
@@ -138,14 +140,14 @@ def test_a_network_that_swallows_large_packets_is_named_while_the_transfer_stand
     stage.holds = (SnapshotChunk, SnapshotTrailer)
     b = stage.box("b", 2).start(knows=["a"])
     stage.pass_ms(3_000)
-    assert "mtu" not in warnings(b)
+    assert not warns(b, WarningKind.SNAPSHOT_STALLED)
     stage.pass_ms(6_000)
-    assert "mtu 1280" in warnings(b)
+    assert warns(b, WarningKind.SNAPSHOT_STALLED)
     stage.pass_ms(14_000)
     assert b.node.counters["snapshots_dropped"] >= 1
-    assert "mtu 1280" in warnings(b)
+    assert warns(b, WarningKind.SNAPSHOT_STALLED)
     stage.letters.clear()
     stage.holds = ()
     stage.pass_ms(20_000)
     assert b.shown("CAR1")
-    assert "mtu" not in warnings(b)
+    assert not warns(b, WarningKind.SNAPSHOT_STALLED)

@@ -57,8 +57,10 @@ def test_a_node_that_stays_away_is_one_at_the_first_look_too() -> None:
 @pytest.mark.parametrize(
     ("more", "says"),
     [
-        ({"warnings": ["the disk is slow: 80 ms"]}, "see the next line"),
-        ({"warnings": ["1 plate is inside more than once: see `conflicts`"]}, "ctl conflicts"),
+        ({"warnings": ["a daemon without codes"]}, "see the next line"),
+        ({"warnings": ["any text"], "warning_codes": ["slow_disk"]}, "see the next line"),
+        ({"warnings": ["any text"], "warning_codes": ["of_a_later_version"]}, "see the next line"),
+        ({"warnings": ["any text"], "warning_codes": ["plate_conflict"]}, "ctl conflicts"),
         ({"ready": False}, "see parkingd-ctl status"),
         ({"synced": False}, "see parkingd-ctl members"),
     ],
@@ -74,10 +76,24 @@ def test_what_the_node_warns_of_has_to_last_until_somebody_is_called(
     assert "all is well" in first_line(after(model, polled(102 + LASTS_S)))
 
 
-def test_a_warning_is_the_same_with_other_numbers() -> None:
+@pytest.mark.parametrize(("later", "has_lasted"), [("clock_skew", True), ("slow_disk", False)])
+def test_a_warning_lasts_as_long_as_its_code_does(later: str, has_lasted: bool) -> None:
+    model = folded(polled(100), polled(101, warnings=["one text"], warning_codes=["clock_skew"]))
+    model = after(model, polled(101 + LASTS_S, warnings=["another text"], warning_codes=[later]))
+    assert ("DEGRADED" in first_line(model)) == has_lasted
+
+
+def test_a_warning_without_a_code_lasts_although_its_text_changes() -> None:
     model = folded(polled(100), polled(101, warnings=["clock joe +3 s"]))
     model = after(model, polled(101 + LASTS_S, warnings=["clock joe +4 s"]))
     assert "DEGRADED" in first_line(model)
+    assert [concern.text for concern in model.concerns()] == ["clock joe +4 s"]
+
+
+def test_critical_warnings_come_first_and_information_is_left_out() -> None:
+    codes = ["overbooked", "slow_disk", "clock_skew", "no_quorum"]
+    model = folded(polled(100, warnings=["a", "b", "c", "d"], warning_codes=codes))
+    assert [concern.text for concern in model.concerns()] == ["d", "b", "c"]
 
 
 def test_a_warning_that_was_there_before_the_dashboard_is_as_old_as_the_daemon() -> None:
@@ -94,7 +110,10 @@ def test_records_that_differ_for_a_moment_are_cars_on_their_way() -> None:
     assert "all is well" in first_line(after(equal, polled(1 + DIFFER_S)))
 
 
-def test_more_cars_than_spaces_are_counted_and_are_no_fault() -> None:
+@pytest.mark.parametrize(
+    "codes", [{"warning_codes": ["overbooked"]}, {}], ids=["new", "old daemon"]
+)
+def test_more_cars_than_spaces_are_counted_and_are_no_fault(codes: dict[str, Any]) -> None:
     lot = {"spaces": 100, "inside": 103, "free": -3, "overbooked": 3, "state": "full"}
-    line = first_line(folded(polled(100, lot=lot, warnings=["overbooked by 3"])))
+    line = first_line(folded(polled(100, lot=lot, warnings=["overbooked by 3"], **codes)))
     assert line.startswith("full, 3 cars more than spaces · no faults ")

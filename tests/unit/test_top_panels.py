@@ -49,7 +49,9 @@ def quiet() -> Model:
         replace(member, state="alive", last_heard_s=0.1) for member in demo_model().members
     )
     gates = tuple(replace(gate, state="served", target=None) for gate in demo_model().gates)
-    model = replace(demo_model(), lot=QUIET, warnings=(), members=members, gates=gates)
+    model = replace(
+        demo_model(), lot=QUIET, warnings=(), warning_codes=(), members=members, gates=gates
+    )
     return after(
         model, Compared(NOW, {"node": "gary", "items": [{"root": "ab" * 16, "nodes": ["gary"]}]})
     )

@@ -18,13 +18,14 @@ from parkingd.core.ids import DOT_ORIGIN, DOT_SEQ, Dot
 from parkingd.core.records import EXTRA_FIELDS
 from parkingd.core.unknown import KIND_APART_MIN
 from parkingd.protocol.api.commands import Correct, ReadDigest
+from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Change, Digest
 from parkingd.protocol.limits import CHUNK_FRAME_BYTES_MAX
 from parkingd.protocol.wire import event_arrays
 from parkingd.protocol.wire.layout import SEQ, layout
 from parkingd.protocol.wire.messages import SnapshotChunk, SnapshotTrailer
 from tests.unit.scripted import Box, Stage
-from tests.unit.watching import warnings
+from tests.unit.watching import warns
 
 APART = event_arrays.KIND_MAX
 """A kind that changes nothing that the root covers."""
@@ -79,7 +80,7 @@ def test_an_unknown_event_leaves_no_gap_and_reaches_every_node_as_it_came() -> N
     assert c.shown("KA1") == {(dot[DOT_ORIGIN], dot[DOT_SEQ] + 1)}
     assert c.node.state.context == b.node.state.context
     assert not c.node.state.context.intervals
-    assert "1 event of a newer version" in warnings(c)
+    assert warns(c, WarningKind.UNKNOWN_EVENTS, count=1)
 
 
 def test_an_unknown_event_outlives_a_restart_and_takes_effect_after_the_upgrade(
@@ -95,7 +96,7 @@ def test_an_unknown_event_outlives_a_restart_and_takes_effect_after_the_upgrade(
         upgrade(b)
         assert not b.node.state.unknown.events
         assert b.node.state.small.events["capacity", *dot].body == Capacity(7)
-        assert "newer version" not in warnings(b)
+        assert not warns(b, WarningKind.UNKNOWN_EVENTS)
     assert set(a.node.state.unknown.events) == {dot}, "a has not been upgraded"
 
 

@@ -7,6 +7,7 @@ from collections.abc import Callable
 from parkingd.core.events import Claim
 from parkingd.core.gates import PHASE_OWNED
 from parkingd.protocol.api.commands import AskToEnter, ReadGates, ReadStatus
+from parkingd.protocol.api.node_warnings import Value, WarningKind
 from parkingd.protocol.api.outcomes import Decision, GateList, GateRow, Status
 from parkingd.protocol.base.members import Member
 from parkingd.protocol.wire.messages import Heartbeat, Suspicion
@@ -35,9 +36,19 @@ def status(box: Box) -> Status:
     return box.ask(ReadStatus(), Status)
 
 
-def warnings(box: Box) -> str:
-    """Its warnings, one a line."""
-    return "\n".join(status(box).warnings)
+def warnings(box: Box, kind: WarningKind) -> list[dict[str, Value]]:
+    """The values of each warning of this kind that the status of the box shows."""
+    shown, reports = status(box), box.node._reports
+    active = reports.warnings(reports._gates.rows(box.now), box.now)
+    found = [warning for warning in active if warning.kind is kind]
+    pairs = zip(shown.warning_codes, shown.warnings, strict=True)
+    assert [text for code, text in pairs if code == kind.code] == [each.text for each in found]
+    return [warning.values for warning in found]
+
+
+def warns(box: Box, kind: WarningKind, **values: Value) -> bool:
+    """Whether the box shows a warning of this kind that has these values."""
+    return any(values.items() <= each.items() for each in warnings(box, kind))
 
 
 def beats(box: Box) -> list[Heartbeat]:

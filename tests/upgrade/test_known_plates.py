@@ -39,8 +39,7 @@ def test_a_node_of_the_release_that_joins_later_harms_nobody_and_can_be_upgraded
     new.read("list", "add", "KA1", "--group", "season")
     new.read("track", "A1", 1)
     old = cluster.start("gary", command=release.daemon, answers=False)
-    warning = "gary runs version 0.1.0, which cannot read this record: upgrade it"
-    new.until_status(lambda status: warning in status["warnings"], "warning")
+    new.until_status(lambda status: "member_outdated" in status["warning_codes"], "warning")
     asked = new.until_status(lambda status: "snapshots_not_sent" in status["counters"], "question")
     assert asked["counters"]["snapshots_not_sent"] < 10
     assert new.read("enter", "KA1", 1)["decision"] == "admitted"

@@ -113,8 +113,7 @@ def test_a_node_that_never_met_those_it_was_told_of_is_not_ready_and_says_so_eve
     assert ready.status == 503
     assert "[-]met failed: no other node was ever met" in ready.text
     assert value(gary, "parkingd_ready") == 0
-    warned = gary.until_status(lambda status: status["warnings"], "a warning")["warnings"]
-    assert warned[0].startswith("no node answers at the addresses that were given")
+    gary.until_status(lambda status: "no_peer_found" in status["warning_codes"], "a warning")
     assert until(lambda: "unmet" in get(gary, "/readyz").degraded, "it is a degradation")
     assert value(gary, "parkingd_degraded", reason="unmet") == 1
     diane = cluster.start("diane", "--ops", 0)

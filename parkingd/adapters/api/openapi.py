@@ -8,6 +8,7 @@ from parkingd import __version__
 from parkingd.adapters.api.arguments import Parameter, parameters_of
 from parkingd.adapters.api.verbs import EVENTS, VERBS
 from parkingd.protocol.api.commands import LANE, OPERATOR, Verb
+from parkingd.protocol.api.node_warnings import SEVERITIES
 
 PATH: Final = "/v1/openapi.json"
 CAMERAS_PATH: Final = "/v1/cameras/"
@@ -55,6 +56,12 @@ KEY_PATTERN: Final = "^([0-9a-fA-F]{32}|[0-9a-fA-F]{8}-([0-9a-fA-F]{4}-){3}[0-9a
 EVENT_ID_PATTERN: Final = "^[0-9a-f]{16}-[0-9]{1,18}$"
 """The name of a journal, and the number of a line in it."""
 
+_WARNING_CODES: Final = {
+    "type": "array",
+    "items": {"type": "string", "examples": list(SEVERITIES)},
+    "description": "Only in `Status`: the code of each of its `warnings`.",
+}
+
 
 def openapi() -> dict[str, Any]:
     """The document."""
@@ -80,7 +87,7 @@ def openapi() -> dict[str, Any]:
                 "password": {"type": "http", "scheme": "basic"},
                 "address": {"type": "apiKey", "in": "query", "name": "token"},
             },
-            "schemas": {"Answer": _answer(), "Error": _error()},
+            "schemas": {"Answer": _answer(warning_codes=_WARNING_CODES), "Error": _error()},
         },
     }
 
@@ -217,7 +224,7 @@ def _response(about: str, schema: dict[str, Any]) -> dict[str, Any]:
     return {"description": about, "content": {"application/json": {"schema": schema}}}
 
 
-def _answer() -> dict[str, Any]:
+def _answer(**optional: object) -> dict[str, Any]:
     texts = {name: {"type": "string"} for name in ("api", "kind")}
     return {
         "type": "object",
@@ -226,6 +233,7 @@ def _answer() -> dict[str, Any]:
             **texts,
             "node": {"type": ["string", "null"]},
             "at": {"type": "string", "format": "date-time"},
+            **optional,
         },
         "required": ["api", "kind", "node", "at"],
     }

@@ -19,10 +19,9 @@ from dataclasses import dataclass
 from typing import Final
 
 from parkingd.adapters.ops.scrape import DaemonView
+from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Status
 from parkingd.protocol.base.members import MemberState
-from parkingd.protocol.base.outbox import STORAGE_WARNING
-from parkingd.protocol.membership.search_warnings import UNMET_WARNING
 
 LOOP_STILL_MS_MAX: Final = 5_000
 """A node's timer fires at least four times a second."""
@@ -77,12 +76,12 @@ def degradations(status: Status) -> list[str]:
     counts = dict(status.members)
     holds = {
         "alone": counts.get(MemberState.ALIVE.value, 0) <= 1,
-        "unmet": UNMET_WARNING in status.warnings,
+        "unmet": WarningKind.NO_PEER_FOUND.code in status.warning_codes,
         "members_lost": any(
             counts.get(state.value, 0) for state in (MemberState.SUSPECT, MemberState.DEAD)
         ),
         "majority": status.majority is not None and not status.majority.heard,
-        "storage": STORAGE_WARNING in status.warnings,
+        "storage": WarningKind.DISK_FAILING.code in status.warning_codes,
         "gates": bool(status.gates_unowned or status.gates_contested),
     }
     return [reason for reason in DEGRADATIONS if holds[reason]]

@@ -83,7 +83,7 @@ class CurrentStore:
                 self._data_dir, wall_ms=wall_ms(), on_fact=self._reported
             )
         for warning in stored.warnings:
-            _log.warning("storage", extra={"values": {"warning": warning}})
+            _log.warning("storage", extra={"values": {"warning": warning.text}})
         return stored
 
     def submit(self, batch: Persist) -> None:

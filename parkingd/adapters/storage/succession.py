@@ -21,6 +21,7 @@ from parkingd.adapters.storage.database import Contents, Database, is_damage
 from parkingd.adapters.storage.journal_table import STORE_JOURNAL
 from parkingd.core.ids import ReplicaId, replica_hex
 from parkingd.errors import LocalError, StorageError
+from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.effects import StoredState
 
 SIDE_FILES: Final = ("-wal", "-shm", "-journal")
@@ -127,7 +128,7 @@ def _start(
     is_id_old = identity is not None and reason is None
     if identity is None or reason is not None:
         if reason is not None:
-            warnings.append(f"new replica id: {reason}")
+            warnings.append(WarningKind.NEW_REPLICA_ID.of(reason=reason))
         identity = data_dir.renew_identity(wall_ms)
     journal = own.get(STORE_JOURNAL) or new_journal_name()
     incarnation = max(wall_ms, _incarnation(own) + 1, data_dir.incarnation + 1)

@@ -10,7 +10,7 @@ from parkingd.cli.text.render import printable
 
 _FIELDS: Final = frozenset(
     {"seq", "type", "time", "plate", "gate", "member"}
-    | {"request", "dot", "replica", "fence", "api", "kind", "node", "at"}
+    | {"request", "dot", "replica", "fence", "code", "api", "kind", "node", "at"}
 )
 """Fields that have a column of their own, or that tell people nothing."""
 

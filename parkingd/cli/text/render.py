@@ -70,9 +70,9 @@ _EMPTY: Final[Mapping[str, str]] = {
 }
 """The text of an empty table; the default is ``(none)``."""
 
-_HIDDEN: Final = frozenset({"warnings", "counters", "settings"})
-"""Fields that tables leave out: warnings go to standard error, counters are for programs, and a
-change names its settings in a sentence."""
+_HIDDEN: Final = frozenset({"warnings", "warning_codes", "counters", "settings"})
+"""Fields that tables leave out: warnings go to standard error, codes and counters are for
+programs, and a change names its settings in a sentence."""
 
 _COLOURS: Final[Mapping[str, int]] = {
     "admitted": 32,

@@ -7,12 +7,12 @@ ask for somebody, and the dashboard says DEGRADED.
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple
 
 from parkingd.cli.text.event_words import ago
 from parkingd.client.answers import EqualNodes, LotCounts, Member
+from parkingd.protocol.api.node_warnings import SEVERITIES, Severity, WarningKind
 
 LASTS_S: Final = 10.0
 """A daemon that is started again is back earlier, mostly within 5 s."""
@@ -21,10 +21,11 @@ DIFFER_S: Final = 30.0
 """Records differ at every other look while cars come all the time. Of 15 looks in a row, one finds
 them equal, unless something is wrong."""
 
-_NUMBERS: Final = re.compile(r"\d+")
-
-_COMMAND: Final = re.compile(r"\bsee `(?:parkingd-ctl )?([^`]+)`")
-"""Where a warning names a command that only shows something."""
+_COMMANDS: Final = {
+    WarningKind.PLATE_CONFLICT.code: "conflicts",
+    WarningKind.LOTS_MERGED.code: "vehicles",
+}
+"""The command that shows more about a warning, by code."""
 
 
 class Concern(NamedTuple):
@@ -66,14 +67,23 @@ def of_members(members: Sequence[Member]) -> Iterator[Concern]:
             yield Concern(f"member {member.name}", text, f"look after {member.name}", silent_s)
 
 
-def of_warnings(warnings: Sequence[str], lot: LotCounts | None) -> Iterator[Concern]:
-    """What the node warns of. More cars than spaces are no fault: the first line counts them."""
-    counted = f"overbooked by {lot.overbooked}" if lot is not None else ""
-    for text in warnings:
-        if text != counted:
-            command = _COMMAND.search(text)
-            todo = f"see parkingd-ctl {command[1]}" if command else "see the next line"
-            yield Concern(_NUMBERS.sub("", text), text, todo)
+def of_warnings(
+    texts: Sequence[str], codes: Sequence[str], lot: LotCounts | None
+) -> Iterator[Concern]:
+    """The warnings of the node that are faults, the most severe first.
+
+    A daemon before version 0.3.0 sends no codes. Its warnings count as faults, except that the only
+    warning of an overbooked lot must be `overbooked`.
+    """
+    if len(codes) != len(texts):
+        is_overbooked = len(texts) == 1 and lot is not None and lot.overbooked > 0
+        codes = [WarningKind.OVERBOOKED.code if is_overbooked else ""] * len(texts)
+    severities = [SEVERITIES.get(code, Severity.WARNING) for code in codes]
+    warnings = zip(severities, codes, texts, strict=True)
+    for severity, code, text in sorted(warnings, key=lambda warning: -warning[0]):
+        if severity > Severity.INFO:
+            where = f"parkingd-ctl {_COMMANDS[code]}" if code in _COMMANDS else "the next line"
+            yield Concern(f"warning {code}", text, f"see {where}")
 
 
 def of_records(groups: Sequence[EqualNodes] | None) -> Iterator[Concern]:

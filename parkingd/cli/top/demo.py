@@ -27,6 +27,7 @@ from parkingd.cli.top.model import (
 )
 from parkingd.cli.top.reading import MINUTE_MS, Traffic, read, read_traffic
 from parkingd.client.answers import VehicleList
+from parkingd.protocol.api.node_warnings import WarningKind
 
 NODE: Final = "gary"
 AT_MS: Final = int(time.mktime((2026, 8, 1, 13, 15, 30, 0, 0, -1))) * 1_000
@@ -153,6 +154,12 @@ def _document(kind: str, body: Document) -> Document:
     return envelope(kind, NODE, AT_MS, body)
 
 
+_WARNINGS: Final = (
+    WarningKind.OVERBOOKED.of(cars=INSIDE - SPACES),
+    WarningKind.PLATE_CONFLICT.of(count=1, plates_are="plate is"),
+)
+
+
 def _polled(ago_s: float, received: int, sent: int, events: int) -> Polled:
     status = {
         "cluster": "airport",
@@ -169,10 +176,8 @@ def _polled(ago_s: float, received: int, sent: int, events: int) -> Polled:
             "admission": "local",
             "conflict_plates": ["ABC123"],
         },
-        "warnings": [
-            f"overbooked by {INSIDE - SPACES}",
-            "1 plate is inside more than once: see `conflicts`",
-        ],
+        "warnings": [warning.text for warning in _WARNINGS],
+        "warning_codes": [warning.kind.code for warning in _WARNINGS],
         "counters": {"events_received": events, "bytes_in": received, "bytes_out": sent},
     }
     at = Moment(NOW.mono_s - ago_s, AT_MS - int(ago_s * 1_000))

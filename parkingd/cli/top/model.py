@@ -163,6 +163,7 @@ class Model:
     synced: bool = False
     ready: bool = False
     warnings: tuple[str, ...] = ()
+    warning_codes: tuple[str, ...] = ()
     lot: LotCounts | None = None
     majority: Majority | None = None
     members: tuple[Member, ...] = ()
@@ -248,7 +249,7 @@ class Model:
     def _found(self) -> Iterator[Concern]:
         yield from of_node(ready=self.ready, synced=self.synced)
         yield from of_members(self.members)
-        yield from of_warnings(self.warnings, self.lot)
+        yield from of_warnings(self.warnings, self.warning_codes, self.lot)
         yield from of_records(self.groups)
 
 
@@ -318,6 +319,7 @@ def _polled(model: Model, message: Polled) -> Model:
         synced=status.synced,
         ready=status.ready,
         warnings=status.warnings,
+        warning_codes=status.warning_codes,
         lot=lot,
         majority=status.majority,
         members=members,

@@ -34,6 +34,7 @@ from parkingd.core.agreed import AGREED, EMPTY, Head, head_of
 from parkingd.core.events import Enter, Event
 from parkingd.core.ids import Now
 from parkingd.protocol.agreement.requests import Act, Decided, Request, is_alone, subjects
+from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import ErrorCode, Failure, Majority
 from parkingd.protocol.base.node_context import NodeContext
 from parkingd.protocol.base.replica import head_after
@@ -68,9 +69,10 @@ SILENT_MS: Final = 3_000
 serves no gate. Half: a new leader of the engine costs refusals. Double: cars wait longer at the
 gates of a node that is cut off."""
 
-
-SILENT: Final = "majority_silent"
-"""Under this topic `status` says that no majority answers."""
+_FAILURE_WARNINGS: Final[dict[str, WarningKind]] = {
+    ErrorCode.ENGINE_LOST: WarningKind.ENGINE_LOST,
+    ErrorCode.ENGINE_FULL: WarningKind.ENGINE_FULL,
+}
 
 
 @dataclass(frozen=True, slots=True)
@@ -273,7 +275,7 @@ class Agreement:
         self._shared.majority_ms = asked.asked_ms
         if self._shared.is_cut_off:
             self._shared.is_cut_off = False
-            self._shared.warnings.pop(SILENT, None)
+            self._shared.clear_warnings(WarningKind.NO_QUORUM)
             self._shared.outbox.notice(Level.WARNING, "majority_heard")
 
     def _give_way(self, wish: str, now: Now) -> None:
@@ -376,13 +378,14 @@ class Agreement:
     def _settle_failure(self, failure: Failure | None) -> None:
         """Remember why the engine cannot be used, and tell the clients that wait."""
         shared = self._shared
-        if failure is None:
-            shared.warnings.pop("engine", None)
-        elif self._failure is None or self._failure.code != failure.code:
+        shared.clear_warnings(*_FAILURE_WARNINGS.values())
+        if failure is not None and (self._failure is None or self._failure.code != failure.code):
             shared.outbox.notice(Level.ERROR, failure.code, reason=failure.reason)
         self._failure = failure
         if failure is not None:
-            shared.warnings["engine"] = f"{failure.code}: {failure.reason}: {failure.hint}"
+            shared.warn(
+                _FAILURE_WARNINGS[failure.code].of(reason=failure.reason, hint=failure.hint)
+            )
             if failure.code == ErrorCode.ENGINE_LOST:
                 self._refuse(list(self.waiting), failure)
 
@@ -431,9 +434,7 @@ class Agreement:
         since_ms = self._silent_since_ms
         if since_ms is not None and now.mono_ms - since_ms >= SILENT_MS and not shared.is_cut_off:
             shared.is_cut_off = True
-            shared.warnings[SILENT] = (
-                f"no majority answers ({self._why}): requests about cars are refused, except exits"
-            )
+            shared.warn(WarningKind.NO_QUORUM.of(reason=self._why))
             shared.outbox.notice(Level.ERROR, "majority_silent", reason=self._why)
             self._refuse(list(self.waiting), no_majority())
         self._expire(now)

@@ -270,6 +270,8 @@ class Status:
     """The versions of this node and the members that are not gone."""
     majority: Annotated[Majority | None, Key("majority", omit_empty=True)] = None
     """None: the admission mode needs no quorum."""
+    warning_codes: tuple[str, ...] = ()
+    """The code of each of ``warnings``, in the same order."""
 
 
 @dataclass(frozen=True, slots=True)

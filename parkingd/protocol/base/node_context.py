@@ -9,6 +9,7 @@ from random import Random
 from parkingd.core.causal import CausalContext
 from parkingd.core.ids import Now, ReplicaId
 from parkingd.core.levels import LEVEL, common_level
+from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
 from parkingd.protocol.base.dating import Dating
 from parkingd.protocol.base.journal import Journal
 from parkingd.protocol.base.members import Member, Members
@@ -49,8 +50,8 @@ class NodeContext:
         self.journal = Journal(replica, settings.name, journal_seq, self.physical_ms)
         self.replies = Replies(replica, self.outbox)
         self.counters: Counter[str] = Counter()
-        self.warnings: dict[str, str] = {}
-        """What an operator should know, by topic; the latest text of each."""
+        self.warnings: dict[WarningKind, tuple[NodeWarning, ...]] = {}
+        """Warnings that last until they are cleared. `Reports` derives the others from state."""
         self.is_strong = settings.admission == STRONG
         """A majority has to agree to everything that is told or recorded about cars."""
         self.admission_modes = tuple(m for m in ADMISSION_MODES if (m == STRONG) == self.is_strong)
@@ -131,11 +132,20 @@ class NodeContext:
         if self.replica.is_stalling:
             self.replies.release_reads()
         if commit_ms == 0:
-            self.warnings.pop("slow_disk", None)
+            self.clear_warnings(WarningKind.SLOW_DISK)
             return
-        warning = f"slow disk: a commit takes {commit_ms} ms, entries wait as long"
-        self.warnings["slow_disk"] = warning
-        self.outbox.notice(Level.WARNING, "storage", warning=warning)
+        warning = self.warn(WarningKind.SLOW_DISK.of(commit_ms=commit_ms))
+        self.outbox.notice(Level.WARNING, "storage", warning=warning.text)
+
+    def warn(self, warning: NodeWarning) -> NodeWarning:
+        """Show this warning until it is cleared, in place of an earlier one of its kind."""
+        self.warnings[warning.kind] = (warning,)
+        return warning
+
+    def clear_warnings(self, *kinds: WarningKind) -> None:
+        """End the warnings of these kinds, if there are any."""
+        for kind in kinds:
+            self.warnings.pop(kind, None)
 
     def peers_in_lot(self) -> list[Member]:
         """Live members of the own lot, by name: those with whom state is exchanged."""

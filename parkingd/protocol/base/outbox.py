@@ -8,6 +8,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Final, TypeAlias
 
+from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import (
     Decision,
     Entry,
@@ -35,7 +36,7 @@ from parkingd.protocol.effects import (
 )
 from parkingd.protocol.wire.messages import Address, Message, Route
 
-STORAGE_WARNING = "the disk is failing: what this shows may not be on disk yet"
+STORAGE_WARNING = WarningKind.DISK_FAILING.of().text
 STALL_WARNING = "the disk is very slow: what this shows may not be on disk yet"
 
 

@@ -14,6 +14,7 @@ from typing import Final
 
 from parkingd.core.ids import Now
 from parkingd.core.wall_clocks import EARLIEST_MS, Clock, believed
+from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
 from parkingd.protocol.base.members import Members
 from parkingd.protocol.base.trusted_time import TrustedTime
 from parkingd.protocol.settings import DAY_MS, NodeSettings
@@ -183,13 +184,13 @@ class WallClock:
 
     # --- what people are told ------------------------------------------------------------
 
-    def warnings(self, now: Now) -> list[str]:
-        """One line per node whose wall clock is too far off the time that is believed."""
+    def warnings(self, now: Now) -> list[NodeWarning]:
+        """One per node whose wall clock is too far off the time that is believed."""
         offset_ms = self.offset_ms(now)
         clocks = {member.name: member.clock_offset_ms for member in self._members.alive()}
         clocks[self._name] = now.wall_ms - now.mono_ms
         return [
-            f"clock {name} {round((clock_ms - offset_ms) / 1000):+d} s"
+            WarningKind.CLOCK_SKEW.of(name=name, offset_s=round((clock_ms - offset_ms) / 1000))
             for name, clock_ms in sorted(clocks.items())
             if abs(clock_ms - offset_ms) > self._spread_ms_max
         ]

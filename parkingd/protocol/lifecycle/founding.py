@@ -20,6 +20,7 @@ from parkingd.core.meeting_notes import CONFIGURED_REASON, FOUNDING_VALUES
 from parkingd.core.records import EXTRA, EXTRA_RAW, GATE, PLATE, Stay, dot_of, stay_cause
 from parkingd.core.registers import THRESHOLD_KEYS
 from parkingd.core.stays import stay_since_ms
+from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.base.node_context import NodeContext
 from parkingd.protocol.effects import Level, Stop
 from parkingd.protocol.facts import DiscoveryReady
@@ -58,19 +59,14 @@ class Founding:
         if theirs is None or own == theirs or not hello.founded:
             return
         if shared.is_strong and own is not None:
-            shared.warnings["other_engine"] = (
-                f"{sender.name} keeps another lot: all nodes must be given the same --etcd"
-            )
+            shared.warn(WarningKind.LOT_MISMATCH.of(name=sender.name))
             return
         if own is None:
             shared.replica.belong_to(theirs)
             shared.outbox.notice(Level.INFO, "lot_joined", lot=theirs.hex())
             self._mint_join(now)
         elif shared.has_lot:
-            shared.warnings["lots_merged"] = (
-                f"lots_merged: this node and {sender.name} had a record each, and the two are one "
-                "now: see `vehicles` and `settings`"
-            )
+            shared.warn(WarningKind.LOTS_MERGED.of(name=sender.name))
             shared.outbox.notice(Level.WARNING, "records_joined", member=sender.name)
         if own is not None and theirs < own:
             shared.replica.belong_to(theirs)
@@ -80,10 +76,7 @@ class Founding:
         a node that has none yet stops, before its first car is counted for itself."""
         shared = self._shared
         if shared.has_lot:
-            shared.warnings["other_admission"] = (
-                f"the node at {address} has another --admission, and so a record of its own: "
-                "see docs/howto-strong.md"
-            )
+            shared.warn(WarningKind.ADMISSION_MISMATCH.of(address=str(address)))
             return
         own = shared.settings.admission
         shared.outbox.end = Stop(

@@ -20,6 +20,7 @@ from collections.abc import Callable
 from typing import Final
 
 from parkingd.core.ids import Now, ReplicaId, replica_hex
+from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.base.members import ALIVE, GONE, SUSPECT, Member
 from parkingd.protocol.base.node_context import NodeContext
 from parkingd.protocol.effects import Level, Stop
@@ -152,12 +153,11 @@ class Namesakes:
         self._warn()
 
     def _warn(self) -> None:
-        warnings, own = self._shared.warnings, self._shared.settings.name
-        for topic in [topic for topic in warnings if topic.startswith("duplicate_name")]:
-            del warnings[topic]
-        for name, replica in sorted(self._seen_ms):
-            text = f"a second node calls itself {name} (replica {replica_hex(replica)})"
-            warnings[f"duplicate_name {name} {replica}"] = text
-        if self._shared.is_namesake:
-            text = f"another node is known by the name {own}: this one serves no gates"
-            warnings["duplicate_name"] = text
+        shared = self._shared
+        shared.clear_warnings(WarningKind.NAME_CONFLICT, WarningKind.NAME_TAKEN)
+        shared.warnings[WarningKind.NAME_CONFLICT] = tuple(
+            WarningKind.NAME_CONFLICT.of(name=name, replica=replica_hex(replica))
+            for name, replica in sorted(self._seen_ms)
+        )
+        if shared.is_namesake:
+            shared.warn(WarningKind.NAME_TAKEN.of(name=shared.settings.name))

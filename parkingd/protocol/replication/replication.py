@@ -24,6 +24,7 @@ from typing import Final, Protocol
 from parkingd.core.causal import CausalContext
 from parkingd.core.ids import Now, ReplicaId
 from parkingd.errors import WireError
+from parkingd.protocol.api.node_warnings import DIVERGENCE, WarningKind
 from parkingd.protocol.base.members import Member
 from parkingd.protocol.base.node_context import NodeContext, from_wire, to_wire
 from parkingd.protocol.effects import Level
@@ -397,7 +398,7 @@ class Replication:
             return
         if reply.root == own:
             if self._differing.pop(member.name, None) is not None and not self._differing:
-                self._shared.warnings.pop("diverged", None)
+                self._shared.clear_warnings(*DIVERGENCE)
             return
         since_ms = self._differing.setdefault(member.name, now.mono_ms)
         if now.mono_ms - since_ms >= DIFFERING_MS:
@@ -505,9 +506,6 @@ class Replication:
     def note_divergence(self, member: Member) -> None:
         """This member has the same context and another root: one of the two states is damaged."""
         self._shared.counters["divergences"] += 1
-        self._shared.warnings.setdefault(
-            "diverged",
-            f"this node and {member.name} have seen the same events and differ: "
-            "a copy is damaged and is being repaired from the majority",
-        )
+        if self._shared.warnings.keys().isdisjoint(DIVERGENCE):
+            self._shared.warn(WarningKind.REPLICAS_DIFFER.of(name=member.name))
         self._shared.outbox.notice(Level.ERROR, "replicas_differ", member=member.name)

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 
 from parkingd.core.causal import CausalContext
 from parkingd.core.ids import Now
+from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Digest, DigestGroup
 from parkingd.protocol.base.members import ALIVE, LEFT, Member
 from parkingd.protocol.base.node_context import NodeContext, from_wire
@@ -99,10 +100,8 @@ class Roots:
         majority = max(votes.items(), key=lambda vote: (len(vote[1]), vote[0]))
         rivals = [names for root, names in votes.items() if root != majority[0]]
         if any(len(names) == len(majority[1]) for names in rivals):
-            shared.warnings["diverged"] = (
-                "replicas that have seen the same events differ and no majority tells which is "
-                "damaged: restore one of them from a backup"
-            )
+            shared.clear_warnings(WarningKind.REPLICAS_DIFFER)
+            shared.warn(WarningKind.REPAIR_IMPOSSIBLE.of())
             return
         member = shared.members.get(majority[1][0])
         if member is not None and majority[0] != state.root():

@@ -20,6 +20,7 @@ from parkingd.core.causal import CausalContext
 from parkingd.core.ids import Dot, Now
 from parkingd.core.records import ORIGIN, SEQ, Record
 from parkingd.errors import WireError
+from parkingd.protocol.api.node_warnings import DIVERGENCE, WarningKind
 from parkingd.protocol.base.members import ALIVE, GONE, Member
 from parkingd.protocol.base.node_context import NodeContext, from_wire
 from parkingd.protocol.effects import Level
@@ -153,7 +154,7 @@ class Snapshots:
             self._give_up("a chunk is missing", now)
             return
         receiving.taken += 1
-        self._shared.warnings.pop("transfers", None)
+        self._shared.clear_warnings(WarningKind.SNAPSHOT_STALLED)
         if receiving.streams:
             try:
                 self._join_chunk(receiving, chunk.records, None)
@@ -293,7 +294,7 @@ class Snapshots:
         shared.replica.release_commits()
         self._listener.on_join_paused(False)
         shared.counters["snapshots_joined"] += 1
-        shared.warnings.pop("diverged", None)
+        shared.clear_warnings(*DIVERGENCE)
         shared.outbox.notice(
             Level.INFO, "snapshot_joined", member=receiving.member, records=receiving.records
         )
@@ -316,11 +317,7 @@ class Snapshots:
         """A living member may have begun to send a snapshot, and then sent nothing more."""
         silent_ms = now.mono_ms - receiving.deadline_ms + self._shared.settings.snapshot_timeout_ms
         if receiving.header is not None and silent_ms >= SILENCE_MS and member.state is ALIVE:
-            self._shared.warnings["transfers"] = (
-                f"the record of {member.name} does not arrive, though its heartbeats do: the "
-                "network between the two may swallow large packets, as a VPN with too great an MTU "
-                "does. Try a smaller one on both: `ip link set dev INTERFACE mtu 1280`"
-            )
+            self._shared.warn(WarningKind.SNAPSHOT_STALLED.of(name=member.name))
 
     # --- time ----------------------------------------------------------------------------
 

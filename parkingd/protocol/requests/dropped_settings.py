@@ -15,6 +15,7 @@ from parkingd.core.lot import SmallState
 from parkingd.core.meeting import Values
 from parkingd.core.meeting_notes import Held, Keys, held, keys_of
 from parkingd.core.registers import CLOSED, MODES, OPEN, gate_of
+from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
 from parkingd.protocol.base.node_context import NodeContext
 from parkingd.protocol.requests.lot_settings import shown
 from parkingd.protocol.settings import DAY_MS
@@ -35,8 +36,8 @@ class DroppedSettings:
         """A cache: the registers that dropped something, and the settings for which the list was
         made."""
 
-    def warnings(self, now: Now) -> Iterator[str]:
-        """One line for each value, with the command that brings it back."""
+    def warnings(self, now: Now) -> Iterator[NodeWarning]:
+        """One warning for each value, with the command that brings it back."""
         small = self._shared.replica.state.small
         before, self._seen = self._seen, {}
         yesterday_ms = self._shared.physical_ms(now) - DAY_MS
@@ -48,10 +49,12 @@ class DroppedSettings:
                 continue
             for by, values in it.note.dropped:
                 if _is_possible(keys, values):
-                    yield (
-                        f"{_named(keys)} is {_said(it.values)}; in the record that came with {by} "
-                        f"it was {_said(values)}: `parkingd-ctl {_command(keys, values)}` brings "
-                        "that back"
+                    yield WarningKind.SETTING_DROPPED.of(
+                        key=_named(keys),
+                        value=_said(it.values),
+                        name=by,
+                        old=_said(values),
+                        command=_command(keys, values),
                     )
 
     def _dropping(self, small: SmallState) -> list[tuple[Keys, Held]]:

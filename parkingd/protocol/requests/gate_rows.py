@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from typing import Final
 
 from parkingd.core.events import Claim
 from parkingd.core.gates import PHASE_RELEASED
 from parkingd.core.ids import Now
+from parkingd.protocol.api.node_warnings import NodeWarning, Value, WarningKind
 from parkingd.protocol.api.outcomes import GateRow
 from parkingd.protocol.base.node_context import NodeContext
 from parkingd.protocol.gates.claims import Claims
@@ -17,6 +18,8 @@ SERVED: Final = "served"
 MOVING: Final = "moving"
 UNOWNED: Final = "unowned"
 CONTESTED: Final = "contested"
+
+_WARNINGS: Final = {UNOWNED: WarningKind.GATES_UNOWNED, CONTESTED: WarningKind.GATES_CONTESTED}
 
 
 class GateRows:
@@ -51,22 +54,15 @@ class GateRows:
             record.gate_name(gate),
         )
 
-    def warnings(self, rows: Sequence[GateRow]) -> list[str]:
-        """What an operator should know of the gates, one line each. ``rows``: what `rows` returns
-        now."""
-        lines = []
-        for state in (UNOWNED, CONTESTED):
-            gates = [row.gate for row in rows if row.state == state]
-            if gates:
-                lines.append(f"{_listed(gates)} {'is' if len(gates) == 1 else 'are'} {state}")
+    def warnings(self, rows: Sequence[GateRow]) -> Iterator[NodeWarning]:
+        """The warnings about gates. ``rows``: what `rows` returns now."""
+        for state, kind in _WARNINGS.items():
+            if gates := tuple(row.gate for row in rows if row.state == state):
+                yield kind.of(**_listed(gates), are="is" if len(gates) == 1 else "are")
         disputes = self._claims.disputes
-        had_two = disputes.gates()
-        if had_two:
-            lines.append(
-                f"contested: {_listed(had_two)} had two owners while nodes could not hear each "
-                f"other ({', '.join(disputes.names())}); the cars of both sides are kept"
-            )
-        return lines
+        if gates := tuple(disputes.gates()):
+            names = ", ".join(disputes.names())
+            yield WarningKind.GATES_WERE_CONTESTED.of(**_listed(gates), names=names)
 
 
 def _served_by(
@@ -84,6 +80,5 @@ def _served_by(
     return None, UNOWNED, None
 
 
-def _listed(gates: list[int]) -> str:
-    word = "gate" if len(gates) == 1 else "gates"
-    return f"{word} {', '.join(map(str, gates))}"
+def _listed(gates: tuple[int, ...]) -> dict[str, Value]:
+    return {"gates_word": "gate" if len(gates) == 1 else "gates", "gates": gates}

@@ -10,11 +10,10 @@ Once a minute the node also says which lines of the journal are too old to be ke
 
 from __future__ import annotations
 
-import re
-from functools import lru_cache
 from typing import Final
 
 from parkingd.core.ids import Now
+from parkingd.protocol.api.node_warnings import NodeWarning
 from parkingd.protocol.api.outcomes import GateRow
 from parkingd.protocol.base.node_context import NodeContext
 from parkingd.protocol.requests.gate_rows import UNOWNED, GateRows
@@ -26,18 +25,6 @@ CALM_MS: Final = 10_000
 FORGET_MS: Final = 60_000
 """How often the journal forgets old lines. A line may be kept for this much longer."""
 
-TOPICS_MAX: Final = 256
-"""So many texts of warnings are remembered with their topics. Most texts are the same at each
-look."""
-
-_NUMBER: Final = re.compile(r"(?<![\w.-])[+-]?[0-9]+(?![\w.-])")
-"""A number that stands alone. A warning whose text differs only in such numbers is the same one."""
-
-
-@lru_cache(maxsize=TOPICS_MAX)
-def _topic(text: str) -> str:
-    return _NUMBER.sub("#", text)
-
 
 class Lookout:
     """One per node."""
@@ -46,8 +33,8 @@ class Lookout:
         self._shared = shared
         self._gates = gates
         self._reports = reports
-        self._warnings: dict[str, tuple[str, int]] = {}
-        """By topic: the text, and when the warning was last seen."""
+        self._warnings: dict[object, tuple[NodeWarning, int]] = {}
+        """By kind and subject: the warning, and when it was last seen."""
         self._unowned: dict[int, bool] = {}
         """Gates without an owner at the last look, and whether that was noted."""
         self._next_forgetting_ms = now.mono_ms
@@ -65,16 +52,19 @@ class Lookout:
             shared.journal.forget(max(0, oldest_ms))
 
     def _look_at_warnings(self, rows: tuple[GateRow, ...], now: Now) -> None:
-        journal = self._shared.journal
-        for text in self._reports.warnings(rows, now):
-            topic = _topic(text)
-            if topic not in self._warnings:
-                journal.note("warning", now, detail=(("text", text),))
-            self._warnings[topic] = (text, now.mono_ms)
-        for topic, (text, seen_ms) in list(self._warnings.items()):
+        for warning in self._reports.warnings(rows, now):
+            key = (warning.kind, warning.subject)
+            if key not in self._warnings:
+                self._note("warning", warning, now)
+            self._warnings[key] = (warning, now.mono_ms)
+        for seen, (warning, seen_ms) in list(self._warnings.items()):
             if now.mono_ms - seen_ms >= CALM_MS:
-                del self._warnings[topic]
-                journal.note("warning_ended", now, detail=(("text", text),))
+                del self._warnings[seen]
+                self._note("warning_ended", warning, now)
+
+    def _note(self, type_: str, warning: NodeWarning, now: Now) -> None:
+        detail = (("text", warning.text), ("code", warning.kind.code))
+        self._shared.journal.note(type_, now, detail=detail)
 
     def _look_at_gates(self, rows: tuple[GateRow, ...], now: Now) -> None:
         journal = self._shared.journal

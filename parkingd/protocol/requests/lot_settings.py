@@ -36,6 +36,7 @@ from parkingd.protocol.api.commands import (
     SetSpaces,
     SetThreshold,
 )
+from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import (
     Change,
     ErrorCode,
@@ -176,7 +177,7 @@ class LotSettings:
     def _warnings(self) -> tuple[str, ...]:
         free = self._shared.replica.state.free
         kept = sum(most for _, most in self._record.group_spaces)
-        found: tuple[str, ...] = (f"overbooked by {-free}",) if free < 0 else ()
+        found: tuple[str, ...] = (WarningKind.OVERBOOKED.of(cars=-free).text,) if free < 0 else ()
         if kept > self._record.spaces:
             found = (*found, f"{kept} spaces are kept for groups, and the lot has fewer")
         return (*found, "the lot is closed: every gate is") if self._record.is_closed() else found

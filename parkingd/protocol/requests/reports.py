@@ -31,7 +31,7 @@ from parkingd.core.records import EXTRA_RAW, ORIGIN, PLATE
 from parkingd.core.registers import HELD_KEYS, OPEN, Thresholds
 from parkingd.core.stays import stay_since_ms
 from parkingd.protocol.api.commands import ReadGates, ReadLog, ReadLot, ReadVehicles, Report, Where
-from parkingd.protocol.api.denials import kept_for
+from parkingd.protocol.api.node_warnings import NodeWarning, Value, WarningKind
 from parkingd.protocol.api.outcomes import (
     Failure,
     GateList,
@@ -116,6 +116,7 @@ class Reports:
         shared, state = self._shared, self._shared.replica.state
         settings = shared.settings
         rows = self._gates.rows(now)
+        warnings = list(self.warnings(rows, now))
         return Status(
             shared.replica_id,
             shared.incarnation,
@@ -130,12 +131,13 @@ class Reports:
             tuple(row.gate for row in rows if row.owner == settings.name),
             tuple(row.gate for row in rows if row.state == UNOWNED),
             tuple(row.gate for row in rows if row.state == CONTESTED),
-            self.warnings(rows, now),
+            tuple(warning.text for warning in warnings),
             tuple(sorted(shared.counters.items())),
             shared.journal.told_seq,
             settings.journal_ms // DAY_MS,
             self._versions(),
             self._majority(),
+            tuple(warning.kind.code for warning in warnings),
         )
 
     def _versions(self) -> tuple[VersionNodes, ...]:
@@ -300,89 +302,67 @@ class Reports:
         counts[ALIVE.value] += 1
         return {state.value: counts[state.value] for state in MemberState}
 
-    def warnings(self, rows: tuple[GateRow, ...], now: Now) -> tuple[str, ...]:
-        """What an operator should know, one line each. ``rows``: what `gates` says now."""
-        shared = self._shared
+    def warnings(self, rows: tuple[GateRow, ...], now: Now) -> Iterator[NodeWarning]:
+        """All warnings of this node. ``rows``: what `gates` says now."""
+        shared, settings = self._shared, self._shared.settings
         state = shared.replica.state
-        lines = [*shared.warnings.values(), *shared.clock.warnings(now), *self._storage_warnings()]
-        lines.extend(
-            f"only this node does not hear {name}: the link from it is broken"
-            for name in self._membership.unheard_here_only(now)
-        )
-        lines.extend(self._flapping(now))
-        if shared.has_lot:
-            lines.extend(self._gates.warnings(rows))
-            if state.free < 0:
-                lines.append(f"overbooked by {-state.free}")
-            lines.extend(
-                f"{kept_for(name, spaces)}: `parkingd-ctl members forget {name}` releases them"
-                for name, spaces in self._kept_spaces()
-            )
-            if state.stays.conflicts:
-                count = len(state.stays.conflicts)
-                who = "1 plate is" if count == 1 else f"{count} plates are"
-                lines.append(f"{who} inside more than once: see `conflicts`")
-            lines.extend(self._raised())
-            lines.extend(self._unknown_admission())
-            lines.extend(self._configured_otherwise())
-            lines.extend(self._dropped.warnings(now))
-        if state.has_later_records:
-            lines.extend(
-                f"{member.name} runs version {member.version}, which cannot read this record:"
-                " upgrade it"
-                for member in shared.members.alive()
-                if member.level < LEVEL_OF_ALL_RECORDS
-            )
-        if state.unknown.events:
-            count = len(state.unknown.events)
-            what = "1 event" if count == 1 else f"{count} events"
-            lines.append(
-                f"the record holds {what} of a newer version than {shared.settings.version}: this"
-                " node keeps and passes on what it does not know; upgrade this node"
-            )
-        if state.stays.anomalies:
-            lines.append(
-                "entries and exits that did not see each other and lie within 2 s, so that their "
-                f"order is a guess: {len(state.stays.anomalies)}"
-            )
-        lines.extend(self._overdue_marks(now))
-        return tuple(lines)
-
-    def _flapping(self, now: Now) -> Iterator[str]:
-        """Members that are alive and get no gates because they died too often."""
-        settings = self._shared.settings
-        for member in self._shared.members.alive():
+        for warnings in shared.warnings.values():
+            yield from warnings
+        yield from shared.clock.warnings(now)
+        if shared.replica.failing:
+            yield WarningKind.DISK_FAILING.of()
+        for name in self._membership.unheard_here_only(now):
+            yield WarningKind.ONE_WAY_LINK.of(name=name)
+        for member in shared.members.alive():
             if self._membership.is_flapping(member.name, now):
-                yield (
-                    f"{member.name} died {settings.flap_deaths} times within "
-                    f"{settings.flap_window_ms // 1000} s: no gate is moved to it until "
-                    f"{settings.flap_penalty_ms // 1000} s after the last time"
+                yield WarningKind.MEMBER_FLAPPING.of(
+                    name=member.name,
+                    deaths=settings.flap_deaths,
+                    window_s=settings.flap_window_ms // 1000,
+                    penalty_s=settings.flap_penalty_ms // 1000,
                 )
+        if shared.has_lot:
+            yield from self._gates.warnings(rows)
+            yield from self._lot_warnings()
+            yield from self._configured_otherwise()
+            yield from self._dropped.warnings(now)
+        if state.has_later_records:
+            for member in shared.members.alive():
+                if member.level < LEVEL_OF_ALL_RECORDS:
+                    yield WarningKind.MEMBER_OUTDATED.of(name=member.name, version=member.version)
+        if count := len(state.unknown.events):
+            word = "event" if count == 1 else "events"
+            yield WarningKind.UNKNOWN_EVENTS.of(count=count, events=word, version=settings.version)
+        if state.stays.anomalies:
+            yield WarningKind.AMBIGUOUS_ORDER.of(count=len(state.stays.anomalies))
+        yield from self._overdue_marks(now)
 
-    def _raised(self) -> Iterator[str]:
-        """Gates that are held open. Operators forget such gates easily."""
-        record = self._shared.replica.state.small
+    def _lot_warnings(self) -> Iterator[NodeWarning]:
+        shared = self._shared
+        state, record = shared.replica.state, shared.replica.state.small
+        if state.free < 0:
+            yield WarningKind.OVERBOOKED.of(cars=-state.free)
+        for name, count in self._kept_spaces():
+            words = "space is" if count == 1 else "spaces are"
+            yield WarningKind.SPACES_RESERVED.of(count=count, spaces_are=words, name=name)
+        if count := len(state.stays.conflicts):
+            words = "plate is" if count == 1 else "plates are"
+            yield WarningKind.PLATE_CONFLICT.of(count=count, plates_are=words)
         for gate in record.gates_in(OPEN):
             reason = record.mode_reason(gate)
-            yield f"gate {gate} is held open{': ' if reason else ''}{reason}"
-
-    def _unknown_admission(self) -> Iterator[str]:
-        shared = self._shared
+            yield WarningKind.GATE_HELD_OPEN.of(gate=gate, note=reason and f": {reason}")
         if not shared.knows_admission:
-            yield (
-                f"the admission mode of this lot is '{shared.replica.state.small.admission}', which"
-                f" parkingd {shared.settings.version} does not know: this node serves no gate;"
-                " upgrade this node"
-            )
+            version = shared.settings.version
+            yield WarningKind.UNKNOWN_ADMISSION_MODE.of(mode=record.admission, version=version)
 
-    def _configured_otherwise(self) -> Iterator[str]:
+    def _configured_otherwise(self) -> Iterator[NodeWarning]:
         """Values of the configuration that differ from the lot. They count only for the node that
         founds the lot."""
         shared = self._shared
         if not shared.configured:
             return
         record, settings = shared.replica.state.small, shared.settings
-        pairs: list[tuple[str, object, object]] = [
+        pairs: list[tuple[str, Value, Value]] = [
             ("spaces", record.spaces, settings.spaces),
             ("gates", record.gates, settings.gates),
             ("admission", record.admission, settings.admission),
@@ -391,10 +371,10 @@ class Reports:
         for key, value, own in pairs:
             if key in shared.configured and value != own:
                 change = f": `parkingd-ctl set {key} {own}` changes the lot"
-                more = change if key in ("spaces", "gates") else ""
-                yield f"{key} is {value} in the lot and {own} in this configuration{more}"
+                note = change if key in ("spaces", "gates") else ""
+                yield WarningKind.CONFIGURATION_DIFFERS.of(key=key, value=value, own=own, note=note)
 
-    def _overdue_marks(self, now: Now) -> Iterator[str]:
+    def _overdue_marks(self, now: Now) -> Iterator[NodeWarning]:
         """Exit marks that would be gone if a member had seen them."""
         shared = self._shared
         state = shared.replica.state
@@ -405,18 +385,12 @@ class Reports:
         live = {shared.replica_id, *(m.replica for m in shared.members.alive())}
         names = sorted({state.small.name_of(replica) for replica in roster if replica not in live})
         if names:
-            yield (
-                f"exits older than a month are kept until {', '.join(names)} has seen them; "
-                "`members forget` lets a lost member go"
-            )
+            yield WarningKind.TOMBSTONES_RETAINED.of(names=", ".join(names))
 
     def _reading_warnings(self) -> tuple[str, ...]:
         """What a reader of the record has to know of it."""
-        warnings = self._storage_warnings()
+        warnings = (STORAGE_WARNING,) if self._shared.replica.failing else ()
         return (*warnings, WARNING_NOT_SYNCED) if self._may_lack_news() else warnings
-
-    def _storage_warnings(self) -> tuple[str, ...]:
-        return (STORAGE_WARNING,) if self._shared.replica.failing else ()
 
 
 def _log_row(event: Event) -> LogRow:

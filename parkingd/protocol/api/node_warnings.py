@@ -1,0 +1,187 @@
+"""The warnings that `status` shows: one table with the code, severity, text and remedy of each.
+
+Code recognises a warning by its `WarningKind` or its code, never by its text. A released code keeps
+its meaning; a text may be reworded. The table in `docs/failures.md` is generated from this one.
+"""
+
+from __future__ import annotations
+
+from enum import Enum, IntEnum
+from typing import Final, NamedTuple, TypeAlias
+
+Value: TypeAlias = str | int | tuple[int, ...]
+
+Severity = IntEnum("Severity", ["INFO", "WARNING", "CRITICAL"])
+"""Not a fault; a fault that an operator should repair; a fault that refuses cars or risks data."""
+
+_INFO, _WARNING, _CRITICAL = Severity
+
+
+class WarningKind(Enum):
+    """One row of the table. The code of a row is its name in lower case."""
+
+    # fmt: off
+    OVERBOOKED = (_INFO,
+        "overbooked by {cars}",
+        "Nothing is broken. More cars are recorded than the lot has spaces.")
+    PLATE_CONFLICT = (_WARNING,
+        "{count} {plates_are} inside more than once: see `conflicts`",
+        "The next exit of the plate resolves the conflict. `parkingd-ctl remove ABC123 --dot "
+        "00000000000000ab:17` removes the wrong stay now.")
+    AMBIGUOUS_ORDER = (_WARNING,
+        "entries and exits that did not see each other and lie within 2 s, so that their order is "
+        "a guess: {count}",
+        "`parkingd-ctl where ABC123` shows whether the car counts as inside.")
+    SPACES_RESERVED = (_WARNING,
+        "{count} {spaces_are} kept for {name}, which cannot be heard: `parkingd-ctl members forget "
+        "{name}` releases them",
+        "Start that node, or forget it if it will not return.")
+    GATES_UNOWNED = (_WARNING,
+        "{gates_word} {gates} {are} unowned",
+        "If this lasts, `parkingd-ctl members` shows which nodes are missing.")
+    GATES_CONTESTED = (_WARNING,
+        "{gates_word} {gates} {are} contested",
+        "Two nodes serve the gate. If this lasts, check the network between them.")
+    GATES_WERE_CONTESTED = (_WARNING,
+        "contested: {gates_word} {gates} had two owners while nodes could not hear each other "
+        "({names}); the cars of both sides are kept",
+        "Nothing. The network partition is over.")
+    GATE_HELD_OPEN = (_WARNING,
+        "gate {gate} is held open{note}",
+        "The gate admits cars into a full lot until you run `parkingd-ctl gate auto 2`.")
+    CONFIGURATION_DIFFERS = (_WARNING,
+        "{key} is {value} in the lot and {own} in this configuration{note}",
+        "The value in the lot applies. Change it, or remove the value from the configuration.")
+    LOTS_MERGED = (_WARNING,
+        "lots_merged: this node and {name} had a record each, and the two are one now: see "
+        "`vehicles` and `settings`",
+        "Check the cars and the settings. The warning ends when this node restarts.")
+    SETTING_DROPPED = (_WARNING,
+        "{key} is {value}; in the record that came with {name} it was {old}: `parkingd-ctl "
+        "{command}` brings that back",
+        "Two records were merged. The warning ends when the value is set again, or after a day.")
+    ISOLATED = (_WARNING,
+        "this node is alone: {names} cannot be reached. Look at the network, and whether parkingd "
+        "runs there; `parkingd-ctl discover` shows what was tried. `parkingd-ctl members forget "
+        "NAME` is for a machine that is gone for good",
+        "Check the network and the named machines.")
+    NO_PEER_FOUND = (_WARNING,
+        "no node answers at the addresses that were given with --peer or --srv: `parkingd-ctl "
+        "discover` shows why",
+        "Correct the address, the DNS name or the cookie.")
+    PEER_REJECTED = (_WARNING,
+        "{names} cannot be talked to: the cookie or the cluster name is another one. If they "
+        "belong to one car park, type `parkingd-ctl invite` on the machine whose record is right, "
+        "and start the other node with what it prints",
+        "Give all nodes of one car park the same cookie and the same `--cluster`.")
+    ONE_WAY_LINK = (_WARNING,
+        "only this node does not hear {name}: the link from it is broken",
+        "Check the cable and the firewalls between the two machines.")
+    MEMBER_FLAPPING = (_WARNING,
+        "{name} died {deaths} times within {window_s} s: no gate is moved to it until {penalty_s} "
+        "s after the last time",
+        "Find the cause in the log of that node.")
+    NAME_CONFLICT = (_WARNING,
+        "a second node calls itself {name} (replica {replica})",
+        "Give one of the two another `--name`, unless the node has just lost its disk.")
+    NAME_TAKEN = (_CRITICAL,
+        "another node is known by the name {name}: this one serves no gates",
+        "Stop the other node, or give this one another `--name`.")
+    CLOCK_SKEW = (_WARNING,
+        "clock {name} {offset_s:+d} s",
+        "Correct the clock of that machine.")
+    SNAPSHOT_STALLED = (_WARNING,
+        "the record of {name} does not arrive, though its heartbeats do: the network between the "
+        "two may swallow large packets, as a VPN with too great an MTU does. Try a smaller one on "
+        "both: `ip link set dev INTERFACE mtu 1280`",
+        "Lower the MTU on both machines.")
+    REPLICAS_DIFFER = (_CRITICAL,
+        "this node and {name} have seen the same events and differ: a copy is damaged and is being "
+        "repaired from the majority",
+        "The repair is automatic. Check the disk and the memory of both machines.")
+    REPAIR_IMPOSSIBLE = (_CRITICAL,
+        "replicas that have seen the same events differ and no majority tells which is damaged: "
+        "restore one of them from a backup",
+        "`parkingd-ctl digest` shows which nodes differ. [Restore](howto-backup.md) the wrong one.")
+    TOMBSTONES_RETAINED = (_WARNING,
+        "exits older than a month are kept until {names} has seen them; `members forget` lets a "
+        "lost member go",
+        "Start that node, or run `parkingd-ctl members forget joe`.")
+    STORAGE_FAILED = (_CRITICAL,
+        "storage_failed: {reason}",
+        "Repair the cause that the text names. The node then recovers without a restart.")
+    DISK_FAILING = (_CRITICAL,
+        "the disk is failing: what this shows may not be on disk yet",
+        "This node records nothing until a commit succeeds. Send its requests to another node.")
+    SLOW_DISK = (_WARNING,
+        "slow disk: a commit takes {commit_ms} ms, entries wait as long",
+        "Replace the disk or the memory card.")
+    NEW_REPLICA_ID = (_WARNING,
+        "new replica id: {reason}",
+        "Nothing, if you copied or restored the data directory. If it was damaged, check the disk.")
+    FEW_DESCRIPTORS = (_WARNING,
+        "too few file descriptors are left, so new clients and members have to wait: end programs "
+        "that stay connected, or raise the limit (`ulimit -n`, or LimitNOFILE under systemd)",
+        "Close idle connections, or raise the limit.")
+    MEMBER_OUTDATED = (_WARNING,
+        "{name} runs version {version}, which cannot read this record: upgrade it",
+        "Upgrade that node. It serves no gate until then.")
+    UNKNOWN_EVENTS = (_WARNING,
+        "the record holds {count} {events} of a newer version than {version}: this node keeps and "
+        "passes on what it does not know; upgrade this node",
+        "Upgrade this node. It loses nothing, and applies these events after the upgrade.")
+    UNKNOWN_ADMISSION_MODE = (_CRITICAL,
+        "the admission mode of this lot is '{mode}', which parkingd {version} does not know: this "
+        "node serves no gate; upgrade this node",
+        "Upgrade this node. Nodes that know the mode serve its gates until then.")
+    ADMISSION_MISMATCH = (_WARNING,
+        "the node at {address} has another --admission, and so a record of its own: see "
+        "docs/howto-strong.md",
+        "Give all nodes of one car park the same `--admission`.")
+    LOT_MISMATCH = (_WARNING,
+        "{name} keeps another lot: all nodes must be given the same --etcd",
+        "Give all nodes of one car park the same `--etcd` and `--cluster`.")
+    NO_QUORUM = (_CRITICAL,
+        "no majority answers ({reason}): requests about cars are refused, except exits",
+        "[Restore the quorum of etcd](howto-strong.md#when-something-fails).")
+    ENGINE_LOST = (_CRITICAL,
+        "engine_lost: {reason}: {hint}",
+        "[Restore the log in etcd](howto-strong.md#when-something-fails).")
+    ENGINE_FULL = (_CRITICAL,
+        "engine_full: {reason}: {hint}",
+        "[Free space in etcd](howto-strong.md#when-something-fails).")
+    # fmt: on
+
+    def __init__(self, severity: Severity, template: str, remedy: str) -> None:
+        self.code, self.severity = self.name.lower(), severity
+        self.template, self.remedy = template, remedy
+
+    def of(self, **values: Value) -> NodeWarning:
+        """A warning of this kind, with one value for each placeholder of the template."""
+        return NodeWarning(self, values)
+
+
+SEVERITIES: Final = {kind.code: kind.severity for kind in WarningKind}
+
+DIVERGENCE: Final = (WarningKind.REPLICAS_DIFFER, WarningKind.REPAIR_IMPOSSIBLE)
+"""A node shows at most one of these."""
+
+
+class NodeWarning(NamedTuple):
+    """One warning of a node."""
+
+    kind: WarningKind
+    values: dict[str, Value]
+
+    @property
+    def subject(self) -> tuple[str | int, ...]:
+        """What the warning is about: its values other than numbers, and the length of each list. A
+        warning with the same kind and subject is the same warning, even if a number has changed."""
+        values = (value for value in self.values.values() if not isinstance(value, int))
+        return tuple(value if isinstance(value, str) else len(value) for value in values)
+
+    @property
+    def text(self) -> str:
+        """The sentence for people."""
+        lists = {k: ", ".join(map(str, v)) for k, v in self.values.items() if isinstance(v, tuple)}
+        return self.kind.template.format_map(self.values | lists)

@@ -1,0 +1,61 @@
+"""The table of warnings in docs/failures.md."""
+
+from __future__ import annotations
+
+from string import Formatter
+from typing import Final
+
+from parkingd.protocol.api.node_warnings import NodeWarning, Value, WarningKind
+
+EXAMPLES: Final[dict[str, Value]] = {
+    "address": "10.0.0.2:7744",
+    "are": "is",
+    "cars": 3,
+    "command": "set spaces 50",
+    "commit_ms": 80,
+    "count": 2,
+    "deaths": 3,
+    "events": "events",
+    "gate": 2,
+    "gates": (2,),
+    "gates_word": "gate",
+    "hint": "...",
+    "key": "spaces",
+    "mode": "turns",
+    "name": "joe",
+    "names": "joe",
+    "note": ": ...",
+    "offset_s": 3600,
+    "old": 50,
+    "own": 420,
+    "penalty_s": 30,
+    "plates_are": "plates are",
+    "reason": "...",
+    "replica": "00000000000000ab",
+    "spaces_are": "spaces are",
+    "value": 400,
+    "version": "0.1.0",
+    "window_s": 60,
+}
+"""An example value for each placeholder of the templates."""
+
+
+def placeholders(kind: WarningKind) -> set[str]:
+    """The names of the values that the template of this kind shows."""
+    return {name for _, name, _, _ in Formatter().parse(kind.template) if name}
+
+
+def example(kind: WarningKind) -> NodeWarning:
+    """A warning of this kind with example values."""
+    return kind.of(**{name: EXAMPLES[name] for name in placeholders(kind)})
+
+
+def table() -> str:
+    """One row for each kind, the most severe first."""
+    rows = [
+        f"| `{kind.code}` | {kind.severity.name.lower()} | {example(kind).text} | {kind.remedy} |"
+        for kind in sorted(WarningKind, key=lambda kind: -kind.severity)
+    ]
+    return "\n".join(
+        ["| code | severity | example of the text | what to do |", "|---|---|---|---|", *rows]
+    )

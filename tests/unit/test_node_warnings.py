@@ -1,0 +1,70 @@
+"""The table of warnings, and the code that raises them."""
+
+from __future__ import annotations
+
+import ast
+from pathlib import Path
+
+import parkingd
+from parkingd.protocol.api.node_warnings import WarningKind
+from tests.docs.warning_table import placeholders
+
+PACKAGE = Path(parkingd.__file__).parent
+NODE = [
+    ast.parse(path.read_text(encoding="utf-8"))
+    for folder in ("protocol", "adapters/storage")
+    for path in (PACKAGE / folder).rglob("*.py")
+    if path.name != "node_warnings.py"
+]
+
+PUBLISHED = """
+    admission_mismatch ambiguous_order clock_skew configuration_differs disk_failing engine_full
+    engine_lost few_descriptors gate_held_open gates_contested gates_unowned gates_were_contested
+    isolated lot_mismatch lots_merged member_flapping member_outdated name_conflict name_taken
+    new_replica_id no_peer_found no_quorum one_way_link overbooked peer_rejected plate_conflict
+    repair_impossible replicas_differ setting_dropped slow_disk snapshot_stalled spaces_reserved
+    storage_failed tombstones_retained unknown_admission_mode unknown_events
+"""
+
+
+def kind_of(node: ast.AST) -> WarningKind | None:
+    """The kind, if the expression is ``WarningKind.NAME``."""
+    match node:
+        case ast.Attribute(value=ast.Name(id="WarningKind"), attr=name):
+            return WarningKind[name]
+    return None
+
+
+def raised() -> list[tuple[WarningKind, ast.Call]]:
+    """Every call ``WarningKind.NAME.of(...)`` in the node."""
+    return [
+        (kind, call)
+        for tree in NODE
+        for call in ast.walk(tree)
+        if isinstance(call, ast.Call) and isinstance(call.func, ast.Attribute)
+        if call.func.attr == "of" and (kind := kind_of(call.func.value))
+    ]
+
+
+def test_no_published_code_is_renamed_or_removed() -> None:
+    assert set(PUBLISHED.split()) <= {kind.code for kind in WarningKind}
+
+
+def test_the_node_raises_every_kind_directly_or_through_a_lookup_table() -> None:
+    tables = [each for tree in NODE for each in ast.walk(tree) if isinstance(each, ast.Dict)]
+    looked_up = {kind for table in tables for value in table.values if (kind := kind_of(value))}
+    assert {kind for kind, _ in raised()} | looked_up == set(WarningKind)
+
+
+def test_every_call_gives_exactly_the_values_of_its_template() -> None:
+    """A missing value would raise an exception only when the fault occurs."""
+    for kind, call in raised():
+        given = {keyword.arg for keyword in call.keywords}
+        if None not in given:  # None stands for `**values`.
+            assert given == placeholders(kind), kind
+
+
+def test_numbers_are_not_part_of_the_subject() -> None:
+    subject = WarningKind.CLOCK_SKEW.of(name="joe", offset_s=7).subject
+    assert WarningKind.CLOCK_SKEW.of(name="joe", offset_s=-8).subject == subject
+    assert WarningKind.CLOCK_SKEW.of(name="gary", offset_s=7).subject != subject
