@@ -85,7 +85,8 @@ def test_both_sides_of_a_partition_serve_and_when_it_heals_every_car_is_there(
         assert daemon.plates() == wanted
         lot = daemon.read("lot")
         assert (lot["inside"], lot["overbooked"], lot["conflicts"]) == (13, 3, 0)
-        assert "overbooked by 3" in daemon.read("status")["warnings"]
+        status = daemon.read("status")
+        assert (status["lot"]["overbooked"], "overbooked" in status["warning_codes"]) == (3, True)
         tells_of_all_gates(daemon)
         full = daemon.ctl("enter", "TOOMANY1", 1)
         assert (full.status, full.document["reason"]) == (1, "full")

@@ -267,7 +267,8 @@ def test_a_corrupt_database_is_set_aside_and_the_record_comes_back_from_the_othe
     assert replica(gary) != before
     agree([gary, diane])
     assert gary.read("track", "AFTER1", 1)["warnings"] == []
-    assert any("damaged" in line for line in gary.read("status")["warnings"])
+    assert "new_replica_id" in gary.read("status")["warning_codes"]
+    assert any("damaged" in record["warning"] for record in gary.told("storage"))
     (aside,) = cluster.data_dir("gary").glob("parkingd.db.corrupt-*")
     assert aside.read_bytes() == content
 

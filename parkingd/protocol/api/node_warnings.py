@@ -29,12 +29,11 @@ class WarningKind(Enum):
         "The next exit of the plate resolves the conflict. `parkingd-ctl remove ABC123 --dot "
         "00000000000000ab:17` removes the wrong stay now.")
     AMBIGUOUS_ORDER = (_WARNING,
-        "entries and exits that did not see each other and lie within 2 s, so that their order is "
-        "a guess: {count}",
+        "concurrent entries and exits of one plate within 2 s, whose order is uncertain: {count}",
         "`parkingd-ctl where ABC123` shows whether the car counts as inside.")
     SPACES_RESERVED = (_WARNING,
-        "{count} {spaces_are} kept for {name}, which cannot be heard: `parkingd-ctl members forget "
-        "{name}` releases them",
+        "{count} {spaces_are} reserved for {name}, which is unreachable: `parkingd-ctl members "
+        "forget {name}` releases them",
         "Start that node, or forget it if it will not return.")
     GATES_UNOWNED = (_WARNING,
         "{gates_word} {gates} {are} unowned",
@@ -43,8 +42,8 @@ class WarningKind(Enum):
         "{gates_word} {gates} {are} contested",
         "Two nodes serve the gate. If this lasts, check the network between them.")
     GATES_WERE_CONTESTED = (_WARNING,
-        "contested: {gates_word} {gates} had two owners while nodes could not hear each other "
-        "({names}); the cars of both sides are kept",
+        "contested: {gates_word} {gates} had two owners during a network partition ({names}); the "
+        "cars of both sides are kept",
         "Nothing. The network partition is over.")
     GATE_HELD_OPEN = (_WARNING,
         "gate {gate} is held open{note}",
@@ -53,65 +52,64 @@ class WarningKind(Enum):
         "{key} is {value} in the lot and {own} in this configuration{note}",
         "The value in the lot applies. Change it, or remove the value from the configuration.")
     LOTS_MERGED = (_WARNING,
-        "lots_merged: this node and {name} had a record each, and the two are one now: see "
+        "lots_merged: this node and {name} had separate records, which are now merged: see "
         "`vehicles` and `settings`",
         "Check the cars and the settings. The warning ends when this node restarts.")
     SETTING_DROPPED = (_WARNING,
-        "{key} is {value}; in the record that came with {name} it was {old}: `parkingd-ctl "
-        "{command}` brings that back",
+        "{key} is {value}, but was {old} in the record merged from {name}: `parkingd-ctl "
+        "{command}` restores that value",
         "Two records were merged. The warning ends when the value is set again, or after a day.")
     ISOLATED = (_WARNING,
-        "this node is alone: {names} cannot be reached. Look at the network, and whether parkingd "
-        "runs there; `parkingd-ctl discover` shows what was tried. `parkingd-ctl members forget "
-        "NAME` is for a machine that is gone for good",
-        "Check the network and the named machines.")
+        "this node is isolated: it cannot reach {names}; `parkingd-ctl discover` shows the "
+        "connection attempts",
+        "Check the network, and that parkingd runs on those machines. If a machine will not "
+        "return, run `parkingd-ctl members forget joe`.")
     NO_PEER_FOUND = (_WARNING,
-        "no node answers at the addresses that were given with --peer or --srv: `parkingd-ctl "
-        "discover` shows why",
+        "no node responds at the addresses given with --peer or --srv: `parkingd-ctl discover` "
+        "shows why",
         "Correct the address, the DNS name or the cookie.")
     PEER_REJECTED = (_WARNING,
-        "{names} cannot be talked to: the cookie or the cluster name is another one. If they "
-        "belong to one car park, type `parkingd-ctl invite` on the machine whose record is right, "
-        "and start the other node with what it prints",
+        "cannot connect to {names}: the cookie or the cluster name differs. To join the nodes, "
+        "run `parkingd-ctl invite` on the machine with the correct record, and start the other "
+        "node with the command that it prints",
         "Give all nodes of one car park the same cookie and the same `--cluster`.")
     ONE_WAY_LINK = (_WARNING,
-        "only this node does not hear {name}: the link from it is broken",
+        "this node receives no heartbeats from {name}, but other nodes do",
         "Check the cable and the firewalls between the two machines.")
     MEMBER_FLAPPING = (_WARNING,
-        "{name} died {deaths} times within {window_s} s: no gate is moved to it until {penalty_s} "
-        "s after the last time",
+        "{name} failed {deaths} times within {window_s} s: it is assigned no gate until "
+        "{penalty_s} s after its last failure",
         "Find the cause in the log of that node.")
     NAME_CONFLICT = (_WARNING,
-        "a second node calls itself {name} (replica {replica})",
+        "a second node uses the name {name} (replica {replica})",
         "Give one of the two another `--name`, unless the node has just lost its disk.")
     NAME_TAKEN = (_CRITICAL,
-        "another node is known by the name {name}: this one serves no gates",
+        "another node already has the name {name}: this node serves no gates",
         "Stop the other node, or give this one another `--name`.")
     CLOCK_SKEW = (_WARNING,
         "clock {name} {offset_s:+d} s",
         "Correct the clock of that machine.")
     SNAPSHOT_STALLED = (_WARNING,
-        "the record of {name} does not arrive, though its heartbeats do: the network between the "
-        "two may swallow large packets, as a VPN with too great an MTU does. Try a smaller one on "
-        "both: `ip link set dev INTERFACE mtu 1280`",
+        "the snapshot from {name} has stalled although its heartbeats arrive: the network may "
+        "drop large packets. Lower the MTU on both machines: `ip link set dev INTERFACE mtu 1280`",
         "Lower the MTU on both machines.")
     REPLICAS_DIFFER = (_CRITICAL,
-        "this node and {name} have seen the same events and differ: a copy is damaged and is being "
-        "repaired from the majority",
+        "this node and {name} have applied the same events, but their replicas differ: the "
+        "damaged replica is being repaired from the majority",
         "The repair is automatic. Check the disk and the memory of both machines.")
     REPAIR_IMPOSSIBLE = (_CRITICAL,
-        "replicas that have seen the same events differ and no majority tells which is damaged: "
-        "restore one of them from a backup",
+        "replicas that have applied the same events differ, and no majority shows which is "
+        "damaged: restore one of them from a backup",
         "`parkingd-ctl digest` shows which nodes differ. [Restore](howto-backup.md) the wrong one.")
     TOMBSTONES_RETAINED = (_WARNING,
-        "exits older than a month are kept until {names} has seen them; `members forget` lets a "
-        "lost member go",
+        "exits older than a month are kept until they reach {names}; `parkingd-ctl members forget "
+        "NAME` removes a lost member",
         "Start that node, or run `parkingd-ctl members forget joe`.")
     STORAGE_FAILED = (_CRITICAL,
         "storage_failed: {reason}",
-        "Repair the cause that the text names. The node then recovers without a restart.")
+        "Repair the cause that the text names. The node retries the commit every second.")
     DISK_FAILING = (_CRITICAL,
-        "the disk is failing: what this shows may not be on disk yet",
+        "the disk is failing: the data shown may not be on disk yet",
         "This node records nothing until a commit succeeds. Send its requests to another node.")
     SLOW_DISK = (_WARNING,
         "slow disk: a commit takes {commit_ms} ms, entries wait as long",
@@ -120,29 +118,29 @@ class WarningKind(Enum):
         "new replica id: {reason}",
         "Nothing, if you copied or restored the data directory. If it was damaged, check the disk.")
     FEW_DESCRIPTORS = (_WARNING,
-        "too few file descriptors are left, so new clients and members have to wait: end programs "
-        "that stay connected, or raise the limit (`ulimit -n`, or LimitNOFILE under systemd)",
-        "Close idle connections, or raise the limit.")
+        "too few file descriptors are left, so new clients and members have to wait: close idle "
+        "connections, or raise the limit (`ulimit -n`, or LimitNOFILE under systemd)",
+        "Stop the programs that stay connected, or raise the limit.")
     MEMBER_OUTDATED = (_WARNING,
         "{name} runs version {version}, which cannot read this record: upgrade it",
         "Upgrade that node. It serves no gate until then.")
     UNKNOWN_EVENTS = (_WARNING,
-        "the record holds {count} {events} of a newer version than {version}: this node keeps and "
-        "passes on what it does not know; upgrade this node",
+        "the record has {count} {events} from a version newer than {version}: this node stores "
+        "and forwards such events, but cannot apply them; upgrade this node",
         "Upgrade this node. It loses nothing, and applies these events after the upgrade.")
     UNKNOWN_ADMISSION_MODE = (_CRITICAL,
         "the admission mode of this lot is '{mode}', which parkingd {version} does not know: this "
         "node serves no gate; upgrade this node",
         "Upgrade this node. Nodes that know the mode serve its gates until then.")
     ADMISSION_MISMATCH = (_WARNING,
-        "the node at {address} has another --admission, and so a record of its own: see "
+        "the node at {address} uses a different --admission, so it keeps a separate record: see "
         "docs/howto-strong.md",
         "Give all nodes of one car park the same `--admission`.")
     LOT_MISMATCH = (_WARNING,
-        "{name} keeps another lot: all nodes must be given the same --etcd",
+        "{name} belongs to a different lot: all nodes need the same --etcd",
         "Give all nodes of one car park the same `--etcd` and `--cluster`.")
     NO_QUORUM = (_CRITICAL,
-        "no majority answers ({reason}): requests about cars are refused, except exits",
+        "no quorum ({reason}): requests about cars are refused, except exits",
         "[Restore the quorum of etcd](howto-strong.md#when-something-fails).")
     ENGINE_LOST = (_CRITICAL,
         "engine_lost: {reason}: {hint}",

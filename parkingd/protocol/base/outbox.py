@@ -37,7 +37,7 @@ from parkingd.protocol.effects import (
 from parkingd.protocol.wire.messages import Address, Message, Route
 
 STORAGE_WARNING = WarningKind.DISK_FAILING.of().text
-STALL_WARNING = "the disk is very slow: what this shows may not be on disk yet"
+STALL_WARNING = "the disk is very slow: the data shown may not be on disk yet"
 
 
 NOTHING: Final = Effects()
