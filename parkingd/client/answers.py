@@ -205,7 +205,7 @@ class Thresholds:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class GroupSpaces:
-    """A group with spaces of its own."""
+    """A group with reserved spaces."""
 
     group: str
     spaces: int

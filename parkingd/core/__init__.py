@@ -1,1 +1,2 @@
-"""Pure data: what is replicated and how it is joined."""
+"""The replicated state as pure data, a delta-state CRDT: what is replicated and how it is
+joined."""

@@ -1,9 +1,9 @@
-"""The agreed log: the events of a lot in the mode `strong`, in the one order that a majority chose.
+"""The agreed log: the replicated log of a lot in the mode `strong`, in the order a quorum chose.
 
-All agreed events have the same origin, `AGREED`, and their seqs are their positions in the log. So
-whatever passes events on between nodes also keeps the order of the log. The head names the end of
-the log: its position, and a hash of every event up to there. Equal heads are equal logs. Plates go
-into the hash as if they were erased (see `core.erased`), so that erasing one changes no head.
+All agreed events have the origin `AGREED`, and the seq of each is its position in the log. Ordinary
+replication therefore preserves the order of the log. The *head* identifies the end of the log by
+its position and a hash chain over all events, so equal heads mean equal logs. Plates are hashed in
+their erased form (see `core.erased`), so erasing a plate changes no head.
 """
 
 from __future__ import annotations
@@ -15,11 +15,11 @@ from typing import Final, NamedTuple
 from parkingd.core.ids import ReplicaId
 
 AGREED: Final[ReplicaId] = int.from_bytes(b"\0agreed\0", "big")
-"""The origin of every agreed event. No node records under this id, because ids of nodes begin with
-the time at which they were made."""
+"""The origin of every agreed event. No node has this id, because the id of a node begins with its
+creation time."""
 
 AGREED_NAME: Final = "(agreed)"
-"""What people are shown as the recorder of an agreed event. No node can have this name."""
+"""The node name shown for an agreed event. It is not a valid name for a node."""
 
 DIGEST_BYTES: Final = 16
 
@@ -28,12 +28,12 @@ class Head(NamedTuple):
     """The end of an agreed log."""
 
     position: int
-    """How many events the log has had so far."""
+    """The number of events in the log."""
     digest: str
-    """32 hex digits: a hash of all these events; empty for the empty log."""
+    """The hash chain over these events as 32 hex digits; empty for the empty log."""
 
     def then(self, events: Sequence[bytes]) -> Head:
-        """The end of the log after these further events, which are packed."""
+        """The head after these packed events are appended."""
         digest = bytes.fromhex(self.digest)
         for packed in events:
             digest = blake2b(digest + packed, digest_size=DIGEST_BYTES).digest()

@@ -1,12 +1,16 @@
-"""The causal context: the set of dots whose effects a replica includes.
+"""The causal context: the set of dots that a replica has applied, as a version vector with gaps.
 
-Each replica numbers its events from 1 without holes, so that nearly all of the set is one number
-per replica: the *vector*, replica -> highest contiguous seq. Dots that arrived above a hole are
-kept as *intervals* (first, last), both inclusive; they vanish when the hole is filled.
+Each replica numbers its events from 1 without gaps, so nearly all of the set is one number per
+replica: the *vector*, replica -> highest contiguous seq. Dots that arrived above a gap are kept as
+*intervals* (first, last), both inclusive. They merge into the vector when the gap is filled.
 
-Invariants: the intervals of an origin ascend, touch neither each other nor the contiguous part,
-and lie above it; an origin without intervals has no key in `intervals`; every origin with
-intervals has a key in `vector`, be it 0. Contexts under `join` are a lattice: sets under union.
+Invariants:
+  1. The intervals of an origin ascend, lie above its contiguous part, and are adjacent neither to
+     each other nor to that part.
+  2. An origin without intervals has no key in `intervals`.
+  3. An origin with intervals has a key in `vector`, even if its value is 0.
+
+Contexts form a lattice under `join`, which is set union.
 
 Source: the causal context of Almeida, Shoker and Baquero, "Delta State Replicated Data Types"
 (2018), section 7, in the form of intervals.
@@ -24,7 +28,7 @@ Span: TypeAlias = tuple[int, int]
 """Inclusive (first, last) seqs of one origin."""
 
 Part: TypeAlias = tuple[ReplicaId, int, tuple[Span, ...]]
-"""(origin, upto, intervals): what is held of one origin."""
+"""(origin, upto, intervals): the dots of one origin."""
 
 
 class CausalContext:
@@ -40,7 +44,7 @@ class CausalContext:
         self.vector = {} if vector is None else dict(vector)
         self.intervals = {}
         self._parts: tuple[Part, ...] | None = None
-        """The last result of `parts`; None: the context has changed since."""
+        """The cached result of `parts`; None after a change."""
 
     def contains(self, origin: ReplicaId, seq: int) -> bool:
         """Whether the dot (origin, seq) is in the set; seq counts from 1."""
@@ -49,8 +53,8 @@ class CausalContext:
         spans = self.intervals.get(origin)
         if spans is None:
             return False
-        place = bisect_right(spans, seq, key=_first)
-        return place > 0 and spans[place - 1][1] >= seq
+        index = bisect_right(spans, seq, key=_first)
+        return index > 0 and spans[index - 1][1] >= seq
 
     def add(self, origin: ReplicaId, seq: int) -> bool:
         """Include one dot. False if it was included already."""
@@ -94,7 +98,7 @@ class CausalContext:
             del self.intervals[origin]
 
     def touch(self, origin: ReplicaId) -> None:
-        """Know this replica, even if none of its dots is held."""
+        """Add this replica to the vector, even if none of its dots is held."""
         self._parts = None
         self.vector.setdefault(origin, 0)
 
@@ -111,9 +115,9 @@ class CausalContext:
 
     def copy(self) -> CausalContext:
         """An independent context with the same dots."""
-        twin = CausalContext(self.vector)
-        twin.intervals = {origin: list(spans) for origin, spans in self.intervals.items()}
-        return twin
+        clone = CausalContext(self.vector)
+        clone.intervals = {origin: list(spans) for origin, spans in self.intervals.items()}
+        return clone
 
     def covers(self, other: CausalContext) -> bool:
         """Whether every dot of ``other`` is in this set."""
@@ -130,17 +134,17 @@ class CausalContext:
         return self.vector.get(origin, 0)
 
     def highest(self, origin: ReplicaId) -> int:
-        """Highest seq held, even if there are holes below it; 0 if none."""
+        """Highest seq held, even if there are gaps below it; 0 if none."""
         spans = self.intervals.get(origin)
         return spans[-1][1] if spans else self.vector.get(origin, 0)
 
     def has_intervals(self) -> bool:
-        """Whether there is a hole anywhere."""
+        """Whether any origin has a gap."""
         return bool(self.intervals)
 
     def gaps(self, origin: ReplicaId) -> list[Span]:
-        """The holes below the highest held seq, ascending."""
-        return _holes(self.vector.get(origin, 0), self.intervals.get(origin, []))
+        """The gaps below the highest held seq, ascending."""
+        return _gaps(self.vector.get(origin, 0), self.intervals.get(origin, []))
 
     def missing(self, other: CausalContext, origin: ReplicaId) -> list[Span]:
         """The spans that ``other`` holds of this origin and self lacks, ascending."""
@@ -174,7 +178,7 @@ class CausalContext:
 
     @classmethod
     def from_parts(cls, parts: Iterable[Part]) -> CausalContext:
-        """The inverse of `parts`. Raises ValueError unless the parts keep its form."""
+        """The inverse of `parts`. Raises ValueError if the parts break an invariant."""
         context = cls()
         vector = context.vector
         before = -1
@@ -200,7 +204,9 @@ class CausalContext:
             return NotImplemented
         if self.intervals != other.intervals:
             return False
-        return self.vector == other.vector or _held(self.vector) == _held(other.vector)
+        return self.vector == other.vector or _without_zeros(self.vector) == _without_zeros(
+            other.vector
+        )
 
     def __repr__(self) -> str:
         return f"CausalContext({self.parts()!r})"
@@ -214,30 +220,30 @@ def _last(span: Span) -> int:
     return span[1]
 
 
-def _held(vector: dict[ReplicaId, int]) -> dict[ReplicaId, int]:
+def _without_zeros(vector: dict[ReplicaId, int]) -> dict[ReplicaId, int]:
     return {origin: upto for origin, upto in vector.items() if upto}
 
 
-def _holes(upto: int, spans: list[Span]) -> list[Span]:
-    holes = []
+def _gaps(upto: int, spans: list[Span]) -> list[Span]:
+    gaps = []
     for first, last in spans:
-        holes.append((upto + 1, first - 1))
+        gaps.append((upto + 1, first - 1))
         upto = last
-    return holes
+    return gaps
 
 
 def _intersection(left: list[Span], right: list[Span]) -> list[Span]:
-    """What is in both of two ascending lists of disjoint spans."""
+    """The intersection of two ascending lists of disjoint spans."""
     common: list[Span] = []
-    left_place = right_place = 0
-    while left_place < len(left) and right_place < len(right):
-        left_span, right_span = left[left_place], right[right_place]
+    left_index = right_index = 0
+    while left_index < len(left) and right_index < len(right):
+        left_span, right_span = left[left_index], right[right_index]
         first = max(left_span[0], right_span[0])
         last = min(left_span[1], right_span[1])
         if first <= last:
             common.append((first, last))
         if left_span[1] < right_span[1]:
-            left_place += 1
+            left_index += 1
         else:
-            right_place += 1
+            right_index += 1
     return common

@@ -1,12 +1,13 @@
-"""Erased plates: what takes the place of a plate that people asked to have forgotten.
+"""Erased plates: the pseudonym that replaces a plate which must be forgotten.
 
-Marks, covers and causes still have to say which cars are inside, also when an entry arrives late.
-So an erased plate is not deleted but replaced, wherever it stands, by an *erased key*: `ERASED` and
-a hash of the plate. `Stays` keeps an erased key and its plate in one slot, as one plate. That is
-why erasing changes nothing that is shown, whenever and in whichever order nodes do it.
+Exit marks, covers and causes must still determine which cars are inside, even when an entry arrives
+late. So an erased plate is not deleted. It is replaced everywhere by an *erased key*: `ERASED` and
+a hash of the plate. `Stays` keeps a plate and its erased key in one slot and treats them as one
+plate. Erasure therefore never changes which cars are inside, whenever and in whatever order the
+nodes apply it.
 
-A register of the lot says that a plate is erased. Its key has the same hash, and its time is the
-moment up to which the plate is replaced: what a car does later is recorded under its plate again.
+A register of the lot marks a plate as erased. Its key contains the same hash, and its time is the
+cut-off: later events of the car are recorded under its plate again.
 """
 
 from __future__ import annotations
@@ -20,9 +21,6 @@ from typing import Final
 from parkingd.core.events import ACCESS_NONE, Correction, Enter, Event, Exit, Listing, Removal
 from parkingd.core.ids import HybridTime
 from parkingd.core.records import (
-    EFFECT_ORIGIN,
-    EFFECT_PLATE,
-    EFFECT_TIME,
     GATE,
     PLATE,
     STAY_FIELDS,
@@ -37,26 +35,26 @@ from parkingd.core.records import (
 )
 
 ERASED: Final = "ERASED"
-"""An erased key begins so."""
+"""The prefix of an erased key."""
 
 HASH_BYTES: Final = 6
-"""That one of 400,000 plates has the hash of the erased one happens once in 700 million times."""
+"""Among 400,000 plates, the chance of a collision with an erased plate is 1 in 700 million."""
 HASH_LETTERS: Final = 10
 """6 bytes in base 32."""
 
 _LETTERS: Final = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567"
 _BASE32: Final = frozenset(_LETTERS)
 _PAIRS: Final = [first + second for first in _LETTERS for second in _LETTERS]
-"""Ten bits in base 32. `base64.b32encode` takes longer than all else that a key needs."""
+"""Ten bits -> two base32 letters. `base64.b32encode` would take longer than the rest of a key."""
 _REGISTER: Final = "e"
-"""The first letter of the register that says that a plate is erased; the hash follows."""
+"""The prefix of the register key that marks a plate as erased. The hash follows."""
 
 Until = Mapping[str, HybridTime]
 """Erased key -> the time up to which its plate is replaced."""
 
 
 class _Always(Mapping[str, HybridTime]):
-    """Every plate is replaced, at all times."""
+    """An `Until` that replaces every plate at every time."""
 
     def __getitem__(self, key: str) -> HybridTime:
         return 1 << 64
@@ -69,12 +67,12 @@ class _Always(Mapping[str, HybridTime]):
 
 
 ALL_PLATES: Final = _Always()
-"""An event is the same with this, whether its plate has been erased or not."""
+"""Erasing with this gives an event the same form whether or not its plate was erased before."""
 
 
 @lru_cache(maxsize=4_096)
 def erased_key(plate: str) -> str:
-    """What takes the place of this plate. An erased key takes its own place."""
+    """The key that replaces this plate. An erased key is returned unchanged."""
     if is_erased(plate):
         return plate
     bits = int.from_bytes(_digest(plate)) << 2
@@ -85,7 +83,7 @@ def erased_key(plate: str) -> str:
 
 
 _new_hash: Final = blake2b(digest_size=HASH_BYTES, person=b"erased plate").copy
-"""A copy takes half the time that a new hash with these parameters takes."""
+"""Copying a hash object takes half as long as creating one with these parameters."""
 
 
 def _digest(plate: str) -> bytes:
@@ -104,14 +102,14 @@ def is_erased(key: str) -> bool:
 
 
 def erased_among(plates: Iterable[str], keys: Iterable[str]) -> dict[str, str]:
-    """The plates among these that have one of these erased keys, with that key; 1 us a plate."""
+    """Plate -> erased key, for those plates whose key is in ``keys``; 1 microsecond per plate."""
     padding = "=" * (16 - HASH_LETTERS)
     wanted = {b32decode(key.removeprefix(ERASED) + padding): key for key in keys}
     if not wanted:
         return {}
     found = {}
     for plate in plates:
-        hashed = _new_hash()  # As in `_digest`: to call that takes half as long again.
+        hashed = _new_hash()  # `_digest` inlined: the call would add 50 %.
         hashed.update(plate.encode())
         digest = hashed.digest()
         if digest in wanted:
@@ -120,31 +118,31 @@ def erased_among(plates: Iterable[str], keys: Iterable[str]) -> dict[str, str]:
 
 
 def erasure_register(key: str) -> str:
-    """The register that says that the plate with this erased key is erased."""
+    """The key of the register that marks the plate of this erased key as erased."""
     return _REGISTER + key.removeprefix(ERASED)
 
 
 def erased_by(register: str) -> str | None:
-    """The erased key that this register is about; None for every other register."""
+    """The inverse of `erasure_register`; None for any other register."""
     if register[:1] != _REGISTER:
         return None
     key = ERASED + register.removeprefix(_REGISTER)
     return key if is_erased(key) else None
 
 
-# --- texts replaced ------------------------------------------------------------------------------
+# --- replacing plates ----------------------------------------------------------------------------
 
 
 def named(plate: str, time: HybridTime, until: Until) -> str:
-    """The plate, or its erased key if it is erased up to this time or a later one."""
+    """The erased key of the plate if ``time`` is at or before its cut-off; otherwise the plate."""
     key = erased_key(plate)
     return key if time <= until.get(key, -1) else plate
 
 
 def erased_event(event: Event, until: Until) -> Event:
-    """The event without erased plates; the very same if it has none."""
+    """The event with its erased plates replaced; the same object if it has none."""
     origin, seq, time, body = event
-    if type(body) is Enter:  # Nine of ten events, in half the time.
+    if type(body) is Enter:  # Fast path: nine of ten events, in half the time.
         plate, gate, cause, covers, _, since, flags, _ = body
         if (key := named(plate, time, until)) == plate:
             return event
@@ -168,7 +166,7 @@ def erased_event(event: Event, until: Until) -> Event:
 
 
 def erased_record(record: Stay | Mark | Unread, until: Until) -> Stay | Mark | Unread:
-    """The stay or mark without an erased plate; the very same if it has none."""
+    """The stay or mark with its erased plate replaced; the same object if it has none."""
     if len(record) == UNREAD_FIELDS:
         return record
     if len(record) == STAY_FIELDS:
@@ -200,10 +198,7 @@ def erased_mark(mark: Mark, until: Until) -> Mark:
 
 
 def erased_effect(effect: RequestEffect, until: Until) -> RequestEffect:
-    """The effect of a request without an erased plate; the very same if it has none."""
-    key = named(effect[EFFECT_PLATE], effect[EFFECT_TIME], until)
-    return (
-        effect
-        if key == effect[EFFECT_PLATE]
-        else (*effect[:EFFECT_PLATE], key, *effect[EFFECT_ORIGIN:])
-    )
+    """The request effect with its erased plate replaced; the same object if it has none."""
+    time, verb, plate, origin, seq, gate, matched, since = effect
+    key = named(plate, time, until)
+    return effect if key == plate else (time, verb, key, origin, seq, gate, matched, since)

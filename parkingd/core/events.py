@@ -1,12 +1,12 @@
-"""Events: the mutations of the replicated state, the unit of logging, gossip and repair.
+"""Events: the deltas of the CRDT, and the unit of logging, gossip and repair.
 
 An event has exactly one dot (origin, seq), one hybrid time and one body. An event of a kind that
-this version does not know has the body `Unknown`: it is kept and passed on as it came (see
+this version does not know has the body `Unknown`: it is stored and forwarded unchanged (see
 `unknown`).
 
-Events are named tuples: immutable, and a third of the price of frozen dataclasses, which counts
-when a hundred thousand events pass in a few seconds. These objects are transient: what is kept of
-an event lives in `stays` as exact tuples and in the log as packed bytes.
+Events are named tuples: immutable, and a third of the cost of frozen dataclasses, which matters
+when a hundred thousand events pass in a few seconds. The objects are short-lived. What remains of
+an event is a record (see `records`) and its packed bytes in the log.
 """
 
 from __future__ import annotations
@@ -16,19 +16,19 @@ from typing import Final, NamedTuple, TypeAlias
 from parkingd.core.ids import Dot, HybridTime, ReplicaId
 
 FLAG_MERGED: Final = 1
-"""The stay was recorded anew after two lots met."""
+"""The stay was recorded again after two lots merged."""
 FLAG_IMPORTED: Final = 2
 """The stay came from ``import``."""
 FLAG_ADMITTED: Final = 4
 """The stay came from ``enter``: a node decided to admit the car."""
 FLAG_REDATED: Final = 8
-"""The event records an earlier entry or exit anew, at another time: see `core.redating`."""
+"""The event restamps an earlier entry or exit with a corrected time: see `core.redating`."""
 FLAG_REREAD: Final = 16
-"""The gate read the car once more. The event stands for the stay that it covers."""
+"""The gate read the same car again. The event replaces the stay that it covers."""
 
 LaterFields: TypeAlias = tuple[object, ...]
-"""What a later version has appended to an entry, as it came: this version keeps it with the stay
-and passes it on."""
+"""Fields that a later version has appended to an entry. This version stores them with the stay and
+forwards them unchanged."""
 
 MATCHED_NONE: Final = 0
 MATCHED_EXACT: Final = 1
@@ -36,14 +36,14 @@ MATCHED_CONFLICT: Final = 2
 
 
 class Join(NamedTuple):
-    """The first event of every replica: from then on the replica counts in the roster."""
+    """The first event of every replica. It adds the replica to the roster."""
 
     name: str
     ephemeral: bool
 
 
 class Found(NamedTuple):
-    """The act that creates a lot. ``lot`` is 16 bytes: hybrid time and replica of the founder."""
+    """The event that creates a lot. ``lot`` is 16 bytes: hybrid time and replica of the founder."""
 
     lot: bytes
     spaces: int
@@ -52,7 +52,8 @@ class Found(NamedTuple):
 
 
 class Enter(NamedTuple):
-    """A car came in: creates a stay and replaces the stays of its plate that its origin knew."""
+    """A car came in: creates a stay, and replaces the stays of the plate that the origin had
+    seen."""
 
     plate: str
     gate: int
@@ -68,40 +69,39 @@ class Enter(NamedTuple):
 
 
 class Exit(NamedTuple):
-    """A car left: closes the records that it lists, and leaves a mark that hides every earlier stay
-    of the plate."""
+    """A car left: removes the records that it covers, and leaves an exit mark that hides every
+    earlier stay of the plate."""
 
     plate: str
     gate: int
     request: bytes | None
     covers: tuple[Dot, ...] = ()
-    """Dots of the stays and of the older marks of this plate that its origin knew."""
+    """The dots of the stays and older marks of this plate that the origin had seen."""
     causes: tuple[bytes, ...] = ()
-    """Causes of the stays that it lists; every stay of such a cause is closed, whatever its
-    plate."""
+    """The causes of the covered stays. Every stay with one of them ends, whatever its plate."""
     matched: int = MATCHED_NONE
     since: int | None = None
-    """Wall milliseconds at which the stay that this exit ended began."""
+    """Wall milliseconds at which the ended stay began."""
     raw: str | None = None
     flags: int = 0
 
 
 class Removal(NamedTuple):
-    """An operator dropped ghosts: closes exactly the dots it names, and hides no later or earlier
-    stay of the plate."""
+    """An operator removed a car that is not inside: removes exactly the dots that it covers, and
+    hides no other stay of the plate."""
 
     plate: str
     request: bytes | None
     covers: tuple[Dot, ...] = ()
     causes: tuple[bytes, ...] = ()
-    """Requests that made these stays. What such a request has recorded at another node is closed
-    too, unless an operator has corrected it there."""
+    """The requests that created these stays. A stay that another node recorded for one of them ends
+    too, unless an operator has corrected it."""
     reason: str = ""
-    """Why, in the words of the person who did it."""
+    """The operator's reason."""
 
 
 class Correction(NamedTuple):
-    """An operator repaired a misread plate: closes the old stay and creates the right one."""
+    """An operator corrected a misread plate: removes the old stay and creates the right one."""
 
     old_plate: str
     covers: tuple[Dot, ...]
@@ -114,12 +114,12 @@ class Correction(NamedTuple):
     raw: str | None = None
     flags: int = 0
     made: int | None = None
-    """Wall milliseconds of the correction itself, where the event has the time of the stay."""
+    """Wall milliseconds of the correction itself, if the event carries the time of the stay."""
     later: LaterFields = ()
 
 
 class Claim(NamedTuple):
-    """A node says that it serves a gate, releases it or accepts it."""
+    """A node takes, releases or accepts ownership of a gate."""
 
     gate: int
     epoch: int
@@ -131,16 +131,16 @@ class Claim(NamedTuple):
 
 
 class Setting(NamedTuple):
-    """A register of the lot; the last writer by (hybrid time, replica) wins."""
+    """A write to a register of the lot. The last writer by (hybrid time, replica) wins."""
 
     key: str
     """1-16 ASCII letters or digits, see `registers`."""
     value: int | str
     request: bytes | None
     reason: str = ""
-    """Why the register was changed, in the words of the person who did it."""
+    """The operator's reason for the change."""
     old: int | str | None = None
-    """The value before the change, as the node that made it knew it; None: not recorded."""
+    """The previous value as the origin saw it; None if it was not recorded."""
 
 
 class Capacity(NamedTuple):
@@ -164,8 +164,7 @@ class Freeze(NamedTuple):
 
 
 class Seal(NamedTuple):
-    """Only version 0.1.0 creates it, as the second phase of forgetting a replica: exactly these
-    dots of the replica exist, and a dot that no node holds is void."""
+    """Second phase: lists the dots of the replica that exist. A dot that no node holds is void."""
 
     replica: ReplicaId
     upto: int
@@ -179,27 +178,27 @@ ACCESS_DENIED: Final = 2
 
 
 class Listing(NamedTuple):
-    """An operator said what a plate is: replaces what the list of known plates said of it."""
+    """An operator changed the list of known plates: replaces the entries of one plate."""
 
     plate: str
     access: int
-    """`ACCESS_NONE`: the plate is not on the list any more."""
+    """`ACCESS_NONE` removes the plate from the list."""
     covers: tuple[Dot, ...] = ()
-    """The entries of this plate that its origin knew."""
+    """The entries of this plate that the origin had seen."""
     until: int | None = None
-    """Wall milliseconds from which on the entry counts as not there; None: it counts for good."""
+    """Wall milliseconds at which the entry expires; None if it never does."""
     group: str = ""
-    """Empty: none."""
+    """Empty if the plate is in no group."""
     reason: str = ""
-    """Why, in the words of the person who did it."""
+    """The operator's reason."""
 
 
 class Unknown(NamedTuple):
-    """An event of a later version: what it does is not known here."""
+    """An event of a later version, whose effect this version does not know."""
 
     kind: int
     packed: bytes
-    """The whole event without its dot, as it came."""
+    """The event as it was received, without its dot."""
 
 
 Body: TypeAlias = (
@@ -236,7 +235,7 @@ KIND_NAMES: Final[dict[type[Body | Unknown], str]] = {
     Listing: "listing",
     Unknown: "unknown",
 }
-"""What people and programs are shown for each kind of event."""
+"""The name of each kind of event in output for people and programs."""
 
 
 class Event(NamedTuple):

@@ -1,17 +1,15 @@
-"""Which node serves which gate: fences that order the claims, and the plan that shares the gates
-out.
+"""Gate ownership: fencing tokens order the claims, and rendezvous hashing helps assign the gates.
 
-The owner of a gate is the node that made the greatest claim to it. Claims are compared by their
-fence: the epoch, then a score that every node computes alike, then the owner's name. The score
-depends on the incarnation too, so that two incarnations never use the same fence, not even when
-both have one name and the first lost its disk.
+The owner of a gate is the node with the greatest claim to it. Claims are compared by their fencing
+token: the epoch, then a deterministic score, then the owner's name. The score also depends on the
+incarnation, so two incarnations never share a token, even if they have the same name and the first
+lost its disk.
 
-The plan is a pure function of the present owners and the living nodes
-(docs/protocol-membership.md#gates; it moves fewer gates than plain, ring and bounded-load hashing
-do). Living owners keep their gates, and orphans go to the least loaded node. Then one gate at a
-time moves from the most to the least loaded node while these differ by more than one gate. Ties are
-broken by highest random weight (Thaler and Ravishankar, 1998), so the order of the inputs does not
-matter.
+The plan is a pure function of the current owners and the live nodes (docs/protocol.md#gates). It
+moves fewer gates than plain, ring and bounded-load hashing do. Live owners keep their gates, and
+orphans go to the least loaded node. Then one gate at a time moves from the most to the least loaded
+node while their loads differ by more than one. Rendezvous hashing (highest random weight; Thaler
+and Ravishankar, 1998) breaks ties, so the order of the inputs does not matter.
 """
 
 from __future__ import annotations
@@ -30,7 +28,8 @@ SCORE_MAX: Final = 2**64 - 1
 
 
 class FencingToken(NamedTuple):
-    """What every action at a gate carries. A barrier refuses a smaller token than it has seen."""
+    """Accompanies every action at a gate. A barrier refuses a token below the highest it has
+    seen."""
 
     epoch: int
     score: int
@@ -39,27 +38,27 @@ class FencingToken(NamedTuple):
 
 
 def fence_of(claim: Claim) -> FencingToken:
-    """The fence of this claim."""
+    """The fencing token of this claim."""
     return FencingToken(
         claim.epoch, _score(claim.gate, claim.owner, claim.incarnation), claim.owner
     )
 
 
 class Barrier:
-    """What stands at the gates: it opens for the greatest fence it has seen, or a greater one.
+    """The fencing rule: a barrier opens only for a token at least as high as any that it has seen.
 
-    Whatever opens a real barrier has to keep this rule. A node that was paused or cut off may still
-    believe that it owns the gate; the rule makes such a node harmless. Only the barrier knows every
-    claim under which it was opened: a claim may be lost with the disk on which it was made, or
-    belong to a lot that another lot has replaced. So a caller whose action is refused tells the
-    owner which fence the barrier has seen.
+    The controller of a real barrier must apply this rule. A node that was paused or partitioned may
+    still act as the owner of the gate, and the rule makes it harmless. Only the barrier knows every
+    token under which it has opened: a claim may be lost with its disk, or belong to a lot that
+    another lot has replaced. So a caller whose action is refused reports the barrier's token to the
+    owner.
     """
 
     def __init__(self) -> None:
         self._highest: dict[int, FencingToken] = {}
 
     def admits(self, gate: int, fence: FencingToken) -> bool:
-        """Whether an action with this fence may be carried out; a greater fence is remembered."""
+        """Whether an action with this token is allowed. A higher token is remembered."""
         highest = self._highest.get(gate)
         if highest is not None and fence < highest:
             return False
@@ -67,22 +66,21 @@ class Barrier:
         return True
 
     def seen(self, gate: int) -> FencingToken | None:
-        """The greatest fence so far."""
+        """The highest token seen at this gate."""
         return self._highest.get(gate)
 
 
 def plan(owners: Mapping[int, str | None], live: Collection[str]) -> dict[int, str]:
-    """Gate -> the node that should serve it; empty when no node lives.
+    """Gate -> the node that should serve it; empty if no node is alive.
 
-    ``owners``: the present owner of every gate, None or a name that is not in ``live`` for an
-    orphan.
+    ``owners``: the current owner of every gate. An orphan has None, or a name not in ``live``.
     """
     assigned = assign_orphans(owners, live)
     return balance(assigned, live) if assigned else {}
 
 
 def assign_orphans(owners: Mapping[int, str | None], live: Collection[str]) -> dict[int, str]:
-    """Living owners keep their gates; each orphan goes to the node that serves fewest."""
+    """Keep the gates of live owners, and give each orphan to the least loaded node."""
     if not live:
         return {}
     assigned = {gate: owner for gate, owner in owners.items() if owner in live and owner}
@@ -91,15 +89,15 @@ def assign_orphans(owners: Mapping[int, str | None], live: Collection[str]) -> d
     loads = _loads(assigned, live)
     for gate in sorted(owners.keys() - assigned.keys()):
         least = min(loads.values())
-        idle = [name for name, load in loads.items() if load == least]
-        heir = max(idle, key=lambda name: (_weight(str(gate), name), name))
-        assigned[gate] = heir
-        loads[heir] += 1
+        least_loaded = [name for name, load in loads.items() if load == least]
+        new_owner = max(least_loaded, key=lambda name: (_weight(str(gate), name), name))
+        assigned[gate] = new_owner
+        loads[new_owner] += 1
     return assigned
 
 
 def is_balanced(assigned: Mapping[int, str], live: Collection[str]) -> bool:
-    """Whether no living node has two gates more than another: `balance` would move none."""
+    """Whether the loads of the live nodes differ by at most one, so `balance` moves no gate."""
     loads = _loads(assigned, live).values()
     return not loads or max(loads) - min(loads) <= 1
 
@@ -107,23 +105,23 @@ def is_balanced(assigned: Mapping[int, str], live: Collection[str]) -> bool:
 def balance(
     assigned: Mapping[int, str], live: Collection[str], receivers: Collection[str] | None = None
 ) -> dict[int, str]:
-    """Move one gate at a time from the most to the least loaded while they differ by more than one.
+    """Move gates from the most to the least loaded node while their loads differ by more than one.
 
-    ``receivers``: the nodes that may be given gates; None: all living nodes.
+    ``receivers``: the nodes that may be given gates; None means all live nodes.
     """
     loads = _loads(assigned, live)
-    takers = sorted(live if receivers is None else receivers)
-    if not takers or max(loads.values()) - min(loads[name] for name in takers) <= 1:
+    targets = sorted(live if receivers is None else receivers)
+    if not targets or max(loads.values()) - min(loads[name] for name in targets) <= 1:
         return dict(assigned)
     held = {name: {g for g, owner in assigned.items() if owner == name} for name in loads}
     while True:
-        giver = max(held, key=lambda name: len(held[name]))
-        taker = min(takers, key=lambda name: len(held[name]))
-        if len(held[giver]) - len(held[taker]) <= 1:
+        source = max(held, key=lambda name: len(held[name]))
+        target = min(targets, key=lambda name: len(held[name]))
+        if len(held[source]) - len(held[target]) <= 1:
             break
-        gate = max(held[giver], key=lambda gate: (_weight(str(gate), taker), gate))
-        held[giver].remove(gate)
-        held[taker].add(gate)
+        gate = max(held[source], key=lambda gate: (_weight(str(gate), target), gate))
+        held[source].remove(gate)
+        held[target].add(gate)
     return {gate: name for name, gates in held.items() for gate in sorted(gates)}
 
 
@@ -141,5 +139,5 @@ def _score(gate: int, owner: str, incarnation: int) -> int:
 
 @lru_cache(maxsize=2**16)
 def _weight(*parts: str) -> int:
-    """64 bits that every node computes alike from these texts."""
+    """A 64-bit hash of these strings, equal on every node."""
     return int.from_bytes(blake2b("\0".join(parts).encode(), digest_size=8).digest(), "big")

@@ -1,12 +1,12 @@
-"""Hybrid logical time: wall milliseconds that respect causality.
+"""A hybrid logical clock: wall milliseconds that respect causality.
 
-A time is 48 bits of milliseconds since 1970 and 16 bits of counter in one int, so that times are
-compared as ints. A new time is above every time minted or merged before it; a full counter carries
-into the milliseconds. But no time that a clock has seen moves it more than `AHEAD_MS_MAX` ahead of
-the wall time that is believed: see `HybridClock.limit`, and `wall_clocks` for what is believed.
+A time packs 48 bits of milliseconds since 1970 and a 16-bit counter into one int, so times compare
+as ints. A new time is greater than every time minted or merged before it. A full counter carries
+into the milliseconds. One limit applies: a remote time never moves the clock more than
+`AHEAD_MS_MAX` ahead of the cluster time (see `HybridClock.limit`, and `wall_clocks` for that time).
 
-Source: Kulkarni, Demirbas, Madappa, Avva and Leone, "Logical Physical Clocks" (2014), section 3,
-in the compact form of its section 6.
+Source: Kulkarni, Demirbas, Madappa, Avva and Leone, "Logical Physical Clocks" (2014), section 3, in
+the compact form of its section 6.
 """
 
 from __future__ import annotations
@@ -21,9 +21,9 @@ COUNTER_BITS: Final = 16
 
 
 AHEAD_MS_MAX: Final = 5_000
-"""A time further ahead than this of the wall time that is believed moves no clock. Half: clocks
-that differ by a few seconds, as without a time server, order less. Double: a wrong clock moves the
-times of all others by twice as much."""
+"""The clock ignores a time that is further ahead of the cluster time than this. If halved, fewer
+events are ordered causally among clocks that differ by a few seconds, as without a time server. If
+doubled, one wrong clock can move all others twice as far."""
 
 
 class HybridClock:
@@ -38,14 +38,14 @@ class HybridClock:
         self._latest: HybridTime = HYBRID_MAX
 
     def limit(self, physical_ms: int) -> None:
-        """Wall milliseconds that are believed: from now on the clock is not far ahead of them. A
-        clock that is far ahead was moved by a wall clock that has been put right; it goes back."""
+        """Bound the clock by the cluster time ``physical_ms``. A clock that is already past the
+        bound was advanced by a wall clock that has since been corrected, so it is set back."""
         self._latest = latest_of(physical_ms)
         if self.last > self._latest:
             self.last = physical_ms << COUNTER_BITS
 
     def mint(self, physical_ms: int) -> HybridTime:
-        """A time above every earlier one, at ``physical_ms`` if that is not in the past."""
+        """A time greater than every earlier one: ``physical_ms``, unless the clock is past it."""
         wall = physical_ms << COUNTER_BITS
         time = self.last + 1
         if wall > time:
@@ -55,20 +55,20 @@ class HybridClock:
         return time
 
     def mint_many(self, physical_ms: int, count: int) -> range:
-        """So many times, at least one, each as `mint` makes it."""
+        """``count`` consecutive times, at least one, as repeated calls of `mint` would give."""
         first = self.mint(physical_ms)
         self.last = first + count - 1
         assert self.last <= HYBRID_MAX, "the hybrid clock has run out"
         return range(first, first + count)
 
     def merge(self, time: HybridTime) -> None:
-        """Take note of another replica's time: times that are minted later are above it, unless it
-        lies in the future."""
+        """Observe another replica's time, so that times minted later are greater. A time beyond the
+        limit is ignored."""
         if self.last < time <= self._latest:
             self.last = time
 
     def merge_all(self, times: Sequence[HybridTime]) -> None:
-        """Take note of many times, as `merge` does of each."""
+        """`merge` each of these times."""
         latest = max(times)
         if latest > self._latest:
             latest = max([time for time in times if time <= self._latest], default=0)
@@ -86,11 +86,11 @@ def from_ms(ms: int) -> HybridTime:
 
 
 def latest_of(physical_ms: int) -> HybridTime:
-    """The latest time that does not lie in the future, when it is ``physical_ms`` now."""
+    """The greatest time that does not count as future when the wall time is ``physical_ms``."""
     return (physical_ms + AHEAD_MS_MAX) << COUNTER_BITS
 
 
 def compose(ms: int, counter: int) -> HybridTime:
-    """A hybrid time of its parts. 0 <= counter < 65,536."""
+    """The hybrid time with these parts. 0 <= counter < 65,536."""
     assert 0 <= counter < 1 << COUNTER_BITS, counter
     return ms << COUNTER_BITS | counter

@@ -8,19 +8,19 @@ from random import Random
 from typing import Final, NamedTuple, TypeAlias
 
 ReplicaId: TypeAlias = int
-"""Random 64-bit identity that mints dots; no two data directories ever use the same one."""
+"""The random 64-bit identity that mints dots. No two data directories share one."""
 
 Dot: TypeAlias = tuple[ReplicaId, int]
-"""(replica, seq): the identity of one mutation. seq is gap-free from 1."""
+"""(replica, seq): the identity of one event. The seq counts from 1 without gaps."""
 
 DOT_ORIGIN: Final = 0
 DOT_SEQ: Final = 1
 
 HybridTime: TypeAlias = int
-"""48 bit milliseconds since 1970 << 16 | 16 bit counter."""
+"""A hybrid logical clock value: 48 bits of milliseconds since 1970, then a 16-bit counter."""
 
 Vector: TypeAlias = dict[ReplicaId, int]
-"""replica -> highest contiguous seq."""
+"""A version vector: replica -> highest contiguous seq."""
 
 REQUEST_ID_BYTES: Final = 16
 """A request id, and the cause of a stay, is 16 bytes: collisions need 2**64 requests."""
@@ -34,43 +34,42 @@ _BASE32: Final = frozenset("ABCDEFGHIJKLMNOPQRSTUVWXYZ234567")
 
 
 class Now(NamedTuple):
-    """What the clocks say at one call: passed into every verb of the node."""
+    """The clock readings for one call. Every entry point of the node takes them as an argument."""
 
     mono_ms: int
-    """Milliseconds of a clock that never jumps; only differences mean something."""
+    """Milliseconds of the monotonic clock. Only differences are meaningful."""
     wall_ms: int
-    """Milliseconds since 1970 as this machine believes, right or wrong."""
+    """Milliseconds since 1970 by this machine's wall clock, which may be wrong."""
 
 
 def make_replica_id(wall_ms: int, dice: Random) -> ReplicaId:
-    """32 bits of creation time in seconds, 32 random bits that are not all zero."""
+    """A new id: 32 bits of creation time in seconds, then 32 random bits that are not all zero."""
     return ((wall_ms // 1000) & 0xFFFF_FFFF) << 32 | dice.randint(1, 0xFFFF_FFFF)
 
 
 def make_later_replica_id(before: ReplicaId, wall_ms: int, dice: Random) -> ReplicaId:
-    """An id for a replica that goes on under another id: later than ``before``, whatever the clock
-    shows."""
+    """A new id that is later than ``before``, whatever the wall clock shows."""
     return make_replica_id(max(wall_ms, ((before >> 32) + 1) * 1000), dice)
 
 
 def is_later_replica_id(replica: ReplicaId, before: ReplicaId) -> bool:
-    """Whether this id of a process was made after the other. The times in ids begin at 0 again in
-    2106."""
+    """Whether ``replica`` was created after ``before``. This is serial number arithmetic, because
+    the time in an id wraps around in 2106."""
     return 0 < (replica - before) % 2**64 < 2**63
 
 
 def replica_hex(replica: ReplicaId) -> str:
-    """16 lower-case hex digits, as people and scripts see it."""
+    """The id as 16 lower-case hex digits, the form shown to people and scripts."""
     return f"{replica:016x}"
 
 
 def replica_base32(replica: ReplicaId) -> str:
-    """13 letters and digits: short enough to be a part of a register's key."""
+    """The id as 13 letters and digits, short enough to be part of a register key."""
     return b32encode(replica.to_bytes(8, "big")).decode().rstrip("=")
 
 
 def replica_of_base32(text: str) -> ReplicaId | None:
-    """The inverse of `replica_base32`; None for a text that `replica_base32` never gives."""
+    """The inverse of `replica_base32`; None for any text that it cannot return."""
     if len(text) != BASE32_LENGTH or not set(text) <= _BASE32:
         return None
     replica = int.from_bytes(b32decode(text + "==="), "big")

@@ -1,14 +1,13 @@
-"""What nodes of different versions understand of each other.
+"""Feature levels: version gating for a cluster whose nodes run different versions.
 
-A *level* is a number for the messages, events and registers that a program understands. Level 1 is
-version 0.1.0. Each later level understands everything of the levels before it. What is new with a
-level is sent or recorded only while every replica that is waited for understands it: see
-`common_level`. From level 2 on a node keeps events of kinds that it does not know and passes them
-on: see `unknown`.
+A *level* stands for the messages, events and registers that a version understands. Level 1 is
+version 0.1.0, and each level includes all lower ones. A node uses the features of a level only
+while every replica of the roster has that level: see `common_level`. From level 2 on, a node stores
+and forwards events of kinds that it does not know: see `unknown`.
 
-Each replica has its level in a register of the lot, under a key made of its id. So the level of a
-member can be read while that member is away. Version 0.1.0 writes no such register, but keeps and
-replicates those of others, as it does with every register that it does not know.
+Each replica publishes its level in a register keyed by its id, so the level of a member is known
+while that member is down. Version 0.1.0 writes no such register, but it stores and replicates those
+of others, as it does every unknown register.
 """
 
 from __future__ import annotations
@@ -29,21 +28,20 @@ FIRST_LEVEL: Final = 1
 LEVEL_MAX: Final = 1_000_000
 
 KEYS_MAX: Final = 1_024
-"""So many register keys are remembered: every node asks for those of its members each second."""
+"""The size of the cache of register keys. Every node reads those of its members each second."""
 
 _LEVEL: Final = "v"
-"""The first letter of the register that says what level a replica has; the id of the replica
-follows."""
+"""The prefix of a level's register key. The id of the replica follows."""
 
 
 @lru_cache(maxsize=KEYS_MAX)
 def level_key(replica: ReplicaId) -> str:
-    """The register of the level of this replica."""
+    """The key of the register that holds the level of this replica."""
     return _LEVEL + replica_base32(replica)
 
 
 def is_level_key(key: str) -> bool:
-    """Whether this register is the level of a replica."""
+    """Whether this register holds the level of a replica."""
     return key.startswith(_LEVEL) and replica_of_base32(key.removeprefix(_LEVEL)) is not None
 
 
@@ -55,5 +53,5 @@ def level_of(small: SmallState, replica: ReplicaId) -> int:
 
 
 def common_level(small: SmallState, waited_for: Iterable[ReplicaId]) -> int:
-    """The level that this version and every replica that is waited for understand."""
+    """The highest level that this version and all of these replicas understand."""
     return min((LEVEL, *(level_of(small, replica) for replica in waited_for)))

@@ -1,16 +1,16 @@
-"""Likeness: which plates a camera, or a hasty hand, may have taken for one another.
+"""Fuzzy matching of plates: which plates a camera or a typist may have confused.
 
-Characters that look alike form classes, and a plate is *folded* when each is replaced by the digit
-of its class. Two plates are alike when their folded forms are equal, or differ by one character
-that was changed, left out or added. Likeness only makes suggestions: it is always a person who
-settles a case.
+Characters that look alike form classes. A plate is *folded* by replacing each such character with
+the digit of its class. Two plates are *alike* if their folded forms have an edit distance of at
+most one (a substitution, deletion or insertion). This module only finds candidates; its callers
+decide what a match means.
 
 Invariants: likeness is symmetric, every plate is like itself, and `search` finds exactly the pairs
-for which `unlikeness` gives a number.
+for which `unlikeness` returns a number.
 
-A search looks at every plate inside. Two forms that differ by one character become equal when one
-character, or none, is left out of each. So a few look-ups in an index of the wanted plates find all
-pairs that are alike (symmetric deletion: W. Garbe, SymSpell, 2012).
+A search scans every plate inside. Two forms at distance one become equal when at most one character
+is deleted from each. So a few lookups in an index of the wanted plates find all pairs that are
+alike (symmetric deletion: W. Garbe, SymSpell, 2012).
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ CLASSES: Final = ("0ODQ", "1I", "2Z", "5S", "8B", "6G")
 """Look-alikes, the digit first."""
 
 EDIT_COST: Final = 2 * PLATE_LENGTH_MAX
-"""One changed, missing or extra character is worse than any number of look-alikes."""
+"""The cost of one edit, which exceeds that of any number of look-alikes."""
 
 _DIGITS: Final = "".join(each[0] * (len(each) - 1) for each in CLASSES)
 _LETTERS: Final = "".join(each[1:] for each in CLASSES)
@@ -49,16 +49,16 @@ def folded(plate: str) -> str:
 
 
 def share_half(form: str, other: str) -> bool:
-    """Whether two folded forms begin or end alike. All that are alike do: one character that
-    differs leaves one half as it was."""
+    """Whether two folded forms have the same first or last half. This holds for all that are alike,
+    because one edit leaves one half unchanged."""
     shorter = min(len(form), len(other))
     half = shorter // 2
     return form[:half] == other[:half] or form[half - shorter :] == other[half - shorter :]
 
 
 def near(form: str, known: Iterable[tuple[str, str]]) -> list[str]:
-    """Of these plates, each with its folded form, the plates that may be like a plate of this
-    form."""
+    """A quick filter: the plates that may be like this folded form. ``known`` holds (plate, folded
+    form) pairs."""
     head, tail = (form[:2], form[-2:]) if len(form) >= 4 else ("", "")  # Parts of its halves.
     return [
         plate
@@ -68,10 +68,9 @@ def near(form: str, known: Iterable[tuple[str, str]]) -> list[str]:
 
 
 def unlikeness(one: str, other: str) -> int | None:
-    """0 for the same plate, more for less alike ones, None for those that are not alike.
+    """The distance between two plates: 0 if they are equal, None if they are not alike.
 
-    The number is the sum of 1 for each pair of look-alikes and `EDIT_COST` for a character that
-    really differs.
+    Each pair of look-alikes adds 1, and an edit adds `EDIT_COST`.
     """
     forms = fold((one, other))
     if not share_half(*forms):
@@ -96,8 +95,8 @@ def unlikeness(one: str, other: str) -> int | None:
 
 
 def two_apart(wanted: Sequence[str], plates: Sequence[str]) -> Iterator[tuple[str, str]]:
-    """Each wanted plate with each of the plates in which two characters really differ, as when a
-    car was misread at its entry and again at its exit. A third of such a plate is as it was."""
+    """The (wanted, plate) pairs whose folded forms differ in exactly two characters, as when a car
+    was misread at both entry and exit. Two errors leave one third of a plate unchanged."""
     index: dict[tuple[int, int, str], list[tuple[str, str]]] = {}
     for plate, form in zip(wanted, fold(wanted), strict=True):
         for third in range(3):
@@ -120,12 +119,12 @@ def index_of(wanted: Iterable[str]) -> Index:
 
 
 def search(index: Index, plates: Sequence[str]) -> list[tuple[str, int, str]]:
-    """(wanted, unlikeness, plate) of all pairs that are alike; 2 microseconds a plate."""
+    """(wanted, unlikeness, plate) for all pairs that are alike; 2 microseconds per plate."""
     found: list[tuple[str, int, str]] = []
     for plate, form in zip(plates, fold(plates), strict=True):
         wanted = dict(index.get(form, ()))
-        for place in range(len(form)):
-            key = form[:place] + form[place + 1 :]
+        for position in range(len(form)):
+            key = form[:position] + form[position + 1 :]
             if key in index:
                 wanted |= index[key]
         for each in wanted:
@@ -136,7 +135,7 @@ def search(index: Index, plates: Sequence[str]) -> list[tuple[str, int, str]]:
 
 
 def _without_one(text: str) -> list[str]:
-    return [text[:place] + text[place + 1 :] for place in range(len(text))]
+    return [text[:position] + text[position + 1 :] for position in range(len(text))]
 
 
 def _differences(one: str, other: str) -> int:

@@ -1,9 +1,9 @@
-"""Everything of the replicated state that is small: the lot, its settings, names, claims, seals.
+"""The lot metadata: founding, last-writer-wins registers, node names, gate claims and seals.
 
-Each item is kept as the event that made it, one event per key. Which event is kept does not depend
-on the order of arrival: it is the setting with the greatest (hybrid time, replica), the claim with
-the greatest fence, the transfer with the greatest total, the earliest freeze of a replica. So the
-small state is a set of events, and is stored, sent in snapshots and hashed as a set.
+Each item is stored as the event that created it, one event per key. The winner does not depend on
+the order of arrival: it is the setting with the greatest (hybrid time, replica), the claim with the
+greatest fencing token, the transfer with the greatest total, or the earliest freeze of a replica.
+So the metadata is a set of events, and is stored, sent in snapshots and hashed as a set.
 """
 
 from __future__ import annotations
@@ -59,18 +59,18 @@ FOUNDING_KEYS: Final = ("spaces", "gates", "admission")
 """Registers whose first value is the one in the founding."""
 
 KNOWN_KEYS: Final = frozenset((*FOUNDING_KEYS, *THRESHOLD_KEYS, *RULES, *HELD_KEYS))
-"""The registers that this version knows, beside the modes of gates. Unknown registers are kept for
-nodes that know them."""
+"""The registers that this version knows, besides the gate modes. Unknown registers are stored for
+the nodes that know them."""
 
 SETTING_HASHED: Final = 3
-"""How many fields of a setting, from the first on, count in the root."""
+"""The number of leading fields of a setting that the root covers."""
 
 Key: TypeAlias = tuple[str, int | str, int | str]
 """(kind, subject, owner): one event is kept for each key."""
 
 
 def lot_id(time: HybridTime, founder: ReplicaId) -> bytes:
-    """16 bytes that sort by founding: the lot with the smaller id was founded earlier."""
+    """A 16-byte id that sorts by founding time."""
     return time.to_bytes(8, "big") + founder.to_bytes(8, "big")
 
 
@@ -85,7 +85,7 @@ def founded_ms(lot: bytes) -> int:
 
 
 class SmallState:
-    """The small state. ``lot`` is None until a lot is founded or met."""
+    """The lot metadata. ``lot`` is None until this node founds or joins a lot."""
 
     def __init__(self) -> None:
         self.lot: bytes | None = None
@@ -95,11 +95,11 @@ class SmallState:
         """Made by nodes of version 0.1.0 only. Events of a sealed replica that no node held are
         void."""
         self.released: frozenset[ReplicaId] = frozenset()
-        """Replicas that no node waits for: `members forget` has let them go, or another id has
-        followed under the same name."""
+        """The replicas that have left the roster: `members forget` removed them, or a newer replica
+        has joined under the same name."""
         self._newest: dict[str, tuple[HybridTime, ReplicaId]] = {}
         """The replica that joined last under each name."""
-        self._let_go: dict[ReplicaId, bool] = {}
+        self._forgotten: dict[ReplicaId, bool] = {}
         self.changed = False
         """Set by every change, and cleared by the code that saves the small state."""
         self._found: Found | None = None
@@ -107,9 +107,9 @@ class SmallState:
         self._modes: dict[int, str] = {}
         """Gate -> its mode, for the gates whose mode was ever set."""
         self._gate_names: dict[int, str] = {}
-        """Gate -> the name that people gave it."""
+        """Gate -> its display name."""
         self._groups: dict[str, tuple[str, int]] = {}
-        """Register -> the group that it is about, and its spaces."""
+        """Register key -> (group name, reserved spaces)."""
         self._recounts: dict[str, int] = {}
         self.is_likely = False
         """The number of cars inside follows `registers.LIKELY`."""
@@ -120,26 +120,26 @@ class SmallState:
         self.admission = ""
         """``local``, ``escrow`` or ``strong``; empty without a lot."""
         self.apart = str(self.rule(APART_KEY))
-        """What a node does that cannot hear other members."""
+        """The admission rule for a node that is partitioned from other members."""
         self.reread_ms = int(self.rule(REREAD)) * 1_000
-        """Within this time another reading of a car at the same gate tells nothing new."""
+        """Within this time, another reading of a car at the same gate is a duplicate."""
         self.is_strict = False
-        """A car that is inside by the record is not let in, whatever may have been misread."""
+        """Hard anti-passback: a car that is listed as inside is denied, even if its exit may have
+        been misread."""
         self.thresholds = DEFAULT_THRESHOLDS
         self.bands: tuple[Band, Band] = DEFAULT_THRESHOLDS.bands(0)
         """The bands of almost full and of full."""
         self.held: tuple[bool, bool] = (False, False)
-        """Whether the lot was almost full, and whether it was full, when the register of that state
-        was last written."""
+        """The hysteresis state (almost full, full), as last written to its registers."""
         self._limits = (0, 0)
-        """From how many cars on the lot is almost full now, and from how many full. They are kept
-        ready because every mint asks for them."""
+        """The numbers of cars from which the lot is now almost full, and full. They are cached
+        because every mint reads them."""
         self._claim_events: dict[int, Event] = {}
         self._claims: dict[int, Claim] = {}
         self.claims_changed = 0
-        """How often the greatest claim to a gate was replaced by a greater one."""
+        """Counts how often the winning claim to a gate was replaced."""
         self.settings_changed = 0
-        """How often the founding or a register was replaced."""
+        """Counts how often the founding or a register was replaced."""
         self._digest: bytes | None = None
 
     def absorb(self, event: Event) -> bool:
@@ -157,7 +157,7 @@ class SmallState:
             case Found(lot=lot) as found:
                 self.lot = lot
                 self._found = found
-                self._settle()
+                self._recompute()
                 self.settings_changed += 1
             case Setting(key=name, value=value):
                 self._set(name, value)
@@ -169,28 +169,28 @@ class SmallState:
                 self.names[event.origin] = join
                 joined = (event.time, event.origin)
                 self._newest[name] = max(joined, self._newest.get(name, joined))
-                self._settle_released()
+                self._recompute_released()
             case Seal(replica=replica) as seal:
                 self.seals[replica] = seal
-                self._settle_released()
+                self._recompute_released()
             case _:
                 pass
         return True
 
-    def _settle_released(self) -> None:
-        followed = {r for r, join in self.names.items() if self._newest[join.name][1] != r}
-        let_go = {replica for replica, is_let_go in self._let_go.items() if is_let_go}
-        self.released = frozenset(followed | let_go | self.seals.keys())
+    def _recompute_released(self) -> None:
+        superseded = {r for r, join in self.names.items() if self._newest[join.name][1] != r}
+        forgotten = {replica for replica, is_let_go in self._forgotten.items() if is_let_go}
+        self.released = frozenset(superseded | forgotten | self.seals.keys())
 
     def is_let_go(self, replica: ReplicaId) -> bool:
-        """Whether `members forget` has ended the waiting for this replica."""
-        return self._let_go.get(replica, False)
+        """Whether `members forget` has removed this replica from the roster."""
+        return self._forgotten.get(replica, False)
 
     def _set(self, key: str, value: int | str) -> None:
         replica = let_go_of(key)
         if replica is not None:
-            self._let_go[replica] = value == 1
-            self._settle_released()
+            self._forgotten[replica] = value == 1
+            self._recompute_released()
             return
         gate = gate_of(key)
         if gate is not None:
@@ -207,11 +207,11 @@ class SmallState:
             self._groups[key] = group
         elif key in KNOWN_KEYS:
             self._registers[key] = value
-            self._settle()
+            self._recompute()
 
-    def _settle(self) -> None:
-        """Compute the values that hold now: the values of the registers, within their ranges, else
-        the values of the founding."""
+    def _recompute(self) -> None:
+        """Recompute the effective values: each register clamped to its range, or else the value of
+        the founding."""
         found, registers = self._found, self._registers
         if found is not None:
             self.spaces = clamped(registers.get("spaces"), 0, SPACES_MAX, found.spaces)
@@ -229,12 +229,12 @@ class SmallState:
         self._limits = self.bands[0].limit(self.held[0]), self.bands[1].limit(self.held[1])
 
     def rule(self, key: str) -> int | str:
-        """The value that holds for this one of `registers.RULES`."""
+        """The effective value of this key of `registers.RULES`."""
         return RULES[key].effective(self._registers.get(key))
 
     def latest_time(self, body: Body) -> HybridTime:
-        """The time above which a new event with this body must lie to take effect; 0: any time will
-        do. A setting that a wrong clock has put into the future gives way to the next one."""
+        """The time that a new event with this body must exceed to take effect; 0 if any time will
+        do. This lets a write override a setting that a wrong clock dated in the future."""
         match body:
             case Setting(key=key):
                 event = self.setting_event(key)
@@ -258,7 +258,7 @@ class SmallState:
         return self._modes.get(gate, AUTO)
 
     def gate_name(self, gate: int) -> str:
-        """The name that people gave this gate; empty: none."""
+        """The display name of this gate; empty if it has none."""
         return self._gate_names.get(gate, "")
 
     def gate_names(self) -> dict[int, str]:
@@ -268,18 +268,18 @@ class SmallState:
 
     @property
     def recount(self) -> int:
-        """How many cars more are inside than stays are shown: below 0 where cars have left without
-        being recognised. See `unrecognised`."""
+        """The adjustment to the number of visible stays. It is negative if cars have left
+        unrecognised: see `unrecognised`."""
         return sum(self._recounts.values()) if self.is_likely else 0
 
     @property
     def has_groups(self) -> bool:
-        """Whether a group has spaces of its own."""
+        """Whether any group has reserved spaces."""
         return bool(self._groups) and any(spaces for _, spaces in self._groups.values())
 
     @property
     def group_spaces(self) -> list[tuple[str, int]]:
-        """The groups that have spaces of their own, by name, and how many."""
+        """(name, spaces) of the groups that have reserved spaces, sorted by name."""
         if not self._groups:
             return []
         return sorted(
@@ -291,8 +291,8 @@ class SmallState:
         return self._groups.get(group_register(group), (group, 0))[1]
 
     def gates_in(self, mode: str) -> list[int]:
-        """The gates that are in this mode, ascending. Not to be asked for ``auto``: most gates have
-        never left that mode, and are not noted."""
+        """The gates in this mode, ascending. Do not pass ``auto``: most gates have never left that
+        mode and are not stored."""
         return sorted(gate for gate, it in self._modes.items() if it == mode and gate <= self.gates)
 
     def mode_reason(self, gate: int) -> str:
@@ -303,34 +303,34 @@ class SmallState:
         return event.body.reason if event is not None and isinstance(event.body, Setting) else ""
 
     def is_closed(self) -> bool:
-        """Every gate is closed."""
+        """Whether every gate is closed."""
         gates = range(1, self.gates + 1)
         return self.gates > 0 and all(self.mode(gate) == CLOSED for gate in gates)
 
     def fullness(self, inside: int) -> tuple[bool, bool]:
-        """Whether a lot with so many cars is almost full, and whether it is full."""
+        """(almost full, full) with this many cars inside."""
         almost_full, full = self._limits
         return inside >= almost_full, inside >= full
 
     def cars_to_threshold(self, inside: int) -> int:
-        """How many more cars leave `fullness` as it is, when so many are inside."""
+        """How many more cars can enter without changing `fullness`."""
         return min(
             [limit - 1 - inside for limit in self._limits if limit > inside], default=SPACES_MAX
         )
 
     def state_word(self, inside: int) -> str:
-        """``open``, ``almost_full``, ``full`` or ``closed`` with so many cars inside."""
+        """``open``, ``almost_full``, ``full`` or ``closed`` with this many cars inside."""
         return self.word_of(self.fullness(inside))
 
     def word_of(self, fullness: tuple[bool, bool]) -> str:
-        """The same for a lot that is almost full, or full, or neither."""
+        """Like `state_word`, for a given (almost full, full)."""
         if self.is_closed():
             return "closed"
         almost_full, full = fullness
         return "full" if full else "almost_full" if almost_full else "open"
 
     def founding(self) -> Found | None:
-        """The act that created the lot."""
+        """The body of the event that created the lot."""
         return self._found
 
     def founding_dot(self) -> Dot | None:
@@ -354,10 +354,10 @@ class SmallState:
         return join.name if join is not None else f"{replica:016x}"
 
     def digest(self) -> bytes:
-        """Hash of the founding, the settings and the greatest claims; equal on equal replicas.
+        """A hash of the founding, the settings and the winning claims; equal on equal replicas.
 
-        Of a setting, only the fields that the first version had are hashed: nodes that do not know
-        the other fields drop them in snapshots, and time and origin tell two settings apart anyway.
+        Only the fields of a setting that version 0.1.0 had are hashed. Nodes that do not know the
+        other fields drop them from snapshots, and time and origin identify a setting anyway.
         """
         if self._digest is None:
             hashed = blake2b(digest_size=16)
@@ -370,8 +370,8 @@ class SmallState:
 
 
 def value_of(small: SmallState, key: str) -> int | str:
-    """The value that holds for this register, within its range: a founding value, a rule, a
-    threshold, or the mode or the name of a gate."""
+    """The effective value of this register: a founding value, a rule, a threshold, or the mode or
+    name of a gate."""
     named = named_gate_of(key)
     if named is not None:
         return small.gate_name(named)

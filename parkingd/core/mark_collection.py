@@ -25,40 +25,40 @@ from parkingd.core.stays import Stays, is_corrected, stay_rank
 
 
 def oldest_marks(
-    stays: Stays, before: HybridTime, most: int, latest: HybridTime = HYBRID_MAX
+    stays: Stays, before: HybridTime, limit: int, latest: HybridTime = HYBRID_MAX
 ) -> list[Mark]:
-    """At most ``most`` marks older than ``before``, the oldest first.
+    """At most ``limit`` marks older than ``before``, the oldest first.
 
-    An origin makes its marks in the order of time, unless its clock was wrong: marks later than
-    ``latest``, which is now, are passed over.
+    An origin creates its marks in time order, unless its clock was wrong. So marks later than
+    ``latest``, the current time, are skipped.
     """
     found: list[Mark] = []
-    passed = 0
+    skipped = 0
     for origin, order in stays.mark_order.items():
-        gone = 0
-        enough = len(found) + most
-        for place, (seq, plate) in enumerate(order):
+        stale = 0
+        enough = len(found) + limit
+        for index, (seq, plate) in enumerate(order):
             mark = find_by_dot(stays.marks_of(plate), (origin, seq))
             if mark is None:
-                gone += place == gone  # A later exit of that plate covered it.
-            elif marked_at(mark) > latest and passed < most:
-                passed += 1
+                stale += index == stale  # A later exit of that plate covered it.
+            elif marked_at(mark) > latest and skipped < limit:
+                skipped += 1
             elif marked_at(mark) >= before or len(found) >= enough:
                 break
             else:
                 found.append(mark)
-        if gone:
-            del order[:gone]
-    return sorted(found, key=marked_at)[:most]
+        if stale:
+            del order[:stale]
+    return sorted(found, key=marked_at)[:limit]
 
 
-def marks_made(stays: Stays, origin: ReplicaId, after: int, upto: int, most: int) -> list[Mark]:
-    """At most ``most`` marks that this origin made after one seq and up to another."""
+def marks_made(stays: Stays, origin: ReplicaId, after: int, upto: int, limit: int) -> list[Mark]:
+    """At most ``limit`` marks of this origin with ``after`` < seq <= ``upto``."""
     found: list[Mark] = []
     order = stays.mark_order.get(origin, [])
-    for place in range(bisect_left(order, (after + 1, "")), len(order)):
-        seq, plate = order[place]
-        if seq > upto or len(found) == most:
+    for index in range(bisect_left(order, (after + 1, "")), len(order)):
+        seq, plate = order[index]
+        if seq > upto or len(found) == limit:
             break
         mark = find_by_dot(stays.marks_of(plate), (origin, seq))
         if mark is not None:
@@ -67,8 +67,8 @@ def marks_made(stays: Stays, origin: ReplicaId, after: int, upto: int, most: int
 
 
 def hidden_by(stays: Stays, mark: Mark) -> dict[str, list[Dot]]:
-    """The stays that this mark hides, by plate, and those that would represent their car if the
-    hidden one were gone."""
+    """Plate -> the dots of the stays that this mark hides, and of the stays that would represent
+    the same car if those were removed."""
     hidden: dict[str, dict[Dot, None]] = {}
     for stay in stays.stays_of(mark[PLATE]):
         if stay[TIME] <= mark[TIME]:

@@ -1,9 +1,9 @@
-"""Which settings hold after records have met that had no event in common.
+"""Conflict resolution for settings when two lots with no event in common merge.
 
-Each register takes the last write, so the copies agree. But which write was the last says little
-here: a spare machine that somebody tried on a desk yesterday would close a gate of a car park that
-was set up a year ago. So the values are compared by what lies behind them. The value of the heavier
-record holds, and a wall clock counts only between records of exactly the same weight.
+Registers are last-writer-wins, so the replicas converge. But the last write is a poor choice here:
+a spare machine that was tested on a desk yesterday would close a gate of a car park that was set up
+a year ago. So each value is weighted by the size of its lot's history. The value of the heavier lot
+wins, and wall clocks decide only between lots of exactly equal weight.
 """
 
 from __future__ import annotations
@@ -15,15 +15,15 @@ Values: TypeAlias = tuple[int | str, ...]
 """The values of registers that are always written together, in the order of the registers."""
 
 LIKE: Final = 10
-"""Nothing is taken from a record when the other one has at least this many times its events."""
+"""A lot outweighs another if it has at least this many times as many events."""
 
 LIKE_ALONE: Final = 100
-"""The same number where the larger record has one node name and the smaller has several: two
-machines that were tried together do not outweigh a lane that has worked alone for long."""
+"""Replaces `LIKE` if the larger lot has one node name and the smaller has several: two machines
+that were tested together do not outweigh one that has long worked alone."""
 
 
 class Source(IntEnum):
-    """Where a value comes from. There was more intention behind a greater one."""
+    """Where a value comes from. A greater source is more deliberate."""
 
     DEFAULT = 0
     CONFIGURED = 1
@@ -31,21 +31,21 @@ class Source(IntEnum):
 
 
 class Weight(NamedTuple):
-    """What lies behind the settings of a record."""
+    """The size of a lot's history."""
 
     names: int
-    """Distinct names of the nodes that ever joined it."""
+    """The number of distinct node names that ever joined the lot."""
     events: int
     is_used: bool = True
-    """Cars were recorded, or somebody has typed a setting."""
+    """Whether cars were recorded, or an operator has changed a setting."""
 
     def is_heavier(self, other: Weight) -> bool:
-        """By names, then by events."""
-        return self[:2] > other[:2]
+        """Compare by names, then by events."""
+        return (self.names, self.events) > (other.names, other.events)
 
     def outweighs(self, other: Weight) -> bool:
-        """Whether nothing is taken from the other record, except a founding value that replaces a
-        default."""
+        """Whether this lot is so much larger that it takes no value from the other, except a
+        founding value that replaces a default."""
         if self.names == 1 < other.names:
             return self.events >= LIKE_ALONE * other.events
         if other.names == 1 < self.names:
@@ -53,51 +53,51 @@ class Weight(NamedTuple):
         return self.events >= LIKE * other.events
 
     def has_founded_nothing(self, other: Weight) -> bool:
-        """Whether this is an unused machine that never had a member: it adopts the settings of the
-        record that it meets."""
+        """Whether this is an unused single node and the other lot is in use. Such a node adopts the
+        settings of the other lot."""
         return other.is_used and not self.is_used and self.names == 1
 
 
 class Wish(NamedTuple):
-    """What one record says of registers that are always written together."""
+    """One lot's values for a set of registers that are always written together."""
 
     values: Values
     source: Source
     behind: Weight
     by: str
-    """The node that wrote it."""
+    """The node that wrote the values."""
     why: str = ""
-    """In the words of the operator."""
+    """The operator's reason."""
     set_ms: int = 0
-    """Wall milliseconds at which it was first written; 0: never."""
+    """Wall milliseconds at which the values were first written; 0 if never."""
 
 
 def holds(own: Wish, other: Wish, *, is_founding: bool, now_ms: int) -> bool:
-    """Whether the own wish holds against the other. ``is_founding``: a value that a configuration
-    can name."""
+    """Whether ``own`` wins over ``other``. ``is_founding``: the configuration can set this
+    value."""
     mine, theirs = own.behind, other.behind
     if mine.has_founded_nothing(theirs) or theirs.has_founded_nothing(mine):
         return mine.is_used
     is_against_default = is_founding and Source.DEFAULT in (own.source, other.source)
-    is_like = not (mine.outweighs(theirs) or theirs.outweighs(mine))
-    if own.source != other.source and (is_against_default or is_like):
+    is_comparable = not (mine.outweighs(theirs) or theirs.outweighs(mine))
+    if own.source != other.source and (is_against_default or is_comparable):
         return own.source > other.source
-    if not is_like:
+    if not is_comparable:
         return mine.outweighs(theirs)
-    if mine[:2] != theirs[:2]:
+    if mine.is_heavier(theirs) or theirs.is_heavier(mine):
         return mine.is_heavier(theirs)
-    return _believed(own.set_ms, now_ms) > _believed(other.set_ms, now_ms)
+    return _plausible_ms(own.set_ms, now_ms) > _plausible_ms(other.set_ms, now_ms)
 
 
-def _believed(set_ms: int, now_ms: int) -> int:
-    """A clock that was ahead says nothing about what came first."""
+def _plausible_ms(set_ms: int, now_ms: int) -> int:
+    """The time of a write, or 0 if it is in the future: a fast clock proves no order."""
     return set_ms if set_ms <= now_ms else 0
 
 
 def is_missed(dropped: Wish, kept: Wish) -> bool:
-    """Whether people have to hear that a wish was dropped: its value was typed or configured, or
-    the heavier record has worked with it."""
+    """Whether operators must be warned about the dropped values: they were typed or configured, or
+    the heavier lot was using them."""
     if dropped.behind.has_founded_nothing(kept.behind):
         return False
-    was_usual = dropped.behind.is_used and dropped.behind.is_heavier(kept.behind)
-    return dropped.source is not Source.DEFAULT or was_usual
+    was_in_use = dropped.behind.is_used and dropped.behind.is_heavier(kept.behind)
+    return dropped.source is not Source.DEFAULT or was_in_use

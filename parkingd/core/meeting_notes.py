@@ -1,7 +1,7 @@
-"""What the registers of a lot say of its meetings with other records.
+"""Merge notes: how the outcome of a merge of lots is stored in the registers.
 
-A value that a meeting kept is written down as an ordinary setting. Its reason says, for people and
-for the other nodes, which records came, what they said, and what lies behind the value that holds:
+The value that wins a merge is written as an ordinary setting. Its reason, which both people and
+other nodes read, names the lots that arrived, their values, and the weight of the winner:
 
     barrier is broken; kept when spare came with auto (names: 3, events: 5120, set: 1700000000000)
 """
@@ -37,7 +37,7 @@ FOUNDING_VALUES: Final[dict[Keys, Values]] = {
     THRESHOLD_KEYS[:2]: DEFAULT_THRESHOLDS[:2],
     THRESHOLD_KEYS[2:]: DEFAULT_THRESHOLDS[2:],
 }
-"""What a configuration can say of a lot that is founded, with the defaults."""
+"""The registers that the configuration can set at founding, with their defaults."""
 
 CONFIGURED_REASON: Final = "configured"
 _CONFIGURED_REASONS: Final = (CONFIGURED_REASON, "founded")
@@ -58,32 +58,32 @@ _CAME: Final = re.compile(r"when (\S+) came(?: with ([\w/]+))?", re.ASCII)
 
 
 class Dropped(NamedTuple):
-    """The values of another record that were dropped; empty where nobody has to hear of them."""
+    """The values that another lot lost in a merge; empty if they need no warning."""
 
     by: str
     values: Values
 
 
 class Note(NamedTuple):
-    """What the last write of a register says of the value."""
+    """The provenance of a register's value, parsed from its last write."""
 
     source: Source
     why: str = ""
     behind: Weight | None = None
-    """None: no meeting has written it."""
+    """None unless a merge wrote the value."""
     dropped: tuple[Dropped, ...] = ()
     set_ms: int = 0
-    """When the value that holds was first written, where a meeting wrote it again."""
+    """Wall milliseconds at which the value was first written, if a merge has rewritten it."""
 
 
 class Held(NamedTuple):
-    """Registers as they are now."""
+    """The current state of a set of registers."""
 
     values: Values
     note: Note
     time: HybridTime = 0
     dot: Dot | None = None
-    """The dot of the last write, which may be the founding; None: there was no write."""
+    """The dot of the last write, which may be the founding; None if there was no write."""
 
     @property
     def set_ms(self) -> int:
@@ -92,13 +92,13 @@ class Held(NamedTuple):
 
 
 def keys_of(small: SmallState) -> list[Keys]:
-    """The registers that a meeting can change: founding values, and modes that were ever set."""
+    """The registers that a merge can change: founding values, and gate modes that were ever set."""
     modes = [str(key) for kind, key, _ in small.events if kind == "setting"]
     return [*FOUNDING_VALUES, *((key,) for key in modes if gate_of(key) is not None)]
 
 
 def held(small: SmallState, keys: Keys) -> Held:
-    """What the record says of these registers."""
+    """The current values of these registers, with their note."""
     values = tuple(value_of(small, key) for key in keys)
     writes = [event for key in keys if (event := small.setting_event(key)) is not None]
     if writes:
@@ -114,7 +114,7 @@ def held(small: SmallState, keys: Keys) -> Held:
 
 
 def read(setting: Setting) -> Note:
-    """The note of one write. A value that neither a meeting nor a founding wrote was typed."""
+    """The note of one write. A value that neither a merge nor a founding wrote counts as typed."""
     if setting.request is None:
         found = _NOTE.fullmatch(setting.reason)
         if found is not None:
@@ -135,22 +135,22 @@ def _values(said: str) -> Values:
 
 
 def write(keys: Keys, kept: Wish, dropped: tuple[Dropped, ...], length_max: int) -> list[Setting]:
-    """The settings that say what was kept, and what was dropped. When that is too long, the first
-    of the dropped values are left out."""
-    story = _story(kept, dropped)
-    while len(dropped) > 1 and len(story) > length_max:
+    """The settings that record the kept and the dropped values. If the reason would be too long,
+    the oldest dropped values are omitted."""
+    note_text = _note_text(kept, dropped)
+    while len(dropped) > 1 and len(note_text) > length_max:
         dropped = dropped[1:]
-        story = _story(kept, dropped)
-    why = kept.why[: max(0, length_max - len(story) - 2)]
-    reason = f"{why}; {story}" if why else story
-    olds = dropped[-1].values or (None,) * len(keys)
+        note_text = _note_text(kept, dropped)
+    why = kept.why[: max(0, length_max - len(note_text) - 2)]
+    reason = f"{why}; {note_text}" if why else note_text
+    old_values = dropped[-1].values or (None,) * len(keys)
     return [
         Setting(key, value, None, reason, old)
-        for key, value, old in zip(keys, kept.values, olds, strict=True)
+        for key, value, old in zip(keys, kept.values, old_values, strict=True)
     ]
 
 
-def _story(kept: Wish, dropped: tuple[Dropped, ...]) -> str:
+def _note_text(kept: Wish, dropped: tuple[Dropped, ...]) -> str:
     said = next(said for said, source in _KEPT.items() if source is kept.source)
     came = ", ".join(
         f"when {by} came" + (f" with {'/'.join(map(str, values))}" if values else "")
@@ -161,7 +161,7 @@ def _story(kept: Wish, dropped: tuple[Dropped, ...]) -> str:
 
 
 def weight_of(state: LotState, context: CausalContext) -> Weight:
-    """The weight of the record that consists of the events in ``context``; ``state`` has them."""
+    """The weight of the history in ``context``, whose events ``state`` must contain."""
     origins = {origin: upto for origin, upto in context.vector.items() if upto}
     settings = (held(state.small, keys) for keys in keys_of(state.small))
     return Weight(

@@ -1,12 +1,12 @@
-"""Stays in a third of their memory, for the cars that nobody asks about: nearly all.
+"""Packed stays: a third of the memory for stays that are not being read, which is nearly all.
 
-A stay that is alone with its plate and its cause is packed into 31 bytes, which stand under its
-plate in the place of the tuple. `Stays` unpacks it again as soon as somebody looks at it alone.
+A stay that shares neither its plate nor its cause is packed into 31 bytes, which replace the tuple
+in the slot of its plate. `StayTable` unpacks it again when that plate is looked up.
 
-`PackedStays` finds the plate of a packed stay by its cause. A dict would take more memory than the
-stays themselves. Instead the plates stand in some thousand texts, each behind a part of its cause;
-the hash of the cause says in which text. What is found there is compared with the whole cause, so
-nothing depends on how causes are made.
+`PackedStays` also indexes these stays by cause. A dict would take more memory than the stays
+themselves, so the index is a hash table whose buckets are byte strings. Each line of a bucket is a
+*tag* (the end of the cause) followed by the plate. A match is verified against the whole cause, so
+correctness does not depend on how causes are generated.
 """
 
 from __future__ import annotations
@@ -18,23 +18,23 @@ from typing import Final, cast
 from parkingd.core.ids import ReplicaId
 from parkingd.core.records import EXTRA_FLAGS, FLAGS_ALONE, Record, Stay, StayExtra
 
-TEXTS: Final = 8_192
-"""A power of two. Half: texts are twice as long, and to add to one takes longer in a lot of a
-million cars. Double: 5 bytes a car more in a lot of 100,000."""
+BUCKETS: Final = 8_192
+"""A power of two. If halved, buckets are twice as long, and inserts are slower in a lot of a
+million cars. If doubled, a lot of 100,000 cars needs 5 more bytes per car."""
 
-SIGN_BYTES: Final = 5
-"""So many bytes of the cause stand before the plate."""
+TAG_BYTES: Final = 5
+"""The length of the tag."""
 _END: Final = b"\n"
 
 _GATE_BITS: Final = 10
 _FLAG_BITS: Final = 4
 ORIGINS_MAX: Final = 1 << 24 - _GATE_BITS - _FLAG_BITS
-"""Stays of further replicas are not packed."""
+"""The stays of any further replicas are not packed."""
 SEQ_MAX: Final = 2**32 - 1
 
 _fields: Final = struct.Struct(">Q16sIHB")
-"""Time, cause, seq, and in 24 bits the place of the origin, the gate and the flags. The time comes
-first, so that packed stays are in the order of their time."""
+"""Time, cause, seq, then 24 bits for the index of the origin, the gate and the flags. The time
+comes first, so that packed stays sort by time."""
 
 _pack: Final = _fields.pack
 
@@ -51,44 +51,44 @@ def cause_of(packed: bytes) -> bytes:
 
 
 class PackedStays:
-    """Packs and unpacks stays, and finds those that are packed by their causes."""
+    """Packs and unpacks stays, and finds a packed stay by its cause."""
 
     def __init__(self, entries: Mapping[str, object]) -> None:
-        """``entries``: plate -> packed stay, among others."""
+        """``entries``: the slots by plate, some of which hold packed stays."""
         self._entries = entries
         self._origins: list[ReplicaId] = []
-        self._places: dict[ReplicaId, int] = {}
-        self._texts = [b""] * TEXTS
+        self._origin_indexes: dict[ReplicaId, int] = {}
+        self._buckets = [b""] * BUCKETS
 
     def put(self, stay: Stay, plate: bytes) -> bytes | None:
-        """The stay without its plate; from now on it is found by its cause. None: it is unusual, or
-        another stay of its cause is packed. ``plate``: its plate as bytes."""
+        """Pack the stay without its plate, and index it by cause. ``plate`` is the encoded plate.
+        Returns None if the stay does not fit the format, or a stay of the same cause is packed."""
         seq, origin, time, _, gate, cause, extra = stay
-        place, flags = self._places.get(origin), _FLAGS.get(extra)
-        if place is None:
+        index, flags = self._origin_indexes.get(origin), _FLAGS.get(extra)
+        if index is None:
             if len(self._origins) == ORIGINS_MAX:
                 return None
-            place = self._places[origin] = len(self._origins)
+            index = self._origin_indexes[origin] = len(self._origins)
             self._origins.append(origin)
         if flags is None or cause is None or seq > SEQ_MAX or gate >= 1 << _GATE_BITS:
             return None
-        number, sign = hash(cause) % TEXTS, cause[-SIGN_BYTES:]
-        text = self._texts[number]
-        # The operator `in` first tries to read the sign as a number, and takes three times as long.
-        if text.find(sign) >= 0 and self.plate_of(cause) is not None:
+        number, tag = hash(cause) % BUCKETS, cause[-TAG_BYTES:]
+        bucket = self._buckets[number]
+        # `in` would first try to read the tag as an int, and take three times as long.
+        if bucket.find(tag) >= 0 and self.plate_of(cause) is not None:
             return None
-        self._texts[number] = b"".join((text, sign, plate, _END))
-        rest = (place << _GATE_BITS | gate) << _FLAG_BITS | flags
+        self._buckets[number] = b"".join((bucket, tag, plate, _END))
+        rest = (index << _GATE_BITS | gate) << _FLAG_BITS | flags
         return _pack(time, cause, seq, rest >> 8, rest & 255)
 
     def unpack(self, plate: str, packed: bytes) -> Stay:
         """The inverse of `put`."""
         time, cause, seq, high, low = _fields.unpack(packed)
-        gate = (high & 63) << 4 | low >> 4  # Plain numbers: a whole lot is unpacked at once.
+        gate = (high & 63) << 4 | low >> 4  # Literals, because this is a hot path.
         return seq, self._origins[high >> 6], time, plate, gate, cause, _EXTRAS[low & 15]
 
     def unpack_all(self, plates: Sequence[str], packed: Sequence[bytes]) -> list[Stay]:
-        """Many stays, each as `unpack` makes it."""
+        """`unpack` for many stays."""
         origins, extras = self._origins, _EXTRAS
         fields = _fields.iter_unpack(b"".join(packed))
         return [
@@ -97,30 +97,30 @@ class PackedStays:
         ]
 
     def remove(self, cause: bytes, plate: str) -> None:
-        """It is not packed any more."""
-        number = hash(cause) % TEXTS
-        text, line = self._texts[number], cause[-SIGN_BYTES:] + plate.encode() + _END
-        place = 0
-        while not text.startswith(line, place):
-            place = text.index(_END, place + SIGN_BYTES) + 1
-        self._texts[number] = text[:place] + text[place + len(line) :]
+        """Remove a stay from the index."""
+        number = hash(cause) % BUCKETS
+        bucket, line = self._buckets[number], cause[-TAG_BYTES:] + plate.encode() + _END
+        offset = 0
+        while not bucket.startswith(line, offset):
+            offset = bucket.index(_END, offset + TAG_BYTES) + 1
+        self._buckets[number] = bucket[:offset] + bucket[offset + len(line) :]
 
     def plate_of(self, cause: bytes) -> str | None:
-        """The plate under which the stay of this cause is packed; None if none is."""
-        text, sign = self._texts[hash(cause) % TEXTS], cause[-SIGN_BYTES:]
-        place = text.find(sign)
-        while place >= 0:
-            start = place + SIGN_BYTES
-            plate = text[start : text.find(_END, start)].decode("latin-1")
+        """The plate of the packed stay with this cause, if there is one."""
+        bucket, tag = self._buckets[hash(cause) % BUCKETS], cause[-TAG_BYTES:]
+        offset = bucket.find(tag)
+        while offset >= 0:
+            start = offset + TAG_BYTES
+            plate = bucket[start : bucket.find(_END, start)].decode("latin-1")
             packed = self._entries.get(plate)
             if type(packed) is bytes and cause_of(packed) == cause:
                 return plate
-            place = text.find(sign, place + 1)
+            offset = bucket.find(tag, offset + 1)
         return None
 
 
 class Cut:
-    """All records as they were at one moment. A packed stay is unpacked when it is looked at."""
+    """A consistent view of all records at one moment. Packed stays are unpacked when read."""
 
     def __init__(
         self,
@@ -129,7 +129,7 @@ class Cut:
         stays: Sequence[Stay | bytes],
         others: Sequence[Record],
     ) -> None:
-        """``plates``: those of the stays, in the same order."""
+        """``plates``: the plate of each of ``stays``."""
         self._packed, self._plates, self._stays, self._others = packed, plates, stays, others
 
     def __len__(self) -> int:

@@ -1,13 +1,12 @@
-"""The list of known plates: season tickets, staff, and plates that may not come in.
+"""The list of known plates (season tickets, staff, denied plates), an observed-remove map.
 
-How it works (docs/protocol-cars.md#known-plates). Each change of the list is one event. It names
-the entries of its plate that its node knew, and replaces them; an event that takes a plate off the
-list leaves nothing in their place. So the list needs no marks of what is gone, and which entries
-are there is a pure function of the events seen. When two nodes that cannot hear each other have put
-one plate on the list, both entries stay, and the later one counts.
+Each change is one event (docs/protocol.md#known-plates). It covers the entries of its plate that
+its origin had seen, and replaces them; a removal puts nothing in their place. So the list needs no
+tombstones, and its entries are a pure function of the applied events. If two nodes list one plate
+concurrently, both entries are kept, and the later one takes effect.
 
-An entry is kept under the key of its plate. It counts for each key that may be the same car: one
-text, and not two regions.
+An entry is stored under the key of its plate. It applies to every key that may be the same car: the
+same text, unless the two keys name different regions.
 """
 
 from __future__ import annotations
@@ -25,7 +24,7 @@ from parkingd.core.stays import Stays
 
 
 def listed_by(event: Event) -> Listed | None:
-    """The entry that this event puts on the list; None if it puts none there."""
+    """The entry that this event adds to the list, if any."""
     origin, seq, time, body = event
     if not isinstance(body, Listing) or body.access == ACCESS_NONE:
         return None
@@ -38,12 +37,12 @@ def is_denied(entry: Listed) -> bool:
 
 
 def is_over(entry: Listed, now_ms: int) -> bool:
-    """Whether this entry counts as not there, at these wall milliseconds."""
+    """Whether this entry has expired at these wall milliseconds."""
     return entry[UNTIL] is not None and entry[UNTIL] <= now_ms
 
 
-def _age(entry: Listed) -> tuple[HybridTime, ReplicaId, int]:
-    """Of two entries of one key, the greater counts."""
+def _recency(entry: Listed) -> tuple[HybridTime, ReplicaId, int]:
+    """Of two entries of one key, the one with the greater value takes effect."""
     return entry[TIME], entry[ORIGIN], entry[SEQ]
 
 
@@ -94,31 +93,31 @@ class PlateList:
     # --- reading -------------------------------------------------------------------------
 
     def same_text(self, key: str) -> tuple[Listed, ...]:
-        """Every entry that may be of this plate, whichever of them counts."""
+        """Every entry that may be of this plate, whether or not it is in effect."""
         found = self._by_plate.get(bare(key), ())
         return tuple([entry for entry in found if may_be_one(entry[PLATE], key)])
 
     def of(self, key: str) -> tuple[Listed, ...]:
-        """The entries of exactly this key, the one that counts first."""
+        """The entries of exactly this key, the latest first."""
         found = [entry for entry in self._by_plate.get(bare(key), ()) if entry[PLATE] == key]
-        return tuple(sorted(found, key=_age, reverse=True))
+        return tuple(sorted(found, key=_recency, reverse=True))
 
     def find(self, key: str, now_ms: int) -> Listed | None:
-        """What the list says of a car with this key: first of its own key, then of the plate
-        without a region or with one."""
+        """The entry in effect for a car with this key. An entry of the exact key is preferred to
+        one that differs by having or lacking a region."""
         found = self._by_plate.get(bare(key))
         if found is None:
             return None
-        if len(found) == 1 and found[0][PLATE] == key:  # Nearly all are alone.
+        if len(found) == 1 and found[0][PLATE] == key:  # The common case.
             return None if is_over(found[0], now_ms) else found[0]
-        counting = {entry[PLATE]: entry for entry in sorted(self.same_text(key), key=_age)}
-        valid = [entry for entry in counting.values() if not is_over(entry, now_ms)]
-        return max(valid, key=lambda entry: (entry[PLATE] == key, _age(entry)), default=None)
+        latest = {entry[PLATE]: entry for entry in sorted(self.same_text(key), key=_recency)}
+        valid = [entry for entry in latest.values() if not is_over(entry, now_ms)]
+        return max(valid, key=lambda entry: (entry[PLATE] == key, _recency(entry)), default=None)
 
     def counting(self) -> list[Listed]:
-        """The entry that counts of each key, in the order of the keys."""
-        counting = {entry[PLATE]: entry for entry in sorted(self.entries.values(), key=_age)}
-        return [counting[key] for key in sorted(counting)]
+        """The latest entry of each key, sorted by key."""
+        latest = {entry[PLATE]: entry for entry in sorted(self.entries.values(), key=_recency)}
+        return [latest[key] for key in sorted(latest)]
 
     def inside(self, stays: Stays, now_ms: int) -> dict[str, int]:
         """How many cars of each group are inside, by `groups.group_key`."""

@@ -1,16 +1,16 @@
-"""Plates as keys: what people and cameras write in many ways becomes one text.
+"""Plate normalisation: the many ways to write one plate become one key.
 
-A key has 1 to 16 letters and digits in upper case. Spaces, punctuation and symbols are dropped.
-Letters that look the same in Latin, Cyrillic and Greek are the Latin one, and the digits of all
-scripts are 0 to 9. A vowel sign, which belongs to the letter before it, becomes the letter of that
-vowel; other marks that no letter takes in are dropped. Normalising is idempotent and never raises.
-The text itself is kept beside the key.
+A key has 1 to 16 upper-case letters and digits. Spaces, punctuation and symbols are dropped.
+Homoglyphs in Latin, Cyrillic and Greek become the Latin letter, and the digits of all scripts
+become 0 to 9. A dependent vowel sign becomes the letter of that vowel. Other combining marks that
+compose with no letter are dropped. Normalisation is idempotent and never raises. The original text
+is stored beside the key.
 
-A key may end with a *region* (a country or a state) after `REGION_MARK`. It keeps equal texts of
-two regions apart.
+A key may end with `REGION_MARK` and a *region* (a country or a state), which distinguishes equal
+plates of different regions.
 
-Version 0.1.0 made keys by an older rule: `first_key`. What it recorded keeps its key for as long as
-it is known, and `bare` says which keys may be one text.
+Version 0.1.0 used an older rule: `first_key`. Its records keep their keys for as long as they
+exist, and `bare` finds the keys that may be the same plate.
 """
 
 from __future__ import annotations
@@ -21,19 +21,19 @@ from typing import Final
 
 PLATE_LENGTH_MAX: Final = 16
 TYPED_LENGTH_MAX: Final = 64
-"""Longer input is no plate, whatever would be dropped from it: bounds the work per character."""
+"""Longer input is rejected before normalisation, which bounds the work."""
 
 REGION_MARK: Final = "\N{MODIFIER LETTER TRIANGULAR COLON}"
-"""Stands between a plate and its region. Every version takes it for a letter."""
+"""Separates a plate from its region. Every version accepts it as a letter."""
 
 UNREADABLE: Final = "NOPLATE"
-"""The key of a car whose plate nobody could read begins so."""
+"""The prefix of the key of a car whose plate could not be read."""
 
 UNREAD_WORDS: Final = frozenset(
     {"NOPLATE", "NOTREAD", "UNREAD", "UNREADABLE", "UNKNOWN", "NULL", "NONE", "NA"}
 )
-"""What cameras say instead of a plate that they could not read. Some people have such a word on
-their plate; their cars are counted all the same."""
+"""Words that cameras send instead of a plate that they could not read. A car that really has such a
+plate is still counted."""
 
 _ASCII_SEPARATORS: Final = str.maketrans(
     "",
@@ -41,10 +41,10 @@ _ASCII_SEPARATORS: Final = str.maketrans(
     "".join(chr(code) for code in range(128) if not chr(code).isalnum() and chr(code) not in "?*"),
 )
 _UNREAD: Final = frozenset("?*\N{REPLACEMENT CHARACTER}")
-"""Cameras write these for a letter that they could not read: such a text is no plate."""
+"""Cameras send these for a character that they could not read. Such a text is not a plate."""
 _PASSES_MAX: Final = 8
-"""Upper case can undo a composition and a dropped character can allow one; two passes settle all
-known text."""
+"""Normalisation repeats because upper-casing can undo a composition, and dropping a character can
+allow one. Two passes suffice for all known text."""
 
 
 def _pairs(ours: str, others: str) -> dict[int, str]:
@@ -53,17 +53,17 @@ def _pairs(ours: str, others: str) -> dict[int, str]:
 
 _CYRILLIC: Final = "АВЕКМНОРСТУХІЈЅ"
 _GREEK: Final = "ΑΒΕΖΗΙΚΜΝΟΡΤΥΧ"
-_LOOK_THE_SAME: Final = {
+_HOMOGLYPHS: Final = {
     **_pairs("ABEKMHOPCTYXIJS", _CYRILLIC),
     **_pairs("ABEZHIKMNOPTYX", _GREEK),
     **_pairs("كييااااIĐĐ", "کیىأإآٱİÐƉ"),
 }
-"""Of Cyrillic, Greek, Arabic (as Persian and Arabic keyboards write one letter) and Latin. No two
-letters that one country has on its plates become one."""
+"""Homoglyphs in Cyrillic, Greek, Arabic (letters that Persian and Arabic keyboards encode
+differently) and Latin. No two letters that one country uses on its plates are merged."""
 
 
 def normalise_plate(text: str) -> str | None:
-    """The key of a plate as it was typed or read, or None if that is no plate."""
+    """The key of a plate as it was typed or read; None if the text is not a valid plate."""
     if len(text) > TYPED_LENGTH_MAX:
         return None
     if text.isascii():
@@ -79,7 +79,8 @@ def normalise_plate(text: str) -> str | None:
 
 
 def bare(key: str) -> str:
-    """The key that this key, perhaps of version 0.1.0, would have without its region."""
+    """This key without its region. A key of version 0.1.0 is also normalised by the current
+    rule."""
     return key if key.isascii() else _bare(key)
 
 
@@ -95,7 +96,7 @@ def region_of(key: str) -> str:
 
 
 def may_be_one(key: str, other: str) -> bool:
-    """Whether two keys may be those of one car: one text, and not two regions."""
+    """Whether two keys may be the same car: they have the same text, and no conflicting regions."""
     if key == other or (key.isascii() and other.isascii()):
         return key == other
     regions = region_of(key), region_of(other)
@@ -103,7 +104,8 @@ def may_be_one(key: str, other: str) -> bool:
 
 
 def _letters(text: str) -> str | None:
-    """The letters and digits of a plate; of more than 16 a part, and a hash of all."""
+    """The normalised letters and digits of a plate. More than 16 are shortened to both ends and a
+    hash of the whole, or rejected if they are ASCII."""
     for _ in range(_PASSES_MAX):
         folded = unicodedata.normalize("NFKC", text).upper()
         if not _UNREAD.isdisjoint(folded):
@@ -132,7 +134,7 @@ def _is_separator(letter: str) -> bool:
 
 @lru_cache(maxsize=4_096)
 def _letter(letter: str) -> str:
-    """What stands in a key for this letter, digit or mark."""
+    """The replacement in a key for this letter, digit or combining mark."""
     if letter.isascii():
         return letter
     digit = unicodedata.decimal(letter, None)
@@ -145,21 +147,21 @@ def _letter(letter: str) -> str:
         except KeyError:
             return ""
         return vowel if unicodedata.category(vowel)[0] == "L" else ""
-    return _LOOK_THE_SAME.get(ord(letter), letter)
+    return _HOMOGLYPHS.get(ord(letter), letter)
 
 
 def unreadable_key(seed: bytes) -> str:
-    """The key of a car whose plate nobody could read. ``seed``: what tells it from others."""
+    """The key of a car whose plate could not be read. ``seed`` makes the key unique."""
     return UNREADABLE + _hash_letters(seed, 8)
 
 
 def is_unreadable(key: str) -> bool:
-    """Whether this is the key of a car whose plate nobody could read."""
+    """Whether this is the key of a car whose plate could not be read."""
     return len(key) == len(UNREADABLE) + 8 and key.startswith(UNREADABLE)
 
 
 def _hash_letters(seed: bytes, count: int) -> str:
-    # Only here, because parkingd-ctl loads this module for every command.
+    # Imported late, because parkingd-ctl loads this module for every command.
     from base64 import b32encode
     from hashlib import blake2b
 
@@ -181,23 +183,22 @@ def first_key(text: str) -> str | None:
         text = plate
     else:
         return None
-    is_key_then = all(unicodedata.category(letter)[0] in "LN" for letter in plate)
-    return plate if is_key_then and 1 <= len(plate) <= PLATE_LENGTH_MAX else None
+    is_alphanumeric = all(unicodedata.category(letter)[0] in "LN" for letter in plate)
+    return plate if is_alphanumeric and 1 <= len(plate) <= PLATE_LENGTH_MAX else None
 
 
 def _was_separator(letter: str) -> bool:
     return letter in "._/\N{MIDDLE DOT}" or unicodedata.category(letter) in ("Zs", "Pd", "Cf")
 
 
-# --- keys from elsewhere -------------------------------------------------------------------------
+# --- keys of other nodes -------------------------------------------------------------------------
 
 
 def is_key(plate: str) -> bool:
-    """Whether a replica, perhaps with newer Unicode tables than ours, may have made this key.
+    """Whether a replica, perhaps with newer Unicode tables, may have created this key.
 
-    An ASCII key must have exactly the normal form. Another key may have letters, digits and code
-    points that are unknown here: to refuse such a key would leave a hole in the events of its
-    origin for ever.
+    An ASCII key must be in normal form. Any other key may contain letters, digits and code points
+    that are unassigned here: refusing it would leave a permanent gap in the events of its origin.
     """
     if not 1 <= len(plate) <= PLATE_LENGTH_MAX:
         return False
@@ -210,5 +211,5 @@ def is_key(plate: str) -> bool:
 
 
 def mask_plate(plate: str) -> str:
-    """The plate for logs: its first character, its length hidden."""
+    """The plate masked for logs: only its first character shows, and its length does not."""
     return plate[:1] + "***"

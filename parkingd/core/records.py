@@ -1,13 +1,13 @@
-"""Records: what is kept of the cars, as exact tuples so that a million of them fit.
+"""Records: the bulk state, as exact tuples so that a million cars fit in memory.
 
-A stay is one car inside; a mark is what an exit leaves until every member has seen it
-(docs/protocol-cars.md#stays-and-exit-marks). An unread event is an event of a kind that this
-version does not know (see `unknown`). An entry of the list of known plates is a record too (see
-`plate_list`). All begin with their dot, the seq first: tuples of one origin then compare by age.
-From a remembered request the node answers a request whose id is repeated (P9).
+A *stay* is one car inside. An *exit mark* is the tombstone that an exit leaves
+(docs/protocol.md#stays-and-exit-marks). An *unread event* has a kind that this version does not
+know (see `unknown`). A *list entry* is one known plate (see `plate_list`). Every record begins with
+its dot, seq first, so that the records of one origin sort by age. The number of fields identifies
+the kind of a record. A *request effect* lets a node answer a retried request (P9).
 
-The fields are read by the index constants below. A stay has 7 fields, a mark 9, an unread event 4,
-and an entry of the list 8.
+Read fields with the index constants below, or by unpacking. A `NamedTuple` would have the same
+size, but the garbage collector would track it.
 """
 
 from __future__ import annotations
@@ -18,24 +18,25 @@ from parkingd.core.hybrid import from_ms
 from parkingd.core.ids import Dot, HybridTime, ReplicaId, dot_cause
 
 StayExtra: TypeAlias = tuple[str | None, int | None, int, *tuple[object, ...]]
-"""(raw, since, flags, ...): the plate as it was given, wall milliseconds for display, FLAG_* bits,
-and the fields that a later version has appended to the entry."""
+"""(raw, since, flags, ...): the plate as it was given, the wall milliseconds to display, FLAG_*
+bits, and any fields that a later version has appended to the entry."""
 
 Stay: TypeAlias = tuple[int, ReplicaId, HybridTime, str, int, bytes | None, StayExtra | None]
-"""(seq, origin, time, plate, gate, cause, extra). An extra of None stands for one that would say
-nothing, a cause of None for the stay's own dot."""
+"""(seq, origin, time, plate, gate, cause, extra). The cause is None if it is the stay's own dot.
+The extra is None if all its fields are empty."""
 
 Mark: TypeAlias = tuple[
     int, ReplicaId, HybridTime, str, int, bytes | None, tuple[bytes, ...], int, int | None
 ]
-"""(seq, origin, time, plate, gate, request, causes, matched, since); since is the wall time in
-milliseconds at which the stay that the exit ended began.
+"""(seq, origin, time, plate, gate, request, causes, matched, since). Since is the wall time, in
+milliseconds, at which the ended stay began.
 
-A removal leaves a mark, too, if requests made what it removed. Such a mark has the time 0, so it
-hides no stay by its time, and its since is the time of the removal."""
+A removal also leaves a mark if the removed stays have request ids. Such a mark has the time 0, so
+it hides no stay by time, and its since is the time of the removal.
+"""
 
 Unread: TypeAlias = tuple[int, ReplicaId, int, bytes]
-"""(seq, origin, kind, packed): the packed event without its dot, as it came."""
+"""(seq, origin, kind, packed). Packed is the event as it was received, without its dot."""
 
 Listed: TypeAlias = tuple[int, ReplicaId, HybridTime, str, int, int | None, str, str]
 """(seq, origin, time, plate, access, until, group, reason); see `events.Listing`."""
@@ -100,12 +101,12 @@ EFFECT_FIELDS: Final = 8
 FLAGS_ALONE: Final[dict[StayExtra | None, StayExtra]] = {
     extra: extra for extra in ((None, None, flags) for flags in range(1, 16))
 }
-"""Extras that hold nothing but flags, as imports make them. All stays share these tuples, which
-saves 64 bytes a car."""
+"""The extras that hold only flags, such as those of imports. All stays share these tuples, which
+saves 64 bytes per car."""
 
 
 def dot_of(record: Record) -> Dot:
-    """The event that made this record."""
+    """The dot of the event that created this record."""
     return record[ORIGIN], record[SEQ]
 
 
@@ -115,17 +116,17 @@ def time_of(record: Stay | Mark) -> HybridTime:
 
 
 def stay_cause(stay: Stay) -> bytes:
-    """The request that made this stay, else the stay's own dot."""
+    """The id of the request that created this stay, or else the stay's own dot."""
     return stay[CAUSE] if stay[CAUSE] is not None else dot_cause((stay[ORIGIN], stay[SEQ]))
 
 
 def is_of_removal(mark: Mark) -> bool:
-    """Whether a removal left this mark, and no exit."""
+    """Whether this mark was left by a removal rather than an exit."""
     return mark[TIME] == 0
 
 
 def thinned(mark: Mark) -> Mark:
-    """The mark without its request and its causes: 270 bytes less."""
+    """The mark without its request and its causes, which saves 270 bytes."""
     seq, origin, time, plate, gate, _, _, matched, since = mark
     return (seq, origin, time, plate, gate, None, (), matched, since)
 
@@ -136,5 +137,5 @@ def marked_at(mark: Mark) -> HybridTime:
 
 
 def effect_dot(effect: RequestEffect) -> Dot:
-    """The event by which a request had this effect."""
+    """The dot of the event that the request recorded."""
     return effect[EFFECT_ORIGIN], effect[EFFECT_SEQ]

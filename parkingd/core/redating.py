@@ -1,8 +1,8 @@
-"""Recording an entry or an exit anew, at another time than a wrong clock gave it.
+"""Restamping: recording an entry or an exit again, to correct the time that a wrong clock gave it.
 
-The new event covers the old one. So every node ends with the new time, in whatever order the two
-arrive. The cause and the request stay the same: for people and programs it is the same car, and a
-repeated request gets the answer that it got before.
+The new event covers the old one, so every node converges on the new time in either order of
+arrival. The cause and the request id stay the same: clients see the same car, and a retried request
+gets the same answer as before.
 """
 
 from __future__ import annotations
@@ -13,8 +13,8 @@ from parkingd.core.records import Mark, Stay, dot_of, stay_cause
 
 
 def exit_anew(mark: Mark, moved_ms: int = 0) -> Exit:
-    """The body of the event that records this exit anew. ``moved_ms``: how much later the stay that
-    it ended began than the record says."""
+    """The body of the event that restamps this exit. ``moved_ms`` is added to the recorded
+    beginning of the stay that the exit ended."""
     _, _, _, plate, gate, request, causes, matched, since = mark
     dot = dot_of(mark)
     if request is None and matched == MATCHED_NONE:
@@ -25,9 +25,8 @@ def exit_anew(mark: Mark, moved_ms: int = 0) -> Exit:
 
 
 def entry_anew(stay: Stay, moved_ms: int = 0) -> Enter:
-    """The body of the event that records this entry anew. ``moved_ms``: how much later the car came
-    than the time that the record names beside that of the event. The time of an imported stay is
-    that of its list."""
+    """The body of the event that restamps this entry. ``moved_ms`` is added to the stay's explicit
+    ``since``, unless the stay was imported: then that time came from the file."""
     _, _, _, plate, gate, _, extra = stay
     raw, since, flags, *later = extra or (None, None, 0)
     if since is not None and not flags & FLAG_IMPORTED:

@@ -1,8 +1,8 @@
-"""Which disks must have an event before it may be forgotten: the roster, and what its disks hold.
+"""Causal stability: the replicas that must have an event on disk before it may be discarded.
 
-The roster is every replica that the own context or any received vector names, except the released
-replicas (`SmallState.released`). The roster is never the list of live members, and neither time nor
-silence makes it shorter.
+The *roster* is every replica that the local context or any received vector names, except the
+released replicas (`SmallState.released`). It is not the list of live members: neither time nor
+silence removes a replica from it.
 """
 
 from __future__ import annotations
@@ -14,35 +14,34 @@ from parkingd.core.ids import ReplicaId, Vector
 
 
 class Roster:
-    """The matrix M of durable vectors, own row included."""
+    """A matrix clock: the durable version vector of each replica, including this one."""
 
     def __init__(self) -> None:
         self.durable: dict[ReplicaId, Vector] = {}
         self.named: dict[ReplicaId, None] = {}
-        """Replicas named in any vector heard."""
+        """The replicas that any received vector names."""
         self._covered: Vector = {}
-        """The last result of `covered_by_all`, valid as long as no row has changed."""
-        self._covered_of: tuple[frozenset[ReplicaId], frozenset[ReplicaId]] | None = None
-        """The origins and released replicas for which that result was made; None: a row has
-        changed."""
+        """The cached result of `covered_by_all`."""
+        self._cache_key: tuple[frozenset[ReplicaId], frozenset[ReplicaId]] | None = None
+        """The origins and released replicas that the cached result is for; None after a change."""
 
     def heard(self, replica: ReplicaId, durable: Vector) -> None:
-        """``replica`` says that its disk holds this much of each origin."""
+        """Record the version vector that ``replica`` reports to have on disk."""
         known = self.durable.get(replica)
         if known is None:
             known = self.durable[replica] = {}
-            self._covered_of = None
+            self._cache_key = None
         for origin, upto in durable.items():
             if upto > known.get(origin, 0):
                 known[origin] = upto
                 self.named[origin] = None
-                self._covered_of = None
+                self._cache_key = None
 
     def name(self, replicas: Iterable[ReplicaId]) -> None:
-        """These replicas exist: no event is dropped before their disks have it."""
+        """Add these replicas to the roster: no event is discarded before their disks have it."""
         for replica in replicas:
             self.named[replica] = None
-            self._covered_of = None
+            self._cache_key = None
 
     def members(self, vector: Mapping[ReplicaId, int], released: Set[ReplicaId]) -> list[ReplicaId]:
         """The roster, ascending. The agreed log has no disk of its own."""
@@ -50,13 +49,14 @@ class Roster:
         return sorted([r for r in named if r not in released and r != AGREED])
 
     def covered_by_all(self, vector: Mapping[ReplicaId, int], released: Set[ReplicaId]) -> Vector:
-        """For each origin the seq up to which every disk of the roster holds it; only to read.
+        """The stable vector: for each origin, the seq up to which every disk of the roster has its
+        events. The caller must not modify it.
 
-        Empty as long as one of these disks has not said what it holds.
+        The result is empty until every replica of the roster has reported its vector.
         """
-        of = frozenset(vector), frozenset(released)
-        if self._covered_of != of:
-            self._covered_of = of
+        cache_key = frozenset(vector), frozenset(released)
+        if self._cache_key != cache_key:
+            self._cache_key = cache_key
             rows = [self.durable.get(member) for member in self.members(vector, released)]
             held = [row.get for row in rows if row is not None]
             self._covered = (
@@ -67,10 +67,11 @@ class Roster:
         return self._covered
 
     def settled(self, vector: Mapping[ReplicaId, int], released: Set[ReplicaId]) -> Vector:
-        """`covered_by_all`, but empty while an own event of one of these disks has not arrived.
+        """`covered_by_all`, but empty while a replica reports own events that have not arrived
+        here.
 
-        What a replica recorded before it heard of an exit may be older than that exit. What it
-        records afterwards is later.
+        An event that a replica recorded before it received an exit may be older than that exit.
+        Every event that it records afterwards is later.
         """
         covered = self.covered_by_all(vector, released)
         for member in self.members(vector, released) if covered else ():

@@ -1,9 +1,9 @@
-"""The replicated state of one lot: context, stays and small state, joined event by event.
+"""The replicated state of one lot, a delta-state CRDT: causal context, records and lot metadata.
 
-`apply` is the delta join: it adds to the context exactly the dot of the event it was given,
-never a vector (merging a full context with a part of the entries is how the Elixir library loses
-data). `join_snapshot_*` is the causal join with a frozen state: the only place where a whole
-context is merged, after all of its entries (docs/protocol-replication.md#snapshots).
+`apply` is the delta join. It adds exactly the dot of the given event to the context, never a whole
+vector: joining a full context with only a part of its records loses data. `join_records`,
+`drop_closed` and `join_context` are the three steps of the full-state join with a snapshot. Only
+they merge a whole context, and only after all its records (docs/protocol.md#snapshots).
 """
 
 from __future__ import annotations
@@ -64,7 +64,7 @@ from parkingd.core.unknown import UnknownEvents
 
 
 class Applied(Enum):
-    """What became of an event."""
+    """The result of applying an event."""
 
     NEW = "new"
     KNOWN = "known"
@@ -97,13 +97,13 @@ class LotState:
         self.unknown = UnknownEvents(self.stays.unsaved)
         self.roster = Roster()
         self._root = b""
-        self._root_of: tuple[int, bytes] | None = None
-        """The input of the hash `_root`: the sum of the stays and the digest of the small state."""
+        self._root_inputs: tuple[int, bytes] | None = None
+        """The input of the cached `_root`: the sum of the stays and the digest of the metadata."""
 
     @property
     def inside(self) -> int:
-        """How many cars are inside: the stays that are shown, put right by the cars that have come
-        or left without being recognised."""
+        """The number of cars inside: the visible stays, adjusted for cars that came or left
+        unrecognised."""
         return max(0, self.stays.visible_count + self.small.recount)
 
     @property
@@ -119,7 +119,7 @@ class LotState:
     # --- events --------------------------------------------------------------------------
 
     def apply(self, event: Event) -> Applied:
-        """Join one event. Applying it again changes nothing."""
+        """Join one event. The operation is idempotent."""
         origin, seq, time, _ = event
         if self.context.contains(origin, seq):
             return Applied.KNOWN
@@ -129,8 +129,8 @@ class LotState:
         return Applied.NEW
 
     def enter_many(self, stays: Sequence[Stay]) -> None:
-        """Join the events that made these stays: entries of one origin that close nothing, one
-        after the other, and all new here."""
+        """Join the events that created these stays. They must be consecutive entries of one origin
+        that cover nothing and are all new here."""
         first, origin, *_ = stays[0]
         self.clock.merge_all([stay[TIME] for stay in stays])
         self.context.add_span(origin, first, first + len(stays) - 1)
@@ -145,14 +145,14 @@ class LotState:
                 self.stays.add_stay(stay)
 
     def take_up(self, event: Event) -> None:
-        """Let an unknown event take effect whose kind is known by now."""
+        """Apply a stored unknown event whose kind this version knows."""
         dot = event.origin, event.seq
         unsaved = self.stays.unsaved
         self.unknown.drop(dot)
         made = len(unsaved.records)
         self._take_effect(event)
         if any(dot_of(record) == dot for record in unsaved.records[made:]):
-            # The new record has the place of the unread event on disk.
+            # On disk, the new record overwrites the unread event.
             unsaved.dropped.pop(dot, None)
 
     def _take_effect(self, event: Event) -> None:
@@ -194,9 +194,9 @@ class LotState:
                 self.small.absorb(event)
 
     def _erase(self, events: Iterable[Event]) -> None:
-        """Replace the plates that these settings say are erased.
+        """Erase the plates that these settings mark as erased.
 
-        A register that a wrong clock has put into the future erases nothing that comes later.
+        The cut-off is capped at the local clock, so a future-dated register erases no later event.
         """
         until = {
             key: min(event.time, self.clock.last)
@@ -208,8 +208,7 @@ class LotState:
             self.plate_list.erase(until)
 
     def erase_up_to_now(self) -> None:
-        """Erase what lies between the time up to which a plate was erased here, and the time that
-        the setting names: this clock was behind when the setting arrived."""
+        """Advance the cut-offs that `_erase` capped because the local clock was behind."""
         behind = [
             event
             for event in self.small.events.values()
@@ -223,7 +222,7 @@ class LotState:
     def _cover(self, plate: str, covers: Iterable[Dot]) -> None:
         if self.unknown.events:
             self.stays.early.update((dot, None) for dot in covers if dot in self.unknown.events)
-        if self.small.seals:  # A void dot will never arrive: it must not be waited for.
+        if self.small.seals:  # A void dot never arrives, so it must not become early.
             covers = [dot for dot in covers if self.exists(*dot)]
         self.stays.cover(plate, covers, self.context)
 
@@ -245,12 +244,12 @@ class LotState:
         if not covered:
             stays.add_mark((seq, origin, time, plate, gate, request, causes, matched, since))
         if request is None and matched == MATCHED_NONE:
-            request = dot_cause((origin, seq))  # Else the effect would go with its mark.
+            request = dot_cause((origin, seq))  # The effect must outlive the mark.
         if request is None:
             return
         if flags & FLAG_REDATED:
             if covers:
-                origin, seq = covers[0]  # The exit that people were told of.
+                origin, seq = covers[0]  # Clients know the exit by its original dot.
             if not covered:
                 stays.redate_request(request, time)
         stays.remember(request, (time, VERB_EXIT, plate, origin, seq, gate, matched, since))
@@ -272,7 +271,7 @@ class LotState:
     # --- seals of version 0.1.0 ----------------------------------------------------------
 
     def _void(self, seal: Seal) -> None:
-        """Events of a sealed replica that no node holds count as received, and leave `early`."""
+        """Treat the lost events of a sealed replica as received, and remove them from `early`."""
         for first, last in void_spans(seal):
             self.context.add_span(seal.replica, first, last)
         head = sealed_head(seal)
@@ -281,30 +280,29 @@ class LotState:
                 del self.stays.early[dot]
 
     def exists(self, origin: ReplicaId, seq: int) -> bool:
-        """Whether this event may exist: no seal that is known here says that it is void."""
+        """Whether this event may exist, that is, no known seal declares it void."""
         seal = self.small.seals.get(origin)
         return seal is None or sealed_in(seal, seq)
 
-    # --- how full ------------------------------------------------------------------------
+    # --- fullness ------------------------------------------------------------------------
 
     def group_spaces(self, now_ms: int) -> GroupSpaces:
-        """The spaces of groups, and how many are taken, at these wall milliseconds."""
+        """The reserved spaces of the groups and their use, at these wall milliseconds."""
         spaces = self.small.group_spaces
         inside = self.plate_list.inside(self.stays, now_ms) if spaces else {}
         return GroupSpaces(spaces, inside, self.free)
 
     def fullness(self) -> tuple[bool, bool]:
-        """Whether the lot is almost full, and whether it is full. Where groups have spaces of their
-        own, this is what was last remembered: see `open_fullness`."""
+        """(almost full, full). If groups have reserved spaces, these are the values last written to
+        the registers: see `open_fullness`."""
         return self.small.held if self.small.has_groups else self.small.fullness(self.inside)
 
     def entries_to_threshold(self) -> int:
-        """How many cars can come in before the lot may begin to be almost full, or full."""
+        """How many cars can enter before `fullness` may change."""
         return SPACES_MAX if self.small.has_groups else self.small.cars_to_threshold(self.inside)
 
     def open_fullness(self, groups: GroupSpaces) -> tuple[bool, bool]:
-        """Whether the lot is almost full, and whether it is full, for a car of no group: only the
-        spaces count that are kept for no group."""
+        """(almost full, full) for a car of no group: only unreserved spaces count."""
         spaces = max(0, self.small.spaces - sum(row.spaces for row in groups.rows))
         taken = spaces - groups.room()
         almost_full, full = self.small.thresholds.bands(spaces)
@@ -312,9 +310,9 @@ class LotState:
         return almost_full.holds(taken, was_almost_full), full.holds(taken, was_full)
 
     def forgotten_fullness(self, before: tuple[bool, bool]) -> list[tuple[str, bool]]:
-        """Registers that must be written so that this state remembers what was ``before``.
+        """The register writes that keep the hysteresis state, given the fullness ``before``.
 
-        A state that begins and ends at the same number of cars needs no such register.
+        A band that is set and cleared at the same number of cars needs no register.
         """
         if self.small.has_groups:
             return []
@@ -327,25 +325,25 @@ class LotState:
         ]
 
     def is_whole(self) -> bool:
-        """Whether no event is known to be missing, except those that were lost with a disk.
+        """Whether the context has no gap, except for events that were lost with a disk.
 
-        Events of a replica that no node waits for may be gone for good: no member has them.
+        A gap in the events of a released replica may be permanent, because no member has them.
         """
         return all(origin in self.small.released for origin in self.context.intervals)
 
     # --- root ----------------------------------------------------------------------------
 
     def is_root_comparable(self) -> bool:
-        """Whether every sound copy with the same events has this root. It may not if an event of a
-        later version is kept unread here, or an erased stay has come ahead of its register."""
+        """Whether every intact replica with the same events has this root. That may not hold while
+        an unknown event is stored, or an erased stay has arrived before its register."""
         return self.unknown.is_root_whole and not self.stays.awaits_erasure()
 
     def root(self) -> bytes:
-        """16 bytes: hash of live stays, founding, settings and greatest claims."""
-        of = self.stays.stays_sum, self.small.digest()
-        if self._root_of != of:
-            self._root_of = of
-            self._root = blake2b(of[0].to_bytes(16, "big") + of[1], digest_size=16).digest()
+        """The 16-byte state checksum over visible stays, founding, settings and winning claims."""
+        inputs = stays_sum, digest = self.stays.stays_sum, self.small.digest()
+        if self._root_inputs != inputs:
+            self._root_inputs = inputs
+            self._root = blake2b(stays_sum.to_bytes(16, "big") + digest, digest_size=16).digest()
         return self._root
 
     # --- snapshots -----------------------------------------------------------------------
@@ -355,15 +353,15 @@ class LotState:
         return list(self.cut())
 
     def cut(self) -> Cut:
-        """Every record: a consistent cut, as records never change."""
+        """Every record. The view is consistent because records are immutable."""
         return self.stays.cut([*self.unknown.events.values(), *self.plate_list.entries.values()])
 
     def join_records(self, records: Iterable[Record]) -> None:
-        """First step of the causal join: take those of the sender's records that are news here.
+        """First step of the full-state join: insert the sender's records that are new here.
 
-        A record is news when its dot is neither in the own context (a dot that is known but not
-        kept was closed here) nor early. Of an early record only the effect of its request is kept.
-        An unread event stays unread, early or not.
+        A record is new if its dot is neither early nor in the local context (a known dot without a
+        record was removed here). For an early record, only its request effect is stored. An unread
+        event is stored even if it is early.
         """
         stays = self.stays
         context, early = self.context, stays.early
@@ -384,13 +382,14 @@ class LotState:
         early: Mapping[Dot, None],
         sent: Set[Dot],
     ) -> None:
-        """Second step: drop those of these own records that are closed at the sender.
+        """Second step: drop those of these local records that the sender has removed.
 
+        With L1 and ctx the local records and context, and L2 and C those of the sender:
         live = (L1 & L2 | L1 - C | L2 - ctx) - early1 - early2
         """
         for record in records:
-            dot = (record[ORIGIN], record[SEQ])
-            is_closed = dot not in sent and context.contains(dot[DOT_ORIGIN], dot[DOT_SEQ])
+            dot = dot_of(record)
+            is_closed = dot not in sent and context.contains(*dot)
             if len(record) == UNREAD_FIELDS:
                 if is_closed:  # The sender knows this kind: its records show what the event did.
                     self.unknown.drop(dot)
@@ -403,18 +402,18 @@ class LotState:
     def drop_damaged(
         self, records: Iterable[Record], context: CausalContext, sent: Mapping[Dot, Record]
     ) -> None:
-        """First step of a repair, which believes the sender about every dot in ``context``.
+        """First step of a repair, which trusts the sender about every dot in ``context``.
 
-        Of these own records, forget those that the sender lacks or holds with other contents, and
-        those that no node ever minted. A repair does this instead of the two steps above.
+        Drops those of these local records that the sender lacks or holds with other contents, and
+        those that no node ever minted. A repair replaces the first two steps of the join.
         """
         for record in records:
-            dot = (record[ORIGIN], record[SEQ])
+            dot = dot_of(record)
             if context.contains(*dot):
-                is_sound = sent.get(dot) == record
+                is_intact = sent.get(dot) == record
             else:
-                is_sound = self.context.contains(*dot)
-            if is_sound:
+                is_intact = self.context.contains(*dot)
+            if is_intact:
                 continue
             if len(record) == UNREAD_FIELDS:
                 self.unknown.drop(dot)
@@ -424,11 +423,11 @@ class LotState:
                 self.stays.discard(record)
 
     def restore(self, records: Iterable[Record], closed: Set[Dot]) -> None:
-        """Second step of a repair: insert the sender's records that are not kept here, except those
+        """Second step of a repair: insert the sender's records that are missing here, except those
         that are ``closed`` by events outside the sender's context."""
         stays = self.stays
         for record in records:
-            dot = (record[ORIGIN], record[SEQ])
+            dot = dot_of(record)
             if len(record) == UNREAD_FIELDS:
                 self.unknown.add(record)
             elif dot in closed or dot in stays.early:
@@ -445,7 +444,7 @@ class LotState:
         hybrid_high: HybridTime,
         small: Iterable[Event],
     ) -> None:
-        """Last step: ctx |= C; early = (early1 | early2) - ctx; and join the small state.
+        """Last step: ctx |= C; early = (early1 | early2) - ctx; and join the lot metadata.
 
         The dot of an unread event stays early.
         """
@@ -455,7 +454,7 @@ class LotState:
         self.join_small(small)
         unread = self.unknown.events
         for dot in (*stays.early, *early):
-            if dot not in unread and self.context.contains(dot[DOT_ORIGIN], dot[DOT_SEQ]):
+            if dot not in unread and self.context.contains(*dot):
                 stays.early.pop(dot, None)
             else:
                 stays.early[dot] = None
@@ -464,7 +463,7 @@ class LotState:
         self.roster.name(origin for origin in context.replicas() if context.highest(origin))
 
     def join_small(self, events: Iterable[Event]) -> None:
-        """Join the events of a small state, which a later version may have saved or sent."""
+        """Join the events of lot metadata, which a later version may have saved or sent."""
         events = list(events)
         for event in events:
             if isinstance(event.body, Unknown):
@@ -474,7 +473,7 @@ class LotState:
         self._erase(events)
 
     def add_records(self, records: Sequence[Record], *, save: bool = True) -> None:
-        """Insert records as they are, as `add_record` does."""
+        """`add_record` for many records."""
         if self.stays.erased:
             stays: list[Stay] = []
         else:
@@ -487,7 +486,7 @@ class LotState:
                     self.add_record(record, save=save)
 
     def add_record(self, record: Record, *, save: bool = True) -> None:
-        """Insert a record as it is. The number of its fields tells what it is."""
+        """Insert a record unconditionally. The number of its fields identifies its kind."""
         if len(record) == LISTED_FIELDS:
             if not is_entry_erased(record, self.stays.erased):
                 self.plate_list.add(record, save=save)
@@ -504,7 +503,7 @@ class LotState:
 
 
 def covers_of(event: Event) -> tuple[Dot, ...]:
-    """The dots that this event closes."""
+    """The dots that this event covers."""
     match event.body:
         case Enter(covers=covers) | Exit(covers=covers) | Removal(covers=covers):
             return covers
@@ -525,7 +524,7 @@ def sealed_in(seal: Seal, seq: int) -> bool:
 
 
 def void_spans(seal: Seal) -> list[tuple[int, int]]:
-    """The holes below the sealed head: no node holds these events."""
+    """The gaps below the sealed head: no node holds these events."""
     spans = []
     first = seal.upto + 1
     for start, last in seal.intervals:

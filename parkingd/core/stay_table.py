@@ -39,18 +39,18 @@ from parkingd.core.records import (
 )
 
 STALE_ORDER_ENTRIES_MAX: Final = 1_024
-"""The order of marks is tidied when the places of marks that are gone outnumber the marks kept by
-more than this. Most marks of a day go because the next exit of the same car covers them."""
+"""`mark_order` is compacted when its stale entries outnumber the marks by more than this. Most
+entries become stale because the next exit of the same car covers the mark."""
 
 PACK_BATCH_MAX: Final = 2_000
-"""Stays packed in one call: 3 ms."""
+"""The number of stays packed in one call, which takes 3 ms."""
 
 _R = TypeVar("_R", Stay, Mark)
 _K = TypeVar("_K", str, bytes)
 
 
 def slot_records(entry: _R | tuple[_R, ...] | None) -> tuple[_R, ...]:
-    """The records of a dict slot: none, one without a list around it, or several."""
+    """The records of a slot as a tuple. A slot holds nothing, a bare record, or several records."""
     if entry is None:
         return ()
     if isinstance(entry[SEQ], int):
@@ -59,7 +59,7 @@ def slot_records(entry: _R | tuple[_R, ...] | None) -> tuple[_R, ...]:
 
 
 def _all_records(slots: dict[str, _R | tuple[_R, ...]], count: int) -> Iterable[_R]:
-    """The ``count`` records of all slots."""
+    """The records of all slots. ``count`` is their number."""
     if len(slots) == count:
         return cast("Iterable[_R]", slots.values())
     return chain.from_iterable(map(slot_records, slots.values()))
@@ -80,7 +80,7 @@ def find_by_dot(records: tuple[_R, ...], dot: Dot) -> _R | None:
 
 
 def remove_from_slot(slots: dict[_K, _R | tuple[_R, ...]], key: _K, record: _R) -> None:
-    """Take this record out of its slot; the other records of the slot stay."""
+    """Remove this record from its slot, and the slot if it becomes empty."""
     rest = tuple([other for other in slot_records(slots[key]) if other is not record])
     if rest:
         slots[key] = slot_of(rest)
@@ -89,20 +89,20 @@ def remove_from_slot(slots: dict[_K, _R | tuple[_R, ...]], key: _K, record: _R) 
 
 
 def _move(slots: dict[str, _R | tuple[_R, ...]], plate: str, key: str) -> None:
-    """Put the records of this plate under that key."""
+    """Move the records of ``plate`` into the slot of ``key``."""
     if plate in slots:
         slots[key] = slot_of(slot_records(slots.get(key)) + slot_records(slots.pop(plate)))
 
 
 def _replace_in_slot(slots: dict[_K, _R | tuple[_R, ...]], key: _K, record: _R, other: _R) -> None:
-    """Put another record in the place of this one."""
+    """Replace ``record`` with ``other``."""
     slots[key] = slot_of(
         tuple([other if each is record else each for each in slot_records(slots[key])])
     )
 
 
 class UnsavedChanges:
-    """The changes since the last batch. They go to the disk with the events that made them."""
+    """The changes since the last batch. They are committed with the events that caused them."""
 
     __slots__ = ("dropped", "expired", "records", "requests")
 
@@ -118,24 +118,24 @@ class StayTable:
 
     def __init__(self) -> None:
         self._entries: dict[str, Stay | tuple[Stay, ...] | bytes] = {}
-        """Bytes: see `packed_stays`. They are read and changed through `_entry`."""
+        """Slot key -> stays. Bytes are a packed stay, which `_entry` unpacks."""
         self._slots = cast("dict[str, Stay | tuple[Stay, ...]]", self._entries)
-        """The same dict, for keys whose stays have just been unpacked."""
+        """The same dict, typed for slots that are known to be unpacked."""
         self._packed = PackedStays(self._entries)
         self._unpacked: deque[str] = deque()
-        """Plates whose stay may be packed soon."""
+        """The keys of slots that are candidates for packing."""
         self._marks: dict[str, Mark | tuple[Mark, ...]] = {}
         self._by_cause: dict[bytes, Stay | tuple[Stay, ...]] = {}
-        """The stays that are not packed. They are looked up through `stays_of_cause`."""
+        """The unpacked stays by cause. `stays_of_cause` also finds the packed ones."""
         self.mark_order: dict[ReplicaId, list[tuple[int, str]]] = {}
+        """Origin -> (seq, plate) of its marks, ascending. Some of these marks may be gone."""
         self._stale_order_entries = 0
-        """How many entries of `mark_order` may be of marks that are gone."""
+        """An upper bound of the entries in `mark_order` whose mark is gone."""
         self._spellings: dict[str, dict[str, None]] = {}
-        """Bare key -> the other keys of that text: those with a region, and those of version
-        0.1.0."""
+        """Bare key -> its other spellings: keys with a region, and keys of version 0.1.0."""
         self.erased: dict[str, HybridTime] = {}
-        """Erased key -> the time up to which its plate is replaced by it; 0: a record has this key,
-        and the register has not arrived. Read only."""
+        """Erased key -> the time up to which it replaces its plate. The time is 0 if a record has
+        the key but the register has not arrived. Only `erasure` modifies this."""
         self.requests: dict[bytes, RequestEffect] = {}
         self.stay_count = 0
         self.mark_count = 0
@@ -144,40 +144,40 @@ class StayTable:
     # --- lookups -------------------------------------------------------------------------
 
     def place_of(self, plate: str) -> str:
-        """Under what the records of this plate are kept: its erased key if it was ever erased."""
+        """The key of this plate's slot: its erased key if it was ever erased, else the plate."""
         if not self.erased:
             return plate
         key = erased_key(plate)
         return key if key in self.erased else plate
 
     def stays_of(self, plate: str) -> tuple[Stay, ...]:
-        """All stays kept of this plate, also those that a mark hides."""
+        """All stored stays of this plate, including hidden ones."""
         return slot_records(self._entry(self.place_of(plate)))
 
     def marks_of(self, plate: str) -> tuple[Mark, ...]:
-        """The marks still kept of this plate."""
+        """The stored marks of this plate."""
         return slot_records(self._marks.get(self.place_of(plate)))
 
     def stays_of_cause(self, cause: bytes) -> tuple[Stay, ...]:
-        """The stays that one request has made, or the node without one."""
+        """All stored stays with this cause."""
         entry = self._by_cause.get(cause)
         if entry is None and (plate := self._packed.plate_of(cause)) is not None:
             entry = self._entry(plate)
         return slot_records(entry)
 
     def has(self, plate: str, dot: Dot) -> bool:
-        """Whether a record of this dot is kept."""
+        """Whether a stay or mark with this dot is stored."""
         return (
             find_by_dot(self.stays_of(plate), dot) is not None
             or find_by_dot(self.marks_of(plate), dot) is not None
         )
 
     def latest_mark_time(self, plate: str) -> HybridTime:
-        """The time of the latest exit mark of this plate; -1 where there is no mark."""
+        """The time of the latest exit mark of this plate; -1 if there is none."""
         return self._exit_time(self.place_of(plate))
 
-    def _exit_time(self, place: str) -> HybridTime:
-        entry = self._marks.get(place)
+    def _exit_time(self, key: str) -> HybridTime:
+        entry = self._marks.get(key)
         if entry is None:
             return -1
         if isinstance(entry[SEQ], int):
@@ -185,7 +185,7 @@ class StayTable:
         return max([mark[TIME] for mark in slot_records(entry)])
 
     def spellings(self, key: str) -> tuple[str, ...]:
-        """The other keys under which a stay or a mark of this bare key may be kept."""
+        """The other keys under which a stay or mark of this bare key may be stored."""
         return tuple(self._spellings.get(key, ()))
 
     # --- scans ---------------------------------------------------------------------------
@@ -195,25 +195,24 @@ class StayTable:
         return [*self._entries, *(plate for plate in self._marks if plate not in self._entries)]
 
     def entry_plates(self) -> list[str]:
-        """Every plate with a stay, visible or hidden: a consistent cut, cheap to take."""
+        """A cheap, consistent copy of all plates that have a stay, visible or hidden."""
         if not self.erased:
             return list(self._entries)
         return [
-            self.stays_of(place)[-1][PLATE] if place in self.erased else place
-            for place in self._entries
+            self.stays_of(key)[-1][PLATE] if key in self.erased else key for key in self._entries
         ]
 
     def unreadable_plates(self) -> list[str]:
-        """The plates with a stay, visible or hidden, of cars whose plate nobody could read. To
-        search one long text takes a tenth of the time that it takes to look at each plate."""
+        """The keys of all stays, visible or hidden, whose plate could not be read. Searching one
+        joined string is ten times as fast as testing each plate."""
         text = "\n".join(self.entry_plates() if self.erased else self._entries)
         text = f"\n{text}\n"
         found = []
-        place = text.find(f"\n{UNREADABLE}")
-        while place >= 0:
-            end = text.index("\n", place + 1)
-            found.append(text[place + 1 : end])
-            place = text.find(f"\n{UNREADABLE}", end)
+        start = text.find(f"\n{UNREADABLE}")
+        while start >= 0:
+            end = text.index("\n", start + 1)
+            found.append(text[start + 1 : end])
+            start = text.find(f"\n{UNREADABLE}", end)
         return list(filter(is_unreadable, found))
 
     def records(self) -> list[Record]:
@@ -221,24 +220,24 @@ class StayTable:
         return list(self.cut())
 
     def cut(self, more: Iterable[Record] = ()) -> Cut:
-        """Every stay and mark, and ``more``: a consistent cut, as records never change.
+        """Every stay and mark, and ``more``. The view is consistent because records are immutable.
 
-        10 ms for a million cars where no plate has two stays, which is nearly always.
+        Takes 10 ms for a million cars if no plate has two stays, which is the common case.
         """
-        places = list(self._entries)
+        keys = list(self._entries)
         entries = list(self._entries.values())
         others: list[Record] = []
         if len(entries) < self.stay_count:
-            alone = [type(entry) is bytes or isinstance(entry[SEQ], int) for entry in entries]
-            for entry in compress(entries, map(not_, alone)):
+            is_single = [type(entry) is bytes or isinstance(entry[SEQ], int) for entry in entries]
+            for entry in compress(entries, map(not_, is_single)):
                 others += cast("tuple[Stay, ...]", entry)
-            places, entries = list(compress(places, alone)), list(compress(entries, alone))
+            keys, entries = list(compress(keys, is_single)), list(compress(entries, is_single))
         others.extend(_all_records(self._marks, self.mark_count))
         others.extend(more)
-        return Cut(self._packed, places, cast("list[Stay | bytes]", entries), others)
+        return Cut(self._packed, keys, cast("list[Stay | bytes]", entries), others)
 
     def _oldest_candidates(self, count: int) -> Iterator[Stay]:
-        """So many packed stays as began first, and all others."""
+        """The ``count`` oldest packed stays, then every unpacked stay."""
         entries = self._entries.values()
         for packed in nsmallest(count, [entry for entry in entries if type(entry) is bytes]):
             plate = self._packed.plate_of(cause_of(packed))
@@ -250,36 +249,36 @@ class StayTable:
 
     # --- maintenance ---------------------------------------------------------------------
 
-    def _entry(self, place: str) -> Stay | tuple[Stay, ...] | None:
-        """The stays that are kept here, unpacked for good."""
-        entry = self._entries.get(place)
+    def _entry(self, key: str) -> Stay | tuple[Stay, ...] | None:
+        """The stays in this slot. A packed stay is unpacked, and remains so until the next
+        `pack`."""
+        entry = self._entries.get(key)
         if type(entry) is not bytes:
             return cast("Stay | tuple[Stay, ...] | None", entry)
-        stay = self._packed.unpack(place, entry)
+        stay = self._packed.unpack(key, entry)
         cause = stay_cause(stay)
-        self._packed.remove(cause, place)
-        self._entries[place] = self._by_cause[cause] = stay
-        self._unpacked.append(place)
+        self._packed.remove(cause, key)
+        self._entries[key] = self._by_cause[cause] = stay
+        self._unpacked.append(key)
         return stay
 
     def pack(self) -> None:
-        """Pack some of the stays that have been looked at, or came alone. To be called each
-        second."""
+        """Pack some of the stays that were read or added individually. Call this every second."""
         entries, by_cause = self._entries, self._by_cause
         for _ in range(min(len(self._unpacked), PACK_BATCH_MAX)):
-            place = self._unpacked.popleft()
-            stay = entries.get(place)
+            key = self._unpacked.popleft()
+            stay = entries.get(key)
             if stay is None or type(stay) is bytes or not isinstance(stay[SEQ], int):
                 continue
             stay = cast("Stay", stay)
             cause = stay_cause(stay)
-            # Erased keys and those with other letters stand for other plates, too.
-            is_usual = place.isascii() and not place.startswith(ERASED) and stay[PLATE] == place
-            if not is_usual or by_cause[cause] is not stay:
+            # Erased and non-ASCII keys can also stand for other plates.
+            is_packable = key.isascii() and not key.startswith(ERASED) and stay[PLATE] == key
+            if not is_packable or by_cause[cause] is not stay:
                 continue
-            packed = self._packed.put(stay, place.encode())
+            packed = self._packed.put(stay, key.encode())
             if packed is not None:
-                entries[place] = packed
+                entries[key] = packed
                 del by_cause[cause]
 
     def _note_spelling(self, plate: str) -> None:

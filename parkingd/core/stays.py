@@ -1,31 +1,29 @@
-"""Stays and exit marks: which cars are inside, as a pure function of the events seen.
+"""Which cars are inside: an observed-remove set of stays, with exit marks as tombstones.
 
-How it works (docs/protocol-cars.md#stays-and-exit-marks; the causal context is the construction of
-Almeida, Shoker and Baquero 2018 with the context hoisted to node level). An enter creates a stay.
-Any event may cover dots: covered stays and marks are gone. An exit leaves a mark. A stay is a
-*candidate* when it is later than the latest mark of its plate and its cause was not closed by an
-exit. Stays of one cause are one car, as when a request was retried on another node or a stay was
-corrected twice. The greatest of them represents the car, whether it is a candidate or not: what was
-corrected comes before what was read, then (time, origin, seq) decides. Representatives that are
-candidates are *visible*: when the car has left under its right plate, no stay of it that another
-node recorded under the misread plate takes its place. A car that has left after the first record of
-its request has left, however late another node records the same request. A removal, and an entry
-that replaces an older one, end a cause too, but not what an operator has corrected elsewhere.
+The causal context is shared by the whole node, as in Almeida, Shoker and Baquero (2018). The rules
+(docs/protocol.md#stays-and-exit-marks):
+  - An entry creates a stay, and an exit leaves a mark. Any event may *cover* dots, which removes
+    their stays and marks.
+  - A stay is a *candidate* if it is later than the latest mark of its plate and no exit has closed
+    its cause.
+  - Stays with the same cause are one car, as when a request was retried on another node or a stay
+    was corrected twice. The greatest of them *represents* the car, even if it is not a candidate. A
+    corrected stay is greater than an uncorrected one; then (time, origin, seq) decides.
+  - A representative that is a candidate is *visible*. So when a car has left under its corrected
+    plate, a stay that another node recorded under the misread plate does not take its place.
+  - The earliest record of a request gives the time of entry. A car that left after that time stays
+    out, however late another node records the same request.
+  - A removal, and an entry that replaces an older one, also close a cause, except for stays that an
+    operator has corrected on another node.
 
 Invariants:
-  1. What is visible depends on the set of applied events alone, not on their order.
-  2. `early` holds dots that were covered before they arrived. The stay or mark of such an event is
-     never inserted, but the caller that applies the event still processes the dots that it covers.
-  3. A mark leaves only when it hides nothing: see `hidden_by`.
-  4. `visible_count`, `conflicts` and `stays_sum` always equal what a full scan would give.
+  1. Visibility depends only on the set of applied events, not on their order.
+  2. `early` holds the dots that were covered before they arrived. The stay or mark of such an event
+     is never inserted, but the dots that the event covers are still removed.
+  3. A mark is collected only when it hides nothing: see `mark_collection`.
+  4. `visible_count`, `conflicts` and `stays_sum` always equal the result of a full scan.
 
-This module is the only one that knows the bulk layout: exact tuples (see `records`) in two
-dicts, a single record without a list around it, and packed when nobody has looked at it lately (see
-`packed_stays`). 100,000 cars cost about 20 MB that way, and the garbage collector never has to look
-at them.
-
-The records of a plate that was erased, and those that have its erased key, are in one slot: see
-`erased`. All methods take either of the two for the plate.
+`stay_table` has the memory layout, and `erasure` replaces erased plates.
 """
 
 from __future__ import annotations
@@ -88,24 +86,23 @@ VERB_SET: Final = 4
 VERB_ENTER: Final = 5
 VERB_IMPORT: Final = 6
 VERB_READ_AGAIN: Final = 7
-"""The request told once more what had been recorded just before."""
+"""The request was a repeated reading of something that had just been recorded."""
 
 
 FORGOTTEN_MAX: Final = 10_000
-"""Requests that one call of `forget_requests` forgets: it takes 2 ms, and the next one forgets
-more."""
+"""The number of requests that one call of `forget_requests` expires, which takes 2 ms."""
 
 FUTURE_MOVED_MAX: Final = 100
-"""Requests from the future that one call of `forget_requests` moves out of the way."""
+"""The number of future-dated requests that one call of `forget_requests` moves to the back."""
 
 
 OLDEST_MIN: Final = 250
 OLDEST_FACTOR: Final = 4
-"""`oldest` remembers so many times more stays than it is asked for, and takes the number that is
-asked for as at least `OLDEST_MIN`. Half: all stays are compared twice as often."""
+"""`oldest` caches this many times the requested number of stays, counting at least `OLDEST_MIN` as
+requested. If halved, full scans are twice as frequent."""
 
 ANOMALIES_MAX: Final = 64
-"""Recent ambiguous plates kept for `status`."""
+"""The number of recent ambiguous plates kept for `status`."""
 
 SHARED_EXTRAS: Final[dict[StayExtra | None, StayExtra | None]] = {
     (None, None, 0): None,
@@ -114,11 +111,11 @@ SHARED_EXTRAS: Final[dict[StayExtra | None, StayExtra | None]] = {
 
 _pack_identity: Final = struct.Struct(">QQQH").pack
 _new_hash: Final = blake2b(digest_size=16).copy
-"""A copy takes two thirds of the time that a new hash with these parameters takes."""
+"""Copying a hash object takes two thirds as long as creating one with these parameters."""
 
 
 def stay_hash(stay: Stay) -> int:
-    """The contribution of a visible stay to the root: 128 bit, equal on every node."""
+    """The 128-bit contribution of a visible stay to the root (the state checksum)."""
     seq, origin, time, plate, gate, _, _ = stay
     digest = _new_hash()
     digest.update(_pack_identity(origin, seq, time, gate) + plate.encode())
@@ -126,19 +123,19 @@ def stay_hash(stay: Stay) -> int:
 
 
 def _sum_of(digests: list[bytes]) -> int:
-    """The sum of these numbers of 128 bit."""
+    """The sum of these 128-bit numbers."""
     halves = struct.unpack(f">{2 * len(digests)}Q", b"".join(digests))
     return (sum(halves[::2]) << 64) + sum(halves[1::2])
 
 
 def shared_extra(extra: StayExtra) -> StayExtra | None:
-    """The extra of a stay with these fields: the object that all stays share, if there is one."""
+    """The interned form of this extra if there is one, else the extra itself."""
     return SHARED_EXTRAS.get(extra, extra)
 
 
 def is_corrected(stay: Stay) -> bool:
-    """Whether an operator gave this stay its plate. Besides corrections only lists and the meeting
-    of two lots say since when a car is inside, and they leave a flag."""
+    """Whether an operator corrected the plate of this stay. Only corrections, imports and merges
+    set ``since``, and the last two also set a flag."""
     extra = stay[EXTRA]
     return (
         extra is not None
@@ -148,18 +145,18 @@ def is_corrected(stay: Stay) -> bool:
 
 
 def is_of_list(stay: Stay) -> bool:
-    """Whether a list told of this stay."""
+    """Whether this stay was imported."""
     return stay[EXTRA] is not None and bool(stay[EXTRA][EXTRA_FLAGS] & FLAG_IMPORTED)
 
 
 def stay_rank(stay: Stay) -> tuple[bool, HybridTime, ReplicaId, int]:
-    """Of the stays of one cause the greatest represents the car."""
+    """The sort key among the stays of one cause. The greatest represents the car."""
     return is_corrected(stay), stay[TIME], stay[ORIGIN], stay[SEQ]
 
 
 def stay_since_ms(stay: Stay) -> int:
-    """Wall milliseconds at which the stay began, for display: as the request gave them, else the
-    physical part of the stay's time."""
+    """Wall milliseconds at which the stay began, for display: its explicit ``since``, or else the
+    physical part of its time."""
     extra = stay[EXTRA]
     if extra is not None and extra[EXTRA_SINCE] is not None:
         return extra[EXTRA_SINCE]
@@ -167,7 +164,7 @@ def stay_since_ms(stay: Stay) -> int:
 
 
 def stay_effect(stay: Stay) -> RequestEffect:
-    """What is remembered of the request that made this stay."""
+    """The effect of the request that created this stay."""
     seq, origin, time, plate, gate, _, extra = stay
     flags = extra[EXTRA_FLAGS] if extra is not None else 0
     verb = VERB_TRACK
@@ -179,22 +176,22 @@ def stay_effect(stay: Stay) -> RequestEffect:
 
 
 class Stays(StayTable):
-    """The cars inside, the marks of those that left, and what requests have done."""
+    """The cars inside, the exit marks of those that left, and the effects of recent requests."""
 
     def __init__(self, ambiguous_ms: int = 2_000) -> None:
         super().__init__()
         self._closed: dict[bytes, int] = {}
-        """Causes that exits closed, with the number of the marks that say so."""
+        """Cause -> the number of exit marks that close it."""
         self._removed: dict[bytes, int] = {}
-        """The same for the marks of removals."""
+        """Cause -> the number of removal marks that close it."""
         self._ambiguous = from_ms(ambiguous_ms)
         self.early: dict[Dot, None] = {}
         self.conflicts: dict[str, None] = {}
         self.anomalies: deque[str] = deque(maxlen=ANOMALIES_MAX)
         self._oldest: list[Stay] = []
-        """The stays that began first, when `oldest` looked last; some may have gone."""
+        """The cache of `oldest`. Some of these stays may have ended since."""
         self._oldest_until_ms = 0
-        """All others began then or later."""
+        """No stay outside the cache began before this time."""
         self.visible_count = 0
         self.stays_sum = 0
 
@@ -207,7 +204,7 @@ class Stays(StayTable):
         entry = self._entry(plate)
         if entry is None:
             return ()
-        if isinstance(entry[SEQ], int) and plate not in self._marks:  # Nearly all are like this.
+        if isinstance(entry[SEQ], int) and plate not in self._marks:  # The common case.
             return (entry,) if self._represents(entry) else ()
         latest = self.latest_mark_time(plate)
         return tuple(
@@ -219,8 +216,8 @@ class Stays(StayTable):
         )
 
     def seen(self, plate: str) -> tuple[Stay, ...]:
-        """As `visible`, for a look at many plates: packed stays stay packed. So the same stay may
-        be another tuple at the next call."""
+        """Like `visible`, but for scans: packed stays remain packed. So two calls may return equal
+        stays that are not the same object."""
         packed = self._entries.get(plate)
         if type(packed) is not bytes or plate in self._marks:
             return self.visible(plate)
@@ -230,8 +227,8 @@ class Stays(StayTable):
         return (self._packed.unpack(plate, packed),)
 
     def seen_packed(self, plates: Sequence[str]) -> list[Stay] | None:
-        """The one stay of each plate, if all of them are packed and no stay is hidden. Such a stay
-        has neither a text nor a beginning of its own."""
+        """The single stay of each plate, if all are packed and no stay is hidden; else None. A
+        packed stay has neither a raw plate nor an explicit ``since``."""
         entries = list(map(self._entries.get, plates))
         if self.visible_count != self.stay_count or set(map(type, entries)) != {bytes}:
             return None
@@ -243,20 +240,22 @@ class Stays(StayTable):
             yield from self.seen(plate)
 
     def oldest(self, count: int) -> list[Stay]:
-        """The visible stays that began first, at most this many.
+        """The ``count`` visible stays that began first, or all if there are fewer.
 
-        To compare all stays takes 0.1 s for a million. So more of them are remembered than were
-        asked for, and they serve until most of them have gone.
+        A full scan takes 0.1 s for a million stays. So it caches more stays than were requested,
+        and the cache serves until most of them have ended.
         """
         found = self._oldest_visible()
         if len(found) < min(count, self.visible_count):
-            looked = OLDEST_FACTOR * max(count, OLDEST_MIN)
+            cache_size = OLDEST_FACTOR * max(count, OLDEST_MIN)
             while True:
-                self._oldest = nsmallest(looked, self._oldest_candidates(looked), key=stay_since_ms)
+                self._oldest = nsmallest(
+                    cache_size, self._oldest_candidates(cache_size), key=stay_since_ms
+                )
                 found = self._oldest_visible()
-                if len(found) >= count or looked >= self.stay_count:
+                if len(found) >= count or cache_size >= self.stay_count:
                     break
-                looked *= OLDEST_FACTOR
+                cache_size *= OLDEST_FACTOR
             self._oldest_until_ms = stay_since_ms(self._oldest[-1])
         return found[:count]
 
@@ -264,13 +263,12 @@ class Stays(StayTable):
         return [stay for stay in self._oldest if stay in self.seen(stay[PLATE])]
 
     def inside_among(self, texts: Set[str]) -> dict[str, int]:
-        """The keys of the cars inside whose bare key is one of these texts, and how often each is
-        inside."""
+        """Key -> number of visible stays, for the cars inside whose bare key is in ``texts``."""
         found = dict.fromkeys(self._entries.keys() & texts)
         for text in self._spellings.keys() & texts if self._spellings else ():
             found |= self._spellings[text]
-        for place in self.erased.keys() & self._entries.keys() if self.erased else ():
-            plate = self.stays_of(place)[-1][PLATE]
+        for key in self.erased.keys() & self._entries.keys() if self.erased else ():
+            plate = self.stays_of(key)[-1][PLATE]
             if bare(plate) in texts:
                 found[plate] = None
         return {plate: count for plate in found if (count := len(self.seen(plate)))}
@@ -283,8 +281,8 @@ class Stays(StayTable):
         return peers is stay or max(slot_records(peers), key=stay_rank) is stay
 
     def _arrival_time(self, stay: Stay) -> HybridTime:
-        """When the car of this stay came. A node that stood still may record a request again long
-        after the car has left, so the earliest record of the request counts."""
+        """When the car of this stay entered: the time of the earliest record of its request. A node
+        that was paused may record the request again long after the car has left."""
         peers = self._by_cause[stay_cause(stay)]
         if peers is stay or is_corrected(stay):
             return stay[TIME]
@@ -303,8 +301,7 @@ class Stays(StayTable):
         )
 
     def causes_of(self, stays: Iterable[Stay]) -> tuple[bytes, ...]:
-        """The causes of these stays, without those that were misread: an operator has given their
-        cars another plate."""
+        """The causes of these stays, except those of stays that were corrected to another plate."""
         causes = {
             stay_cause(stay): None
             for stay in stays
@@ -314,14 +311,14 @@ class Stays(StayTable):
         return tuple(causes)
 
     def shared_causes(self) -> list[bytes]:
-        """The causes that have made several stays. All but one of such stays are hidden."""
+        """The causes that have several stays. At most one stay of each is visible."""
         if self.visible_count == self.stay_count:
             return []
         return [cause for cause, entry in self._by_cause.items() if not isinstance(entry[SEQ], int)]
 
     def is_outside(self, plate: str, request: bytes, time: HybridTime) -> bool:
-        """Whether all that is known of this plate are exits before this time, nothing is known of
-        another key of the same text, and this request has done nothing."""
+        """Whether an entry can take the fast path: the plate has no stay, no exit at or after
+        ``time``, no other spelling and no erasure, and the request is new."""
         return not (
             plate in self._entries
             or (plate in self._marks and self._exit_time(plate) >= time)
@@ -338,7 +335,7 @@ class Stays(StayTable):
     # --- requests ------------------------------------------------------------------------
 
     def request_effect(self, request: bytes) -> RequestEffect | None:
-        """What this request id has done, if it is known to have done anything."""
+        """The effect of this request id, if one is known."""
         effect = self.requests.get(request)
         if effect is not None:
             return effect
@@ -346,13 +343,14 @@ class Stays(StayTable):
         return stay_effect(made[0]) if made else None
 
     def is_settled(self, request: bytes) -> bool:
-        """Whether what this request recorded has ended, or was corrected by an operator."""
+        """Whether the stay of this request has ended, or was corrected by an operator."""
         if request in self._closed or request in self._removed:
             return True
         return any(map(is_corrected, self.stays_of_cause(request)))
 
     def remember(self, request: bytes, effect: RequestEffect) -> None:
-        """Keep the effect of a request beyond the record that shows it."""
+        """Store the effect of a request, so that it outlives the record that the request
+        created."""
         if request not in self.requests:
             if self.erased:
                 effect = erased_effect(effect, self.erased)
@@ -360,16 +358,16 @@ class Stays(StayTable):
             self.unsaved.requests.append((request, effect))
 
     def remember_record(self, record: Record) -> None:
-        """Keep the effect of the request that made this record, when the record itself is not kept.
+        """Store the effect of the request that created this stay, when the stay itself is not kept.
 
-        The effect that belongs to a mark was remembered when the mark was made, and comes with
-        every snapshot.
+        Other records need nothing. The effect that belongs to a mark was stored when the mark was
+        created, and is part of every snapshot.
         """
         if len(record) == STAY_FIELDS and record[CAUSE] is not None:
             self.remember(record[CAUSE], stay_effect(record))
 
     def redate_request(self, request: bytes, time: HybridTime) -> None:
-        """What this request did, if that is remembered, was done at another time."""
+        """Change the time of this request's effect, if it is remembered."""
         effect = self.requests.get(request)
         if effect is not None and effect[EFFECT_TIME] != time:
             _, verb, plate, origin, seq, gate, matched, since = effect
@@ -380,11 +378,10 @@ class Stays(StayTable):
             self.unsaved.requests.append((request, effect))
 
     def forget_requests(self, before: HybridTime, latest: HybridTime = HYBRID_MAX) -> None:
-        """Forget requests older than ``before``, at most `FORGOTTEN_MAX` in one call. It looks only
-        at the front.
+        """Expire requests older than ``before`` from the front, at most `FORGOTTEN_MAX` per call.
 
-        A request that seems later than ``latest``, which is now, goes to the end: it must not keep
-        the others until a wrong clock would be right.
+        A request later than ``latest``, the current time, was dated by a wrong clock. It moves to
+        the back, so that it does not delay the expiry of the others.
         """
         requests = self.requests
         ahead: list[bytes] = []
@@ -405,7 +402,7 @@ class Stays(StayTable):
     # --- changes -------------------------------------------------------------------------
 
     def cover(self, plate: str, covers: Iterable[Dot], context: CausalContext) -> None:
-        """Remove these dots. The dots that have not arrived are remembered as early."""
+        """Remove the records of these dots. Dots that have not arrived are added to `early`."""
         self.meet(plate)
         for dot in covers:
             if not context.contains(dot[DOT_ORIGIN], dot[DOT_SEQ]):
@@ -414,11 +411,11 @@ class Stays(StayTable):
                 self.drop(plate, dot)
 
     def drop(self, plate: str, dot: Dot) -> bool:
-        """Forget the stay or mark of this dot; False if it is not kept (any more)."""
+        """Remove the stay or mark with this dot; False if it is not stored."""
         return self.remove_stay(plate, dot) or self._remove_mark_of(plate, dot)
 
     def add_stay(self, stay: Stay, *, save: bool = True) -> None:
-        """Insert a stay whose dot is neither kept nor covered."""
+        """Insert a stay whose dot is neither stored nor covered."""
         seq, origin, time, plate, gate, own_cause, extra = stay
         shared = FLAGS_ALONE.get(extra)
         if shared is not extra and shared is not None:
@@ -457,8 +454,8 @@ class Stays(StayTable):
         self._note_ambiguity(stay, self.marks_of(plate))
 
     def add_stays(self, stays: Sequence[Stay], *, save: bool = True) -> None:
-        """Insert many stays, each as `add_stay` does. Most cars have no other stay, and no exit
-        that could hide this stay."""
+        """`add_stay` for many stays, with a fast path for the common case: the car has no other
+        stay, and no exit that could hide this one."""
         entries, marks, by_cause = self._entries, self._marks, self._by_cause
         closed, removed = self._closed, self._removed
         unsaved: list[Record] = self.unsaved.records if save else []
@@ -476,7 +473,7 @@ class Stays(StayTable):
                 or cause in closed
                 or cause in removed
                 or not plate.isascii()
-                or ERASED in plate  # A third of the time of `startswith`.
+                or ERASED in plate  # Three times as fast as `startswith`.
                 or (packed := put(stay, text := plate.encode())) is None
             ):
                 self.add_stay(stay, save=save)
@@ -493,14 +490,15 @@ class Stays(StayTable):
         self.stays_sum = (self.stays_sum + _sum_of(digests)) % SUM_MODULUS
 
     def remove_stay(self, plate: str, dot: Dot) -> bool:
-        """Forget the stay of this dot; False if it is not kept (any more)."""
+        """Remove the stay with this dot; False if it is not stored."""
         stay = find_by_dot(self.stays_of(plate), dot)
         if stay is not None:
             self._remove_stay(stay)
         return stay is not None
 
     def discard(self, record: Stay | Mark) -> None:
-        """Forget exactly this record because it is damaged; no request effect is taken from it."""
+        """Remove exactly this record because it is corrupt, without remembering a request
+        effect."""
         for stay in self.stays_of(record[PLATE]):
             if stay == record:
                 self._remove_stay(stay, remember=False)
@@ -508,7 +506,7 @@ class Stays(StayTable):
         self._remove_mark_of(record[PLATE], dot_of(record))
 
     def restore(self, record: Stay | Mark) -> None:
-        """Insert a sound record, perhaps in place of a discarded one of the same dot."""
+        """Insert an intact record, possibly in place of a discarded one with the same dot."""
         self.unsaved.dropped.pop(dot_of(record), None)
         if len(record) == STAY_FIELDS:
             self.add_stay(record)
@@ -518,7 +516,7 @@ class Stays(StayTable):
     def _remove_stay(self, stay: Stay, *, remember: bool = True) -> None:
         plate, cause = self.place_of(stay[PLATE]), stay_cause(stay)
         entries, by_cause = self._entries, self._by_cause
-        if entries[plate] is stay and by_cause[cause] is stay:  # Nearly all are alone.
+        if entries[plate] is stay and by_cause[cause] is stay:  # The common case.
             self._uncount([plate])
             del entries[plate], by_cause[cause]
         else:
@@ -536,8 +534,8 @@ class Stays(StayTable):
         self.unsaved.dropped[stay[ORIGIN], stay[SEQ]] = None
 
     def add_mark(self, mark: Mark, *, save: bool = True) -> None:
-        """Insert the mark of an exit, which hides earlier stays of the plate and closes its causes,
-        or the mark of a removal, which closes its causes only."""
+        """Insert a mark, which closes its causes. The mark of an exit also hides the earlier stays
+        of its plate; the mark of a removal does not."""
         seq, origin, _, plate, _, _, causes, _, _ = mark
         if not plate.isascii():
             self._note_spelling(plate)
@@ -575,8 +573,8 @@ class Stays(StayTable):
         self._note_stale_order_entry()
 
     def thin(self, mark: Mark) -> None:
-        """Keep only what hides earlier stays of the plate. The mark must close no stay by its
-        cause: see `hidden_by`."""
+        """Drop the request and the causes of this mark, so that it hides stays by time only. It
+        must not hide any stay by cause: see `mark_collection.hidden_by`."""
         thin = thinned(mark)
         marks = self.marks_of(mark[PLATE])
         self._marks[self.place_of(mark[PLATE])] = slot_of(
@@ -607,8 +605,8 @@ class Stays(StayTable):
             self.anomalies = deque(map(self.place_of, self.anomalies), maxlen=ANOMALIES_MAX)
 
     def meet(self, *plates: str) -> None:
-        """An erased key may arrive before the register that says so: from then on it has one slot
-        with its plate."""
+        """Give each erased key among these plates one slot with its plate. A record with an erased
+        key may arrive before the register that erases the plate."""
         keys = [plate for plate in plates if plate.startswith(ERASED) and plate not in self.erased]
         if keys:
             self.erase({key: 0 for key in keys if is_erased(key)})
@@ -618,7 +616,7 @@ class Stays(StayTable):
         with the same events may still have the plate."""
         return any(not time and self.visible(key) for key, time in self.erased.items())
 
-    # --- counters that follow every change -----------------------------------------------
+    # --- incremental counters ------------------------------------------------------------
 
     def _plates_sharing_cause(self, stay: Stay) -> list[str]:
         plates = {self.place_of(stay[PLATE]): None}
@@ -627,8 +625,8 @@ class Stays(StayTable):
         return list(plates)
 
     def _plates_of_causes(self, plate: str, causes: Iterable[bytes]) -> list[str]:
-        place = self.place_of(plate)
-        plates = {place: None} if place in self._entries else {}
+        key = self.place_of(plate)
+        plates = {key: None} if key in self._entries else {}
         for cause in causes:
             for stay in self.stays_of_cause(cause):
                 plates[self.place_of(stay[PLATE])] = None
@@ -636,25 +634,25 @@ class Stays(StayTable):
 
     def _uncount(self, plates: list[str]) -> None:
         for plate in plates:
-            shown = self.visible(plate)
-            self.visible_count -= len(shown)
-            for stay in shown:
+            visible = self.visible(plate)
+            self.visible_count -= len(visible)
+            for stay in visible:
                 self.stays_sum = (self.stays_sum - self._hash(stay)) % SUM_MODULUS
-            if len(shown) > 1:
-                del self.conflicts[min(shown)[PLATE]]
+            if len(visible) > 1:
+                del self.conflicts[min(visible)[PLATE]]
 
     def _count(self, plates: list[str]) -> None:
         for plate in plates:
-            shown = self.visible(plate)
-            self.visible_count += len(shown)
-            for stay in shown:
+            visible = self.visible(plate)
+            self.visible_count += len(visible)
+            for stay in visible:
                 self.stays_sum = (self.stays_sum + self._hash(stay)) % SUM_MODULUS
-            if len(shown) > 1:
-                self.conflicts[min(shown)[PLATE]] = None
+            if len(visible) > 1:
+                self.conflicts[min(visible)[PLATE]] = None
 
     def _hash(self, stay: Stay) -> int:
-        """What this stay adds to the sum. It does not depend on whether an erased plate has been
-        replaced here."""
+        """The contribution of this stay to `stays_sum`. It is the same whether or not the erased
+        plate has been replaced in this record yet."""
         if self.erased and self.erased.get(key := erased_key(stay[PLATE])):
             stay = (*stay[:PLATE], key, *stay[GATE:])
         return stay_hash(stay)
@@ -663,7 +661,7 @@ class Stays(StayTable):
         self, record: Stay | Mark, others: tuple[Stay, ...] | tuple[Mark, ...]
     ) -> None:
         origin, time, plate = record[ORIGIN], record[TIME], record[PLATE]
-        # An origin knows its earlier records when it makes a later one: their order is no guess.
+        # Records of one origin are causally ordered, so their order is never ambiguous.
         if others and any(
             o[ORIGIN] != origin and abs(o[TIME] - time) < self._ambiguous for o in others
         ):

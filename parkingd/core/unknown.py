@@ -1,9 +1,9 @@
-"""Events of kinds that this version does not know: kept as they came, until a later version runs.
+"""Forward compatibility: events of unknown kinds are stored unchanged until an upgrade.
 
-A later version records new kinds of events. This version counts such an event in the context, so
-that its origin has no gap here, and keeps its bytes: on disk, in the log and in snapshots. When the
-node has been upgraded, `LotState.take_up` lets the event take effect. A dot that was covered
-meanwhile stays among `Stays.early`, as the dot of an event that has not arrived.
+A later version records new kinds of events. This version adds the dot of such an event to the
+context, so that its origin has no gap, and keeps its bytes on disk, in the log and in snapshots.
+After an upgrade, `LotState.take_up` applies the event. If its dot was covered in the meantime, the
+dot stays in `Stays.early`, as if the event had not arrived.
 """
 
 from __future__ import annotations
@@ -15,9 +15,9 @@ from parkingd.core.records import KIND, Unread, dot_of
 from parkingd.core.stay_table import UnsavedChanges
 
 KIND_APART_MIN: Final = 64
-"""Kinds of events from this number on change nothing that the root covers: no visible stay, no
-founding, no setting, no claim. A node that holds an unknown event of a lower number compares no
-roots, because its own root lacks what that event does."""
+"""Event kinds from this number on change nothing that the root (the state checksum) covers: no
+visible stay, founding, setting or claim. A node that holds an unknown event of a lower kind does
+not compare roots, because its root lacks the effect of that event."""
 
 
 class UnknownEvents:
@@ -32,11 +32,11 @@ class UnknownEvents:
 
     @property
     def is_root_whole(self) -> bool:
-        """Whether the root of this node covers all that it covers on nodes of later versions."""
+        """Whether the root covers everything here that it covers on nodes of later versions."""
         return not self._in_root
 
     def add(self, unread: Unread, *, save: bool = True) -> None:
-        """Keep an event."""
+        """Store an event."""
         dot = dot_of(unread)
         self.drop(dot)
         self.events[dot] = unread
@@ -46,7 +46,7 @@ class UnknownEvents:
             self._unsaved.records.append(unread)
 
     def drop(self, dot: Dot) -> bool:
-        """Forget an event; False if it is not kept."""
+        """Remove an event; False if it is not stored."""
         unread = self.events.pop(dot, None)
         if unread is None:
             return False

@@ -1,10 +1,10 @@
-"""Unmatched exits: cars that left, and for which no entry under that plate was recorded.
+"""Unmatched exits: exits under a plate for which no entry was recorded.
 
-Nothing is kept for these exits alone. What an exit did is remembered like the effect of any
-request: for 24 hours, on the disk of every replica, in snapshots. So the list survives restarts and
-is the same wherever the same events have arrived. An unmatched exit is *settled* by a removal whose
-request id is made from the request id of the exit. So every node that has both events knows that
-the exit is settled, and a second removal for the same exit counts as a repeated request.
+These exits have no storage of their own. Each is remembered as a request effect: for 24 hours, on
+the disk of every replica, and in snapshots. So the list survives restarts, and is equal on nodes
+that have the same events. An unmatched exit is *settled* by a removal whose request id is derived
+from that of the exit. Every node that has both events thus knows that the exit is settled, and a
+second removal for the same exit counts as a retry.
 """
 
 from __future__ import annotations
@@ -21,20 +21,19 @@ from parkingd.core.likeness import unlikeness
 from parkingd.core.plates import is_unreadable
 from parkingd.core.records import (
     EFFECT_MATCHED,
-    EFFECT_ORIGIN,
     EFFECT_PLATE,
-    EFFECT_SEQ,
     EFFECT_TIME,
     EFFECT_VERB,
     PLATE,
     TIME,
     RequestEffect,
     Stay,
+    effect_dot,
 )
 from parkingd.core.stays import VERB_EXIT, stay_since_ms
 
 UNREAD_COST: Final = 1_000
-"""An exit or a car without a readable plate comes after all that are alike."""
+"""The distance given to an unreadable plate, so that it ranks after all plates that are alike."""
 
 
 def may_have_been(stay: Stay, left: HybridTime) -> bool:
@@ -49,8 +48,8 @@ def settling_request(request: bytes) -> bytes:
 
 
 def explaining_request(request: bytes) -> bytes:
-    """Under this id it is remembered that the car of the unmatched exit of this request came again,
-    or was taken off the list, although nobody has settled that exit."""
+    """The request id that marks an unmatched exit as explained, although nobody has settled it: its
+    car came back, or was removed."""
     return blake2b(request, digest_size=REQUEST_ID_BYTES, person=b"explains").digest()
 
 
@@ -64,7 +63,7 @@ def unmatched_exits(
 ) -> list[RequestEffect]:
     """The unmatched exits later than ``after`` that are not settled, the latest first.
 
-    Looks at every remembered request: 5 ms for 100,000 requests of a day.
+    Scans every remembered request: 5 ms for 100,000.
     """
     found = [
         effect
@@ -75,9 +74,7 @@ def unmatched_exits(
         and not is_erased(effect[EFFECT_PLATE])
         and settling_request(request) not in requests
     ]
-    return sorted(
-        found, key=lambda effect: (-effect[EFFECT_TIME], effect[EFFECT_ORIGIN], effect[EFFECT_SEQ])
-    )
+    return sorted(found, key=lambda effect: (-effect[EFFECT_TIME], effect_dot(effect)))
 
 
 def likely_exit(
@@ -85,10 +82,12 @@ def likely_exit(
     stays: tuple[Stay, ...],
     before: HybridTime = HYBRID_MAX,
 ) -> tuple[bytes, RequestEffect] | None:
-    """Request id and effect of the exit with which the car of these stays, all of one plate, may
-    have left unrecognised: the one with the most alike plate, else one without a readable plate;
-    the latest of these."""
-    found: list[tuple[int, HybridTime, bytes, RequestEffect]] = []
+    """The request id and effect of the exit by which this car most likely left unrecognised.
+
+    ``stays`` all have the car's plate. The most alike plate wins, then an unreadable plate. Among
+    equals, the latest exit wins.
+    """
+    found: list[tuple[int, HybridTime, tuple[bytes, RequestEffect]]] = []
     for request, effect in requests.items():
         if effect[EFFECT_VERB] != VERB_EXIT or effect[EFFECT_TIME] >= before:
             continue
@@ -100,8 +99,9 @@ def likely_exit(
             continue
         is_open = not is_explained(requests, request)
         if cost and is_open and all(may_have_been(stay, effect[EFFECT_TIME]) for stay in stays):
-            found.append((cost, -effect[EFFECT_TIME], request, effect))
-    return min(found)[2:] if found else None
+            found.append((cost, -effect[EFFECT_TIME], (request, effect)))
+    _, _, best = min(found, default=(0, 0, None))
+    return best
 
 
 def find_unmatched(
@@ -109,10 +109,7 @@ def find_unmatched(
 ) -> tuple[bytes, RequestEffect] | None:
     """Request id and effect of the unmatched exit with this dot, settled or not."""
     for request, effect in requests.items():
-        if (
-            (effect[EFFECT_ORIGIN], effect[EFFECT_SEQ]) == dot
-            and effect[EFFECT_VERB] == VERB_EXIT
-            and effect[EFFECT_MATCHED] == MATCHED_NONE
-        ):
+        _, verb, _, origin, seq, _, matched, _ = effect
+        if verb == VERB_EXIT and matched == MATCHED_NONE and (origin, seq) == dot:
             return request, effect
     return None

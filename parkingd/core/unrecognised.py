@@ -1,19 +1,21 @@
-"""Cars that came or left without being recognised: what says that they did.
+"""Count correction: the evidence that a car came or left without being recognised.
 
-A car whose plate was misread when it left is listed as inside until somebody settles that exit, or
-until it comes back. The list says what was read, and is never changed by a guess. But the number of
-cars inside is put right at once: each replica keeps, in a register of its own, by how many cars it
-has put the count right (`SmallState.recount`).
+A car whose plate was misread at the exit is listed as inside until the exit is settled or the car
+comes back. The list shows what was read, and this module never changes it. It only corrects the
+number of cars inside: each replica keeps its adjustment in a register of its own, and the registers
+are summed (`SmallState.recount`).
 
-What speaks for a car that has left, best first: a car inside whose plate is like the one that was
-read; the only car inside whose long plate differs in two characters; a car that had come without a
-readable plate, and that no other exit was taken for. Without any of them the car had never been
-counted. An exit without a readable plate is that of some car, whichever it was. What speaks for a
-car that was gone, when it comes back or when a person removes it from the list, is an exit that
-nobody has settled.
+The candidates for the car that left by an unmatched exit are, best first:
+  1. a car inside whose plate is like the one that was read;
+  2. the only car inside whose long plate differs in two characters;
+  3. a car that entered with an unreadable plate, and that no other exit was attributed to.
 
-Each piece of evidence counts once: what was made of it is remembered like the effect of a request,
-under an id that is made from the request of the evidence.
+Without a candidate, the car was never counted. An exit with an unreadable plate always counts as
+some car. When a listed car comes back or is removed, an unsettled exit is the evidence that it had
+already left.
+
+Each piece of evidence is used once. Its use is remembered as a request effect, under an id derived
+from the request id of the evidence.
 """
 
 from __future__ import annotations
@@ -49,40 +51,40 @@ from parkingd.core.unmatched import (
 )
 
 AT_ONCE_MS: Final = 1_000
-"""No other car leaves by the same gate so soon. Half: a camera that corrects itself after a second
-has read two cars. Double: of two cars that leave through an open gate, one may not count."""
+"""No second car leaves by the same gate within this time. If halved, a camera that corrects itself
+after a second reports two cars. If doubled, one of two cars that leave through an open gate may not
+be counted."""
 
 SHORT: Final = 6
-"""In a plate with fewer letters and digits, one that differs is too much for a misreading."""
+"""In a shorter plate, one different character is too much to be a misreading."""
 LONG: Final = 7
-"""In a plate with fewer letters and digits, two that differ are too much for two misreadings."""
+"""In a shorter plate, two different characters are too much to be two misreadings."""
 
 
 class Mark(NamedTuple):
-    """A piece of evidence that has been used: an id to remember, and the plate that it is about."""
+    """A used piece of evidence: the request id to remember, and the plate that it concerns."""
 
     request: bytes
     plate: str
 
 
 def counted_request(request: bytes) -> bytes:
-    """Under this id it is remembered that the exit of this request counts, whichever car it was."""
+    """The request id that marks the exit of this request as counted, whichever car it was."""
     return blake2b(request, digest_size=REQUEST_ID_BYTES, person=b"counted").digest()
 
 
 def _left_request(plate: str) -> bytes:
-    """Under this id it is remembered that the car without a readable plate, of this key, was taken
-    for one that has left."""
+    """The request id that marks the car with this unreadable plate as presumed to have left."""
     return blake2b(plate.encode(), digest_size=REQUEST_ID_BYTES, person=b"left").digest()
 
 
 def _twin_request(stay: Stay) -> bytes:
-    """Under this id it is remembered that this stay and another one are of one car."""
+    """The request id that marks this stay as the same car as another stay."""
     return blake2b(stay_cause(stay), digest_size=REQUEST_ID_BYTES, person=b"twin").digest()
 
 
 def open_exits(stays: Stays) -> Iterator[tuple[bytes, RequestEffect]]:
-    """The exits that matched no car, and of which nobody knows whose they were."""
+    """The unmatched exits that are neither settled nor explained."""
     for request, effect in stays.requests.items():
         is_unmatched = effect[EFFECT_VERB] == VERB_EXIT and effect[EFFECT_MATCHED] == MATCHED_NONE
         if is_unmatched and not is_explained(stays.requests, request):
@@ -92,9 +94,11 @@ def open_exits(stays: Stays) -> Iterator[tuple[bytes, RequestEffect]]:
 def who_left(
     stays: Stays, request: bytes, alike: Sequence[str], apart: Sequence[str], reread_ms: int
 ) -> tuple[Mark, ...]:
-    """Whether one car fewer is inside since the exit of this request; then what to remember. Empty:
-    the exit changes nothing. ``alike``: the plates inside that are like it, best first. ``apart``:
-    those that differ in two characters."""
+    """The evidence to remember if the exit of this request lowers the count by one; else empty.
+
+    ``alike``: the plates inside that are like its plate, best first. ``apart``: those that differ
+    from it in two characters.
+    """
     effect = stays.requests.get(request)
     counted = counted_request(request)
     if effect is None or counted in stays.requests:
@@ -103,30 +107,34 @@ def who_left(
     if matched == MATCHED_NONE and is_explained(stays.requests, request):
         return ()
     if is_unreadable(plate):
-        is_extra = matched == MATCHED_NONE or _is_taken_twice(stays, effect)
+        is_extra = matched == MATCHED_NONE or _is_attributed_twice(stays, effect)
         return (Mark(counted, plate),) if is_extra else ()
     if matched != MATCHED_NONE:
         return ()
-    if _has_come_late(stays, plate, time):
+    if _has_late_entry(stays, plate, time):
         return ()
     found = _alike_inside(stays, effect, alike)
-    again = _second_reading(stays, effect, reread_ms)
-    if found is not None and (again is None or found[0] <= again):
-        _, other, is_back = found
-        return () if is_back else (Mark(counted, other),)
-    if again is not None:
+    reread_cost = _second_reading(stays, effect, reread_ms)
+    if found is not None:
+        cost, other, is_back = found
+        if reread_cost is None or cost <= reread_cost:
+            return () if is_back else (Mark(counted, other),)
+    if reread_cost is not None:
         return ()
-    came = [it for it in apart if any(may_have_been(stay, time) for stay in stays.visible(it))]
-    if len(came) == 1 and came[0] not in _taken(stays):
-        return (Mark(counted, came[0]),)
+    candidates = [
+        it for it in apart if any(may_have_been(stay, time) for stay in stays.visible(it))
+    ]
+    if len(candidates) == 1 and candidates[0] not in _attributed_exits(stays):
+        return (Mark(counted, candidates[0]),)
     unread = min(_unread_entries(stays, time), default=None)
     if unread is None:
         return ()
-    return Mark(counted, unread[1]), Mark(_left_request(unread[1]), unread[1])
+    _, key = unread
+    return Mark(counted, key), Mark(_left_request(key), key)
 
 
-def _taken(stays: Stays) -> dict[str, bytes]:
-    """Plate on the list -> the request of the open exit that was counted for its car."""
+def _attributed_exits(stays: Stays) -> dict[str, bytes]:
+    """Plate inside -> the request of the open exit that is attributed to that car."""
     return {
         stays.requests[counted_request(request)][EFFECT_PLATE]: request
         for request, _ in open_exits(stays)
@@ -137,30 +145,29 @@ def _taken(stays: Stays) -> dict[str, bytes]:
 def _alike_inside(
     stays: Stays, exit_: RequestEffect, alike: Sequence[str]
 ) -> tuple[int, str, bool] | None:
-    """The car inside that is most like the one that was read: how unlike the two are, its plate,
-    and whether it has come back since. None: there is none, or other exits were taken for them."""
+    """The car inside that is most like the plate of this exit, as (distance, plate, whether it has
+    come back since). None if there is none, or if all have other exits attributed to them."""
     time, _, plate, *_ = exit_
-    taken = _taken(stays)
+    attributed = _attributed_exits(stays)
     back: tuple[int, str, bool] | None = None
     for other in alike:
         cost = unlikeness(plate, other)
         is_like = cost and (cost < EDIT_COST or len(plate) >= SHORT)
-        if cost and is_like and other not in taken:
+        if cost and is_like and other not in attributed:
             if any(may_have_been(stay, time) for stay in stays.visible(other)):
                 return cost, other, False
             back = back or (cost, other, True)
     return back
 
 
-def _has_come_late(stays: Stays, plate: str, left: HybridTime) -> bool:
+def _has_late_entry(stays: Stays, plate: str, left: HybridTime) -> bool:
     """Whether the entry of this car has arrived after its exit."""
     keys = (plate, *stays.spellings(bare(plate)))
     return any(time_of(stay) <= left for key in keys for stay in stays.stays_of(key))
 
 
-def _is_taken_twice(stays: Stays, exit_: RequestEffect) -> bool:
-    """Whether two nodes have taken the same car for the one that left, and this exit is the later
-    of the two."""
+def _is_attributed_twice(stays: Stays, exit_: RequestEffect) -> bool:
+    """Whether two nodes have attributed an exit to the same car, and this is the later exit."""
     return any(
         other[EFFECT_VERB] == VERB_EXIT
         and other[EFFECT_PLATE] == exit_[EFFECT_PLATE]
@@ -170,8 +177,8 @@ def _is_taken_twice(stays: Stays, exit_: RequestEffect) -> bool:
 
 
 def _second_reading(stays: Stays, exit_: RequestEffect, reread_ms: int) -> int | None:
-    """Whether the same car was read as it left under its right plate, or under another one before:
-    how unlike the two are. None: it was not."""
+    """If this exit is a second reading of one car, the distance to the other reading; else None.
+    The other reading matched a stay, or came earlier."""
     time, _, plate, _, _, gate, _, _ = exit_
     found: list[int] = []
     for other in stays.requests.values():
@@ -187,14 +194,15 @@ def _second_reading(stays: Stays, exit_: RequestEffect, reread_ms: int) -> int |
 
 
 def _unread_entries(stays: Stays, before: HybridTime) -> Iterator[tuple[int, str]]:
-    """Since when, and the key: cars without a readable plate that may have left under theirs."""
+    """(since, key) of the cars that entered with an unreadable plate and may have left under their
+    real one."""
     for plate in stays.unreadable_plates():
         if _left_request(plate) not in stays.requests:
             for stay in stays.visible(plate):
                 if may_have_been(stay, before):
                     yield stay_since_ms(stay), plate
     for _, verb, plate, _, _, _, _, since_ms in stays.requests.values():
-        # An exit without a readable plate was taken for this car, and may have been another's.
+        # An exit with an unreadable plate was attributed to this car, perhaps wrongly.
         if verb != VERB_EXIT or since_ms is None or not is_unreadable(plate):
             continue
         if since_ms < physical_ms(before) and _left_request(plate) not in stays.requests:
@@ -204,8 +212,11 @@ def _unread_entries(stays: Stays, before: HybridTime) -> Iterator[tuple[int, str
 def who_had_left(
     stays: Stays, gone: Sequence[Stay], before: HybridTime
 ) -> tuple[int, tuple[Mark, ...]]:
-    """The cars of these stays, all of one plate, were not inside any more at that time. By how many
-    cars the count grows because it had been lowered for them, and what to remember."""
+    """Undo the adjustment for a car that turns out to have left before this time.
+
+    ``gone``: its stays, all of one plate. Returns the number to add back to the count, and the
+    evidence to remember.
+    """
     plate = gone[0][PLATE]
     for stay in gone:
         twin = _twin_request(stay)
@@ -213,18 +224,19 @@ def who_had_left(
             return 1, (Mark(explaining_request(twin), plate),)
     if is_unreadable(plate):
         return int(_left_request(plate) in stays.requests), ()
-    counted = _taken(stays).get(plate)
+    counted = _attributed_exits(stays).get(plate)
     if counted is not None and may_have_been(gone[0], stays.requests[counted][EFFECT_TIME]):
         return 1, (Mark(explaining_request(counted), plate),)
     found = likely_exit(stays.requests, tuple(gone), before)
     if found is None:
         return 0, ()
-    return has_counted(stays, found[0]), (Mark(explaining_request(found[0]), plate),)
+    request, _ = found
+    return has_counted(stays, request), (Mark(explaining_request(request), plate),)
 
 
 def has_counted(stays: Stays, request: bytes) -> int:
-    """By how many cars the count was lowered because of the exit of this request, while its car
-    stayed on the list."""
+    """The number by which the exit of this request lowered the count while its car stayed
+    listed."""
     effect = stays.requests.get(request)
     if effect is None:
         return 0
@@ -233,9 +245,11 @@ def has_counted(stays: Stays, request: bytes) -> int:
 
 
 def twins(stays: Stays, plate: str, other: str) -> tuple[Mark, ...]:
-    """What to remember of two plates under which one car is inside. Empty: that is known, one of
-    the two has left, or they differ by more than what cameras confuse: a firm has cars with
-    neighbouring numbers, and they come together."""
+    """The evidence to remember if these two plates are one car that is inside twice.
+
+    Empty if that is already known, if one of the two has left, or if they differ by more than
+    look-alikes: the cars of a fleet have consecutive plates and arrive together.
+    """
     cost = unlikeness(plate, other)
     if cost is None or cost >= EDIT_COST:
         return ()
@@ -246,8 +260,8 @@ def twins(stays: Stays, plate: str, other: str) -> tuple[Mark, ...]:
 
 
 def were_two(stays: Stays, left: Stay) -> tuple[Mark, ...]:
-    """Whether two cars were taken for one, as both have left under their own plates; then what to
-    remember. ``left``: the stay of the one that has just left."""
+    """The evidence to remember if two cars were presumed to be one, but both have left under their
+    own plates; else empty. ``left``: the stay of the car that has just left."""
     twin = _twin_request(left)
     effect = stays.requests.get(twin)
     if (
@@ -260,5 +274,5 @@ def were_two(stays: Stays, left: Stay) -> tuple[Mark, ...]:
 
 
 def is_twin(stays: Stays, stay: Stay) -> bool:
-    """Whether this stay and another one are taken for one car."""
+    """Whether this stay is presumed to be the same car as another stay."""
     return _twin_request(stay) in stays.requests

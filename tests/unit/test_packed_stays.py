@@ -6,7 +6,7 @@ from random import Random
 
 import pytest
 
-from parkingd.core.packed_stays import ORIGINS_MAX, SEQ_MAX, SIGN_BYTES, PackedStays
+from parkingd.core.packed_stays import ORIGINS_MAX, SEQ_MAX, TAG_BYTES, PackedStays
 from parkingd.core.records import FLAGS_ALONE, PLATE, Stay
 from parkingd.core.registers import GATES_MAX
 
@@ -63,13 +63,13 @@ def test_stays_of_further_replicas_are_not_packed() -> None:
     assert [table.put(stay) for stay in stays] == [True] * ORIGINS_MAX + [False]
 
 
-@pytest.mark.parametrize("ending", [b"\n" * SIGN_BYTES, b"AAAAA", b"\x00" * SIGN_BYTES, b"A\nAA\n"])
+@pytest.mark.parametrize("ending", [b"\n" * TAG_BYTES, b"AAAAA", b"\x00" * TAG_BYTES, b"A\nAA\n"])
 def test_causes_that_end_alike_and_look_like_plates_are_told_apart(ending: bytes) -> None:
     table, dice = Table(), Random(1)
     known: dict[bytes, str] = {}
     for step in range(30_000):
         number = dice.randrange(4_000)
-        cause, plate = number.to_bytes(16 - SIGN_BYTES, "big") + ending, "A" * (1 + number % 7)
+        cause, plate = number.to_bytes(16 - TAG_BYTES, "big") + ending, "A" * (1 + number % 7)
         plate += str(number)
         assert table.packed.plate_of(cause) == known.get(cause), step
         if cause in known:

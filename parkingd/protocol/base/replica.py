@@ -1,13 +1,13 @@
-"""One node's copy of the lot with its log and its disk: minting, applying, what is durable.
+"""One node's replica of the lot: it mints and applies events, and tracks which are durable.
 
-How it works (docs/protocol-replication.md#durability). An own event is applied when it is minted,
-so that the next decision sees it, but it is *shown* to no client and no other node before
-`Persisted` covers it: `shown_context` and every reply, delta, snapshot and head are cut at
-`durable_seq`. A remote event is applied at once and goes to the disk with the next batch; the
-vector that a committed batch covers is the durable vector that collection may rely on.
+A local event is applied when it is minted, so that the next decision sees it. But it is *shown* to
+no client and no other node before `Persisted` covers it: `shown_context` and every reply, delta,
+snapshot and head end at `durable_seq` (docs/protocol.md#durability). A remote event is applied at
+once and saved with the next batch. The vector that a committed batch covers is the durable vector,
+on which garbage collection may rely.
 
-Everything that changed since the last `take_batch` is one `Persist`; batches commit first in,
-first out, each with the context that covers it and the highest hybrid time seen.
+Everything that changed since the last `take_batch` becomes one `Persist`. Batches commit in order,
+each with the context that covers it and the highest hybrid time seen.
 """
 
 from __future__ import annotations
@@ -80,16 +80,16 @@ _origin: Final = itemgetter(ORIGIN)
 _seq: Final = itemgetter(SEQ)
 
 MANY_EVENTS: Final = 4
-"""From so many events on it is worth while to look whether all of them are plain entries."""
+"""The shortest run for which the fast path for plain entries is worth trying."""
 
 
 def head_after(head: Head, *events: Event) -> Head:
-    """The end of the agreed log with these further events."""
+    """The head of the agreed log after these events are appended."""
     return head.then([pack_event(erased_event(event, ALL_PLATES)) for event in events])
 
 
 class Replica:
-    """State, log and the watermark of the disk."""
+    """The state, the event log, and the watermark of what is durable."""
 
     def __init__(self, settings: NodeSettings, stored: StoredState) -> None:
         self.settings = settings
@@ -109,21 +109,21 @@ class Replica:
         self.failing = False
         """The last commit failed and has not succeeded since."""
         self.is_stalling = False
-        """The disk takes a second or more for a commit."""
+        """A commit takes a second or more."""
         self.pending: dict[int, Record] = {}
-        """Stays of a younger lot, still to be recorded anew in this one."""
+        """Stays of a younger lot that still have to be recorded again in this one."""
         self.lot = stored.meta.get(META_LOT)
-        """The lot to which this replica belongs: founded here, or met and joined."""
+        """The lot that this replica has founded or joined."""
         self._lot_saved = self.lot
         self.saved_values = {key: stored.meta.get(key, b"") for key in OPAQUE_KEYS}
         """Values that other modules pack and unpack. A change goes to disk with the next batch."""
         self._values_in_last_batch = dict(self.saved_values)
         self.told: dict[Dot, int] = {}
-        """Event that was recorded as of now -> the wall milliseconds that it is meant to have, and
-        that lay in the future here."""
+        """Dot of a restamped exit -> its original wall milliseconds, which were in the future
+        here."""
         self.drafts: list[Event] | None = None
-        """While requests are decided that a majority has to agree to: the events that they would
-        make. None: an event takes effect when it is made."""
+        """While requests that need a quorum are decided, the events that they propose. Otherwise
+        None, and an event takes effect when it is minted."""
         self._head = self._head_saved = head_of(stored.meta.get(META_AGREED, b"").decode()) or EMPTY
         self._runs: list[tuple[ReplicaId, int, list[bytes]]] = []
         """(origin, first seq, events) for the next batch, in the order of arrival."""
@@ -136,23 +136,24 @@ class Replica:
         self._in_flight: deque[tuple[int, Vector]] = deque()
         self._open_ended = False
         self.is_id_given_up = False
-        """This node is about to take another id. Until then it asks for no snapshot, as that could
-        bring more events of the present id."""
+        """This node is about to take a new id. Until then it requests no snapshot, which could
+        bring more events of the current id."""
         self._is_renewed = False
-        """The disk does not know yet under which id this replica mints."""
+        """The new replica id is not saved yet."""
         self._wipe = False
         self._has_joined = False
         self._early_saved: dict[Dot, None] | None = None
         """The dots of `Stays.early` as they were last saved; None: not saved yet."""
         self._packed_lot = PackedLot()
         self.is_join_known = self._join_known_saved = False
-        """A member has our join on disk, and we hold all that the member held when it said so."""
+        """A member has this replica's join on disk, and this replica holds everything that the
+        member held when it reported that."""
         self._load(stored)
 
     # --- loading -------------------------------------------------------------------------
 
     def _load(self, stored: StoredState) -> None:
-        """Rebuild from disk. Raises WireError if what is there is not what was written."""
+        """Rebuild the state from disk. Raises WireError if the stored data is corrupt."""
         state = self.state
         load_meta(stored.meta, state, self.log)
         for run in stored.runs:
@@ -163,21 +164,21 @@ class Replica:
         effects = unpack_effects_untrusted([packed for _, packed in stored.requests])
         requests = (request for request, _ in stored.requests)
         state.stays.requests.update(zip(requests, effects, strict=True))
-        # A node whose clock was behind has erased only what was older than its own time.
+        # A node whose clock was behind erased only up to its own time.
         erase_requests(state.stays, state.stays.erased)
         rows = unpack_rows_untrusted([packed for _, packed in stored.pending])
         self.pending.update(zip((number for number, _ in stored.pending), rows, strict=True))
         self.own_seq = self.durable_seq = state.context.highest(self.id)
         self.durable_vector = dict(state.context.vector)
-        self._hear_own_disk()
+        self._update_own_roster_row()
         known = stored.meta.get(META_JOIN_KNOWN) == pack_id(self.id)
         self._join_known_saved = self.is_join_known = known or self.own_seq > 1
         state.small.changed = False
         self.take_up_events()
 
     def take_up_events(self) -> None:
-        """Let the events take effect that an earlier version kept unread, on this disk or at the
-        sender of a snapshot."""
+        """Apply the events that an earlier version stored as unknown, on this disk or at the sender
+        of a snapshot."""
         for seq, origin, _, packed in list(self.state.unknown.events.values()):
             try:
                 event = unpack_event_untrusted(origin, seq, packed)
@@ -187,11 +188,11 @@ class Replica:
                 self.state.take_up(event)
 
     def belong_to(self, lot: bytes) -> None:
-        """From here on this replica mints in that lot."""
+        """Mint events in this lot from now on."""
         self.lot = lot
 
     def renew(self, replica: ReplicaId) -> None:
-        """Mint under another id from now on. All that is stored stays, and so does every event."""
+        """Mint under a new id from now on. All stored data and all events are kept."""
         assert self.is_settled
         self.id = replica
         self.used_ids.add(replica)
@@ -201,18 +202,17 @@ class Replica:
         self.is_join_known = self._join_known_saved = False
         self.is_id_given_up = False
         self._is_renewed = True
-        self._hear_own_disk()
+        self._update_own_roster_row()
 
     # --- minting and applying ------------------------------------------------------------
 
     def mint(self, body: Body, physical: int) -> Event:
-        """Make, apply and queue for the disk one own event. ``physical``: the wall milliseconds
-        that are believed.
+        """Create one local event, apply it, and queue it for the disk. ``physical`` is the cluster
+        time in wall milliseconds.
 
-        A car that comes in while a mark of its plate lies in the future would stay hidden: so that
-        exit is recorded anew first, as of now. An event that takes the lot across a limit is
-        followed by another event, which remembers whether the lot is almost full or full: see
-        `registers`.
+        An entry would be hidden by a future-dated mark of its plate, so such an exit is first
+        restamped with the current time. An event that crosses a threshold is followed by a register
+        write that stores whether the lot is almost full or full: see `registers`.
         """
         self.state.clock.limit(physical)
         before = self.state.fullness()
@@ -226,12 +226,12 @@ class Replica:
         return event
 
     def remember_fullness(self, before: tuple[bool, bool], physical: int) -> None:
-        """Write the registers that remember how full the lot is, if they have to change."""
+        """Write the registers of the hysteresis state, if they have to change."""
         for key, holds in self.state.forgotten_fullness(before):
             self._mint(Setting(key, int(holds), None), physical)
 
     def _bring_marks_back(self, plate: str, physical: int) -> None:
-        """Have every mark of this plate lie below the time that is minted next."""
+        """Make every mark of this plate earlier than the next time that is minted."""
         marks = self.state.stays.marks_of(plate)
         if not marks:
             return
@@ -242,7 +242,7 @@ class Replica:
                 self.told[event.origin, event.seq] = physical_ms(mark[TIME])
 
     def mint_at(self, body: Body, time: HybridTime) -> Event:
-        """Make an own event that tells of something earlier; ``time``: when that happened."""
+        """Mint a backdated event. ``time`` is when it happened."""
         before = self.state.fullness()
         event = self._make(body, time)
         if self.state.fullness() != before:
@@ -274,8 +274,8 @@ class Replica:
     def mint_entries(
         self, cars: Sequence[NewCar], times: Sequence[HybridTime | None], physical: int
     ) -> list[Stay]:
-        """Make own events of many cars that come in, and of which `Stays.is_outside` holds. Each is
-        made as `mint` does, or `mint_at` where its time is given. Returns their stays."""
+        """Mint the entries of many cars for which `Stays.is_outside` holds, and return their stays.
+        Each is equivalent to `mint`, or to `mint_at` if its time is given."""
         if self.drafts is not None:
             first = self.agreed_position + len(self.drafts) + 1
             drafts = new_entries(AGREED, first, self._times_of(times, physical), cars)
@@ -288,7 +288,7 @@ class Replica:
                 stays += self._make_entries(
                     cars[done : done + count], times[done : done + count], physical
                 )
-            else:  # This entry may take the lot across a limit, and has to be remembered.
+            else:  # This entry may cross a threshold, which needs a register write.
                 body, time = plain_body(*cars[done]), times[done]
                 event = self.mint(body, physical) if time is None else self.mint_at(body, time)
                 stays.append((event.seq, event.origin, event.time, *cars[done]))
@@ -298,13 +298,13 @@ class Replica:
         self, cars: Sequence[NewCar], times: Sequence[HybridTime | None], physical: int
     ) -> list[Stay]:
         entries = new_entries(self.id, self.own_seq + 1, self._times_of(times, physical), cars)
-        self._take_in(entries, pack_entries(entries))
+        self._insert_entries(entries, pack_entries(entries))
         self.own_seq += len(cars)
         self._minted.append(entries)
         return entries.stays
 
     def _times_of(self, times: Sequence[HybridTime | None], physical: int) -> Sequence[HybridTime]:
-        """These times, with a new time of now for each None."""
+        """These times, with a newly minted time in place of each None."""
         clock, count = self.state.clock, times.count(None)
         if not count:
             return cast("Sequence[HybridTime]", times)
@@ -316,7 +316,7 @@ class Replica:
         return [next_time() if time is None else time for time in times]
 
     def apply_run(self, run: Run) -> Events:
-        """Apply what is new of a peer's run; returns those events.
+        """Apply the new events of a peer's run, and return them.
 
         Raises:
             WireError: an event is not valid; all events before it have been applied.
@@ -325,12 +325,12 @@ class Replica:
             return entered
         fresh: list[Event] = []
         origin = run.origin
-        contains, holes = self.state.context.contains, self.state.context.intervals
+        contains, intervals = self.state.context.contains, self.state.context.intervals
         erased = self.state.stays.erased
         for seq, packed in enumerate(run.events, start=run.first):
             if contains(origin, seq):
                 continue
-            if origin in holes and self._is_one_hole_too_many(origin, seq):
+            if origin in intervals and self._exceeds_gap_limit(origin, seq):
                 continue
             if origin == AGREED and seq != self.state.context.upto(AGREED) + 1:
                 break  # Agreed events take effect in the order of their log.
@@ -361,12 +361,12 @@ class Replica:
             return None
         if erased and any(erased_key(stay[PLATE]) in erased for stay in entries.stays):
             return None
-        self._take_in(entries, packed)
+        self._insert_entries(entries, packed)
         if origin == AGREED and self._head.position == first - 1:
             self._head = head_after(self._head, *entries)
         return entries
 
-    def _take_in(self, entries: PlainEntries, packed: Sequence[bytes]) -> None:
+    def _insert_entries(self, entries: PlainEntries, packed: Sequence[bytes]) -> None:
         first, origin, *_ = entries.stays[0]
         self.state.enter_many(entries.stays)
         self.log.add_all(origin, first, packed)
@@ -388,20 +388,20 @@ class Replica:
 
     @property
     def agreed_head(self) -> Head | None:
-        """The end of the agreed log as it is held here; None: a snapshot has brought the last
-        events, and does not say it."""
+        """The head of the local copy of the agreed log. None if the last events came in a snapshot,
+        which does not include the head."""
         return self._head if self._head.position == self.agreed_position else None
 
     def believe_head(self, head: Head) -> None:
-        """The agreed log, as it is held here, ends with this head."""
+        """Set the head of the local copy of the agreed log."""
         assert head.position == self.agreed_position
         self._head = head
 
-    def _is_one_hole_too_many(self, origin: ReplicaId, seq: int) -> bool:
-        """Whether this event would make more holes than a context may have: a context with more
-        fits no message and could not be read back from the disk.
+    def _exceeds_gap_limit(self, origin: ReplicaId, seq: int) -> bool:
+        """Whether this event would give the context too many gaps to fit a message or to be read
+        back from disk.
 
-        An event that is not taken now comes again when the holes below it have been filled.
+        A refused event is sent again when the gaps below it have been filled.
         """
         context = self.state.context
         held = context.intervals.get(origin, ())
@@ -418,8 +418,8 @@ class Replica:
         return context
 
     def shown_root(self) -> bytes | None:
-        """The root that belongs to `shown_context`; None while the state has more than is shown, or
-        may differ from a sound copy with the same events."""
+        """The root that belongs to `shown_context`. None while the state has events that are not
+        shown, or may differ from an intact replica with the same events."""
         is_shown = self.durable_seq == self.own_seq and self.state.is_root_comparable()
         return self.state.root() if is_shown else None
 
@@ -447,13 +447,13 @@ class Replica:
         self.durable_token = max(self.durable_token, token)
         while self._in_flight and self._in_flight[0][0] <= token:
             self.durable_vector = self._in_flight.popleft()[1]
-        self._hear_own_disk()
+        self._update_own_roster_row()
 
-    def _hear_own_disk(self) -> None:
+    def _update_own_roster_row(self) -> None:
         self.state.roster.heard(self.id, self.durable_vector)
 
     def housekeep(self, ageing_ms: int, believed_ms: int) -> None:
-        """Forget old requests, trim the log. For the two times see `WallClock`."""
+        """Pack stays, expire old requests and trim the log. For the two times see `WallClock`."""
         state = self.state
         state.stays.pack()
         before_ms = max(0, ageing_ms - REQUEST_MEMORY_MS)
@@ -474,7 +474,7 @@ class Replica:
             self._trim(largest, upto)
 
     def erase_in_log(self) -> None:
-        """Take erased plates out of the next slice of the log."""
+        """Replace erased plates in the next slice of the log."""
         if self.state.stays.erased:
             self.state.erase_up_to_now()
         self._rewritten += self._log_erasing.step(self.log, self.state.stays)
@@ -505,7 +505,7 @@ class Replica:
 
     @property
     def is_empty(self) -> bool:
-        """Nothing of the lot is here but own events: a snapshot may be streamed into this state."""
+        """Whether the state holds only local events, so that a snapshot may be streamed into it."""
         return self.own_seq <= 1 and self.state.context.replicas() in ([], [self.id])
 
     def hold_commits(self) -> None:
@@ -513,12 +513,12 @@ class Replica:
         self._open_ended = True
 
     def release_commits(self) -> None:
-        """The snapshot is whole: the next batch commits all of it in one transaction."""
+        """The snapshot is complete: the next batch commits all of it in one transaction."""
         self._open_ended = False
         self._has_joined = True
 
     def wipe(self) -> None:
-        """A streamed snapshot broke off: drop everything but the own events."""
+        """Drop everything but the local events, after a streamed snapshot was interrupted."""
         clock = self.state.clock
         joined = [e for e in self.state.small.events.values() if e.origin == self.id]
         self.state = LotState(self.settings.ambiguous_ms)
@@ -533,15 +533,15 @@ class Replica:
         self._wipe, self._open_ended = True, False
         self._head = EMPTY
         self._lot_saved = None
-        self._hear_own_disk()
+        self._update_own_roster_row()
 
     def pending_recorded(self, number: int) -> None:
-        """This pending stay has been minted anew, in the batch that is being collected."""
+        """Note that this pending stay has been minted again, in the current batch."""
         del self.pending[number]
         self._pending_done.append(number)
 
     def closed_outside(self, context: CausalContext) -> set[Dot]:
-        """The dots that were closed by events which ``context`` lacks; this log still has all these
+        """The dots covered by events that ``context`` lacks. The log must still hold those
         events."""
         closed: set[Dot] = set()
         for origin in self.state.context.replicas():
@@ -553,23 +553,23 @@ class Replica:
         return closed
 
     def raise_floors(self, context: CausalContext) -> None:
-        """After a snapshot: its events are not in this log."""
+        """Trim the log up to the context of a snapshot, whose events the log does not hold."""
         for origin in context.replicas():
             self._trim(origin, context.upto(origin))
 
     @property
     def has_minted(self) -> bool:
-        """Own events were made since `take_minted`."""
+        """Whether local events were minted since the last `take_minted`."""
         return bool(self._minted)
 
     def take_minted(self) -> list[Events]:
-        """Own events made since this was last asked."""
+        """The local events minted since the last call."""
         minted, self._minted = self._minted, []
         return minted
 
     @property
     def has_changed(self) -> bool:
-        """There is something for the disk since the last batch."""
+        """Whether anything needs to be saved since the last batch."""
         state = self.state
         unsaved = state.stays.unsaved
         return bool(

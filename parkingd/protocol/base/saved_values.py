@@ -1,7 +1,7 @@
-"""The rows of meta: what the disk keeps of a replica beside events, records and requests.
+"""The rows of the meta table: what a replica stores besides events, records and requests.
 
-What is written here is read here: the context and the highest hybrid time that a batch covers, the
-small part of the lot, and up to which seq the log was trimmed.
+This module packs and loads the causal context and the highest hybrid time that a batch covers, the
+lot metadata, and the seqs up to which the log was trimmed.
 """
 
 from __future__ import annotations
@@ -30,17 +30,17 @@ META_EARLY = "early"
 META_FLOORS = "floors"
 META_LOT = "lot"
 META_ADDRESS_BOOK = "address_book"
-"""Where each member was last met: see `membership.address_book`."""
+"""The last known address of each member: see `membership.address_book`."""
 META_KEPT_SPACES = "kept_spaces"
-"""The spaces that are kept for members that cannot be heard: see `admission.kept_spaces`."""
+"""The spaces reserved for unreachable members: see `admission.kept_spaces`."""
 META_AGREED = "agreed"
-"""The end of the agreed log that is held here: see `core.agreed`."""
+"""The head of the local copy of the agreed log: see `core.agreed`."""
 META_LATE_EXITS = "late_exits"
-"""Exits that wait for a majority: see `requests.late_exits`."""
+"""Exits that wait for a quorum: see `requests.late_exits`."""
 META_TRUSTED_TIME = "trusted_time"
-"""How late it is at least: see `base.trusted_time`."""
+"""A lower bound of the current time: see `base.trusted_time`."""
 META_DATING = "dating"
-"""Under which wall time events were recorded: see `base.dating`."""
+"""The clock offsets under which events were recorded, saved with them: see `base.dating`."""
 META_JOIN_KNOWN = "join_known"
 """The replica id whose join a member is known to hold."""
 
@@ -51,10 +51,7 @@ other values are saved with the next commit that happens anyway."""
 
 
 def load_meta(meta: dict[str, bytes], state: LotState, log: EventLog) -> None:
-    """Put into an empty state and log what the disk has of them.
-
-    Raises WireError if it is not what was written.
-    """
+    """Load the meta rows into an empty state and log. Raises WireError if a row is corrupt."""
     if META_CONTEXT in meta:
         state.context = CausalContext.from_parts(unpack_context_untrusted(meta[META_CONTEXT]))
         state.clock.merge(int.from_bytes(meta[META_HYBRID], "big"))
@@ -85,25 +82,23 @@ def pack_floors(floors: dict[ReplicaId, int]) -> bytes:
 
 
 class PackedLot:
-    """The small part of the lot as the disk keeps it: only what has changed is packed anew."""
+    """Packs the lot metadata for the disk, and repacks only the events that have changed."""
 
     def __init__(self) -> None:
         self._packed: dict[Key, tuple[Event, bytes]] = {}
 
     def pack(self, record: SmallState) -> bytes:
-        """The whole small state, as it is now."""
+        """The whole lot metadata, packed."""
         before, packed = self._packed, dict[Key, tuple[Event, bytes]]()
         for key, event in record.events.items():
-            held = before.get(key)
-            if held is None or held[0] is not event:
-                held = event, framed(pack_small([event]))
-            packed[key] = held
+            cached, part = before.get(key, (None, b""))
+            packed[key] = event, part if cached is event else framed(pack_small([event]))
         self._packed = packed
         return b"".join([part for _, part in packed.values()])
 
 
 def pack_id(replica: ReplicaId) -> bytes:
-    """Eight bytes."""
+    """A replica id as eight bytes."""
     return replica.to_bytes(8, "big")
 
 
@@ -125,7 +120,7 @@ def _dots_untrusted(packed: bytes) -> Iterator[Dot]:
 
 
 def framed(parts: Iterable[bytes]) -> bytes:
-    """Several values as one."""
+    """Several values joined into one, each with a length prefix."""
     return b"".join(len(part).to_bytes(4, "big") + part for part in parts)
 
 
