@@ -164,7 +164,8 @@ class Freeze(NamedTuple):
 
 
 class Seal(NamedTuple):
-    """Second phase: lists the dots of the replica that exist. A dot that no node holds is void."""
+    """Only version 0.1.0 creates it, as the second phase of forgetting a replica: exactly these
+    dots of the replica exist, and a dot that no node holds is void."""
 
     replica: ReplicaId
     upto: int

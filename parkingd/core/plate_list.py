@@ -1,9 +1,9 @@
 """The list of known plates (season tickets, staff, denied plates), an observed-remove map.
 
-Each change is one event (docs/protocol.md#known-plates). It covers the entries of its plate that
-its origin had seen, and replaces them; a removal puts nothing in their place. So the list needs no
-tombstones, and its entries are a pure function of the applied events. If two nodes list one plate
-concurrently, both entries are kept, and the later one takes effect.
+Each change is one event (docs/protocol-cars.md#known-plates). It covers the entries of its plate
+that its origin had seen, and replaces them; a removal puts nothing in their place. So the list
+needs no tombstones, and its entries are a pure function of the applied events. If two nodes list
+one plate concurrently, both entries are kept, and the later one takes effect.
 
 An entry is stored under the key of its plate. It applies to every key that may be the same car: the
 same text, unless the two keys name different regions.

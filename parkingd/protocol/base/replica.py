@@ -2,9 +2,9 @@
 
 A local event is applied when it is minted, so that the next decision sees it. But it is *shown* to
 no client and no other node before `Persisted` covers it: `shown_context` and every reply, delta,
-snapshot and head end at `durable_seq` (docs/protocol.md#durability). A remote event is applied at
-once and saved with the next batch. The vector that a committed batch covers is the durable vector,
-on which garbage collection may rely.
+snapshot and head end at `durable_seq` (docs/protocol-replication.md#durability). A remote event is
+applied at once and saved with the next batch. The vector that a committed batch covers is the
+durable vector, on which garbage collection may rely.
 
 Everything that changed since the last `take_batch` becomes one `Persist`. Batches commit in order,
 each with the context that covers it and the highest hybrid time seen.
@@ -119,8 +119,8 @@ class Replica:
         """Values that other modules pack and unpack. A change goes to disk with the next batch."""
         self._values_in_last_batch = dict(self.saved_values)
         self.told: dict[Dot, int] = {}
-        """Dot of a restamped exit -> its original wall milliseconds, which were in the future
-        here."""
+        """Dot -> the wall milliseconds that its event is meant to have. That time was in the future
+        by the local clock, so the event was recorded with the current time."""
         self.drafts: list[Event] | None = None
         """While requests that need a quorum are decided, the events that they propose. Otherwise
         None, and an event takes effect when it is minted."""
