@@ -133,7 +133,7 @@ def erased_by(register: str) -> str | None:
 # --- replacing plates ----------------------------------------------------------------------------
 
 
-def named(plate: str, time: HybridTime, until: Until) -> str:
+def plate_at(plate: str, time: HybridTime, until: Until) -> str:
     """The erased key of the plate if ``time`` is at or before its cut-off; otherwise the plate."""
     key = erased_key(plate)
     return key if time <= until.get(key, -1) else plate
@@ -144,18 +144,18 @@ def erased_event(event: Event, until: Until) -> Event:
     origin, seq, time, body = event
     if type(body) is Enter:  # Fast path: nine of ten events, in half the time.
         plate, gate, cause, covers, _, since, flags, _ = body
-        if (key := named(plate, time, until)) == plate:
+        if (key := plate_at(plate, time, until)) == plate:
             return event
         return Event(origin, seq, time, Enter(key, gate, cause, covers, None, since, flags))
     match body:
-        case Exit(plate=plate) if (key := named(plate, time, until)) != plate:
+        case Exit(plate=plate) if (key := plate_at(plate, time, until)) != plate:
             return event._replace(body=body._replace(plate=key, raw=None))
-        case Removal(plate=plate) if (key := named(plate, time, until)) != plate:
+        case Removal(plate=plate) if (key := plate_at(plate, time, until)) != plate:
             return event._replace(body=body._replace(plate=key, reason=""))
-        case Listing(plate=plate, covers=covers) if (key := named(plate, time, until)) != plate:
+        case Listing(plate=plate, covers=covers) if (key := plate_at(plate, time, until)) != plate:
             return event._replace(body=Listing(key, ACCESS_NONE, covers))
         case Correction(plate=plate, old_plate=old):
-            key, old_key = named(plate, time, until), named(old, time, until)
+            key, old_key = plate_at(plate, time, until), plate_at(old, time, until)
             if old_key != old:
                 body = body._replace(old_plate=old_key)
             if key != plate:
@@ -176,13 +176,13 @@ def erased_record(record: Stay | Mark | Unread, until: Until) -> Stay | Mark | U
 
 def is_entry_erased(entry: Listed, until: Until) -> bool:
     """Whether this entry of the list of known plates is about an erased plate."""
-    return named(entry[PLATE], entry[TIME], until) != entry[PLATE] or is_erased(entry[PLATE])
+    return plate_at(entry[PLATE], entry[TIME], until) != entry[PLATE] or is_erased(entry[PLATE])
 
 
 def erased_stay(stay: Stay, until: Until) -> Stay:
     """As `erased_record`."""
     seq, origin, time, plate, gate, cause, extra = stay
-    key = named(plate, time, until)
+    key = plate_at(plate, time, until)
     if key == plate:
         return stay
     if extra is not None:
@@ -193,12 +193,12 @@ def erased_stay(stay: Stay, until: Until) -> Stay:
 
 def erased_mark(mark: Mark, until: Until) -> Mark:
     """As `erased_record`."""
-    key = named(mark[PLATE], marked_at(mark), until)
+    key = plate_at(mark[PLATE], marked_at(mark), until)
     return mark if key == mark[PLATE] else (*mark[:PLATE], key, *mark[GATE:])
 
 
 def erased_effect(effect: RequestEffect, until: Until) -> RequestEffect:
     """The request effect with its erased plate replaced; the same object if it has none."""
     time, verb, plate, origin, seq, gate, matched, since = effect
-    key = named(plate, time, until)
+    key = plate_at(plate, time, until)
     return effect if key == plate else (time, verb, key, origin, seq, gate, matched, since)

@@ -32,7 +32,7 @@ def group_key(name: str) -> str:
     return name.casefold()
 
 
-def is_one_group(name: str, other: str) -> bool:
+def is_same_group(name: str, other: str) -> bool:
     """Whether two names refer to the same group."""
     return group_key(name) == group_key(other)
 
@@ -102,10 +102,10 @@ class GroupSpaces:
     def kept_from(self, name: str = "") -> tuple[GroupRow, ...]:
         """The groups whose free spaces a car of this group may not take. An empty name means a car
         of no group."""
-        return tuple([row for row in self.rows if row.left and not is_one_group(row.group, name)])
+        return tuple([row for row in self.rows if row.left and not is_same_group(row.group, name)])
 
     def room(self, name: str = "") -> int:
         """How many of the free spaces a car of this group may take."""
-        own = sum(row.left for row in self.rows if is_one_group(row.group, name))
+        own = sum(row.left for row in self.rows if is_same_group(row.group, name))
         unreserved = self._free - sum(row.left for row in self.kept_from(name))
         return min(self._free, max(own, unreserved))

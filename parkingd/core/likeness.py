@@ -6,7 +6,7 @@ most one (a substitution, deletion or insertion). This module only finds candida
 decide what a match means.
 
 Invariants: likeness is symmetric, every plate is like itself, and `search` finds exactly the pairs
-for which `unlikeness` returns a number.
+for which `plate_distance` returns a number.
 
 A search scans every plate inside. Two forms at distance one become equal when at most one character
 is deleted from each. So a few lookups in an index of the wanted plates find all pairs that are
@@ -67,7 +67,7 @@ def near(form: str, known: Iterable[tuple[str, str]]) -> list[str]:
     ]
 
 
-def unlikeness(one: str, other: str) -> int | None:
+def plate_distance(one: str, other: str) -> int | None:
     """The distance between two plates: 0 if they are equal, None if they are not alike.
 
     Each pair of look-alikes adds 1, and an edit adds `EDIT_COST`.
@@ -119,7 +119,7 @@ def index_of(wanted: Iterable[str]) -> Index:
 
 
 def search(index: Index, plates: Sequence[str]) -> list[tuple[str, int, str]]:
-    """(wanted, unlikeness, plate) for all pairs that are alike; 2 microseconds per plate."""
+    """(wanted, plate_distance, plate) for all pairs that are alike; 2 microseconds per plate."""
     found: list[tuple[str, int, str]] = []
     for plate, form in zip(plates, fold(plates), strict=True):
         wanted = dict(index.get(form, ()))
@@ -128,7 +128,7 @@ def search(index: Index, plates: Sequence[str]) -> list[tuple[str, int, str]]:
             if key in index:
                 wanted |= index[key]
         for each in wanted:
-            cost = unlikeness(each, plate)
+            cost = plate_distance(each, plate)
             if cost is not None:
                 found.append((each, cost, plate))
     return found

@@ -179,10 +179,10 @@ class SmallState:
 
     def _recompute_released(self) -> None:
         superseded = {r for r, join in self.names.items() if self._newest[join.name][1] != r}
-        forgotten = {replica for replica, is_let_go in self._forgotten.items() if is_let_go}
+        forgotten = {replica for replica, is_forgotten in self._forgotten.items() if is_forgotten}
         self.released = frozenset(superseded | forgotten | self.seals.keys())
 
-    def is_let_go(self, replica: ReplicaId) -> bool:
+    def is_forgotten(self, replica: ReplicaId) -> bool:
         """Whether `members forget` has removed this replica from the roster."""
         return self._forgotten.get(replica, False)
 

@@ -52,7 +52,9 @@ def oldest_marks(
     return sorted(found, key=marked_at)[:limit]
 
 
-def marks_made(stays: Stays, origin: ReplicaId, after: int, upto: int, limit: int) -> list[Mark]:
+def marks_of_origin(
+    stays: Stays, origin: ReplicaId, after: int, upto: int, limit: int
+) -> list[Mark]:
     """At most ``limit`` marks of this origin with ``after`` < seq <= ``upto``."""
     found: list[Mark] = []
     order = stays.mark_order.get(origin, [])

@@ -14,12 +14,12 @@ from typing import Final, NamedTuple, TypeAlias
 Values: TypeAlias = tuple[int | str, ...]
 """The values of registers that are always written together, in the order of the registers."""
 
-LIKE: Final = 10
+OUTWEIGH_FACTOR: Final = 10
 """A lot outweighs another if it has at least this many times as many events."""
 
-LIKE_ALONE: Final = 100
-"""Replaces `LIKE` if the larger lot has one node name and the smaller has several: two machines
-that were tested together do not outweigh one that has long worked alone."""
+OUTWEIGH_FACTOR_ALONE: Final = 100
+"""Replaces `OUTWEIGH_FACTOR` if the larger lot has one node name and the smaller has several: two
+machines that were tested together do not outweigh one that has long worked alone."""
 
 
 class Source(IntEnum):
@@ -47,18 +47,18 @@ class Weight(NamedTuple):
         """Whether this lot is so much larger that it takes no value from the other, except a
         founding value that replaces a default."""
         if self.names == 1 < other.names:
-            return self.events >= LIKE_ALONE * other.events
+            return self.events >= OUTWEIGH_FACTOR_ALONE * other.events
         if other.names == 1 < self.names:
             return not other.outweighs(self)
-        return self.events >= LIKE * other.events
+        return self.events >= OUTWEIGH_FACTOR * other.events
 
-    def has_founded_nothing(self, other: Weight) -> bool:
+    def is_unused_spare(self, other: Weight) -> bool:
         """Whether this is an unused single node and the other lot is in use. Such a node adopts the
         settings of the other lot."""
         return other.is_used and not self.is_used and self.names == 1
 
 
-class Wish(NamedTuple):
+class Proposal(NamedTuple):
     """One lot's values for a set of registers that are always written together."""
 
     values: Values
@@ -72,11 +72,11 @@ class Wish(NamedTuple):
     """Wall milliseconds at which the values were first written; 0 if never."""
 
 
-def holds(own: Wish, other: Wish, *, is_founding: bool, now_ms: int) -> bool:
+def holds(own: Proposal, other: Proposal, *, is_founding: bool, now_ms: int) -> bool:
     """Whether ``own`` wins over ``other``. ``is_founding``: the configuration can set this
     value."""
     mine, theirs = own.behind, other.behind
-    if mine.has_founded_nothing(theirs) or theirs.has_founded_nothing(mine):
+    if mine.is_unused_spare(theirs) or theirs.is_unused_spare(mine):
         return mine.is_used
     is_against_default = is_founding and Source.DEFAULT in (own.source, other.source)
     is_comparable = not (mine.outweighs(theirs) or theirs.outweighs(mine))
@@ -94,10 +94,10 @@ def _plausible_ms(set_ms: int, now_ms: int) -> int:
     return set_ms if set_ms <= now_ms else 0
 
 
-def is_missed(dropped: Wish, kept: Wish) -> bool:
+def needs_warning(dropped: Proposal, kept: Proposal) -> bool:
     """Whether operators must be warned about the dropped values: they were typed or configured, or
     the heavier lot was using them."""
-    if dropped.behind.has_founded_nothing(kept.behind):
+    if dropped.behind.is_unused_spare(kept.behind):
         return False
     was_in_use = dropped.behind.is_used and dropped.behind.is_heavier(kept.behind)
     return dropped.source is not Source.DEFAULT or was_in_use

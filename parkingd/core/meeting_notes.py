@@ -16,7 +16,7 @@ from parkingd.core.events import Setting
 from parkingd.core.hybrid import physical_ms
 from parkingd.core.ids import DOT_ORIGIN, Dot, HybridTime
 from parkingd.core.lot import FOUNDING_KEYS, SmallState, value_of
-from parkingd.core.meeting import Source, Values, Weight, Wish
+from parkingd.core.meeting import Proposal, Source, Values, Weight
 from parkingd.core.records import ORIGIN
 from parkingd.core.registers import (
     AUTO,
@@ -76,7 +76,7 @@ class Note(NamedTuple):
     """Wall milliseconds at which the value was first written, if a merge has rewritten it."""
 
 
-class Held(NamedTuple):
+class RegisterState(NamedTuple):
     """The current state of a set of registers."""
 
     values: Values
@@ -97,20 +97,20 @@ def keys_of(small: SmallState) -> list[Keys]:
     return [*FOUNDING_VALUES, *((key,) for key in modes if gate_of(key) is not None)]
 
 
-def held(small: SmallState, keys: Keys) -> Held:
+def held(small: SmallState, keys: Keys) -> RegisterState:
     """The current values of these registers, with their note."""
     values = tuple(value_of(small, key) for key in keys)
     writes = [event for key in keys if (event := small.setting_event(key)) is not None]
     if writes:
         last = max(writes, key=lambda event: (event.time, event.origin))
         assert isinstance(last.body, Setting)
-        return Held(values, read(last.body), last.time, (last.origin, last.seq))
+        return RegisterState(values, read(last.body), last.time, (last.origin, last.seq))
     is_default = values == FOUNDING_VALUES.get(keys, (AUTO,))
     note = Note(Source.DEFAULT if is_default else Source.CONFIGURED)
     founding = small.founding_event() if keys[0] in FOUNDING_KEYS else None
     if founding is None:
-        return Held(values, note)
-    return Held(values, note, founding.time, (founding.origin, founding.seq))
+        return RegisterState(values, note)
+    return RegisterState(values, note, founding.time, (founding.origin, founding.seq))
 
 
 def read(setting: Setting) -> Note:
@@ -134,7 +134,9 @@ def _values(said: str) -> Values:
     return tuple(int(each) if each.isdecimal() else each for each in said.split("/") if each)
 
 
-def write(keys: Keys, kept: Wish, dropped: tuple[Dropped, ...], length_max: int) -> list[Setting]:
+def write(
+    keys: Keys, kept: Proposal, dropped: tuple[Dropped, ...], length_max: int
+) -> list[Setting]:
     """The settings that record the kept and the dropped values. If the reason would be too long,
     the oldest dropped values are omitted."""
     note_text = _note_text(kept, dropped)
@@ -150,7 +152,7 @@ def write(keys: Keys, kept: Wish, dropped: tuple[Dropped, ...], length_max: int)
     ]
 
 
-def _note_text(kept: Wish, dropped: tuple[Dropped, ...]) -> str:
+def _note_text(kept: Proposal, dropped: tuple[Dropped, ...]) -> str:
     said = next(said for said, source in _KEPT.items() if source is kept.source)
     came = ", ".join(
         f"when {by} came" + (f" with {'/'.join(map(str, values))}" if values else "")

@@ -16,7 +16,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Final, cast
 
 from parkingd.core.ids import ReplicaId
-from parkingd.core.records import EXTRA_FLAGS, FLAGS_ALONE, Record, Stay, StayExtra
+from parkingd.core.records import EXTRA_FLAGS, FLAGS_ONLY_EXTRAS, Record, Stay, StayExtra
 
 BUCKETS: Final = 8_192
 """A power of two. If halved, buckets are twice as long, and inserts are slower in a lot of a
@@ -40,7 +40,7 @@ _pack: Final = _fields.pack
 
 _FLAGS: Final[Mapping[StayExtra | None, int]] = {
     None: 0,
-    **{e: e[EXTRA_FLAGS] for e in FLAGS_ALONE.values()},
+    **{e: e[EXTRA_FLAGS] for e in FLAGS_ONLY_EXTRAS.values()},
 }
 _EXTRAS: Final = {flags: extra for extra, flags in _FLAGS.items()}
 

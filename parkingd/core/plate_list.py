@@ -17,7 +17,7 @@ from parkingd.core.erased import erased_among, erased_key
 from parkingd.core.events import ACCESS_DENIED, ACCESS_NONE, Event, Listing
 from parkingd.core.groups import group_key
 from parkingd.core.ids import Dot, HybridTime, ReplicaId
-from parkingd.core.plates import bare, may_be_one
+from parkingd.core.plates import bare, may_be_same_car
 from parkingd.core.records import ACCESS, GROUP, ORIGIN, PLATE, SEQ, TIME, UNTIL, Listed, dot_of
 from parkingd.core.stay_table import UnsavedChanges
 from parkingd.core.stays import Stays
@@ -95,7 +95,7 @@ class PlateList:
     def same_text(self, key: str) -> tuple[Listed, ...]:
         """Every entry that may be of this plate, whether or not it is in effect."""
         found = self._by_plate.get(bare(key), ())
-        return tuple([entry for entry in found if may_be_one(entry[PLATE], key)])
+        return tuple([entry for entry in found if may_be_same_car(entry[PLATE], key)])
 
     def of(self, key: str) -> tuple[Listed, ...]:
         """The entries of exactly this key, the latest first."""

@@ -9,7 +9,7 @@ is stored beside the key.
 A key may end with `REGION_MARK` and a *region* (a country or a state), which distinguishes equal
 plates of different regions.
 
-Version 0.1.0 used an older rule: `first_key`. Its records keep their keys for as long as they
+Version 0.1.0 used an older rule: `legacy_key`. Its records keep their keys for as long as they
 exist, and `bare` finds the keys that may be the same plate.
 """
 
@@ -95,7 +95,7 @@ def region_of(key: str) -> str:
     return key.partition(REGION_MARK)[2]
 
 
-def may_be_one(key: str, other: str) -> bool:
+def may_be_same_car(key: str, other: str) -> bool:
     """Whether two keys may be the same car: they have the same text, and no conflicting regions."""
     if key == other or (key.isascii() and other.isascii()):
         return key == other
@@ -171,7 +171,7 @@ def _hash_letters(seed: bytes, count: int) -> str:
 # --- keys of version 0.1.0 -----------------------------------------------------------------------
 
 
-def first_key(text: str) -> str | None:
+def legacy_key(text: str) -> str | None:
     """The key as version 0.1.0 makes it; None if that version refuses the text."""
     if len(text) > TYPED_LENGTH_MAX:
         return None

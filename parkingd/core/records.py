@@ -98,7 +98,7 @@ LISTED_FIELDS: Final = 8
 EXTRA_FIELDS: Final = 3
 EFFECT_FIELDS: Final = 8
 
-FLAGS_ALONE: Final[dict[StayExtra | None, StayExtra]] = {
+FLAGS_ONLY_EXTRAS: Final[dict[StayExtra | None, StayExtra]] = {
     extra: extra for extra in ((None, None, flags) for flags in range(1, 16))
 }
 """The extras that hold only flags, such as those of imports. All stays share these tuples, which

@@ -12,7 +12,7 @@ from parkingd.core.ids import dot_cause
 from parkingd.core.records import Mark, Stay, dot_of, stay_cause
 
 
-def exit_anew(mark: Mark, moved_ms: int = 0) -> Exit:
+def restamped_exit(mark: Mark, moved_ms: int = 0) -> Exit:
     """The body of the event that restamps this exit. ``moved_ms`` is added to the recorded
     beginning of the stay that the exit ended."""
     _, _, _, plate, gate, request, causes, matched, since = mark
@@ -24,7 +24,7 @@ def exit_anew(mark: Mark, moved_ms: int = 0) -> Exit:
     return Exit(plate, gate, request, (dot,), causes, matched, since, None, FLAG_REDATED)
 
 
-def entry_anew(stay: Stay, moved_ms: int = 0) -> Enter:
+def restamped_entry(stay: Stay, moved_ms: int = 0) -> Enter:
     """The body of the event that restamps this entry. ``moved_ms`` is added to the stay's explicit
     ``since``, unless the stay was imported: then that time came from the file."""
     _, _, _, plate, gate, _, extra = stay

@@ -36,7 +36,7 @@ from parkingd.core.plate_list import PlateList, listed_by
 from parkingd.core.records import (
     EXTRA,
     EXTRA_FLAGS,
-    FLAGS_ALONE,
+    FLAGS_ONLY_EXTRAS,
     LISTED_FIELDS,
     ORIGIN,
     PLATE,
@@ -55,8 +55,8 @@ from parkingd.core.roster import Roster
 from parkingd.core.stays import (
     VERB_CORRECT,
     VERB_EXIT,
-    VERB_READ_AGAIN,
     VERB_REMOVE,
+    VERB_REREAD,
     VERB_SET,
     Stays,
 )
@@ -78,7 +78,7 @@ def stay_of(event: Event) -> Stay | None:
         extra: StayExtra | None = None
         if flags or since is not None or raw is not None or later:
             extra = (raw, since, flags, *later)
-        return (seq, origin, time, plate, gate, cause, FLAGS_ALONE.get(extra, extra))
+        return (seq, origin, time, plate, gate, cause, FLAGS_ONLY_EXTRAS.get(extra, extra))
     if isinstance(body, Correction):
         extra = (body.raw, body.since, body.flags, *body.later)
         return (seq, origin, time, body.plate, body.gate, body.cause, extra)
@@ -144,7 +144,7 @@ class LotState:
             else:
                 self.stays.add_stay(stay)
 
-    def take_up(self, event: Event) -> None:
+    def apply_unknown(self, event: Event) -> None:
         """Apply a stored unknown event whose kind this version knows."""
         dot = event.origin, event.seq
         unsaved = self.stays.unsaved
@@ -171,7 +171,7 @@ class LotState:
                 if causes and not covered:
                     mark = (seq, origin, 0, plate, 0, None, causes, MATCHED_NONE, physical_ms(time))
                     stays.add_mark(mark)
-                verb = VERB_REMOVE if covers else VERB_READ_AGAIN
+                verb = VERB_REMOVE if covers else VERB_REREAD
                 self._remember(event, request, verb, plate)
             case Correction(old_plate=old_plate, covers=covers, request=request, plate=plate):
                 self._cover(old_plate, covers)
@@ -234,7 +234,7 @@ class LotState:
             return
         self.stays.add_stay(stay)
         if stay[EXTRA] is not None and stay[EXTRA][EXTRA_FLAGS] & FLAG_REDATED:
-            self.stays.redate_request(stay_cause(stay), stay[TIME])
+            self.stays.restamp_request(stay_cause(stay), stay[TIME])
 
     def _exit(self, event: Event, body: Exit, covered: bool) -> None:
         origin, seq, time, _ = event
@@ -251,7 +251,7 @@ class LotState:
             if covers:
                 origin, seq = covers[0]  # Clients know the exit by its original dot.
             if not covered:
-                stays.redate_request(request, time)
+                stays.restamp_request(request, time)
         stays.remember(request, (time, VERB_EXIT, plate, origin, seq, gate, matched, since))
 
     def _list(self, event: Event, body: Listing, covered: bool) -> None:
@@ -309,7 +309,7 @@ class LotState:
         was_almost_full, was_full = self.small.held
         return almost_full.holds(taken, was_almost_full), full.holds(taken, was_full)
 
-    def forgotten_fullness(self, before: tuple[bool, bool]) -> list[tuple[str, bool]]:
+    def fullness_writes(self, before: tuple[bool, bool]) -> list[tuple[str, bool]]:
         """The register writes that keep the hysteresis state, given the fullness ``before``.
 
         A band that is set and cleared at the same number of cars needs no register.
@@ -336,7 +336,7 @@ class LotState:
     def is_root_comparable(self) -> bool:
         """Whether every intact replica with the same events has this root. That may not hold while
         an unknown event is stored, or an erased stay has arrived before its register."""
-        return self.unknown.is_root_whole and not self.stays.awaits_erasure()
+        return self.unknown.is_root_complete and not self.stays.awaits_erasure()
 
     def root(self) -> bytes:
         """The 16-byte state checksum over visible stays, founding, settings and winning claims."""
@@ -366,7 +366,9 @@ class LotState:
         stays = self.stays
         context, early = self.context, stays.early
         records = list(records)
-        stays.meet(*(record[PLATE] for record in records if len(record) != UNREAD_FIELDS))
+        stays.note_erased_keys(
+            *(record[PLATE] for record in records if len(record) != UNREAD_FIELDS)
+        )
         fresh: list[Record] = []
         for record in records:
             if early and (record[ORIGIN], record[SEQ]) in early and len(record) != UNREAD_FIELDS:

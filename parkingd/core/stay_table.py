@@ -143,7 +143,7 @@ class StayTable:
 
     # --- lookups -------------------------------------------------------------------------
 
-    def place_of(self, plate: str) -> str:
+    def slot_key(self, plate: str) -> str:
         """The key of this plate's slot: its erased key if it was ever erased, else the plate."""
         if not self.erased:
             return plate
@@ -152,11 +152,11 @@ class StayTable:
 
     def stays_of(self, plate: str) -> tuple[Stay, ...]:
         """All stored stays of this plate, including hidden ones."""
-        return slot_records(self._entry(self.place_of(plate)))
+        return slot_records(self._entry(self.slot_key(plate)))
 
     def marks_of(self, plate: str) -> tuple[Mark, ...]:
         """The stored marks of this plate."""
-        return slot_records(self._marks.get(self.place_of(plate)))
+        return slot_records(self._marks.get(self.slot_key(plate)))
 
     def stays_of_cause(self, cause: bytes) -> tuple[Stay, ...]:
         """All stored stays with this cause."""
@@ -174,7 +174,7 @@ class StayTable:
 
     def latest_mark_time(self, plate: str) -> HybridTime:
         """The time of the latest exit mark of this plate; -1 if there is none."""
-        return self._exit_time(self.place_of(plate))
+        return self._exit_time(self.slot_key(plate))
 
     def _exit_time(self, key: str) -> HybridTime:
         entry = self._marks.get(key)

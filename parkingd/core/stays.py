@@ -57,7 +57,7 @@ from parkingd.core.records import (
     EXTRA,
     EXTRA_FLAGS,
     EXTRA_SINCE,
-    FLAGS_ALONE,
+    FLAGS_ONLY_EXTRAS,
     GATE,
     ORIGIN,
     PLATE,
@@ -85,7 +85,7 @@ VERB_CORRECT: Final = 3
 VERB_SET: Final = 4
 VERB_ENTER: Final = 5
 VERB_IMPORT: Final = 6
-VERB_READ_AGAIN: Final = 7
+VERB_REREAD: Final = 7
 """The request was a repeated reading of something that had just been recorded."""
 
 
@@ -106,7 +106,7 @@ ANOMALIES_MAX: Final = 64
 
 SHARED_EXTRAS: Final[dict[StayExtra | None, StayExtra | None]] = {
     (None, None, 0): None,
-    **FLAGS_ALONE,
+    **FLAGS_ONLY_EXTRAS,
 }
 
 _pack_identity: Final = struct.Struct(">QQQH").pack
@@ -144,7 +144,7 @@ def is_corrected(stay: Stay) -> bool:
     )
 
 
-def is_of_list(stay: Stay) -> bool:
+def is_imported(stay: Stay) -> bool:
     """Whether this stay was imported."""
     return stay[EXTRA] is not None and bool(stay[EXTRA][EXTRA_FLAGS] & FLAG_IMPORTED)
 
@@ -200,7 +200,7 @@ class Stays(StayTable):
     def visible(self, plate: str) -> tuple[Stay, ...]:
         """The stays of this plate that count as inside; more than one is a conflict."""
         if self.erased:
-            plate = self.place_of(plate)
+            plate = self.slot_key(plate)
         entry = self._entry(plate)
         if entry is None:
             return ()
@@ -297,7 +297,7 @@ class Stays(StayTable):
         """Whether two stays have the same plate."""
         plate, other_plate = stay[PLATE], other[PLATE]
         return plate == other_plate or (
-            bool(self.erased) and self.place_of(plate) == self.place_of(other_plate)
+            bool(self.erased) and self.slot_key(plate) == self.slot_key(other_plate)
         )
 
     def causes_of(self, stays: Iterable[Stay]) -> tuple[bytes, ...]:
@@ -366,7 +366,7 @@ class Stays(StayTable):
         if len(record) == STAY_FIELDS and record[CAUSE] is not None:
             self.remember(record[CAUSE], stay_effect(record))
 
-    def redate_request(self, request: bytes, time: HybridTime) -> None:
+    def restamp_request(self, request: bytes, time: HybridTime) -> None:
         """Change the time of this request's effect, if it is remembered."""
         effect = self.requests.get(request)
         if effect is not None and effect[EFFECT_TIME] != time:
@@ -403,7 +403,7 @@ class Stays(StayTable):
 
     def cover(self, plate: str, covers: Iterable[Dot], context: CausalContext) -> None:
         """Remove the records of these dots. Dots that have not arrived are added to `early`."""
-        self.meet(plate)
+        self.note_erased_keys(plate)
         for dot in covers:
             if not context.contains(dot[DOT_ORIGIN], dot[DOT_SEQ]):
                 self.early[dot] = None
@@ -417,7 +417,7 @@ class Stays(StayTable):
     def add_stay(self, stay: Stay, *, save: bool = True) -> None:
         """Insert a stay whose dot is neither stored nor covered."""
         seq, origin, time, plate, gate, own_cause, extra = stay
-        shared = FLAGS_ALONE.get(extra)
+        shared = FLAGS_ONLY_EXTRAS.get(extra)
         if shared is not extra and shared is not None:
             stay = (seq, origin, time, plate, gate, own_cause, shared)
         cause = stay_cause(stay)
@@ -428,9 +428,9 @@ class Stays(StayTable):
         if self._oldest and stay_since_ms(stay) < self._oldest_until_ms:
             self._oldest = []
         if plate.startswith(ERASED):
-            self.meet(plate)
+            self.note_erased_keys(plate)
         if self.erased:
-            plate = self.place_of(plate)
+            plate = self.slot_key(plate)
         self.stay_count += 1
         entries = self._entries
         if (
@@ -514,7 +514,7 @@ class Stays(StayTable):
             self.add_mark(record)
 
     def _remove_stay(self, stay: Stay, *, remember: bool = True) -> None:
-        plate, cause = self.place_of(stay[PLATE]), stay_cause(stay)
+        plate, cause = self.slot_key(stay[PLATE]), stay_cause(stay)
         entries, by_cause = self._entries, self._by_cause
         if entries[plate] is stay and by_cause[cause] is stay:  # The common case.
             self._uncount([plate])
@@ -541,10 +541,10 @@ class Stays(StayTable):
             self._note_spelling(plate)
         if save:
             self.unsaved.records.append(mark)
-        self.meet(plate)
+        self.note_erased_keys(plate)
         plates = self._plates_of_causes(plate, causes)
         self._uncount(plates)
-        self._marks[self.place_of(plate)] = slot_of((*self.marks_of(plate), mark))
+        self._marks[self.slot_key(plate)] = slot_of((*self.marks_of(plate), mark))
         closed = self._removed if is_of_removal(mark) else self._closed
         for cause in causes:
             closed[cause] = closed.get(cause, 0) + 1
@@ -563,7 +563,7 @@ class Stays(StayTable):
         plate, causes = mark[PLATE], mark[CAUSES]
         plates = self._plates_of_causes(plate, causes)
         self._uncount(plates)
-        remove_from_slot(self._marks, self.place_of(plate), mark)
+        remove_from_slot(self._marks, self.slot_key(plate), mark)
         if not plate.isascii():
             self._forget_spelling(plate)
         self._reopen(mark)
@@ -577,7 +577,7 @@ class Stays(StayTable):
         must not hide any stay by cause: see `mark_collection.hidden_by`."""
         thin = thinned(mark)
         marks = self.marks_of(mark[PLATE])
-        self._marks[self.place_of(mark[PLATE])] = slot_of(
+        self._marks[self.slot_key(mark[PLATE])] = slot_of(
             tuple([thin if each is mark else each for each in marks])
         )
         self._reopen(mark)
@@ -602,9 +602,9 @@ class Stays(StayTable):
         self._count(list(until))
         if with_register := [key for key, time in until.items() if time]:
             erasure.erase_requests(self, with_register)
-            self.anomalies = deque(map(self.place_of, self.anomalies), maxlen=ANOMALIES_MAX)
+            self.anomalies = deque(map(self.slot_key, self.anomalies), maxlen=ANOMALIES_MAX)
 
-    def meet(self, *plates: str) -> None:
+    def note_erased_keys(self, *plates: str) -> None:
         """Give each erased key among these plates one slot with its plate. A record with an erased
         key may arrive before the register that erases the plate."""
         keys = [plate for plate in plates if plate.startswith(ERASED) and plate not in self.erased]
@@ -619,17 +619,17 @@ class Stays(StayTable):
     # --- incremental counters ------------------------------------------------------------
 
     def _plates_sharing_cause(self, stay: Stay) -> list[str]:
-        plates = {self.place_of(stay[PLATE]): None}
+        plates = {self.slot_key(stay[PLATE]): None}
         for peer in self.stays_of_cause(stay_cause(stay)):
-            plates[self.place_of(peer[PLATE])] = None
+            plates[self.slot_key(peer[PLATE])] = None
         return list(plates)
 
     def _plates_of_causes(self, plate: str, causes: Iterable[bytes]) -> list[str]:
-        key = self.place_of(plate)
+        key = self.slot_key(plate)
         plates = {key: None} if key in self._entries else {}
         for cause in causes:
             for stay in self.stays_of_cause(cause):
-                plates[self.place_of(stay[PLATE])] = None
+                plates[self.slot_key(stay[PLATE])] = None
         return list(plates)
 
     def _uncount(self, plates: list[str]) -> None:

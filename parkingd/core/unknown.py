@@ -2,8 +2,8 @@
 
 A later version records new kinds of events. This version adds the dot of such an event to the
 context, so that its origin has no gap, and keeps its bytes on disk, in the log and in snapshots.
-After an upgrade, `LotState.take_up` applies the event. If its dot was covered in the meantime, the
-dot stays in `Stays.early`, as if the event had not arrived.
+After an upgrade, `LotState.apply_unknown` applies the event. If its dot was covered in the
+meantime, the dot stays in `Stays.early`, as if the event had not arrived.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from parkingd.core.ids import Dot
 from parkingd.core.records import KIND, Unread, dot_of
 from parkingd.core.stay_table import UnsavedChanges
 
-KIND_APART_MIN: Final = 64
+KIND_OUTSIDE_ROOT_MIN: Final = 64
 """Event kinds from this number on change nothing that the root (the state checksum) covers: no
 visible stay, founding, setting or claim. A node that holds an unknown event of a lower kind does
 not compare roots, because its root lacks the effect of that event."""
@@ -28,10 +28,10 @@ class UnknownEvents:
         """Read only."""
         self._unsaved = unsaved
         self._in_root = 0
-        """How many of them have a kind below `KIND_APART_MIN`."""
+        """How many of them have a kind below `KIND_OUTSIDE_ROOT_MIN`."""
 
     @property
-    def is_root_whole(self) -> bool:
+    def is_root_complete(self) -> bool:
         """Whether the root covers everything here that it covers on nodes of later versions."""
         return not self._in_root
 
@@ -40,7 +40,7 @@ class UnknownEvents:
         dot = dot_of(unread)
         self.drop(dot)
         self.events[dot] = unread
-        self._in_root += unread[KIND] < KIND_APART_MIN
+        self._in_root += unread[KIND] < KIND_OUTSIDE_ROOT_MIN
         if save:
             self._unsaved.dropped.pop(dot, None)
             self._unsaved.records.append(unread)
@@ -50,6 +50,6 @@ class UnknownEvents:
         unread = self.events.pop(dot, None)
         if unread is None:
             return False
-        self._in_root -= unread[KIND] < KIND_APART_MIN
+        self._in_root -= unread[KIND] < KIND_OUTSIDE_ROOT_MIN
         self._unsaved.dropped[dot] = None
         return True

@@ -17,7 +17,7 @@ from parkingd.core.erased import is_erased
 from parkingd.core.events import MATCHED_NONE
 from parkingd.core.hybrid import physical_ms
 from parkingd.core.ids import HYBRID_MAX, REQUEST_ID_BYTES, Dot, HybridTime
-from parkingd.core.likeness import unlikeness
+from parkingd.core.likeness import plate_distance
 from parkingd.core.plates import is_unreadable
 from parkingd.core.records import (
     EFFECT_MATCHED,
@@ -94,7 +94,7 @@ def likely_exit(
         if is_unreadable(effect[EFFECT_PLATE]):
             cost: int | None = UNREAD_COST
         elif effect[EFFECT_MATCHED] == MATCHED_NONE:
-            cost = unlikeness(stays[0][PLATE], effect[EFFECT_PLATE])
+            cost = plate_distance(stays[0][PLATE], effect[EFFECT_PLATE])
         else:
             continue
         is_open = not is_explained(requests, request)

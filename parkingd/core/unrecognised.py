@@ -27,7 +27,7 @@ from typing import Final, NamedTuple
 from parkingd.core.events import MATCHED_NONE
 from parkingd.core.hybrid import physical_ms
 from parkingd.core.ids import REQUEST_ID_BYTES, HybridTime
-from parkingd.core.likeness import EDIT_COST, unlikeness
+from parkingd.core.likeness import EDIT_COST, plate_distance
 from parkingd.core.plates import bare, is_unreadable
 from parkingd.core.records import (
     EFFECT_GATE,
@@ -61,7 +61,7 @@ LONG: Final = 7
 """In a shorter plate, two different characters are too much to be two misreadings."""
 
 
-class Mark(NamedTuple):
+class Evidence(NamedTuple):
     """A used piece of evidence: the request id to remember, and the plate that it concerns."""
 
     request: bytes
@@ -91,9 +91,9 @@ def open_exits(stays: Stays) -> Iterator[tuple[bytes, RequestEffect]]:
             yield request, effect
 
 
-def who_left(
+def exit_evidence(
     stays: Stays, request: bytes, alike: Sequence[str], apart: Sequence[str], reread_ms: int
-) -> tuple[Mark, ...]:
+) -> tuple[Evidence, ...]:
     """The evidence to remember if the exit of this request lowers the count by one; else empty.
 
     ``alike``: the plates inside that are like its plate, best first. ``apart``: those that differ
@@ -108,7 +108,7 @@ def who_left(
         return ()
     if is_unreadable(plate):
         is_extra = matched == MATCHED_NONE or _is_attributed_twice(stays, effect)
-        return (Mark(counted, plate),) if is_extra else ()
+        return (Evidence(counted, plate),) if is_extra else ()
     if matched != MATCHED_NONE:
         return ()
     if _has_late_entry(stays, plate, time):
@@ -118,19 +118,19 @@ def who_left(
     if found is not None:
         cost, other, is_back = found
         if reread_cost is None or cost <= reread_cost:
-            return () if is_back else (Mark(counted, other),)
+            return () if is_back else (Evidence(counted, other),)
     if reread_cost is not None:
         return ()
     candidates = [
         it for it in apart if any(may_have_been(stay, time) for stay in stays.visible(it))
     ]
     if len(candidates) == 1 and candidates[0] not in _attributed_exits(stays):
-        return (Mark(counted, candidates[0]),)
+        return (Evidence(counted, candidates[0]),)
     unread = min(_unread_entries(stays, time), default=None)
     if unread is None:
         return ()
     _, key = unread
-    return Mark(counted, key), Mark(_left_request(key), key)
+    return Evidence(counted, key), Evidence(_left_request(key), key)
 
 
 def _attributed_exits(stays: Stays) -> dict[str, bytes]:
@@ -151,7 +151,7 @@ def _alike_inside(
     attributed = _attributed_exits(stays)
     back: tuple[int, str, bool] | None = None
     for other in alike:
-        cost = unlikeness(plate, other)
+        cost = plate_distance(plate, other)
         is_like = cost and (cost < EDIT_COST or len(plate) >= SHORT)
         if cost and is_like and other not in attributed:
             if any(may_have_been(stay, time) for stay in stays.visible(other)):
@@ -187,7 +187,7 @@ def _second_reading(stays: Stays, exit_: RequestEffect, reread_ms: int) -> int |
         is_before = (other[EFFECT_TIME], effect_dot(other)) < (time, effect_dot(exit_))
         apart_ms = physical_ms(abs(other[EFFECT_TIME] - time))
         if apart_ms < reread_ms and (is_before or other[EFFECT_MATCHED] != MATCHED_NONE):
-            cost = unlikeness(plate, other[EFFECT_PLATE])
+            cost = plate_distance(plate, other[EFFECT_PLATE])
             if cost and (cost < EDIT_COST or apart_ms < AT_ONCE_MS):
                 found.append(cost)
     return min(found, default=None)
@@ -209,9 +209,9 @@ def _unread_entries(stays: Stays, before: HybridTime) -> Iterator[tuple[int, str
             yield since_ms, plate
 
 
-def who_had_left(
+def undo_adjustment(
     stays: Stays, gone: Sequence[Stay], before: HybridTime
-) -> tuple[int, tuple[Mark, ...]]:
+) -> tuple[int, tuple[Evidence, ...]]:
     """Undo the adjustment for a car that turns out to have left before this time.
 
     ``gone``: its stays, all of one plate. Returns the number to add back to the count, and the
@@ -221,17 +221,17 @@ def who_had_left(
     for stay in gone:
         twin = _twin_request(stay)
         if twin in stays.requests and explaining_request(twin) not in stays.requests:
-            return 1, (Mark(explaining_request(twin), plate),)
+            return 1, (Evidence(explaining_request(twin), plate),)
     if is_unreadable(plate):
         return int(_left_request(plate) in stays.requests), ()
     counted = _attributed_exits(stays).get(plate)
     if counted is not None and may_have_been(gone[0], stays.requests[counted][EFFECT_TIME]):
-        return 1, (Mark(explaining_request(counted), plate),)
+        return 1, (Evidence(explaining_request(counted), plate),)
     found = likely_exit(stays.requests, tuple(gone), before)
     if found is None:
         return 0, ()
     request, _ = found
-    return has_counted(stays, request), (Mark(explaining_request(request), plate),)
+    return has_counted(stays, request), (Evidence(explaining_request(request), plate),)
 
 
 def has_counted(stays: Stays, request: bytes) -> int:
@@ -244,22 +244,22 @@ def has_counted(stays: Stays, request: bytes) -> int:
     return int(is_other or counted_request(request) in stays.requests)
 
 
-def twins(stays: Stays, plate: str, other: str) -> tuple[Mark, ...]:
+def twins(stays: Stays, plate: str, other: str) -> tuple[Evidence, ...]:
     """The evidence to remember if these two plates are one car that is inside twice.
 
     Empty if that is already known, if one of the two has left, or if they differ by more than
     look-alikes: the cars of a fleet have consecutive plates and arrive together.
     """
-    cost = unlikeness(plate, other)
+    cost = plate_distance(plate, other)
     if cost is None or cost >= EDIT_COST:
         return ()
     both = [stay for key in (plate, other) for stay in stays.visible(key)]
     if len(both) != 2 or any(_twin_request(stay) in stays.requests for stay in both):
         return ()
-    return Mark(_twin_request(both[0]), other), Mark(_twin_request(both[1]), plate)
+    return Evidence(_twin_request(both[0]), other), Evidence(_twin_request(both[1]), plate)
 
 
-def were_two(stays: Stays, left: Stay) -> tuple[Mark, ...]:
+def distinct_cars_evidence(stays: Stays, left: Stay) -> tuple[Evidence, ...]:
     """The evidence to remember if two cars were presumed to be one, but both have left under their
     own plates; else empty. ``left``: the stay of the car that has just left."""
     twin = _twin_request(left)
@@ -270,7 +270,7 @@ def were_two(stays: Stays, left: Stay) -> tuple[Mark, ...]:
         or stays.visible(effect[EFFECT_PLATE])
     ):
         return ()
-    return (Mark(explaining_request(twin), left[PLATE]),)
+    return (Evidence(explaining_request(twin), left[PLATE]),)
 
 
 def is_twin(stays: Stays, stay: Stay) -> bool:

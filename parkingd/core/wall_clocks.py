@@ -13,7 +13,7 @@ from typing import Final, NamedTuple
 EARLIEST_MS: Final = 1_767_225_600_000
 """The beginning of 2026. A clock that shows an earlier time is wrong: it predates parkingd."""
 
-LIKE_MS: Final = 10_000
+STARTED_TOGETHER_MS: Final = 10_000
 """Two nodes count as started together, as after a power cut, if their uptimes differ by at most
 this, or by a fifth."""
 
@@ -24,11 +24,11 @@ class Clock(NamedTuple):
     offset_ms: int
     running_ms: int
     """The uptime of its node."""
-    is_doubted: bool = False
+    is_distrusted: bool = False
     """Whether its own node distrusts it."""
 
 
-def believed(
+def select_clock(
     own: Clock, others: Sequence[Clock], *, now_ms: int, agreed_ms: int | None, spread_max_ms: int
 ) -> tuple[int, bool]:
     """The offset of the selected clock, and whether at least two clocks agree on it.
@@ -60,13 +60,13 @@ def believed(
         clock for clock, count in zip(candidates, support, strict=True) if count == support_max
     ]
     if support_max == 1:
-        candidates = [clock for clock in candidates if not clock.is_doubted] or candidates
+        candidates = [clock for clock in candidates if not clock.is_distrusted] or candidates
     if agreed_ms is not None:
         candidates = [
             clock for clock in candidates if is_near(clock.offset_ms, agreed_ms)
         ] or candidates
     longest_ms = max(clock.running_ms for clock in candidates)
-    tolerance_ms = max(LIKE_MS, longest_ms // 5)
+    tolerance_ms = max(STARTED_TOGETHER_MS, longest_ms // 5)
     candidates = [clock for clock in candidates if longest_ms - clock.running_ms <= tolerance_ms]
     offset_ms = min(clock.offset_ms for clock in candidates)
     if is_near(own.offset_ms, offset_ms):

@@ -12,8 +12,8 @@ from parkingd.core.likeness import (
     fold,
     index_of,
     near,
+    plate_distance,
     search,
-    unlikeness,
 )
 
 CLASS_OF = {letter: each[0] for each in CLASSES for letter in each}
@@ -63,10 +63,10 @@ def test_two_plates_are_alike_when_their_folded_forms_are_one_edit_apart(
     pair: tuple[str, str],
 ) -> None:
     one, other = pair
-    cost = unlikeness(one, other)
+    cost = plate_distance(one, other)
     apart = edits(folded(one), folded(other))
     assert (cost is not None) == (apart <= 1)
-    assert cost == unlikeness(other, one)
+    assert cost == plate_distance(other, one)
     assert (cost == 0) == (one == other)
     if cost is not None:
         assert (cost >= EDIT_COST) == (apart == 1), "an edit is worse than any look-alikes"
@@ -82,7 +82,7 @@ def test_a_search_finds_exactly_the_pairs_that_are_alike(pairs: list[tuple[str, 
         (one, cost, other)
         for one in wanted
         for other in inside
-        if (cost := unlikeness(one, other)) is not None
+        if (cost := plate_distance(one, other)) is not None
     }
 
 
@@ -109,7 +109,7 @@ def test_folding_many_is_folding_each(some: list[str]) -> None:
 def test_look_alikes_come_before_a_character_that_differs(
     one: str, other: str, cost: int | None
 ) -> None:
-    assert unlikeness(one, other) == cost
+    assert plate_distance(one, other) == cost
 
 
 @given(misread())

@@ -12,8 +12,8 @@ from hypothesis import strategies as st
 from parkingd.core.plates import (
     REGION_MARK,
     bare,
-    first_key,
     is_key,
+    legacy_key,
     mask_plate,
     normalise_plate,
     region_of,
@@ -112,10 +112,10 @@ def test_a_text_of_many_letters_has_a_key_of_its_own() -> None:
 
 @given(tricky)
 def test_a_key_of_version_010_is_found_under_the_key_of_today(text: str) -> None:
-    first = first_key(text)
+    first = legacy_key(text)
     if first is not None:
         assert is_key(first)
-        assert first_key(first) == first
+        assert legacy_key(first) == first
         today = normalise_plate(text.partition(REGION_MARK)[0])
         assert today is None or bare(first) == bare(today)
 

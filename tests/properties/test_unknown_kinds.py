@@ -23,9 +23,9 @@ def unread(event: Event) -> Event:
 
 def upgrade(site: Site, known: dict[Dot, Event]) -> None:
     for each in list(site.state.unknown.events):
-        site.state.take_up(known[each])
+        site.state.apply_unknown(known[each])
     assert not site.state.unknown.events
-    assert site.state.unknown.is_root_whole
+    assert site.state.unknown.is_root_complete
 
 
 @given(acts, skews, st.data())

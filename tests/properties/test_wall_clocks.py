@@ -5,7 +5,7 @@ from __future__ import annotations
 from hypothesis import given
 from hypothesis import strategies as st
 
-from parkingd.core.wall_clocks import EARLIEST_MS, Clock, believed
+from parkingd.core.wall_clocks import EARLIEST_MS, Clock, select_clock
 
 NOW_MS = 1_000_000
 RIGHT_MS = EARLIEST_MS + 300 * 24 * 3_600_000
@@ -18,14 +18,14 @@ far = st.one_of(st.integers(-(2**40), -20_000), st.integers(20_000, 2**40))
 
 
 def choose(own: Clock, *others: Clock, agreed_ms: int | None = None) -> tuple[int, bool]:
-    return believed(own, others, now_ms=NOW_MS, agreed_ms=agreed_ms, spread_max_ms=SPREAD_MS)
+    return select_clock(own, others, now_ms=NOW_MS, agreed_ms=agreed_ms, spread_max_ms=SPREAD_MS)
 
 
 @given(st.lists(st.tuples(near, running), min_size=1, max_size=9), running, st.booleans())
 def test_a_clock_near_the_others_is_believed(
-    others: list[tuple[int, int]], own_running_ms: int, is_doubted: bool
+    others: list[tuple[int, int]], own_running_ms: int, is_distrusted: bool
 ) -> None:
-    clocks = [Clock(RIGHT_MS + off, ms, is_doubted) for off, ms in others]
+    clocks = [Clock(RIGHT_MS + off, ms, is_distrusted) for off, ms in others]
     assert choose(Clock(RIGHT_MS, own_running_ms), *clocks) == (RIGHT_MS, True)
 
 
@@ -61,7 +61,7 @@ def test_of_nodes_that_started_together_the_earlier_clock_is_believed() -> None:
 
 
 def test_a_clock_that_its_own_node_doubts_counts_only_where_another_one_agrees() -> None:
-    own, doubted = Clock(RIGHT_MS, 1_000), Clock(RIGHT_MS + HOUR_MS, HOUR_MS, is_doubted=True)
+    own, doubted = Clock(RIGHT_MS, 1_000), Clock(RIGHT_MS + HOUR_MS, HOUR_MS, is_distrusted=True)
     assert choose(own, doubted) == (RIGHT_MS, False)
     assert choose(own, doubted, doubted) == (RIGHT_MS + HOUR_MS, True)
 

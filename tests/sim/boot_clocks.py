@@ -95,7 +95,7 @@ class BootClocks:
         elif abs(off_ms) > OFF_MS:
             self._misdated.setdefault(owner, {})[dot] = plate
 
-    def is_doubted(self, plate: str, context: CausalContext) -> bool:
+    def is_distrusted(self, plate: str, context: CausalContext) -> bool:
         """Whether a stay of this plate may keep a wrong time, in a healed record with this context.
         It does so too if the mend of its entry was lost with the only disk that had it."""
         history = self._cluster.checkers.history

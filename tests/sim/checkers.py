@@ -206,7 +206,7 @@ class Checkers:
                 f" its context says {_dots_text(expected)}",
                 plate,
             )
-        if (stays.place_of(plate) in map(stays.place_of, stays.conflicts)) != (len(shown) > 1):
+        if (stays.slot_key(plate) in map(stays.slot_key, stays.conflicts)) != (len(shown) > 1):
             raise Violation(
                 "conflict",
                 f"{machine.name} shows {plate} {len(shown)} times, and lists it wrongly",

@@ -64,7 +64,7 @@ def _unfinished(name: str, node: Node) -> str | None:
 def _conflicts(node: Node) -> set[str]:
     """A plate counts as its erased key: a wrong clock may have erased more at one node."""
     stays = node.state.stays
-    return set(map(stays.place_of, stays.conflicts))
+    return set(map(stays.slot_key, stays.conflicts))
 
 
 def _difference(name: str, node: Node, first_name: str, first: Node) -> str | None:
@@ -205,7 +205,7 @@ class Judge:
         if not car.events:
             return
         last = car.events[-1]
-        if self.cluster.boot_clocks.is_doubted(car.plate, node.state.context):
+        if self.cluster.boot_clocks.is_distrusted(car.plate, node.state.context):
             return
         if self.cluster.options.late_requests and any(e.is_given_up for e in car.events[:-1]):
             return  # A node that went on may have admitted it when nobody stood at the gate.

@@ -60,7 +60,7 @@ def test_letting_go_names_members_of_version_0_1_0_only_where_there_are_any() ->
     stage.pass_ms(4_000)
     change = a.ask(ForgetMember("c"), Change)
     assert change.what == "c is no longer waited for"
-    assert b.node.state.small.is_let_go(3)
+    assert b.node.state.small.is_forgotten(3)
 
 
 def test_letting_go_says_that_a_member_of_version_0_1_0_goes_on_waiting(

@@ -9,7 +9,7 @@ import pytest
 from parkingd.core.hybrid import from_ms, physical_ms
 from parkingd.core.levels import FIRST_LEVEL
 from parkingd.core.records import CAUSES, SINCE, TIME, marked_at
-from parkingd.core.redating import entry_anew
+from parkingd.core.redating import restamped_entry
 from parkingd.core.stays import stay_since_ms
 from parkingd.protocol.api.commands import (
     Correct,
@@ -415,7 +415,7 @@ def test_a_corrected_plate_follows_the_last_of_two_times_that_arrive_together() 
     for skew_ms in (HOUR_MS, 0):
         replica = b.node._shared.replica
         (stay,) = replica.state.stays.visible("KB1")
-        replica.mint_at(entry_anew(stay), from_ms(came_ms - skew_ms))
+        replica.mint_at(restamped_entry(stay), from_ms(came_ms - skew_ms))
         b.tick()
     meet(stage)
     for box in (a, b):

@@ -7,11 +7,11 @@ from random import Random
 import pytest
 
 from parkingd.core.packed_stays import ORIGINS_MAX, SEQ_MAX, TAG_BYTES, PackedStays
-from parkingd.core.records import FLAGS_ALONE, PLATE, Stay
+from parkingd.core.records import FLAGS_ONLY_EXTRAS, PLATE, Stay
 from parkingd.core.registers import GATES_MAX
 
 CAUSE = bytes(range(16))
-IMPORTED = FLAGS_ALONE[(None, None, 2)]
+IMPORTED = FLAGS_ONLY_EXTRAS[(None, None, 2)]
 
 
 class Table:
@@ -32,7 +32,7 @@ class Table:
         del self.entries[plate]
 
 
-@pytest.mark.parametrize("extra", [None, IMPORTED, FLAGS_ALONE[(None, None, 15)]])
+@pytest.mark.parametrize("extra", [None, IMPORTED, FLAGS_ONLY_EXTRAS[(None, None, 15)]])
 @pytest.mark.parametrize("gate", [0, 1, GATES_MAX])
 @pytest.mark.parametrize(("seq", "time"), [(1, 0), (SEQ_MAX, 2**63 - 1)])
 def test_an_unpacked_stay_is_the_one_that_was_packed(

@@ -16,7 +16,7 @@ from parkingd.core.events import Body, Capacity, Enter, Removal, Unknown
 from parkingd.core.hybrid import HybridClock
 from parkingd.core.ids import DOT_ORIGIN, DOT_SEQ, Dot
 from parkingd.core.records import EXTRA_FIELDS
-from parkingd.core.unknown import KIND_APART_MIN
+from parkingd.core.unknown import KIND_OUTSIDE_ROOT_MIN
 from parkingd.protocol.api.commands import Correct, ReadDigest
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Change, Digest
@@ -29,7 +29,7 @@ from tests.unit.watching import warns
 
 APART = event_arrays.KIND_MAX
 """A kind that changes nothing that the root covers."""
-IN_ROOT = KIND_APART_MIN - 1
+IN_ROOT = KIND_OUTSIDE_ROOT_MIN - 1
 
 
 def mint_later(box: Box, kind: int, *fields: object) -> Dot:

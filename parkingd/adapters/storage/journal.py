@@ -28,7 +28,7 @@ from parkingd.adapters.documents.document_values import Document, dot_document, 
 from parkingd.adapters.request_errors import fail_request
 from parkingd.adapters.storage.journal_table import LineQuery, LineSlice
 from parkingd.core.ids import replica_hex
-from parkingd.core.plates import may_be_one
+from parkingd.core.plates import may_be_same_car
 from parkingd.errors import StorageError
 from parkingd.protocol.api.commands import LineFilter, ReadJournal
 from parkingd.protocol.api.outcomes import ErrorCode, Failure
@@ -230,7 +230,7 @@ class JournalReader:
             return False
         if plate is None or ("was", plate) in line.detail:
             return True
-        return line.plate is not None and may_be_one(line.plate, plate)
+        return line.plate is not None and may_be_same_car(line.plate, plate)
 
     def _post_result(self, reader: _Reader, number: int, found: LineSlice | StorageError) -> None:
         """Called by the store, from its writer thread or from within the loop."""

@@ -23,7 +23,7 @@ from parkingd.adapters.storage.counts_table import (
 )
 from parkingd.adapters.storage.statements import Value, insert_columns, insert_rows
 from parkingd.core.erased import erased_among
-from parkingd.core.plates import may_be_one
+from parkingd.core.plates import may_be_same_car
 from parkingd.protocol.api.commands import LineFilter
 from parkingd.protocol.effects import (
     CORRECTED,
@@ -135,8 +135,8 @@ def read_lines(connection: sqlite3.Connection, query: LineQuery) -> LineSlice:
         where.append(f"type IN ({','.join('?' * len(asked.types))})")
         parameters += asked.types
     if asked.plate is not None:
-        connection.create_function("may_be_one", 2, may_be_one, deterministic=True)
-        is_other_key = "plate GLOB ? AND may_be_one(plate, ?)"
+        connection.create_function("may_be_same_car", 2, may_be_same_car, deterministic=True)
+        is_other_key = "plate GLOB ? AND may_be_same_car(plate, ?)"
         where.append(f"(plate = ? OR instr(detail, ?) > 0 OR ({is_other_key}))")
         was = _detail_text((("was", asked.plate),))[1:-1]
         parameters += (asked.plate, was, _NON_ASCII, asked.plate)

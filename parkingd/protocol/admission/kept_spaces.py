@@ -108,8 +108,8 @@ class KeptSpaces:
     def _is_gone(self, member: Member) -> bool:
         """Whether no process of this member can admit cars."""
         is_refused = member.state is DEAD and member.refused_ms is not None
-        is_let_go = member.replica in self._shared.replica.state.small.released
-        return member.state is LEFT or is_refused or is_let_go
+        is_forgotten = member.replica in self._shared.replica.state.small.released
+        return member.state is LEFT or is_refused or is_forgotten
 
     def _is_back(self, member: Member, now: Now) -> None:
         """The share of a member that is heard again is kept until a full exchange."""

@@ -299,7 +299,7 @@ class Agreement:
         self._take(run, now)
         for part in replica.runs_of(AGREED, run.first, run.last):
             self._shared.outbox.publish(Delta((part,)))
-        if replica.state.forgotten_fullness(before):
+        if replica.state.fullness_writes(before):
             self._remember_fullness(before, now)
 
     def _take(self, run: LogRun, now: Now) -> None:
@@ -346,7 +346,7 @@ class Agreement:
             self._look_ms = self._next_ms
         elif position == end.position:
             if replica.agreed_head is None:
-                replica.believe_head(end)
+                replica.set_agreed_head(end)
             if replica.agreed_head != end:
                 self._settle_failure(self._lost(asked))
             elif shared.has_lot:

@@ -29,7 +29,7 @@ from parkingd.core.records import (
     dot_of,
     time_of,
 )
-from parkingd.core.stays import is_of_list, stay_since_ms
+from parkingd.core.stays import is_imported, stay_since_ms
 from parkingd.protocol.base.replica import Replica
 from parkingd.protocol.base.saved_values import META_DATING
 
@@ -227,7 +227,7 @@ class Dating:
         """When this car came by the wall time that is believed now, also if an earlier clock of
         this run has dated the stay and it has not been recorded anew yet."""
         since_ms, period = stay_since_ms(stay), self.of(stay)
-        if period is None or period.is_sure or is_of_list(stay):
+        if period is None or period.is_sure or is_imported(stay):
             return since_ms
         moved_ms = self.periods[-1].offset_ms - period.offset_ms
         is_by_clock = since_ms >= period.since_ms + period.offset_ms

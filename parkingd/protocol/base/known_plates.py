@@ -12,8 +12,8 @@ from typing import Final
 from parkingd.core.plates import (
     REGION_MARK,
     bare,
-    first_key,
-    may_be_one,
+    legacy_key,
+    may_be_same_car,
     normalise_plate,
     region_of,
 )
@@ -38,7 +38,7 @@ def key_of(shared: NodeContext, text: str) -> str | None:
     others = stays.spellings(plate)
     if others or region:
         keys = dict.fromkeys((key, plate, *others))
-        same = [each for each in keys if may_be_one(each, key)]
+        same = [each for each in keys if may_be_same_car(each, key)]
         inside = [each for each in same if stays.visible(each)]
         if inside:
             # The region that was given, then the car that came first.
@@ -52,7 +52,7 @@ def key_of(shared: NodeContext, text: str) -> str | None:
             )
     if text.isascii() or shared.common_level() >= LEVEL_OF_KEYS:
         return key
-    return first_key(text.partition(REGION_MARK)[0]) or plate
+    return legacy_key(text.partition(REGION_MARK)[0]) or plate
 
 
 def other_keys(stays: Stays, key: str) -> list[str]:

@@ -25,7 +25,7 @@ from parkingd.core.events import Body, Correction, Enter, Event, Setting, Unknow
 from parkingd.core.hybrid import from_ms, latest_of, physical_ms
 from parkingd.core.ids import DOT_ORIGIN, DOT_SEQ, Dot, HybridTime, ReplicaId, Vector
 from parkingd.core.records import ORIGIN, PLATE, SEQ, TIME, Record, Stay
-from parkingd.core.redating import exit_anew
+from parkingd.core.redating import restamped_exit
 from parkingd.core.state import (
     Applied,
     LotState,
@@ -118,7 +118,7 @@ class Replica:
         self.saved_values = {key: stored.meta.get(key, b"") for key in OPAQUE_KEYS}
         """Values that other modules pack and unpack. A change goes to disk with the next batch."""
         self._values_in_last_batch = dict(self.saved_values)
-        self.told: dict[Dot, int] = {}
+        self.intended_times_ms: dict[Dot, int] = {}
         """Dot -> the wall milliseconds that its event is meant to have. That time was in the future
         by the local clock, so the event was recorded with the current time."""
         self.drafts: list[Event] | None = None
@@ -174,9 +174,9 @@ class Replica:
         known = stored.meta.get(META_JOIN_KNOWN) == pack_id(self.id)
         self._join_known_saved = self.is_join_known = known or self.own_seq > 1
         state.small.changed = False
-        self.take_up_events()
+        self.apply_unknown_events()
 
-    def take_up_events(self) -> None:
+    def apply_unknown_events(self) -> None:
         """Apply the events that an earlier version stored as unknown, on this disk or at the sender
         of a snapshot."""
         for seq, origin, _, packed in list(self.state.unknown.events.values()):
@@ -185,7 +185,7 @@ class Replica:
             except WireError:
                 continue  # A later version has changed what this kind may say.
             if not isinstance(event.body, Unknown):
-                self.state.take_up(event)
+                self.state.apply_unknown(event)
 
     def belong_to(self, lot: bytes) -> None:
         """Mint events in this lot from now on."""
@@ -227,7 +227,7 @@ class Replica:
 
     def remember_fullness(self, before: tuple[bool, bool], physical: int) -> None:
         """Write the registers of the hysteresis state, if they have to change."""
-        for key, holds in self.state.forgotten_fullness(before):
+        for key, holds in self.state.fullness_writes(before):
             self._mint(Setting(key, int(holds), None), physical)
 
     def _bring_marks_back(self, plate: str, physical: int) -> None:
@@ -238,8 +238,8 @@ class Replica:
         self.state.clock.merge(max(mark[TIME] for mark in marks))
         for mark in marks:
             if mark[TIME] > self.state.clock.last:
-                event = self._mint(exit_anew(mark), physical)
-                self.told[event.origin, event.seq] = physical_ms(mark[TIME])
+                event = self._mint(restamped_exit(mark), physical)
+                self.intended_times_ms[event.origin, event.seq] = physical_ms(mark[TIME])
 
     def mint_at(self, body: Body, time: HybridTime) -> Event:
         """Mint a backdated event. ``time`` is when it happened."""
@@ -392,7 +392,7 @@ class Replica:
         which does not include the head."""
         return self._head if self._head.position == self.agreed_position else None
 
-    def believe_head(self, head: Head) -> None:
+    def set_agreed_head(self, head: Head) -> None:
         """Set the head of the local copy of the agreed log."""
         assert head.position == self.agreed_position
         self._head = head

@@ -13,7 +13,7 @@ from __future__ import annotations
 from typing import Final
 
 from parkingd.core.ids import Now
-from parkingd.core.wall_clocks import EARLIEST_MS, Clock, believed
+from parkingd.core.wall_clocks import EARLIEST_MS, Clock, select_clock
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
 from parkingd.protocol.base.members import Members
 from parkingd.protocol.base.trusted_time import TrustedTime
@@ -91,7 +91,7 @@ class WallClock:
         else:
             self._agreed_ms = own_ms  # The usual case.
             return own_ms
-        offset_ms, self.is_agreed = believed(
+        offset_ms, self.is_agreed = select_clock(
             Clock(own_ms, now.mono_ms - self._began_ms),
             [
                 Clock(m.clock_offset_ms, m.beat * self._heartbeat_ms, m.is_clock_wrong)

@@ -21,12 +21,12 @@ from parkingd.core.events import Event, Setting
 from parkingd.core.hybrid import physical_ms
 from parkingd.core.ids import DOT_ORIGIN, Dot, Now, ReplicaId
 from parkingd.core.lot import founder_of
-from parkingd.core.meeting import Source, Weight, Wish, holds, is_missed
+from parkingd.core.meeting import Proposal, Source, Weight, holds, needs_warning
 from parkingd.core.meeting_notes import (
     FOUNDING_VALUES,
     Dropped,
-    Held,
     Keys,
+    RegisterState,
     held,
     keys_of,
     read,
@@ -78,7 +78,7 @@ class Apart:
         self.since_ms = now.mono_ms
         self._founding = state.small.founding_dot()
         self._names = state.small.names
-        self._never_set = Wish((AUTO,), Source.DEFAULT, self.weight, name)
+        self._never_set = Proposal((AUTO,), Source.DEFAULT, self.weight, name)
         self._missed: dict[Keys, tuple[Dropped, ...]] = {}
         self._wishes = {
             keys: self.wish_of(held(state.small, keys), self.weight)
@@ -122,20 +122,20 @@ class Apart:
         """Whether this replica had recorded more than its join in the own record."""
         return self.context.upto(replica) > 1
 
-    def wish_of(self, it: Held, behind: Weight) -> Wish:
+    def wish_of(self, it: RegisterState, behind: Weight) -> Proposal:
         """Registers as the wish of the record that wrote them."""
         by = self._never_set.by
         if it.dot is not None:
             origin = it.dot[DOT_ORIGIN]
             join, stranger = self._names.get(origin), self.strangers.get(origin)
             by = join.name if join is not None else stranger.came if stranger is not None else by
-        return Wish(it.values, it.note.source, behind, by, it.note.why, it.set_ms)
+        return Proposal(it.values, it.note.source, behind, by, it.note.why, it.set_ms)
 
-    def wish(self, keys: Keys) -> Wish:
+    def wish(self, keys: Keys) -> Proposal:
         """What holds as far as this node knows: first the wish of its own record."""
         return self._wishes.get(keys, self._never_set)
 
-    def adopt(self, keys: Keys, wish: Wish) -> None:
+    def adopt(self, keys: Keys, wish: Proposal) -> None:
         """From now on this wish holds."""
         self._wishes[keys] = wish
 
@@ -143,7 +143,7 @@ class Apart:
         """The dropped values of which people have to hear, as far as this node knows."""
         return self._missed.get(keys, ())
 
-    def miss(self, keys: Keys, dropped: Wish) -> None:
+    def miss(self, keys: Keys, dropped: Proposal) -> None:
         """People have to hear that this wish was dropped."""
         if all(dropped.values != each.values for each in self.missed(keys)):
             self._missed[keys] = (*self.missed(keys), Dropped(dropped.by, dropped.values))
@@ -200,7 +200,9 @@ class Meeting:
         own = apart.wish(keys)
         if physical_ms(event.time) >= own.set_ms or own.behind != apart.weight:
             values = dict(zip(keys, own.values, strict=True)) | {key: event.body.value}
-            typed = Held(tuple(values.values()), note, event.time, (event.origin, event.seq))
+            typed = RegisterState(
+                tuple(values.values()), note, event.time, (event.origin, event.seq)
+            )
             apart.adopt(keys, apart.wish_of(typed, apart.weight))
 
     def look(self, now: Now) -> None:
@@ -232,7 +234,7 @@ class Meeting:
         self,
         apart: Apart,
         keys: Keys,
-        it: Held,
+        it: RegisterState,
         behind: Weight,
         told: tuple[Dropped, ...],
         now: Now,
@@ -247,7 +249,7 @@ class Meeting:
             is_own = holds(own, other, is_founding=is_founding, now_ms=physical)
             kept, dropped = (own, other) if is_own else (other, own)
             apart.adopt(keys, kept)
-            if is_missed(dropped, kept):
+            if needs_warning(dropped, kept):
                 apart.miss(keys, dropped)
         told = tuple(each for each in told if each.values not in ((), kept.values))
         known = {kept.values, *(each.values for each in told)}

@@ -84,7 +84,7 @@ class AddressBook:
         is_met = member is not None and member.state is ALIVE
         if is_old or is_met or name == shared.settings.name:
             return False
-        if shared.replica.state.small.is_let_go(entry.replica):
+        if shared.replica.state.small.is_forgotten(entry.replica):
             return False
         if known is None and len(self._entries) >= ADDRESSES_MAX:
             return False
@@ -101,7 +101,9 @@ class AddressBook:
         small = self._shared.replica.state.small
         if small.released is not self._released:
             self._released = small.released
-            self._keep({n: e for n, e in self._entries.items() if not small.is_let_go(e.replica)})
+            self._keep(
+                {n: e for n, e in self._entries.items() if not small.is_forgotten(e.replica)}
+            )
 
     def _make_room(self) -> None:
         """Drop the oldest entry, if possible of a member that is not alive."""

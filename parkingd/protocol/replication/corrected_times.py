@@ -16,7 +16,7 @@ from parkingd.core.events import FLAG_REDATED, Enter, Event
 from parkingd.core.hybrid import from_ms, physical_ms
 from parkingd.core.ids import HybridTime, Now
 from parkingd.core.records import EXTRA, EXTRA_FLAGS, ORIGIN, Stay, time_of
-from parkingd.core.redating import entry_anew
+from parkingd.core.redating import restamped_entry
 from parkingd.core.stays import is_corrected, stay_since_ms
 from parkingd.protocol.base.node_context import NodeContext
 
@@ -83,7 +83,7 @@ class CorrectedTimes:
     def _move(self, stay: Stay, time: HybridTime) -> None:
         is_told = stay_since_ms(stay) != physical_ms(time_of(stay))
         moved_ms = 0 if is_told else physical_ms(time) - physical_ms(time_of(stay))
-        self._shared.replica.mint_at(entry_anew(stay, moved_ms), time)
+        self._shared.replica.mint_at(restamped_entry(stay, moved_ms), time)
 
 
 def _is_anew(stay: Stay) -> bool:

@@ -24,7 +24,7 @@ from parkingd.core.events import Removal
 from parkingd.core.hybrid import from_ms, latest_of, physical_ms
 from parkingd.core.ids import HYBRID_MAX, SEQ_MAX, Dot, Now, ReplicaId
 from parkingd.core.lot import founded_ms
-from parkingd.core.mark_collection import hidden_by, marks_made, oldest_marks
+from parkingd.core.mark_collection import hidden_by, marks_of_origin, oldest_marks
 from parkingd.core.records import ORIGIN, PLATE, SEQ, Mark, is_of_removal, marked_at, thinned
 from parkingd.protocol.base.node_context import NodeContext
 from parkingd.protocol.limits import REQUEST_MEMORY_MS
@@ -112,7 +112,7 @@ class ExitMarks:
             after = self._thinned.get(origin, 0)
             is_gone = origin in state.small.released
             upto = state.context.upto(origin) if is_gone else held.get(origin, 0)
-            for mark in marks_made(state.stays, origin, after, upto, left):
+            for mark in marks_of_origin(state.stays, origin, after, upto, left):
                 left -= 1
                 overdue_ms = before_ms - physical_ms(marked_at(mark))
                 if overdue_ms < 0 or not self._is_thin(mark, overdue_ms, now):
@@ -122,7 +122,7 @@ class ExitMarks:
     def _is_due(self, origin: ReplicaId, before_ms: int) -> bool:
         """Whether the first thick mark of this origin is old enough. The others are later."""
         after = self._thinned.get(origin, 0)
-        first = marks_made(self._shared.replica.state.stays, origin, after, SEQ_MAX, 1)
+        first = marks_of_origin(self._shared.replica.state.stays, origin, after, SEQ_MAX, 1)
         return bool(first) and physical_ms(marked_at(first[0])) <= before_ms
 
     def _is_thin(self, mark: Mark, overdue_ms: int, now: Now) -> bool:

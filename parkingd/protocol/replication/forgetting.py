@@ -39,7 +39,7 @@ class Forgetting:
         current = {shared.replica_id, *(m.replica for m in shared.members.alive())}
         # Also an earlier id of a name that lives, as after its disk was lost: nobody waits for that
         # any more, but an operator who says so is right.
-        let_go = {r for r in state.small.released if state.small.is_let_go(r)}
+        let_go = {r for r in state.small.released if state.small.is_forgotten(r)}
         waited = state.roster.members(state.context.vector, let_go | state.small.seals.keys())
         gone = [
             replica
@@ -82,7 +82,7 @@ class Forgetting:
         members that died long ago. To be called each second."""
         shared = self._shared
         small = shared.replica.state.small
-        if small.is_let_go(shared.replica_id) and self._may_mint(now):
+        if small.is_forgotten(shared.replica_id) and self._may_mint(now):
             self._wait(shared.replica_id, True, now)
         limit_ms = now.mono_ms - shared.settings.ephemeral_forget_ms
         for member in shared.members.all():

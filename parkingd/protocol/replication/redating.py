@@ -27,7 +27,7 @@ from parkingd.core.records import (
     dot_of,
     time_of,
 )
-from parkingd.core.redating import entry_anew, exit_anew
+from parkingd.core.redating import restamped_entry, restamped_exit
 from parkingd.core.stays import is_corrected
 from parkingd.protocol.base.dating import Period
 from parkingd.protocol.base.entries import time_told
@@ -120,7 +120,7 @@ class Redating:
             kept = set(map(dot_of, records))
             self._moved = {dot: moved for dot, moved in self._moved.items() if dot in kept}
             asked &= kept
-        told = shared.replica.told
+        told = shared.replica.intended_times_ms
         found: list[tuple[Stay | Mark, Period]] = []
         for record in records:
             period = shared.dating.of(record)
@@ -174,7 +174,7 @@ class Redating:
         if not is_kept or abs(moved_ms) <= self._shared.settings.clock_spread_ms_max:
             return False
         time = by_clock = max(0, record[TIME] + from_ms(moved_ms))
-        told = replica.told
+        told = replica.intended_times_ms
         told_ms = told.pop(dot_of(record), None)
         if told_ms is not None:
             is_exit = len(record) != STAY_FIELDS
@@ -193,10 +193,10 @@ class Redating:
                 told_ms is None and is_corrected(record) and since_ms == physical_ms(record[TIME])
             )
             since_by_ms = moved_ms if is_by_entry else moved_since_ms(since_ms)
-            event = replica.mint_at(entry_anew(record, since_by_ms), time)
+            event = replica.mint_at(restamped_entry(record, since_by_ms), time)
         else:
             since_by_ms = moved_since_ms(record[SINCE])
-            event = replica.mint_at(exit_anew(record, since_by_ms), time)
+            event = replica.mint_at(restamped_exit(record, since_by_ms), time)
         self._moved[event.origin, event.seq] = since_by_ms != 0
         if dot_of(record) in self._shared.dating.asked:
             self._shared.dating.has_waited((event.origin, event.seq))

@@ -235,7 +235,7 @@ class Snapshots:
         if receiving.streams and state.root() != trailer.root:
             raise WireError("malformed", "a snapshot with another root than it says")
         self._shared.replica.raise_floors(context)
-        self._shared.replica.take_up_events()
+        self._shared.replica.apply_unknown_events()
 
     def _merged(
         self, receiving: Receiving, header: SnapshotHeader, context: CausalContext

@@ -13,7 +13,7 @@ from parkingd.core.hybrid import physical_ms
 from parkingd.core.ids import Dot, Now
 from parkingd.core.lot import SmallState
 from parkingd.core.meeting import Values
-from parkingd.core.meeting_notes import Held, Keys, held, keys_of
+from parkingd.core.meeting_notes import Keys, RegisterState, held, keys_of
 from parkingd.core.registers import CLOSED, MODES, OPEN, gate_of
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
 from parkingd.protocol.base.node_context import NodeContext
@@ -32,7 +32,7 @@ class DroppedSettings:
         self._seen: dict[Dot, int] = {}
         """Since when this process knows each of these events, in monotonic milliseconds: its own
         time may lie years ahead, as it is above that of the write which it replaces."""
-        self._noted: tuple[object, list[tuple[Keys, Held]]] = (None, [])
+        self._noted: tuple[object, list[tuple[Keys, RegisterState]]] = (None, [])
         """A cache: the registers that dropped something, and the settings for which the list was
         made."""
 
@@ -57,7 +57,7 @@ class DroppedSettings:
                         command=_command(keys, values),
                     )
 
-    def _dropping(self, small: SmallState) -> list[tuple[Keys, Held]]:
+    def _dropping(self, small: SmallState) -> list[tuple[Keys, RegisterState]]:
         """The registers whose last write says that a meeting has dropped a value."""
         key = (small, small.settings_changed)
         cached_key, noted = self._noted

@@ -12,7 +12,7 @@ from typing import Final
 from parkingd.core.erased import erased_key, erasure_register
 from parkingd.core.events import Setting
 from parkingd.core.ids import Now
-from parkingd.core.plates import bare, first_key, may_be_one, normalise_plate
+from parkingd.core.plates import bare, legacy_key, may_be_same_car, normalise_plate
 from parkingd.core.records import PLATE
 from parkingd.protocol.api.outcomes import Change, ErrorCode, Failure, Outcome
 from parkingd.protocol.base.node_context import NodeContext
@@ -31,8 +31,8 @@ def forget_plate(shared: NodeContext, text: str, too_old: Failure | None, now: N
         return invalid_plate(text)
     stays = shared.replica.state.stays
     listed = [entry[PLATE] for entry in shared.replica.state.plate_list.same_text(plate)]
-    others = (bare(plate), first_key(text) or plate, *stays.spellings(bare(plate)), *listed)
-    keys = [key for key in dict.fromkeys((plate, *others)) if may_be_one(key, plate)]
+    others = (bare(plate), legacy_key(text) or plate, *stays.spellings(bare(plate)), *listed)
+    keys = [key for key in dict.fromkeys((plate, *others)) if may_be_same_car(key, plate)]
     if any(map(stays.visible, keys)):
         hint = f"`parkingd-ctl exit {plate} GATE` if it has left; then ask again"
         return Failure(ErrorCode.STILL_INSIDE, f"{plate} is inside: it has to leave first", hint)

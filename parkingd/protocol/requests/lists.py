@@ -16,7 +16,7 @@ from parkingd.core.hybrid import AHEAD_MS_MAX
 from parkingd.core.ids import HybridTime, Now
 from parkingd.core.plates import UNREAD_WORDS, unreadable_key
 from parkingd.core.records import SINCE, is_of_removal, time_of
-from parkingd.core.stays import VERB_EXIT, VERB_IMPORT, is_of_list
+from parkingd.core.stays import VERB_EXIT, VERB_IMPORT, is_imported
 from parkingd.protocol.api.commands import ImportRows
 from parkingd.protocol.api.list_arguments import ImportRow
 from parkingd.protocol.api.outcomes import Failure, ImportResult, RowFailure
@@ -136,7 +136,7 @@ class Lists:
             flags=FLAG_IMPORTED,
         )
         if row.since_ms is not None and (is_doubtful or row.since_ms > physical_ms):
-            replica.told[event.origin, event.seq] = row.since_ms
+            replica.intended_times_ms[event.origin, event.seq] = row.since_ms
         return True
 
     def _leave(
@@ -158,7 +158,7 @@ class Lists:
         is_doubtful = row.left_ms >= self._doubtful_ms
         if is_doubtful and not is_to_come:
             here = filter(self._shared.dating.of, stays.visible(plate))
-            read = [time_of(stay) for stay in here if not is_of_list(stay)]
+            read = [time_of(stay) for stay in here if not is_imported(stay)]
             at = min(read) - 1 if read else at
         if effect is not None or (at is not None and stays.latest_mark_time(plate) >= at):
             return False
@@ -175,7 +175,7 @@ class Lists:
             since_ms=row.since_ms,
         )
         if is_doubtful or row.left_ms > physical_ms:
-            replica.told[event.origin, event.seq] = row.left_ms
+            replica.intended_times_ms[event.origin, event.seq] = row.left_ms
         return True
 
     # A list tells what is over. So if it tells of a time to come, the clock of this node is behind,
@@ -184,7 +184,7 @@ class Lists:
     def _before_readings(self, plate: str) -> HybridTime | None:
         """When a car left by a list that tells of a time to come; None: now."""
         stays = self._shared.replica.state.stays.visible(plate)
-        read = [time_of(stay) for stay in stays if not is_of_list(stay)]
+        read = [time_of(stay) for stay in stays if not is_imported(stay)]
         return min(read) - 1 if read else None
 
     def _has_left_since(self, plate: str, told_ms: int, physical_ms: int) -> bool:

@@ -11,7 +11,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from parkingd.core.events import Event, Setting
-from parkingd.core.groups import group_register, group_value, is_one_group, shown_group
+from parkingd.core.groups import group_register, group_value, is_same_group, shown_group
 from parkingd.core.hybrid import physical_ms
 from parkingd.core.ids import Dot, Now
 from parkingd.core.lot import FOUNDING_KEYS, SmallState, value_of
@@ -86,7 +86,7 @@ class LotSettings:
 
     def _set_group(self, command: SetGroupSpaces, now: Now) -> Outcome:
         record, group = self._record, command.group
-        others = sum(most for name, most in record.group_spaces if not is_one_group(name, group))
+        others = sum(most for name, most in record.group_spaces if not is_same_group(name, group))
         if others + command.spaces > record.spaces:
             wanted = f"{others + command.spaces} spaces would be kept for groups"
             return Failure(

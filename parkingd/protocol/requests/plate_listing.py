@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from typing import Final
 
 from parkingd.core.events import ACCESS_ALLOWED, ACCESS_DENIED, ACCESS_NONE, Listing
-from parkingd.core.groups import is_one_group
+from parkingd.core.groups import is_same_group
 from parkingd.core.hybrid import physical_ms
 from parkingd.core.ids import Dot, Now
 from parkingd.core.plate_list import is_denied
@@ -122,7 +122,7 @@ class PlateListing:
         somebody takes them off."""
         entries = self._shared.replica.state.plate_list.counting()
         if group:
-            entries = [each for each in entries if is_one_group(each[GROUP], group)]
+            entries = [each for each in entries if is_same_group(each[GROUP], group)]
         for start in range(0, max(1, len(entries)), PAGE_ROWS):
             yield PlateList(tuple(map(self._row, entries[start : start + PAGE_ROWS])))
 

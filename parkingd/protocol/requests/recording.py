@@ -48,8 +48,8 @@ from parkingd.core.stays import (
     VERB_ENTER,
     VERB_EXIT,
     VERB_IMPORT,
-    VERB_READ_AGAIN,
     VERB_REMOVE,
+    VERB_REREAD,
     VERB_TRACK,
     Stays,
     stay_since_ms,
@@ -440,7 +440,7 @@ class Recording:
         state = self._shared.replica.state
         effect = None if request is None else state.stays.request_effect(request)
         if effect is None or (effect[EFFECT_VERB], effect[EFFECT_PLATE]) == (
-            VERB_READ_AGAIN,
+            VERB_REREAD,
             plate,
         ):
             return effect
@@ -481,7 +481,7 @@ class Recording:
         if command.time_ms is None and at is not None:
             self._shared.dating.has_waited(dot)
         elif command.time_ms is not None and command.time_ms > physical_ms:
-            self._shared.replica.told[dot] = command.time_ms
+            self._shared.replica.intended_times_ms[dot] = command.time_ms
 
     def _is_gate(self, gate: int) -> bool:
         return 1 <= gate <= self._shared.replica.state.small.gates

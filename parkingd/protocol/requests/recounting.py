@@ -26,14 +26,14 @@ from parkingd.core.registers import recount_key
 from parkingd.core.stays import Stays, stay_since_ms
 from parkingd.core.unrecognised import (
     LONG,
-    Mark,
+    Evidence,
+    distinct_cars_evidence,
+    exit_evidence,
     has_counted,
     is_twin,
     open_exits,
     twins,
-    were_two,
-    who_had_left,
-    who_left,
+    undo_adjustment,
 )
 from parkingd.protocol.agreement.agreement import Agreement
 from parkingd.protocol.agreement.requests import Request
@@ -228,10 +228,10 @@ class Recounting:
         state = self._shared.replica.state
         stays = state.stays
         change = 0
-        marks: tuple[Mark, ...] = ()
+        marks: tuple[Evidence, ...] = ()
         if case.exit is not None:
             if state.inside:
-                marks = who_left(stays, case.exit, alike, apart, state.small.reread_ms)
+                marks = exit_evidence(stays, case.exit, alike, apart, state.small.reread_ms)
             change = -1 if marks else 0
         elif case.gone:
             self._look_at_gone(case, now)
@@ -239,7 +239,7 @@ class Recounting:
             marks = twins(stays, *case.twins)
             change = -1 if marks else 0
         elif case.twin is not None:
-            marks = were_two(stays, case.twin)
+            marks = distinct_cars_evidence(stays, case.twin)
             change = 1 if marks else 0
         elif case.is_below:
             change = max(0, -state.small.recount - stays.visible_count)
@@ -249,7 +249,7 @@ class Recounting:
         """Put the count right for a car that came again, or that was taken off the list. Returns
         whether it is known how that car had left."""
         state = self._shared.replica.state
-        change, marks = who_had_left(state.stays, case.gone, case.before)
+        change, marks = undo_adjustment(state.stays, case.gone, case.before)
         day_ago_ms = physical_ms(case.before) - REQUEST_MEMORY_MS
         if not marks and not change and stay_since_ms(case.gone[0]) < day_ago_ms:
             # Its exit is forgotten. Most of those that nobody recognised have lowered the count.
@@ -266,7 +266,7 @@ class Recounting:
         own = self._shared.replica_id
         return all(member.replica > own for member in self._shared.peers_in_lot())
 
-    def _record(self, change: int, marks: tuple[Mark, ...], now: Now) -> None:
+    def _record(self, change: int, marks: tuple[Evidence, ...], now: Now) -> None:
         replica, now_ms = self._shared.replica, self._shared.physical_ms(now)
         for mark in marks:
             replica.mint(Removal(mark.plate, mark.request), now_ms)

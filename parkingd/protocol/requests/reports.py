@@ -26,7 +26,7 @@ from parkingd.core.groups import shown_setting
 from parkingd.core.hybrid import COUNTER_BITS, from_ms, physical_ms
 from parkingd.core.ids import Now, ReplicaId, replica_hex
 from parkingd.core.mark_collection import oldest_marks
-from parkingd.core.plates import UNREADABLE, bare, may_be_one, normalise_plate
+from parkingd.core.plates import UNREADABLE, bare, may_be_same_car, normalise_plate
 from parkingd.core.records import EXTRA_RAW, ORIGIN, PLATE
 from parkingd.core.registers import HELD_KEYS, OPEN, Thresholds
 from parkingd.core.stays import stay_since_ms
@@ -202,7 +202,7 @@ class Reports:
         others = self._shared.replica.state.stays.spellings(bare(plate))
         asked = normalise_plate(text) or plate
         keys = dict.fromkeys((plate, bare(plate), *others))
-        rows, texts = self._rows_and_texts([key for key in keys if may_be_one(key, asked)])
+        rows, texts = self._rows_and_texts([key for key in keys if may_be_same_car(key, asked)])
         return Vehicle(plate, bool(rows), rows, self._reading_warnings(), texts)
 
     def rows(self, plates: Sequence[str]) -> tuple[VehicleRow, ...]:

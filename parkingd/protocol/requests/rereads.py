@@ -24,11 +24,11 @@ from typing import Final
 from parkingd.core import hybrid
 from parkingd.core.events import FLAG_REDATED, FLAG_REREAD, Enter, Event, Exit, Removal
 from parkingd.core.ids import REQUEST_ID_BYTES, Dot, HybridTime, Now
-from parkingd.core.likeness import folded, near, unlikeness
+from parkingd.core.likeness import folded, near, plate_distance
 from parkingd.core.plates import is_unreadable
 from parkingd.core.records import GATE, ORIGIN, PLATE, STAY_FIELDS, Mark, Stay, dot_of, time_of
-from parkingd.core.redating import entry_anew, exit_anew
-from parkingd.core.stays import is_of_list, stay_since_ms
+from parkingd.core.redating import restamped_entry, restamped_exit
+from parkingd.core.stays import is_imported, stay_since_ms
 from parkingd.protocol.base.entries import requests_of
 from parkingd.protocol.base.node_context import NodeContext
 
@@ -61,7 +61,7 @@ def _cause_of(request: bytes) -> bytes:
 
 def _read_ms(known: Stay | Mark) -> int:
     """Wall milliseconds at which this car was read. A list may have told of it much later."""
-    if len(known) == STAY_FIELDS and is_of_list(known):
+    if len(known) == STAY_FIELDS and is_imported(known):
         return stay_since_ms(known)
     return hybrid.physical_ms(time_of(known))
 
@@ -96,7 +96,7 @@ class Rereads:
         """As `note` for a car that comes, unless `alike` may find a car for it: then False."""
         form, before = folded(plate), self._came[gate]
         for other in near(form, before):
-            if unlikeness(plate, other):
+            if plate_distance(plate, other):
                 return False
         before.append((plate, form))
         self._note((plate, gate, True), now)
@@ -142,7 +142,7 @@ class Rereads:
         if is_told or not self._may_lack_events():
             return dot_of(stay)
         earlier = requests_of(stays, (stay,))
-        body = entry_anew(stay)
+        body = restamped_entry(stay)
         flags = body.flags & ~FLAG_REDATED | FLAG_REREAD
         event = self._record(body._replace(cause=cause, flags=flags), now, at)
         if earlier:
@@ -155,7 +155,7 @@ class Rereads:
         self._ignore(mark[PLATE], request, now, came=False)
         if not self._may_lack_events():
             return dot_of(mark)
-        event = self._record(exit_anew(mark), now, at)
+        event = self._record(restamped_exit(mark), now, at)
         return event.origin, event.seq
 
     def _record(self, body: Enter | Exit, now: Now, at: HybridTime | None) -> Event:
@@ -203,7 +203,7 @@ class Rereads:
     def alike(self, plate: str, gate: int, now: Now) -> tuple[str, ...]:
         """Cars that are inside, and that this gate read just before under a plate like this one."""
         before = near(folded(plate), self._came.get(gate, ()))
-        alike = {other: None for other in before if unlikeness(plate, other)}
+        alike = {other: None for other in before if plate_distance(plate, other)}
         if not alike:  # Nearly no plate is like the ones before it.
             return ()
         state = self._shared.replica.state
