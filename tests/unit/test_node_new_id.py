@@ -192,3 +192,14 @@ def test_a_node_that_is_alone_records_its_level_before_its_first_car() -> None:
     stage.pass_ms(10)
     assert isinstance(a.answer(handle), Entry)
     assert level_of(a.node.state.small, a.replica) == LEVEL
+
+
+def test_no_node_waits_for_an_id_that_its_node_has_replaced() -> None:
+    """Seed 64505178."""
+    stage = Stage()
+    a, b = stage.found("a", "b")
+    renew(a, b)
+    stage.pass_ms(3_000)
+    for state in (a.node.state, b.node.state):
+        waited_for = state.roster.members(state.context.vector, state.small.released)
+        assert set(waited_for) == {a.replica, b.replica}
