@@ -1,7 +1,8 @@
 """Settings of the whole suite: how many examples Hypothesis draws, and how.
 
-``pr`` (the default) draws the same examples every time, so that a red build stays red.
-``HYPOTHESIS_PROFILE=nightly`` draws new and many more ones and prints how to repeat a failure.
+The profile ``gate`` (the default) draws the same examples every time, so that the same change gets
+the same verdict. ``HYPOTHESIS_PROFILE=search`` draws many new ones and prints how to repeat
+a failure.
 """
 
 from __future__ import annotations
@@ -11,6 +12,7 @@ import os
 import signal
 import sys
 from collections.abc import Iterator
+from contextlib import suppress
 from pathlib import Path
 
 import pytest
@@ -26,20 +28,31 @@ if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:
     signal.signal(signal.SIGINT, signal.default_int_handler)
 
 settings.register_profile(
-    "pr",
+    "gate",
     derandomize=True,
+    database=None,
     deadline=None,
     max_examples=40,
     suppress_health_check=[HealthCheck.too_slow],
 )
 settings.register_profile(
-    "nightly",
+    "search",
+    derandomize=False,  # With CI=true, the default of Hypothesis is True.
     deadline=None,
     max_examples=2_000,
     print_blob=True,
     suppress_health_check=[HealthCheck.too_slow],
 )
-settings.load_profile(os.environ.get("HYPOTHESIS_PROFILE", "pr"))
+settings.load_profile(os.environ.get("HYPOTHESIS_PROFILE", "gate"))
+
+if settings.default.derandomize:
+    # Hypothesis also draws the literals of every local module that is imported at that moment. The
+    # examples would then depend on unrelated code, and on the tests that a worker has run before.
+    # It has no setting for this; tests/unit/test_ci.py notices when the replacement stops working.
+    with suppress(ImportError):
+        from hypothesis.internal.conjecture import providers
+
+        providers._get_local_constants = lambda: providers._local_constants
 
 
 @pytest.hookimpl(wrapper=True)

@@ -6,6 +6,8 @@ import json
 import time
 from concurrent.futures import ThreadPoolExecutor
 
+import pytest
+
 from tests.daemon.harness import Daemon, agree
 from tests.net.lab import (
     GATES,
@@ -48,6 +50,7 @@ def tells_of_all_gates(daemon: Daemon) -> None:
     assert sorted(json.loads(line)["gate"] for line in lines()) == list(range(1, GATES + 1))
 
 
+@pytest.mark.gate
 def test_both_sides_of_a_partition_serve_and_when_it_heals_every_car_is_there(
     lab: NetLab,
 ) -> None:

@@ -21,6 +21,7 @@ CARS = 60
 """So many drive up before, during and after each change."""
 
 
+@pytest.mark.gate
 def test_a_node_that_leaves_hands_its_gates_over_and_no_car_finds_one_without_an_owner(
     trio: NetLab,
 ) -> None:

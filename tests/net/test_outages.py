@@ -33,6 +33,7 @@ FREEZE_S = 3.5
 STUTTERS_S = (0.5, 0.9, 1.5)
 
 
+@pytest.mark.gate
 def test_the_gates_of_a_killed_node_are_served_by_others_and_it_gets_its_share_back(
     trio: NetLab,
 ) -> None:

@@ -6,6 +6,8 @@ import signal
 import time
 from uuid import uuid4
 
+import pytest
+
 from parkingd.adapters.client import Trouble
 from tests.daemon.harness import Cluster, Daemon
 from tests.polling import until
@@ -62,6 +64,7 @@ def test_a_minority_says_nothing_of_cars_and_lets_them_out(
         assert daemon.plates() == ["KA2"]
 
 
+@pytest.mark.gate
 def test_a_car_that_was_denied_is_not_let_in_by_a_node_that_wakes_up(
     cluster: Cluster, one: EtcdCluster
 ) -> None:

@@ -5,6 +5,8 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
+import pytest
+
 from tests.daemon.harness import Cluster, Daemon, ctl_plain
 from tests.polling import until
 from tests.strong.engine import EtcdCluster
@@ -43,6 +45,7 @@ def move(cluster: Cluster, daemons: list[Daemon], folder: Path, *flags: str) -> 
     return moved
 
 
+@pytest.mark.gate
 def test_every_car_is_kept_on_the_way_to_strong_and_back(
     cluster: Cluster, one: EtcdCluster, tmp_path: Path
 ) -> None:

@@ -45,6 +45,7 @@ def check(told: list[Told], daemons: list[Daemon]) -> None:
         assert daemon.read("lot")["overbooked"] == 0
 
 
+@pytest.mark.gate
 def test_exactly_as_many_cars_as_spaces_come_in(cluster: Cluster, one: EtcdCluster) -> None:
     daemons = start_all(cluster, one)
     check(rush(daemons, CARS), daemons)

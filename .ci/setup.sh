@@ -1,0 +1,85 @@
+# shellcheck shell=bash
+# What .ci/run and .ci/search share. Sourcing it changes to the repository's root, and gives the
+# script a scratch folder with a home and a bin directory of its own.
+set -euo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")/.."
+
+scratch=$(mktemp -d)
+clean_up() {
+    jobs -pr | xargs -r kill 2>/dev/null || true
+    rm -rf "$scratch"
+}
+trap clean_up EXIT
+export HOME="$scratch/home" XDG_RUNTIME_DIR="$scratch/run" PATH="$scratch/bin:$PATH"
+mkdir -m 0700 "$HOME" "$XDG_RUNTIME_DIR" "$scratch/bin"
+
+step() { printf '\n== %s (%d s since the start)\n' "$1" "$SECONDS"; }
+
+# For whatever comes from a network.
+retry() { "$@" || "$@" || "$@"; }
+
+# Program -> the Debian packages that provide it.
+declare -A INSTALLED=(
+    [chromium]="chromium fonts-dejavu-core" [curl]=curl [dnsmasq]=dnsmasq-base [dockerd]=docker.io
+    [fish]=fish [ip]=iproute2 [mandoc]=mandoc [mkfs.ext4]=e2fsprogs [mmdebstrap]=mmdebstrap
+    [mosquitto]=mosquitto [mosquitto_pub]=mosquitto-clients [mount]=mount [nft]=nftables
+    [openssl]=openssl [shellcheck]=shellcheck [systemd-analyze]=systemd [zsh]=zsh
+)
+# These are only unpacked, because their packages would start services.
+declare -A UNPACKED=([etcd]=etcd-server [etcdctl]=etcd-client [promtool]=prometheus)
+
+apt_get() { DEBIAN_FRONTEND=noninteractive apt-get -qq -o Acquire::Retries=3 "$@"; }
+
+need() { # PROGRAM...: install those that are missing
+    local program packages=() unpack=() more
+    for program; do
+        if command -v "$program" >/dev/null; then
+            continue
+        elif [[ -v UNPACKED[$program] ]]; then
+            unpack+=("$program")
+        else
+            read -ra more <<<"${INSTALLED[$program]}"
+            packages+=("${more[@]}")
+        fi
+    done
+    if ((${#packages[@]} + ${#unpack[@]})); then apt_get update; fi
+    if ((${#packages[@]})); then apt_get install -y --no-install-recommends "${packages[@]}"; fi
+    for program in "${unpack[@]}"; do
+        (
+            cd "$scratch"
+            apt_get download "${UNPACKED[$program]}"
+            dpkg -x "${UNPACKED[$program]}"_*.deb "$program.deb"
+            mv "$program.deb/usr/bin/$program" bin
+        )
+    done
+}
+
+# The programs that groups of tests call.
+# shellcheck disable=SC2034
+{
+    FOR_DEFAULT_TESTS=(dnsmasq fish mandoc mount openssl zsh)
+    FOR_DAEMONS=(curl dnsmasq ip mkfs.ext4 mosquitto mosquitto_pub mount nft openssl)
+    FOR_ETCD=(curl etcd etcdctl openssl)
+}
+
+# Every program is installed, so a test may be skipped only because it cannot run as root.
+refuse_skips() { # LOG
+    local skipped
+    if skipped=$(grep '^SKIPPED' "$1" | grep -v ' root'); then
+        printf 'these tests may not be skipped here:\n%s\n' "$skipped" >&2
+        return 1
+    fi
+}
+
+python=.venv/bin/python
+run_tests() { # ARGUMENT...: pytest under $python
+    "$python" -m pytest "$@" | tee "$scratch/pytest.log"
+    refuse_skips "$scratch/pytest.log"
+}
+
+require_root() {
+    if ((EUID != 0)); then
+        echo "$0 needs root: it installs Debian packages and makes network namespaces" >&2
+        exit 2
+    fi
+}
