@@ -11,11 +11,15 @@ from tests.docs.pages import MADE, ROOT
 
 
 def main(arguments: list[str]) -> int:
-    stale = [path for path, make in MADE.items() if make() != _there(path)]
-    for path in stale:
+    stale = []
+    for path, make in MADE.items():
+        text = make()
+        if text == _there(path):
+            continue
+        stale.append(path)
         if arguments != ["--check"]:
             (ROOT / path).parent.mkdir(parents=True, exist_ok=True)
-            (ROOT / path).write_text(MADE[path](), encoding="utf-8")
+            (ROOT / path).write_text(text, encoding="utf-8")
         print(path)
     if not stale:
         print("everything is current")

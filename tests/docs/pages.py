@@ -43,6 +43,13 @@ def _picture() -> str:
 
 
 MADE: dict[str, Callable[[], str]] = {
+    # First: the picture imports the client, whose methods may name a class that is new.
+    "parkingd/client/answers.py": _inserted(
+        "parkingd/client/answers.py",
+        client_answers.classes,
+        client_answers.BEGIN,
+        client_answers.END,
+    ),
     "docs/man/parkingd.1": manual.parkingd_1,
     "docs/man/parkingd-ctl.1": manual.parkingd_ctl_1,
     "docs/reference-commands.md": _inserted("docs/reference-commands.md", reference.commands),
@@ -55,11 +62,5 @@ MADE: dict[str, Callable[[], str]] = {
     "docs/failures.md": _inserted("docs/failures.md", warning_table.table),
     "docs/top.svg": _picture,
     "docs/README.md": _inserted("docs/README.md", index.pages),
-    "parkingd/client/answers.py": _inserted(
-        "parkingd/client/answers.py",
-        client_answers.classes,
-        client_answers.BEGIN,
-        client_answers.END,
-    ),
 }
 """Path from the root -> its current text."""
