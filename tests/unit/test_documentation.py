@@ -189,7 +189,7 @@ def test_a_program_that_watch_runs_finds_what_the_reference_says_and_no_setting(
 
 def test_the_table_of_commands_has_every_command_and_no_other() -> None:
     table = text_of(COMMAND_PAGE).split("\n## ")[0]
-    rows = re.findall(r"^\| `([a-z]+)", table, re.MULTILINE)
+    rows = re.findall(r"^\| `([a-z-]+)", table, re.MULTILINE)
     assert set(rows) == set(COMMANDS)
 
 

@@ -19,7 +19,7 @@ import shtab
 
 from parkingd.adapters.rundir import find_daemons
 from parkingd.adapters.target import places
-from parkingd.cli.grammar.arguments import NODES
+from parkingd.cli.grammar.arguments import NODES, SETTINGS
 from parkingd.cli.grammar.commands import COMMANDS, add_flags
 from parkingd.cli.grammar.flags import PROGRAM, add_global_flags
 from parkingd.cli.parkingd import daemon_parser
@@ -34,7 +34,7 @@ _BY_METAVAR: Final = {
     "NODE": shtab.cmd(f"{PROGRAM} completion {NODES} 2>/dev/null"),
 }
 
-_WORDS_BY_METAVAR: Final = {"COND": ("ready", "synced")}
+_WORDS_BY_METAVAR: Final = {"WHAT": SETTINGS, "COND": ("ready", "synced")}
 _WORDS_BY_SETTING: Final = {
     "log_level": LOG_LEVELS,
     "log_format": LOG_FORMATS,
@@ -42,7 +42,7 @@ _WORDS_BY_SETTING: Final = {
 }
 
 _LITERAL: Final = re.compile(r"[a-z-]+(\|[a-z-]+)*")
-"""A metavar that lists the possible words, such as ``spaces|gates``."""
+"""A metavar that lists the possible words, such as ``open|close|auto``."""
 
 
 def run_completion(session: Session, environ: Mapping[str, str]) -> int:

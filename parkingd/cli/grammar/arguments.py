@@ -379,9 +379,9 @@ def add_set(parser: argparse.ArgumentParser) -> None:
         values.append(f"{name}: " + " or ".join(f"{word} ({words[word]})" for word in words))
     parser.add_argument(
         "what",
-        metavar="|".join(SETTINGS),
-        help="what to change. almost-full, full: from how many cars on the lot is shown so."
-        f" {subjects}",
+        metavar="WHAT",
+        help=f"one of {', '.join(SETTINGS)}. almost-full, full: from how many cars on the lot is"
+        f" shown so. {subjects}",
     )
     parser.add_argument(
         "number",
