@@ -17,6 +17,7 @@ import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
+from parkingd.adapters.api.arguments import parameters_of
 from parkingd.adapters.api.openapi import STATUS_OF_CODE
 from parkingd.adapters.api.service import BODY_BYTES_MAX
 from parkingd.adapters.api.verbs import VERBS
@@ -121,10 +122,10 @@ def test_each_role_may_do_what_it_is_for(gary: Daemon) -> None:
         for verb in VERBS.values():
             # No argument: a client that may use the verb is told what is missing, and changes
             # nothing.
-            is_whole = not (verb.changes or any(each.is_required for each in verb.arguments))
+            is_whole = not (verb.changes or any(each.is_required for each in parameters_of(verb)))
             if role in verb.roles and is_whole:
                 status, document = api.ask("GET", f"/v1/{verb.name}")
-                assert (status, document["kind"]) == (200, verb.kind)
+                assert (status, document["kind"]) == (200, verb.answer)
                 continue
             body = {} if verb.changes else None
             status, document = api.ask("POST" if verb.changes else "GET", f"/v1/{verb.name}", body)
@@ -294,11 +295,11 @@ def test_whatever_is_posted_gets_an_answer_that_the_description_names(cluster: C
 def post_anything(api: Api, data: st.DataObject) -> None:
     names = [each.name for each in VERBS.values() if each.changes and each.name not in AIMED]
     verb = VERBS[data.draw(st.sampled_from(names))]
-    keys = st.sampled_from([each.name for each in verb.arguments])
+    keys = st.sampled_from([each.name for each in parameters_of(verb)])
     body = data.draw(st.dictionaries(keys, JSON_VALUES, max_size=5))
     status, document = api.ask("POST", f"/v1/{verb.name}", body)
     if status == 200:
-        assert document["kind"] == verb.kind
+        assert document["kind"] == verb.answer
     else:
         assert status == STATUS_OF_CODE[document["code"]] != 500
 
