@@ -68,3 +68,11 @@ def test_numbers_are_not_part_of_the_subject() -> None:
     subject = WarningKind.CLOCK_SKEW.of(name="joe", offset_s=7).subject
     assert WarningKind.CLOCK_SKEW.of(name="joe", offset_s=-8).subject == subject
     assert WarningKind.CLOCK_SKEW.of(name="gary", offset_s=7).subject != subject
+
+
+def test_a_number_in_a_text_value_is_not_part_of_the_subject_but_one_in_a_name_is() -> None:
+    def subject(name: str, old: str) -> tuple[str, ...]:
+        values = {"key": "spaces", "value": "6", "command": f"set spaces {old}"}
+        return WarningKind.SETTING_DROPPED.of(name=name, old=old, **values).subject
+
+    assert subject("lane-1", "11") == subject("lane-1", "16") != subject("lane-2", "16")

@@ -172,11 +172,11 @@ class NodeWarning(NamedTuple):
     values: dict[str, Value]
 
     @property
-    def subject(self) -> tuple[str | int, ...]:
-        """What the warning is about: its values other than numbers, and the length of each list. A
+    def subject(self) -> tuple[str, ...]:
+        """What the warning is about: the words of its values, with each number left blank. A
         warning with the same kind and subject is the same warning, even if a number has changed."""
-        values = (value for value in self.values.values() if not isinstance(value, int))
-        return tuple(value if isinstance(value, str) else len(value) for value in values)
+        words = (word for value in self.values.values() for word in str(value).split())
+        return tuple("" if word.strip("(),-").isdecimal() else word for word in words)
 
     @property
     def text(self) -> str:
