@@ -71,22 +71,16 @@ class Procedures:
                 self._manual.names.unlink()
             time.sleep(0.1)
 
-    def run(self, deadline_s: float) -> list[str]:
-        """Follow the manual; the names of what was left out, because the deadline had passed.
-
-        AssertionError at the first procedure that does not do what the manual says.
-        """
-        names = [step.__name__.strip("_").replace("_", " ") for step in self.steps]
-        for number, (step, name) in enumerate(zip(self.steps, names, strict=True)):
-            if time.monotonic() > deadline_s:
-                return names[number:]
+    def run(self) -> None:
+        """Follow the manual. AssertionError at the first procedure that goes otherwise."""
+        for step in self.steps:
+            name = step.__name__.strip("_").replace("_", " ")
             print(f"\n-- {name}", flush=True)
             began_s = time.monotonic()
             step()
             print(f"   done after {time.monotonic() - began_s:.0f} s", flush=True)
         left = [each for each in self._manual.left_out() if self._is_ours(each[0])]
         assert left == [], f"nobody has followed {left}"
-        return []
 
     def _is_ours(self, section: str) -> bool:
         """Whether this run follows that section."""

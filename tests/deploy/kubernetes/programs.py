@@ -16,7 +16,6 @@ import os
 import shutil
 import subprocess
 import tempfile
-import time
 from pathlib import Path
 from typing import Final
 
@@ -70,17 +69,14 @@ def refusal() -> str | None:
     return None
 
 
-def prepare(jobs: int, deadline_s: float) -> None:
-    """Build and fetch what is missing.
-
-    Raises subprocess.TimeoutExpired at the deadline, a monotonic time; the next call goes on there.
-    """
+def prepare(jobs: int) -> None:
+    """Build and fetch what is missing."""
     FOLDER.mkdir(parents=True, exist_ok=True)
     wanted = missing()
     for name in BUILT:
         if name in wanted:
             print(f"building {name}", flush=True)
-            _build(name, jobs, max(1.0, deadline_s - time.monotonic()))
+            _build(name, jobs)
     (FOLDER / "sources").write_text(_sources())
     shutil.rmtree(WORKSHOP, ignore_errors=True)
     for part in PARTS:
@@ -103,7 +99,7 @@ def _sources() -> str:
     return digest.hexdigest()
 
 
-def _build(name: str, jobs: int, within_s: float) -> None:
+def _build(name: str, jobs: int) -> None:
     flags = [f"-X {_VERSION_PACKAGE}.gitVersion=v{VERSION}"]
     for part, number in zip(("gitMajor", "gitMinor"), VERSION.split("."), strict=False):
         flags.append(f"-X {_VERSION_PACKAGE}.{part}={number}")
@@ -120,7 +116,6 @@ def _build(name: str, jobs: int, within_s: float) -> None:
         cwd=SOURCES,
         env=os.environ | environ,
         check=True,
-        timeout=within_s,
     )
 
 
