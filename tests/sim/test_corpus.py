@@ -90,8 +90,8 @@ def test_an_open_seed_does_not_excuse_a_failure_of_the_gate(player: Player) -> N
     assert player.main("--gate", open_seeds=(OpenSeed(3, (), "abc1234", "P5"),)) == UNSAFE
 
 
-def test_any_forty_consecutive_seeds_of_the_search_play_every_world(player: Player) -> None:
-    assert player.main("--seeds", "123456:123496", "--every-world") == 0
+def test_consecutive_seeds_of_the_search_play_every_world(player: Player) -> None:
+    assert player.main("--seeds", f"123456:{123456 + 2 * len(EVERY_WORLD)}", "--every-world") == 0
     played = {task.worlds for task in player.tasks}
     assert played >= EVERY_WORLD
     assert any(len(worlds) > 1 for worlds in played)
