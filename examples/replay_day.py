@@ -34,7 +34,7 @@ from parkingd.cli.demo.car_park_day import Hour, Movement, Step, hours_of, read_
 from parkingd.cli.demo.days import DATA, DAYS, CarPark
 from parkingd.cli.demo.lane_computers import AGREE_S_MAX, NAMES, LaneComputers, flags_of
 from parkingd.cli.demo.local_cluster import LocalCluster, Unexpected, run_script
-from parkingd.core.plates import normalise_plate
+from parkingd.core.plates.normalization import normalise_plate
 
 VICTIM: Final = "gary"
 KILLED_AT: Final = 12

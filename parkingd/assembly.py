@@ -9,19 +9,19 @@ from dataclasses import dataclass
 from functools import partial
 
 from parkingd import __version__
-from parkingd.adapters.clock import boot_id
 from parkingd.adapters.discovery.addresses import LOOPBACK, OwnNetwork
 from parkingd.adapters.discovery.local import AddressFile, LocalSource
 from parkingd.adapters.discovery.search import Source
 from parkingd.adapters.discovery.static import StaticSource
-from parkingd.adapters.engine.access import EngineAccess
-from parkingd.adapters.keys import Cookie, keep_cookie, load_cookie
-from parkingd.adapters.text_files import decoded
+from parkingd.adapters.etcd.access import EngineAccess
+from parkingd.adapters.secrets.keys import Cookie, keep_cookie, load_cookie
+from parkingd.adapters.system.clock import boot_id
+from parkingd.adapters.system.text_files import decoded
 from parkingd.adapters.transport.curve import KeyPair
 from parkingd.config import Config
-from parkingd.core.ids import ReplicaId, replica_hex
-from parkingd.core.lot import FOUNDING_KEYS
-from parkingd.core.registers import Thresholds
+from parkingd.core.lot.metadata import FOUNDING_KEYS
+from parkingd.core.lot.registers import Thresholds
+from parkingd.core.time.ids import ReplicaId, replica_hex
 from parkingd.errors import ConfigError
 from parkingd.protocol.settings import DAY_MS, STRONG, NodeSettings
 from parkingd.protocol.wire.messages import Address

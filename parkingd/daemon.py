@@ -22,22 +22,22 @@ import time
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Final
 
-from parkingd.adapters.clock import read_now
-from parkingd.adapters.control.control import ControlServer
-from parkingd.adapters.control.direct import DirectAnswers
-from parkingd.adapters.descriptors import are_descriptors_scarce
+from parkingd.adapters.control.daemon_verbs import DirectAnswers
+from parkingd.adapters.control.server import ControlServer
 from parkingd.adapters.discovery.addresses import own_network
 from parkingd.adapters.discovery.search import Search
-from parkingd.adapters.invitation import ADDRESSES_MAX, Invitation
-from parkingd.adapters.keys import derive_keys, guess_warnings
 from parkingd.adapters.ops.extra import require_extra
 from parkingd.adapters.ops.scrape import DaemonView
 from parkingd.adapters.request_errors import fail_request
-from parkingd.adapters.rundir import ControlLock
-from parkingd.adapters.sdnotify import ServiceManager
+from parkingd.adapters.secrets.invitation import ADDRESSES_MAX, Invitation
+from parkingd.adapters.secrets.keys import derive_keys, guess_warnings
 from parkingd.adapters.storage.current_store import PATIENCE_S, CurrentStore
 from parkingd.adapters.storage.data_dir import DataDir
 from parkingd.adapters.storage.journal import JournalReader
+from parkingd.adapters.system.clock import read_now
+from parkingd.adapters.system.descriptors import are_descriptors_scarce
+from parkingd.adapters.system.rundir import ControlLock
+from parkingd.adapters.system.sdnotify import ServiceManager
 from parkingd.adapters.transport.curve import KeyPair
 from parkingd.adapters.transport.monitor import LinkState
 from parkingd.adapters.transport.transport import Transport
@@ -57,13 +57,12 @@ from parkingd.assembly import (
     spoken_cluster,
 )
 from parkingd.config import Config
-from parkingd.core.ids import Now
+from parkingd.core.time.ids import Now
 from parkingd.ending import Ending
 from parkingd.errors import ConfigError, StorageError, WireError
 from parkingd.execution import MANAGER_HANDLE, OWN_HANDLE, EffectExecutor, Show
 from parkingd.protocol.api.commands import Command, Leave, ReadStatus, Track
 from parkingd.protocol.api.outcomes import TOO_LATE
-from parkingd.protocol.base.members import MemberState
 from parkingd.protocol.effects import Reply, StoredState
 from parkingd.protocol.facts import (
     ConnectionFailed,
@@ -72,6 +71,7 @@ from parkingd.protocol.facts import (
     LinkFailure,
     OwnAddressChanged,
 )
+from parkingd.protocol.members import MemberState
 from parkingd.protocol.node import Node
 from parkingd.protocol.replication.push_pace import has_gathered
 from parkingd.protocol.wire.codec import decode_untrusted, encode
@@ -80,7 +80,7 @@ from parkingd.starting import run_when_possible
 
 if TYPE_CHECKING:
     from parkingd.adapters.api.service import ApiService
-    from parkingd.adapters.engine.etcd import Etcd
+    from parkingd.adapters.etcd.client import Etcd
     from parkingd.adapters.ops.service import OpsService
 
 COLLECTOR_THRESHOLDS: Final = (50_000, 20, 100)
@@ -272,7 +272,7 @@ class Daemon:
         access = engine_access(self._config)
         if access is None:
             return
-        from parkingd.adapters.engine.etcd import Etcd
+        from parkingd.adapters.etcd.client import Etcd
 
         self._engine = Etcd(access, self._config.cluster, self._on_awaited, self._ending.task_ended)
         undo.push_async_callback(self._engine.close)

@@ -6,10 +6,10 @@ import logging
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Final, assert_never
 
-from parkingd.adapters.control.control import ControlServer
-from parkingd.adapters.sdnotify import ServiceManager, status_line
+from parkingd.adapters.control.server import ControlServer
 from parkingd.adapters.storage.current_store import CurrentStore
 from parkingd.adapters.storage.journal import JournalReader
+from parkingd.adapters.system.sdnotify import ServiceManager, status_line
 from parkingd.adapters.transport.transport import Transport
 from parkingd.protocol.api.outcomes import Status
 from parkingd.protocol.effects import (
@@ -26,7 +26,7 @@ from parkingd.protocol.effects import (
 from parkingd.protocol.wire.messages import Address, Message
 
 if TYPE_CHECKING:
-    from parkingd.adapters.engine.etcd import Etcd
+    from parkingd.adapters.etcd.client import Etcd
     from parkingd.adapters.ops.service import OpsService
 
 OWN_HANDLE: Final = -1

@@ -25,11 +25,11 @@ from typing import Final
 
 import zmq
 
-from parkingd.adapters.clock import read_now
-from parkingd.adapters.control.control import ControlServer
-from parkingd.adapters.descriptors import take_descriptors
-from parkingd.adapters.rundir import ControlLock
-from parkingd.adapters.sdnotify import SOCKET_VARIABLE, ServiceManager
+from parkingd.adapters.control.server import ControlServer
+from parkingd.adapters.system.clock import read_now
+from parkingd.adapters.system.descriptors import take_descriptors
+from parkingd.adapters.system.rundir import ControlLock
+from parkingd.adapters.system.sdnotify import SOCKET_VARIABLE, ServiceManager
 from parkingd.config import Config
 from parkingd.ending import Ending
 from parkingd.errors import LocalError

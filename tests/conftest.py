@@ -48,7 +48,8 @@ settings.load_profile(os.environ.get("HYPOTHESIS_PROFILE", "gate"))
 if settings.default.derandomize:
     # Hypothesis also draws the literals of every local module that is imported at that moment. The
     # examples would then depend on unrelated code, and on the tests that a worker has run before.
-    # It has no setting for this; tests/unit/test_ci.py notices when the replacement stops working.
+    # It has no setting for this; tests/unit/project/test_ci.py notices when the replacement stops
+    # working.
     with suppress(ImportError):
         from hypothesis.internal.conjecture import providers
 

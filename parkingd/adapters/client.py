@@ -27,7 +27,6 @@ from pathlib import Path
 from stat import S_ISSOCK
 from typing import Any, Final, NamedTuple
 
-from parkingd.adapters.clock import boot_ms
 from parkingd.adapters.control.connection import Connection
 from parkingd.adapters.control.control_wire import (
     DEADLINE_MS_MAX,
@@ -43,7 +42,8 @@ from parkingd.adapters.documents.document_values import (
     envelope,
     page_items,
 )
-from parkingd.adapters.rundir import SOCKET_SUFFIX, lock_holder, lock_path
+from parkingd.adapters.system.clock import boot_ms
+from parkingd.adapters.system.rundir import SOCKET_SUFFIX, lock_holder, lock_path
 from parkingd.errors import UsageError, WireError
 
 GRACE_S: Final = 0.5

@@ -17,7 +17,7 @@ from typing import Final
 
 from parkingd import __version__
 from parkingd.adapters.client import Trouble
-from parkingd.adapters.text_files import trimmed
+from parkingd.adapters.system.text_files import trimmed
 from parkingd.cli.commands.ctl_commands import run
 from parkingd.cli.grammar.flags import PROGRAM
 from parkingd.cli.grammar.parsing import parse

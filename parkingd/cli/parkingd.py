@@ -23,10 +23,10 @@ from pathlib import Path
 from typing import Any, Final
 
 from parkingd import __version__
-from parkingd.adapters.engine.access import EngineAddress
-from parkingd.adapters.invitation import MARK
+from parkingd.adapters.etcd.access import EngineAddress
 from parkingd.adapters.ops.extra import require_extra
-from parkingd.adapters.own_command_line import hide_argument
+from parkingd.adapters.secrets.invitation import MARK
+from parkingd.adapters.system.own_command_line import hide_argument
 from parkingd.cli.text.flag_parser import Entry, Example, FlagParser, HelpPage, Section, as_text
 from parkingd.cli.text.logs import configure_logging
 from parkingd.cli.text.queued_output import queued_output
@@ -153,7 +153,7 @@ def _check_engine(config: Config) -> None:
     """Read the password and the certificates for etcd. ConfigError if that is not possible."""
     if not config.etcd:
         return
-    from parkingd.adapters.engine.etcd import tls_context
+    from parkingd.adapters.etcd.client import tls_context
     from parkingd.assembly import engine_access
 
     access = engine_access(config)
@@ -178,7 +178,12 @@ def _api_warnings(config: Config) -> tuple[str, ...]:
 def _cookie_warnings(config: Config) -> tuple[str, ...]:
     """Read the cookie as the daemon will, but do not make one. Raises ConfigError if the daemon
     could not start with it."""
-    from parkingd.adapters.keys import DEFAULT_FILE, NAME_A_COOKIE, guess_warnings, load_cookie
+    from parkingd.adapters.secrets.keys import (
+        DEFAULT_FILE,
+        NAME_A_COOKIE,
+        guess_warnings,
+        load_cookie,
+    )
 
     if config.cookie is None and config.cookie_file is None and config.home is not None:
         path = config.home / DEFAULT_FILE

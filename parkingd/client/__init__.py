@@ -7,10 +7,10 @@ from __future__ import annotations
 
 import os
 
-from parkingd.adapters.asking import timeout_s
 from parkingd.adapters.client import Trouble
-from parkingd.adapters.target import Target, find_socket
-from parkingd.adapters.text_files import trimmed
+from parkingd.adapters.ctl_client.conventions import timeout_s
+from parkingd.adapters.ctl_client.target import Target, find_socket
+from parkingd.adapters.system.text_files import trimmed
 from parkingd.client.answers import PastCar
 from parkingd.client.awaited import AsyncCarPark
 from parkingd.client.car_park import CarPark

@@ -510,7 +510,7 @@ class Invitation(Answer):
 
     def command(self, name: str) -> str:
         """The shell command that starts a new node with this name on another machine."""
-        from parkingd.adapters.invitation import joining_command  # Slow to import.
+        from parkingd.adapters.secrets.invitation import joining_command  # Slow to import.
 
         return joining_command(name, self.cluster, self.invitation)
 

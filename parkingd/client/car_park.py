@@ -13,9 +13,14 @@ from pathlib import Path
 from types import TracebackType
 from typing import Any, Concatenate, Final, ParamSpec, Protocol, TypeVar, cast, overload
 
-from parkingd.adapters.asking import LONGER_TIMEOUTS_S, condition_of, request_id, setting_of
-from parkingd.adapters.import_rows import in_batches, sent_row
-from parkingd.adapters.journal_pages import Selection
+from parkingd.adapters.ctl_client.conventions import (
+    LONGER_TIMEOUTS_S,
+    condition_of,
+    request_id,
+    setting_of,
+)
+from parkingd.adapters.ctl_client.import_rows import in_batches, sent_row
+from parkingd.adapters.ctl_client.journal_pages import Selection
 from parkingd.client.answers import (
     Answer,
     Backup,
@@ -301,7 +306,7 @@ class Requests:
     def join(self, address: str) -> Join:
         """Let the node look for another one at ``HOST[:PORT]``. `wait` tells when they have met,
         and `discover` why they have not."""
-        from parkingd.adapters.invitation import peer_address  # It takes long to load.
+        from parkingd.adapters.secrets.invitation import peer_address  # It takes long to load.
 
         try:
             peer = peer_address(address)

@@ -21,7 +21,6 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any, Final
 
-from parkingd.adapters.asking import SAID, UNCERTAIN, may_have
 from parkingd.adapters.client import (
     CODE_DAEMON_STOPPED,
     CODE_NO_DAEMON,
@@ -31,9 +30,10 @@ from parkingd.adapters.client import (
     ControlClient,
     Trouble,
 )
-from parkingd.adapters.clock import boot_ms
+from parkingd.adapters.ctl_client.conventions import SAID, UNCERTAIN, may_have
 from parkingd.adapters.documents.document_values import Document
-from parkingd.adapters.rundir import await_end
+from parkingd.adapters.system.clock import boot_ms
+from parkingd.adapters.system.rundir import await_end
 from parkingd.client.errors import Error, NoAnswer, Refused
 from parkingd.errors import LocalError
 from parkingd.protocol.api.denials import UNDECIDED, WARNING_UNKNOWN_MODE, Denial

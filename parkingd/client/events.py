@@ -12,7 +12,7 @@ from collections.abc import Callable, Iterable, Iterator
 from typing import Final
 
 from parkingd.adapters.client import ControlClient, Trouble
-from parkingd.adapters.journal_pages import JournalPages, Page, Selection, missed_event
+from parkingd.adapters.ctl_client.journal_pages import JournalPages, Page, Selection, missed_event
 from parkingd.client.answers import Event, event_of
 from parkingd.client.connections import CLOSED, Connections, error_of, senseless
 from parkingd.errors import LocalError

@@ -12,7 +12,7 @@ import tomllib
 from collections.abc import Mapping
 from typing import Final
 
-from parkingd.adapters.text_files import decoded
+from parkingd.adapters.system.text_files import decoded
 from parkingd.config.lines import key_lines
 from parkingd.config.options import BY_KEY, CAMERAS, OPTIONS, OTHER_VARIABLES, suggestion
 from parkingd.config.values import quoted
@@ -115,7 +115,7 @@ def _correction(text: str, error: Exception) -> str:
 def cookie_warnings(path: str, home: str | None) -> list[str]:
     """A warning if somebody else can read the configuration file, which gives the cookie."""
     # Only here, because it loads sockets and few files hold a cookie.
-    from parkingd.adapters.keys import others_bits
+    from parkingd.adapters.secrets.keys import others_bits
 
     found = os.stat(_full(path, home))
     mode = stat.S_IMODE(found.st_mode)

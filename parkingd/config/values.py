@@ -13,9 +13,9 @@ from pathlib import Path
 from typing import Final
 
 from parkingd.adapters.discovery.addresses import LOOPBACK, dialable, is_ip_address, valid_name
-from parkingd.adapters.engine.access import EngineAddress
-from parkingd.adapters.invitation import MARK, TEXT_BYTES_MAX, Invitation, read_invitation
-from parkingd.adapters.text_files import encoding_of
+from parkingd.adapters.etcd.access import EngineAddress
+from parkingd.adapters.secrets.invitation import MARK, TEXT_BYTES_MAX, Invitation, read_invitation
+from parkingd.adapters.system.text_files import encoding_of
 from parkingd.config.options import DEFAULT, OPTIONS, suggestion
 from parkingd.errors import ConfigError
 from parkingd.protocol.limits import NAME_LENGTH_MAX

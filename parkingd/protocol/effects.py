@@ -12,8 +12,8 @@ from dataclasses import dataclass, field
 from enum import Enum
 from typing import Final, NamedTuple, TypeAlias
 
-from parkingd.core.erased import erased_key
-from parkingd.core.ids import Dot, ReplicaId
+from parkingd.core.events.erased import erased_key
+from parkingd.core.time.ids import Dot, ReplicaId
 from parkingd.protocol.api.node_warnings import NodeWarning
 from parkingd.protocol.api.outcomes import Outcome
 from parkingd.protocol.facts import LogRun
@@ -87,7 +87,8 @@ class MovedLines(NamedTuple):
 
 
 class ErasedLines(NamedTuple):
-    """Lines of the journal that lose the plates with these erased keys (see `core.erased`)."""
+    """Lines of the journal that lose the plates with these erased keys (see
+    `core.events.erased`)."""
 
     upto: int
     """The greatest number of such a line."""

@@ -122,7 +122,7 @@ class LogRun(NamedTuple):
     """Events that a majority has agreed to in one step, or is asked to agree to."""
 
     after: str
-    """The head of the agreed log before them: see `core.agreed`."""
+    """The head of the agreed log before them: see `core.lot.agreed_log`."""
     head: str
     """The head of the log after them."""
     first: int

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from parkingd.core import registers
+from parkingd.core.lot import registers
 
 FRAME_BYTES_MAX: Final = 64 * 1024
 """One message is one frame. Decoding 64 KiB takes less than 15 ms, whatever the bytes say."""

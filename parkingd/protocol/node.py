@@ -19,8 +19,8 @@ from collections.abc import Sequence
 from random import Random
 from typing import Final, assert_never
 
-from parkingd.core.ids import Now, ReplicaId
-from parkingd.core.state import LotState
+from parkingd.core.state.lot_state import LotState
+from parkingd.core.time.ids import Now, ReplicaId
 from parkingd.protocol.api.commands import (
     AskToEnter,
     Command,
@@ -32,10 +32,6 @@ from parkingd.protocol.api.commands import (
     WaitFor,
 )
 from parkingd.protocol.api.node_warnings import WarningKind
-from parkingd.protocol.base.members import LEFT, Member
-from parkingd.protocol.base.node_context import NodeContext
-from parkingd.protocol.base.outbox import NOTHING
-from parkingd.protocol.base.replica import Replica
 from parkingd.protocol.effects import Effects, Level, Persist, StoredState
 from parkingd.protocol.facts import (
     Candidate,
@@ -53,6 +49,10 @@ from parkingd.protocol.facts import (
     StorageSlow,
     Unanswered,
 )
+from parkingd.protocol.members import LEFT, Member
+from parkingd.protocol.node_context import NodeContext
+from parkingd.protocol.outbox import NOTHING
+from parkingd.protocol.replica.replica import Replica
 from parkingd.protocol.schedule import Schedule
 from parkingd.protocol.settings import NodeSettings
 from parkingd.protocol.wire.messages import (

@@ -7,13 +7,13 @@ say as a protocol what they tell, and when.
 
 from __future__ import annotations
 
-from parkingd.core.causal import CausalContext
-from parkingd.core.events import FLAG_REDATED, Claim, Correction, Enter, Setting
-from parkingd.core.ids import Now
-from parkingd.protocol.base.members import ALIVE, DEAD, Member, MemberState
-from parkingd.protocol.base.node_context import from_wire
+from parkingd.core.events.kinds import FLAG_REDATED, Claim, Correction, Enter, Setting
+from parkingd.core.time.causal import CausalContext
+from parkingd.core.time.ids import Now
 from parkingd.protocol.effects import Level
+from parkingd.protocol.members import ALIVE, DEAD, Member, MemberState
 from parkingd.protocol.membership.peering import PeeringListener
+from parkingd.protocol.node_context import from_wire
 from parkingd.protocol.parts import Parts
 from parkingd.protocol.replication.replication import ReplicationListener
 from parkingd.protocol.replication.snapshots import SnapshotListener

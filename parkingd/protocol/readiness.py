@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from parkingd.core.ids import Now
+from parkingd.core.time.ids import Now
 from parkingd.protocol.parts import Parts
 
 PATIENCE_MS: Final = 3_000

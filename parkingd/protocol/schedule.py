@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TypeAlias
 
-from parkingd.core.ids import Now
+from parkingd.core.time.ids import Now
 from parkingd.protocol.parts import Parts
 
 NextDeadline: TypeAlias = Callable[[int], int | None]

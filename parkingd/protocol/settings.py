@@ -6,7 +6,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Final
 
-from parkingd.core.registers import (
+from parkingd.core.lot.registers import (
     DEFAULT_GATES,
     DEFAULT_SPACES,
     DEFAULT_THRESHOLDS,
@@ -160,7 +160,8 @@ class NodeSettings:
     """So many events are kept for repair, about 60 MB. Beyond that the oldest events go, and a node
     that lacks them takes a snapshot."""
     clock_spread_ms_max: int = 5_000
-    """Wall clocks that differ by more than this do not agree: see `core.wall_clocks`."""
+    """Wall clocks that differ by more than this do not agree: see
+    `protocol.clock.source.selection`."""
     ambiguous_ms: int = 2_000
     """An entry and an exit that did not see each other and lie this close together are reported."""
     ephemeral_forget_ms: int = 3_600_000

@@ -2,41 +2,41 @@
 
 from __future__ import annotations
 
-from parkingd.core.ids import Now
+from parkingd.core.time.ids import Now
 from parkingd.protocol.admission.entering import Entering
 from parkingd.protocol.admission.local import LocalAdmission
 from parkingd.protocol.admission.modes import AdmissionMode
 from parkingd.protocol.admission.strong import StrongAdmission
-from parkingd.protocol.agreement.agreement import Agreement
-from parkingd.protocol.base.node_context import NodeContext
+from parkingd.protocol.clock.repair.restamping import Redating
+from parkingd.protocol.consensus.rounds import Agreement
 from parkingd.protocol.gates.claims import Claims
 from parkingd.protocol.gates.serving import Gates
 from parkingd.protocol.lifecycle.founding import Founding
+from parkingd.protocol.lifecycle.heartbeat_sender import Pulse
 from parkingd.protocol.lifecycle.leaving import Leaving
-from parkingd.protocol.lifecycle.meeting import Meeting
+from parkingd.protocol.lifecycle.merging import Meeting
 from parkingd.protocol.lifecycle.own_id import OwnId
 from parkingd.protocol.lifecycle.own_level import OwnLevel
 from parkingd.protocol.lifecycle.pausing import Pausing
-from parkingd.protocol.lifecycle.pulse import Pulse
-from parkingd.protocol.membership.membership import Membership
+from parkingd.protocol.membership.failure_detector import Membership
 from parkingd.protocol.membership.peering import Peering
+from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.parts import Parts
 from parkingd.protocol.reactions import Reactions
 from parkingd.protocol.readiness import Readiness
+from parkingd.protocol.replication.decommissioning import Forgetting
 from parkingd.protocol.replication.exit_marks import ExitMarks
-from parkingd.protocol.replication.forgetting import Forgetting
-from parkingd.protocol.replication.redating import Redating
 from parkingd.protocol.replication.replication import Replication
 from parkingd.protocol.replication.roots import Roots
 from parkingd.protocol.replication.snapshots import Snapshots
-from parkingd.protocol.requests.gate_rows import GateRows
+from parkingd.protocol.requests.changes.open_spaces import OpenSpaces
+from parkingd.protocol.requests.changes.recounting import Recounting
+from parkingd.protocol.requests.changes.rereads import Rereads
 from parkingd.protocol.requests.intake import Intake
-from parkingd.protocol.requests.lookout import Lookout
-from parkingd.protocol.requests.open_spaces import OpenSpaces
-from parkingd.protocol.requests.recounting import Recounting
-from parkingd.protocol.requests.reports import Reports
-from parkingd.protocol.requests.rereads import Rereads
-from parkingd.protocol.requests.waits import Waits
+from parkingd.protocol.requests.queries.gate_rows import GateRows
+from parkingd.protocol.requests.queries.reports import Reports
+from parkingd.protocol.requests.queries.waits import Waits
+from parkingd.protocol.requests.queries.warning_monitor import Lookout
 from parkingd.protocol.settings import LOCAL, STRONG
 
 

@@ -8,10 +8,10 @@ from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
-from parkingd.adapters.control.control import ControlServer
-from parkingd.adapters.rundir import ControlLock, control_socket_path
-from parkingd.core.gates import FencingToken
-from parkingd.core.groups import GroupRow
+from parkingd.adapters.control.server import ControlServer
+from parkingd.adapters.system.rundir import ControlLock, control_socket_path
+from parkingd.core.lot.gates import FencingToken
+from parkingd.core.lot.groups import GroupRow
 from parkingd.protocol.api.commands import (
     AskToEnter,
     Backup,

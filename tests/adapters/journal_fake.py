@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from parkingd.adapters.control.control_wire import Reply, Request
-from parkingd.adapters.rundir import control_socket_path
+from parkingd.adapters.system.rundir import control_socket_path
 from tests.adapters.control_fake import NOON, NOON_MS
 from tests.adapters.stand_in import StandIn
 

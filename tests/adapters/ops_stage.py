@@ -15,7 +15,7 @@ from parkingd.adapters.ops.scrape import DaemonView, MetricsInput
 from parkingd.adapters.ops.service import OpsService
 from parkingd.adapters.storage.journal import Answers
 from parkingd.adapters.transport.counters import Counters
-from parkingd.core.ids import Now
+from parkingd.core.time.ids import Now
 from parkingd.protocol.api.commands import Command, ReadJournal
 from parkingd.protocol.effects import Effects
 from parkingd.protocol.wire.messages import Address, Message, Sender

@@ -13,7 +13,7 @@ from parkingd.adapters.control.control_wire import (
     decode_request_untrusted,
     encode_reply,
 )
-from parkingd.adapters.rundir import ControlLock
+from parkingd.adapters.system.rundir import ControlLock
 
 POLL_MS = 10
 

@@ -7,9 +7,9 @@ from collections.abc import Iterator
 
 import pytest
 
-from parkingd.adapters.engine import etcd
-from parkingd.adapters.engine.access import EngineAccess, EngineAddress
-from parkingd.adapters.engine.etcd import Etcd
+from parkingd.adapters.etcd import client as etcd
+from parkingd.adapters.etcd.access import EngineAccess, EngineAddress
+from parkingd.adapters.etcd.client import Etcd
 from parkingd.protocol.effects import Consult
 from parkingd.protocol.facts import Consulted, LogRun, Unanswered
 from tests.adapters.etcd_fake import EtcdFake

@@ -23,7 +23,7 @@ import pytest
 import parkingd
 from parkingd.adapters.control.control_wire import Reply, Request
 from parkingd.adapters.documents.document_values import rfc3339
-from parkingd.adapters.rundir import control_socket_path
+from parkingd.adapters.system.rundir import control_socket_path
 from parkingd.client import answers
 from parkingd.protocol.api.commands import AskToEnter, Remove, SetThreshold, Track
 from tests.adapters.control_fake import NOON_MS, RunningServer, running

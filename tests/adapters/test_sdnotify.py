@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from parkingd.adapters.sdnotify import STATUS_EVERY_MS, ServiceManager, status_line
+from parkingd.adapters.system.sdnotify import STATUS_EVERY_MS, ServiceManager, status_line
 from parkingd.protocol.api.outcomes import Lot, Status
 
 USEC = 2_000_000

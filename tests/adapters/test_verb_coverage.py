@@ -22,7 +22,7 @@ from parkingd.cli.ctl import main
 from parkingd.cli.grammar.arguments import GATE_NAME, SETTINGS
 from parkingd.cli.grammar.commands import COMMANDS
 from parkingd.client.car_park import Requests
-from parkingd.core.registers import RULES
+from parkingd.core.lot.registers import RULES
 from parkingd.errors import UsageError
 from parkingd.protocol.api.command_parsing import parse_command
 from parkingd.protocol.api.commands import VERBS
@@ -55,7 +55,7 @@ def sent(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[set[str]]:
             return command
         raise UsageError("refused by the test")
 
-    monkeypatch.setattr("parkingd.adapters.control.control.parse_command", note)
+    monkeypatch.setattr("parkingd.adapters.control.server.parse_command", note)
     for variable in ("CONTROL", "NAME", "CLUSTER"):
         monkeypatch.delenv(f"PARKINGD_{variable}", raising=False)
     monkeypatch.setenv("PARKINGD_RUNTIME_DIR", str(tmp_path))

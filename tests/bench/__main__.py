@@ -18,7 +18,6 @@ from typing import Any, Final
 
 from tests.bench import (
     arrivals,
-    crowd,
     dashboard,
     failover,
     growth,
@@ -26,6 +25,7 @@ from tests.bench import (
     idle,
     importing,
     joining,
+    large_cluster,
     latency,
     leaving,
     list_import,
@@ -56,7 +56,7 @@ ROWS: Final[dict[str, Measure]] = {
     "repair": repair.measure,
     "idle": idle.measure,
     "heartbeats": heartbeats.measure,
-    "crowd": crowd.measure,
+    "crowd": large_cluster.measure,
     "kill": failover.measure_kill,
     "freeze": failover.measure_freeze,
     "leave": leaving.measure,

@@ -12,7 +12,7 @@ from typing import Final
 from tests.bench.figures import BenchError, Unavailable
 from tests.bench.gates import until_shared
 from tests.bench.processes import Lot, Node
-from tests.strong.engine import EtcdCluster
+from tests.strong.etcd import EtcdCluster
 
 NAMES: Final = ("ann", "bob", "cid")
 MODES: Final = ("local", "strong")

@@ -15,7 +15,7 @@ import pytest
 from parkingd.adapters.storage.data_dir import DataDir
 from parkingd.adapters.storage.database import Database
 from parkingd.adapters.storage.store import SqliteStore
-from parkingd.core.ids import REPLICA_MAX
+from parkingd.core.time.ids import REPLICA_MAX
 from parkingd.protocol.effects import Occurrence, Persist, StoredState
 from parkingd.protocol.facts import Fact, Persisted
 from parkingd.protocol.wire.messages import Run

@@ -17,7 +17,7 @@ import pytest
 import zmq
 
 from parkingd.adapters.control.control_wire import Request
-from parkingd.adapters.rundir import control_socket_path
+from parkingd.adapters.system.rundir import control_socket_path
 from tests.adapters.stand_in import StandIn
 from tests.daemon.harness import Cluster, ctl_plain
 

@@ -62,10 +62,10 @@ def test_a_head_request_with_a_bad_body_is_refused_without_a_body(cluster, lengt
     [
         ("parkingd.adapters.api.service:ApiService._room", "track"),
         ("parkingd.adapters.api.answers:Answers.ask", "track"),
-        ("parkingd.adapters.control.control:parse_command", "track"),
+        ("parkingd.adapters.control.server:parse_command", "track"),
         ("parkingd.protocol.node:Node.submit_tracks", "A1"),
-        ("parkingd.adapters.control.control:to_wire", "A1"),
-        ("parkingd.adapters.control.control:encode_reply", "A1"),
+        ("parkingd.adapters.control.server:to_wire", "A1"),
+        ("parkingd.adapters.control.server:encode_reply", "A1"),
     ],
 )
 def test_an_exception_on_the_way_of_a_request_gives_status_500(cluster, target, trigger):
@@ -97,6 +97,6 @@ def test_an_exception_on_the_ops_port_gives_status_500(cluster):
 
 
 def test_a_node_whose_state_is_half_changed_ends_instead_of_replicating_it(cluster):
-    gary = start_broken(cluster, "parkingd.core.state:LotState._take_effect", "A1")
+    gary = start_broken(cluster, "parkingd.core.state.lot_state:LotState._take_effect", "A1")
     gary.ctl("exit", "A1", 1, timeout_s=2)
     assert gary.wait() == 70

@@ -14,7 +14,7 @@ from pathlib import Path
 
 import pytest
 
-from parkingd.adapters.rundir import find_daemons
+from parkingd.adapters.system.rundir import find_daemons
 from tests.daemon.harness import (
     COMMAND,
     CTL_COMMAND,

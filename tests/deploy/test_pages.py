@@ -13,7 +13,7 @@ from parkingd.cli.grammar import commands, parsing
 from parkingd.config.options import OPTIONS, OTHER_VARIABLES
 from tests.deploy.engine import ROOT, tool
 from tests.deploy.rendering import CHART, OVERLAYS
-from tests.unit import test_documentation as documentation
+from tests.unit.project import test_documentation as documentation
 
 README = ROOT / "k8s/README.md"
 SYSTEMD = ROOT / "docs/howto-systemd.md"

@@ -17,7 +17,7 @@ from typing import Any, Final, Union, get_args, get_origin
 
 from parkingd.adapters.documents.document_values import SPARSE_COLUMNS
 from parkingd.adapters.documents.documents import form_or_type, json_fields
-from parkingd.core.gates import FencingToken
+from parkingd.core.lot.gates import FencingToken
 from parkingd.protocol.api import outcomes
 from parkingd.protocol.api.json_forms import Form
 

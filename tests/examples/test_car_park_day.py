@@ -21,7 +21,7 @@ from parkingd.cli.demo.car_park_day import (
     read_day,
     steps_of,
 )
-from parkingd.core.plates import normalise_plate
+from parkingd.core.plates.normalization import normalise_plate
 
 MIDNIGHT = datetime(2025, 12, 20, tzinfo=UTC)
 every_day = pytest.mark.parametrize("day", DAYS)

@@ -17,8 +17,8 @@ from typing import Any
 
 import pytest
 
-from parkingd.adapters.clock import wall_ms
 from parkingd.adapters.documents.document_values import rfc3339
+from parkingd.adapters.system.clock import wall_ms
 from tests.adapters.journal_fake import event, journal_daemon
 from tests.daemon.harness import Cluster, Daemon
 from tests.polling import until

@@ -8,7 +8,7 @@ import shlex
 import subprocess
 from pathlib import Path
 
-from parkingd.adapters.keys import DEFAULT_FILE
+from parkingd.adapters.secrets.keys import DEFAULT_FILE
 from tests.daemon.harness import Daemon, ctl_plain
 from tests.net.lab import PATIENCE_S, NetLab
 from tests.net.network import Machine

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from parkingd.adapters.keys import DEFAULT_FILE, KEPT_FILE
+from parkingd.adapters.secrets.keys import DEFAULT_FILE, KEPT_FILE
 from tests.daemon.harness import Daemon, agree, ctl_plain
 from tests.net.lab import PATIENCE_S, PORT, NetLab
 from tests.polling import until

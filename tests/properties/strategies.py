@@ -7,13 +7,13 @@ import string
 import msgpack
 from hypothesis import strategies as st
 
-from parkingd.core import events as ev
-from parkingd.core.causal import Part
-from parkingd.core.gates import SCORE_MAX, FencingToken
-from parkingd.core.groups import GROUP_LENGTH_MAX
-from parkingd.core.ids import REPLICA_MAX, SEQ_MAX
-from parkingd.core.records import Record, RequestEffect
-from parkingd.core.registers import KEY_LENGTH_MAX
+from parkingd.core.events import kinds as ev
+from parkingd.core.events.records import Record, RequestEffect
+from parkingd.core.lot.gates import SCORE_MAX, FencingToken
+from parkingd.core.lot.groups import GROUP_LENGTH_MAX
+from parkingd.core.lot.registers import KEY_LENGTH_MAX
+from parkingd.core.time.causal import Part
+from parkingd.core.time.ids import REPLICA_MAX, SEQ_MAX
 from parkingd.protocol.limits import BEATS_EVERY_MAX, EPOCH_SEEN_MAX, GATES_MAX, SPACES_MAX
 from parkingd.protocol.wire import messages as msg
 from parkingd.protocol.wire.checks import INCARNATION_MAX, NONCE_MAX, TIME_MAX, WALL_MS_MAX

@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from parkingd.core.causal import CausalContext, Part, Span
+from parkingd.core.time.causal import CausalContext, Part, Span
 
 ORIGINS = (1, 2, 3)
 dots = st.tuples(st.sampled_from(ORIGINS), st.integers(1, 14))

@@ -10,10 +10,8 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from parkingd.core import events as ev
-from parkingd.core.causal import CausalContext
-from parkingd.core.hybrid import from_ms
-from parkingd.core.records import (
+from parkingd.core.events import kinds as ev
+from parkingd.core.events.records import (
     LISTED_FIELDS,
     MARK_FIELDS,
     ORIGIN,
@@ -22,6 +20,8 @@ from parkingd.core.records import (
     Record,
     RequestEffect,
 )
+from parkingd.core.time.causal import CausalContext
+from parkingd.core.time.hybrid import from_ms
 from parkingd.errors import WireError
 from parkingd.protocol.limits import CHUNK_RECORDS_MAX
 from parkingd.protocol.wire import codec

@@ -5,8 +5,8 @@ from __future__ import annotations
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from parkingd.core.causal import CausalContext
-from parkingd.protocol.base.event_log import BLOCK_EVENTS, EVENT_OVERHEAD_BYTES, EventLog
+from parkingd.core.time.causal import CausalContext
+from parkingd.protocol.replica.event_log import BLOCK_EVENTS, EVENT_OVERHEAD_BYTES, EventLog
 from parkingd.protocol.wire.messages import Run
 
 ORIGINS = (3, 5)

@@ -14,9 +14,9 @@ from typing import get_args
 import msgpack
 import pytest
 
-from parkingd.core import events as ev
-from parkingd.core.gates import FencingToken
-from parkingd.core.hybrid import from_ms
+from parkingd.core.events import kinds as ev
+from parkingd.core.lot.gates import FencingToken
+from parkingd.core.time.hybrid import from_ms
 from parkingd.protocol.wire import codec
 from parkingd.protocol.wire import messages as msg
 from tests.properties.strategies import pack_record

@@ -5,7 +5,7 @@ from __future__ import annotations
 from hypothesis import given
 from hypothesis import strategies as st
 
-from parkingd.core.hybrid import AHEAD_MS_MAX, HybridClock, compose, latest_of, physical_ms
+from parkingd.core.time.hybrid import AHEAD_MS_MAX, HybridClock, compose, latest_of, physical_ms
 
 walls = st.integers(0, 2**47)
 

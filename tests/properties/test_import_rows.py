@@ -9,7 +9,7 @@ import pytest
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
-from parkingd.adapters.import_rows import (
+from parkingd.adapters.ctl_client.import_rows import (
     BATCH_BYTES_MAX,
     ROW_BYTES,
     in_batches,

@@ -12,7 +12,7 @@ from typing import Any, get_args
 import msgpack
 import pytest
 
-from parkingd.core import events as ev
+from parkingd.core.events import kinds as ev
 from parkingd.protocol.wire import codec
 from parkingd.protocol.wire import messages as msg
 from tests.properties.strategies import pack_record

@@ -7,7 +7,7 @@ from typing import get_args
 import msgpack
 import pytest
 
-from parkingd.core.events import Body, Enter, Seal, Transfer
+from parkingd.core.events.kinds import Body, Enter, Seal, Transfer
 from parkingd.errors import WireError
 from parkingd.protocol.wire.codec import unpack_event_untrusted
 from parkingd.protocol.wire.event_arrays import KIND_ENTER, LAYOUTS

@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from parkingd.core.likeness import (
+from parkingd.core.plates.similarity import (
     CLASSES,
     EDIT_COST,
     fold,

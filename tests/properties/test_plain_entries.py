@@ -7,18 +7,18 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from parkingd.core.erased import erased_key
-from parkingd.core.events import Enter, Event, Exit
-from parkingd.core.hybrid import from_ms
-from parkingd.core.ids import Now
-from parkingd.core.state import stay_of
+from parkingd.core.events.erased import erased_key
+from parkingd.core.events.kinds import Enter, Event, Exit
+from parkingd.core.state.lot_state import stay_of
+from parkingd.core.time.hybrid import from_ms
+from parkingd.core.time.ids import Now
 from parkingd.errors import WireError
 from parkingd.protocol.api.commands import ImportRows
 from parkingd.protocol.api.list_arguments import ImportRow
 from parkingd.protocol.api.outcomes import ImportResult
-from parkingd.protocol.base.journal import MORE, Journal, cars_more
-from parkingd.protocol.base.replica import Replica
 from parkingd.protocol.effects import StoredState
+from parkingd.protocol.journal import MORE, Journal, cars_more
+from parkingd.protocol.replica.replica import Replica
 from parkingd.protocol.settings import NodeSettings
 from parkingd.protocol.wire import codec
 from parkingd.protocol.wire.event_arrays import KIND_ENTER

@@ -9,7 +9,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from parkingd.core.plates import (
+from parkingd.core.plates.normalization import (
     REGION_MARK,
     bare,
     is_key,

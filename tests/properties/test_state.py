@@ -14,14 +14,14 @@ from typing import NamedTuple
 from hypothesis import given
 from hypothesis import strategies as st
 
-from parkingd.core.causal import CausalContext
-from parkingd.core.events import Correction, Enter, Event, Exit, Removal
-from parkingd.core.ids import Dot, ReplicaId, dot_cause
-from parkingd.core.mark_collection import hidden_by
-from parkingd.core.records import ORIGIN, PLATE, SEQ
-from parkingd.core.state import LotState
-from parkingd.core.stays import SUM_MODULUS, stay_hash
-from parkingd.protocol.base.event_log import EVENT_OVERHEAD_BYTES, EventLog
+from parkingd.core.cars.mark_collection import hidden_by
+from parkingd.core.cars.stays import SUM_MODULUS, stay_hash
+from parkingd.core.events.kinds import Correction, Enter, Event, Exit, Removal
+from parkingd.core.events.records import ORIGIN, PLATE, SEQ
+from parkingd.core.state.lot_state import LotState
+from parkingd.core.time.causal import CausalContext
+from parkingd.core.time.ids import Dot, ReplicaId, dot_cause
+from parkingd.protocol.replica.event_log import EVENT_OVERHEAD_BYTES, EventLog
 from tests.unit.sites import Site, dot, sites
 
 PLATES = ("P", "Q", "R")

@@ -10,8 +10,8 @@ from __future__ import annotations
 from hypothesis import given
 from hypothesis import strategies as st
 
-from parkingd.core.events import Correction, Enter, Event, Exit, Removal, Unknown
-from parkingd.core.ids import Dot
+from parkingd.core.events.kinds import Correction, Enter, Event, Exit, Removal, Unknown
+from parkingd.core.time.ids import Dot
 from tests.properties.test_state import Act, acts, assert_shows, play, skews
 from tests.unit.sites import Clock, Site, dot
 

@@ -13,7 +13,7 @@ from collections.abc import Iterable
 from itertools import combinations
 from typing import TYPE_CHECKING, Final, TypeAlias
 
-from parkingd.protocol.base.members import MemberState
+from parkingd.protocol.members import MemberState
 from parkingd.protocol.wire.messages import Address
 from tests.sim.history import Violation
 

@@ -11,11 +11,11 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, NamedTuple
 
-from parkingd.core.events import FLAG_IMPORTED, FLAG_MERGED, FLAG_REDATED, Enter, Event, Exit
-from parkingd.core.hybrid import physical_ms
-from parkingd.core.ids import Dot
-from parkingd.core.records import ORIGIN, SEQ
-from parkingd.core.registers import SHARE
+from parkingd.core.events.kinds import FLAG_IMPORTED, FLAG_MERGED, FLAG_REDATED, Enter, Event, Exit
+from parkingd.core.events.records import ORIGIN, SEQ
+from parkingd.core.lot.registers import SHARE
+from parkingd.core.time.hybrid import physical_ms
+from parkingd.core.time.ids import Dot
 from parkingd.protocol.api.outcomes import Decision
 from parkingd.protocol.effects import Send
 from parkingd.protocol.wire.messages import EnterAnswer, EnterAsk, Route

@@ -17,7 +17,7 @@ from parkingd.protocol.api.commands import AskToEnter, RecordExit
 from tests.sim.options import GAP_MS
 
 if TYPE_CHECKING:
-    from parkingd.core.gates import FencingToken
+    from parkingd.core.lot.gates import FencingToken
     from tests.sim.workload import Asking, Car, GateEvent, Workload
 
 ROUNDS_MAX = 4

@@ -1,15 +1,15 @@
 """The barriers that stand at the gates, and who was let through them.
 
-Each is the model of the product (`core.gates.Barrier`), as real hardware has to follow it. What it
-carried out is judged on its own: the fences at a gate never fall, each was claimed by somebody, and
-none stands for two incarnations (P6).
+Each is the model of the product (`core.lot.gates.Barrier`), as real hardware has to follow it. What
+it carried out is judged on its own: the fences at a gate never fall, each was claimed by somebody,
+and none stands for two incarnations (P6).
 """
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from parkingd.core.gates import Barrier, FencingToken
+from parkingd.core.lot.gates import Barrier, FencingToken
 from tests.sim.history import Violation
 
 if TYPE_CHECKING:

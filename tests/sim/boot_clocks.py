@@ -10,10 +10,10 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from parkingd.core.causal import CausalContext
-from parkingd.core.events import FLAG_REDATED, Correction, Enter, Event
-from parkingd.core.hybrid import physical_ms
-from parkingd.core.ids import Dot, HybridTime
+from parkingd.core.events.kinds import FLAG_REDATED, Correction, Enter, Event
+from parkingd.core.time.causal import CausalContext
+from parkingd.core.time.hybrid import physical_ms
+from parkingd.core.time.ids import Dot, HybridTime
 from tests.sim.clock import EPOCH_MS
 from tests.sim.history import covers_of
 from tests.sim.options import FAULTS_MS

@@ -21,10 +21,10 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final
 
-from parkingd.core.causal import CausalContext, Span
-from parkingd.core.events import Claim, Correction, Enter, Event, Exit, Setting
-from parkingd.core.ids import Dot, ReplicaId
-from parkingd.core.records import ORIGIN, SEQ
+from parkingd.core.events.kinds import Claim, Correction, Enter, Event, Exit, Setting
+from parkingd.core.events.records import ORIGIN, SEQ
+from parkingd.core.time.causal import CausalContext, Span
+from parkingd.core.time.ids import Dot, ReplicaId
 from parkingd.protocol.api import outcomes
 from parkingd.protocol.effects import (
     Effects,
@@ -38,10 +38,10 @@ from tests.rows import LOG_DOT, ROW_DOT
 from tests.sim.admissions import Acknowledged, Admissions
 from tests.sim.deaths import Deaths
 from tests.sim.history import History, Violation
-from tests.sim.meetings import Meetings
+from tests.sim.journal_checker import Tellings
+from tests.sim.merges import Meetings
 from tests.sim.owners import Owners
 from tests.sim.silent_disks import SilentDisks
-from tests.sim.tellings import Tellings
 from tests.sim.trace import dot_text, event_text, short
 
 if TYPE_CHECKING:

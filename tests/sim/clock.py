@@ -7,7 +7,7 @@ demand: nothing ticks.
 
 from __future__ import annotations
 
-from parkingd.core.ids import Now
+from parkingd.core.time.ids import Now
 
 EPOCH_MS = 1_790_000_000_000
 """Wall milliseconds at virtual time 0, for a clock that is right."""

@@ -17,7 +17,6 @@ from typing import Any, assert_never
 
 from parkingd.adapters.storage.pace import HANG_S
 from parkingd.protocol.api.commands import Command, RecordExit, Track
-from parkingd.protocol.base.outbox import NOTHING
 from parkingd.protocol.effects import (
     Disconnect,
     Effects,
@@ -38,6 +37,7 @@ from parkingd.protocol.facts import (
     StorageRecovered,
 )
 from parkingd.protocol.node import Node
+from parkingd.protocol.outbox import NOTHING
 from parkingd.protocol.settings import NodeSettings
 from parkingd.protocol.wire.messages import Heartbeat, Message, Sender
 from tests.sim.boot_clocks import BootClocks

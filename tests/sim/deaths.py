@@ -13,8 +13,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from parkingd.protocol.base.members import MemberState
 from parkingd.protocol.effects import Notice
+from parkingd.protocol.members import MemberState
 from parkingd.protocol.wire.messages import Heartbeat, Sender
 from tests.sim.history import Violation
 

@@ -16,13 +16,13 @@ from bisect import bisect_left
 from dataclasses import dataclass, field, replace
 from operator import attrgetter
 
-from parkingd.core.ids import ReplicaId
-from parkingd.core.state import LotState
+from parkingd.core.state.lot_state import LotState
+from parkingd.core.time.ids import ReplicaId
 from parkingd.protocol.api.node_warnings import WarningKind
-from parkingd.protocol.base.event_log import EventLog
-from parkingd.protocol.base.saved_values import load_meta
 from parkingd.protocol.effects import Persist, StoredState
 from parkingd.protocol.facts import Persisted, StorageFailed, StorageRecovered
+from parkingd.protocol.replica.event_log import EventLog
+from parkingd.protocol.replica.saved_values import load_meta
 from parkingd.protocol.wire.messages import Run
 
 

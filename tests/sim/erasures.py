@@ -9,15 +9,15 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final
 
-from parkingd.core.erased import (
+from parkingd.core.events.erased import (
     erased_effect,
     erased_event,
     erased_key,
     erased_record,
     is_entry_erased,
 )
-from parkingd.core.plates import REGION_MARK
-from parkingd.core.records import LISTED_FIELDS
+from parkingd.core.events.records import LISTED_FIELDS
+from parkingd.core.plates.normalization import REGION_MARK
 from parkingd.protocol.api import outcomes
 from parkingd.protocol.api.commands import ForgetPlate
 from parkingd.protocol.wire.codec import unpack_event_untrusted

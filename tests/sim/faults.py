@@ -11,31 +11,31 @@ from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager
 from typing import Any, TypeAlias
 
-from parkingd.core import gates
-from parkingd.core.causal import CausalContext
-from parkingd.core.events import Event
-from parkingd.core.gates import Barrier
-from parkingd.core.hybrid import HybridClock
-from parkingd.core.records import MATCHED, ORIGIN, PLATE, SEQ, TIME, stay_cause
-from parkingd.core.state import LotState
-from parkingd.core.stays import Stays
+from parkingd.core.cars.stays import Stays
+from parkingd.core.events.kinds import Event
+from parkingd.core.events.records import MATCHED, ORIGIN, PLATE, SEQ, TIME, stay_cause
+from parkingd.core.lot import gates
+from parkingd.core.lot.gates import Barrier
+from parkingd.core.state.lot_state import LotState
+from parkingd.core.time.causal import CausalContext
+from parkingd.core.time.hybrid import HybridClock
 from parkingd.protocol.admission.entering import Entering
 from parkingd.protocol.admission.local import LocalAdmission
-from parkingd.protocol.base.journal import Journal
-from parkingd.protocol.base.outbox import Replies
-from parkingd.protocol.base.replica import Replica
+from parkingd.protocol.clock.repair.restamping import Redating
 from parkingd.protocol.gates.serving import Gates
-from parkingd.protocol.lifecycle.meeting import Meeting
+from parkingd.protocol.journal import Journal
+from parkingd.protocol.lifecycle.merging import Meeting
 from parkingd.protocol.lifecycle.own_id import OwnId
 from parkingd.protocol.membership.address_book import AddressBook
-from parkingd.protocol.membership.membership import Membership
+from parkingd.protocol.membership.failure_detector import Membership
+from parkingd.protocol.outbox import Replies
 from parkingd.protocol.readiness import Readiness
+from parkingd.protocol.replica.replica import Replica
 from parkingd.protocol.replication import exit_marks, replication
 from parkingd.protocol.replication.exit_marks import ExitMarks
-from parkingd.protocol.replication.redating import Redating
 from parkingd.protocol.replication.replication import Replication
 from parkingd.protocol.replication.snapshots import Snapshots
-from parkingd.protocol.requests import lists, recording
+from parkingd.protocol.requests.changes import imports, recording
 from tests.sim.disk import FakeDisk
 
 Plant: TypeAlias = Callable[[], Iterator[None]]
@@ -249,7 +249,7 @@ def a_list_tells_what_is_now() -> Iterator[None]:
     def now(*rest: Any, **more: Any) -> None:
         return None
 
-    with replaced(lists, "time_told", now):
+    with replaced(imports, "time_told", now):
         yield
 
 

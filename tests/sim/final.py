@@ -9,10 +9,10 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from parkingd.core.events import FLAG_REDATED, FLAG_REREAD, Correction, Enter, Removal
-from parkingd.core.ids import DOT_ORIGIN, DOT_SEQ, Dot
-from parkingd.core.records import ORIGIN, SEQ, stay_cause
-from parkingd.core.stays import stay_since_ms
+from parkingd.core.cars.stays import stay_since_ms
+from parkingd.core.events.kinds import FLAG_REDATED, FLAG_REREAD, Correction, Enter, Removal
+from parkingd.core.events.records import ORIGIN, SEQ, stay_cause
+from parkingd.core.time.ids import DOT_ORIGIN, DOT_SEQ, Dot
 from parkingd.protocol.api.outcomes import GateList
 from tests.sim.admissions import Acknowledged
 from tests.sim.checkers import Checkers, is_joining

@@ -13,9 +13,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Final, NamedTuple
 
-from parkingd.core.causal import CausalContext
-from parkingd.core.erased import erased_event
-from parkingd.core.events import (
+from parkingd.core.events.erased import erased_event
+from parkingd.core.events.kinds import (
     FLAG_REDATED,
     FLAG_REREAD,
     Correction,
@@ -26,7 +25,16 @@ from parkingd.core.events import (
     Removal,
     Seal,
 )
-from parkingd.core.ids import DOT_ORIGIN, DOT_SEQ, HYBRID_MAX, Dot, HybridTime, ReplicaId, dot_cause
+from parkingd.core.time.causal import CausalContext
+from parkingd.core.time.ids import (
+    DOT_ORIGIN,
+    DOT_SEQ,
+    HYBRID_MAX,
+    Dot,
+    HybridTime,
+    ReplicaId,
+    dot_cause,
+)
 from parkingd.protocol.limits import CAUSES_MAX
 
 COMING: Final = (Enter, Correction)

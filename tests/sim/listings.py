@@ -8,8 +8,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from parkingd.core.erased import erased_key
-from parkingd.core.events import ACCESS_NONE, Event, Listing
+from parkingd.core.events.erased import erased_key
+from parkingd.core.events.kinds import ACCESS_NONE, Event, Listing
 from parkingd.protocol.api import outcomes
 from parkingd.protocol.api.commands import ListPlate, SetGroupSpaces, UnlistPlate
 from parkingd.protocol.api.list_arguments import ListRow

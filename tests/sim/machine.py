@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Callable
 
-from parkingd.core.ids import ReplicaId
+from parkingd.core.time.ids import ReplicaId
 from parkingd.protocol.api.commands import Track
 from parkingd.protocol.node import Node
 from parkingd.protocol.settings import NodeSettings

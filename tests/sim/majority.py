@@ -23,17 +23,17 @@ from functools import partial
 from itertools import count
 from typing import Final
 
-from parkingd.core.agreed import AGREED, EMPTY
-from parkingd.core.events import FLAG_REDATED, Enter, Exit, Removal
-from parkingd.core.ids import ReplicaId
-from parkingd.core.state import LotState
+from parkingd.core.events.kinds import FLAG_REDATED, Enter, Exit, Removal
+from parkingd.core.lot.agreed_log import AGREED, EMPTY
+from parkingd.core.state.lot_state import LotState
+from parkingd.core.time.ids import ReplicaId
 from parkingd.protocol.api.commands import AskToEnter, Command, ReadLot, RecordExit, Where
 from parkingd.protocol.api.outcomes import Decision, Failure, Lot, Outcome, Vehicle
 from parkingd.protocol.api.outcomes import Exit as ExitTold
-from parkingd.protocol.base.replica import head_after
 from parkingd.protocol.effects import Consult
 from parkingd.protocol.facts import Unanswered
-from parkingd.protocol.requests.late_exits import CLOCK_WAIT_MS
+from parkingd.protocol.replica.replica import head_after
+from parkingd.protocol.requests.changes.late_exits import CLOCK_WAIT_MS
 from parkingd.protocol.settings import STRONG, NodeSettings
 from parkingd.protocol.wire.codec import unpack_event_untrusted
 from tests.unit.scripted import Box, Stage

@@ -18,11 +18,11 @@ from dataclasses import dataclass
 from itertools import pairwise
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from parkingd.core.events import Claim, Event
-from parkingd.core.gates import PHASE_RELEASED, FencingToken, fence_of
-from parkingd.core.ids import HybridTime, ReplicaId
-from parkingd.protocol.base.members import MemberState
-from parkingd.protocol.membership.strangers import has_asked
+from parkingd.core.events.kinds import Claim, Event
+from parkingd.core.lot.gates import PHASE_RELEASED, FencingToken, fence_of
+from parkingd.core.time.ids import HybridTime, ReplicaId
+from parkingd.protocol.members import MemberState
+from parkingd.protocol.membership.unknown_nodes import has_asked
 from tests.sim.acquaintances import Acquaintances
 from tests.sim.history import Violation
 from tests.sim.options import TURNS_MS

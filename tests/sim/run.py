@@ -6,7 +6,7 @@ import gc
 import traceback
 from dataclasses import dataclass
 
-from parkingd.core.ids import replica_hex
+from parkingd.core.time.ids import replica_hex
 from parkingd.protocol.api import commands, outcomes
 from parkingd.protocol.effects import Reply
 from tests.sim.arrivals import LastArrivals

@@ -9,9 +9,9 @@ from dataclasses import replace
 
 import pytest
 
-from parkingd.core.causal import CausalContext
-from parkingd.core.events import Body, Correction, Enter, Event, Exit, Join, Removal, Seal
-from parkingd.core.ids import dot_cause
+from parkingd.core.events.kinds import Body, Correction, Enter, Event, Exit, Join, Removal, Seal
+from parkingd.core.time.causal import CausalContext
+from parkingd.core.time.ids import dot_cause
 from parkingd.protocol.api.outcomes import Entry
 from parkingd.protocol.effects import Effects, Publish, Reply
 from parkingd.protocol.membership.address_book import AddressBook

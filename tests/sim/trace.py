@@ -8,9 +8,9 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from parkingd.core.events import Correction, Enter, Event, Exit, Removal, Seal
-from parkingd.core.hybrid import physical_ms
-from parkingd.core.ids import DOT_ORIGIN, DOT_SEQ
+from parkingd.core.events.kinds import Correction, Enter, Event, Exit, Removal, Seal
+from parkingd.core.time.hybrid import physical_ms
+from parkingd.core.time.ids import DOT_ORIGIN, DOT_SEQ
 
 LOUD = frozenset(
     {"cut", "healed", "crash", "start", "over", "stop", "pause", "disk", "clock", "fail"}

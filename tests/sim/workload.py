@@ -15,7 +15,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING
 
-from parkingd.core.plates import REGION_MARK
+from parkingd.core.plates.normalization import REGION_MARK
 from parkingd.protocol.api import outcomes
 from parkingd.protocol.api.commands import (
     Command,
@@ -32,7 +32,7 @@ from parkingd.protocol.api.commands import (
 )
 from parkingd.protocol.api.list_arguments import ImportRow
 from parkingd.protocol.effects import Reply
-from parkingd.protocol.requests.lists import WARNING_TOO_OLD
+from parkingd.protocol.requests.changes.imports import WARNING_TOO_OLD
 from tests.sim.admissions import Acknowledged
 from tests.sim.arrivals import Arrival
 from tests.sim.barriers import Barriers

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from tests.daemon.harness import Cluster
-from tests.strong.engine import EtcdCluster
+from tests.strong.etcd import EtcdCluster
 
 
 @pytest.fixture(autouse=True, scope="session")

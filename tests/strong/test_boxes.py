@@ -14,7 +14,7 @@ from tests.net.lab import PATIENCE_S, NetLab, last, shared_out, taken_over, whol
 from tests.net.network import refusal
 from tests.polling import until
 from tests.strong.clients import persist, rush
-from tests.strong.engine import BoxedMember, EtcdCluster
+from tests.strong.etcd import BoxedMember, EtcdCluster
 from tests.strong.test_histories import check_history
 from tests.strong.test_rush import NAMES, SPACES, admitted
 

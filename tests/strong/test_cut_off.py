@@ -11,7 +11,7 @@ import pytest
 from parkingd.adapters.client import Trouble
 from tests.daemon.harness import Cluster, Daemon
 from tests.polling import until
-from tests.strong.engine import ELECTION_S, EtcdCluster
+from tests.strong.etcd import ELECTION_S, EtcdCluster
 from tests.strong.test_rush import NAMES, start
 
 

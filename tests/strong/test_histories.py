@@ -16,7 +16,7 @@ import pytest
 from tests.daemon.harness import Cluster, Daemon, with_clock_ahead
 from tests.net.lab import frozen, last
 from tests.strong.clients import persist
-from tests.strong.engine import EtcdCluster
+from tests.strong.etcd import EtcdCluster
 from tests.strong.far_away import far_away
 from tests.strong.linear import Told, first_wrong
 from tests.strong.test_rush import NAMES, start, start_all

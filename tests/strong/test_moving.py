@@ -9,7 +9,7 @@ import pytest
 
 from tests.daemon.harness import Cluster, Daemon, ctl_plain
 from tests.polling import until
-from tests.strong.engine import EtcdCluster
+from tests.strong.etcd import EtcdCluster
 
 NAMES = ("larry", "gary", "harry")
 

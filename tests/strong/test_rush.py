@@ -12,7 +12,7 @@ import pytest
 from tests.daemon.harness import Cluster, Daemon
 from tests.polling import until
 from tests.strong.clients import GIVE_UP_S, Told, rush
-from tests.strong.engine import EtcdCluster
+from tests.strong.etcd import EtcdCluster
 
 NAMES = ("larry", "gary", "harry")
 SPACES = 100

@@ -10,7 +10,7 @@ import pytest
 from tests.daemon.harness import Cluster
 from tests.daemon.samples import Sample
 from tests.daemon.test_stored_by_020 import assert_decides_by_the_record, assert_has_the_record
-from tests.strong.engine import EtcdCluster
+from tests.strong.etcd import EtcdCluster
 
 pytestmark = pytest.mark.gate
 

@@ -13,7 +13,7 @@ from types import TracebackType
 import msgpack  # type: ignore[import-untyped]
 import zmq
 
-from parkingd.adapters.keys import derive_keys
+from parkingd.adapters.secrets.keys import derive_keys
 from parkingd.adapters.transport.curve import KeyPair
 from parkingd.protocol.wire.codec import Decoded, decode_untrusted, encode
 from parkingd.protocol.wire.messages import Hello, Message

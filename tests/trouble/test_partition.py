@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from parkingd.protocol.requests.rereads import AT_ONCE_MS
+from parkingd.protocol.requests.changes.rereads import AT_ONCE_MS
 from tests.daemon.harness import Cluster, Daemon, agree
 from tests.polling import until
 from tests.trouble.cable import Cable

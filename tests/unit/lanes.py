@@ -11,22 +11,22 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from random import Random
 
-from parkingd.core.causal import CausalContext
-from parkingd.core.ids import Now, ReplicaId
-from parkingd.core.lot import SmallState
+from parkingd.core.lot.metadata import SmallState
+from parkingd.core.time.causal import CausalContext
+from parkingd.core.time.ids import Now, ReplicaId
 from parkingd.protocol.api.commands import RecordExit, SetLot, Track
 from parkingd.protocol.api.outcomes import Change, Entry, Exit
-from parkingd.protocol.base.node_context import NodeContext, to_wire
-from parkingd.protocol.base.replica import Replica
 from parkingd.protocol.effects import StoredState
 from parkingd.protocol.facts import DiscoveryReady
 from parkingd.protocol.lifecycle.founding import Founding
-from parkingd.protocol.lifecycle.meeting import Meeting
+from parkingd.protocol.lifecycle.merging import Meeting
 from parkingd.protocol.limits import RUN_BYTES_MAX
-from parkingd.protocol.requests.lot_settings import LotSettings
-from parkingd.protocol.requests.recording import Recording
-from parkingd.protocol.requests.recounting import Recounting
-from parkingd.protocol.requests.rereads import Rereads
+from parkingd.protocol.node_context import NodeContext, to_wire
+from parkingd.protocol.replica.replica import Replica
+from parkingd.protocol.requests.changes.lot_settings import LotSettings
+from parkingd.protocol.requests.changes.recording import Recording
+from parkingd.protocol.requests.changes.recounting import Recounting
+from parkingd.protocol.requests.changes.rereads import Rereads
 from parkingd.protocol.settings import NodeSettings
 from parkingd.protocol.wire.messages import Hello, Sender
 

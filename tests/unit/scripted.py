@@ -18,8 +18,8 @@ from dataclasses import dataclass, replace
 from functools import lru_cache
 from typing import TypeVar
 
-from parkingd.core.ids import Dot, Now, ReplicaId
-from parkingd.core.records import ORIGIN, SEQ
+from parkingd.core.events.records import ORIGIN, SEQ
+from parkingd.core.time.ids import Dot, Now, ReplicaId
 from parkingd.protocol.api.commands import Command, RecordExit, Track
 from parkingd.protocol.api.outcomes import Entry, Exit, Outcome
 from parkingd.protocol.effects import (
@@ -48,7 +48,7 @@ from parkingd.protocol.settings import NodeSettings
 from parkingd.protocol.wire import codec
 from parkingd.protocol.wire.messages import Address, Delta, Message, Route, Run, Sender
 from tests.sim.disk import FakeDisk, Image
-from tests.sim.engine import FakeEngine
+from tests.sim.etcd import FakeEngine
 
 CLUSTER = "scripted"
 PORT, PUB_PORT = 7744, 7745

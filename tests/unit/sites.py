@@ -13,9 +13,9 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import NamedTuple
 
-from parkingd.core import hybrid
-from parkingd.core.causal import CausalContext
-from parkingd.core.events import (
+from parkingd.core.cars.mark_collection import hidden_by, oldest_marks
+from parkingd.core.cars.stays import stay_since_ms
+from parkingd.core.events.kinds import (
     Body,
     Correction,
     Enter,
@@ -25,10 +25,7 @@ from parkingd.core.events import (
     Join,
     Removal,
 )
-from parkingd.core.ids import HYBRID_MAX, Dot, HybridTime, ReplicaId
-from parkingd.core.lot import lot_id
-from parkingd.core.mark_collection import hidden_by, oldest_marks
-from parkingd.core.records import (
+from parkingd.core.events.records import (
     CAUSE,
     CAUSES,
     GATE,
@@ -41,8 +38,11 @@ from parkingd.core.records import (
     is_of_removal,
     stay_cause,
 )
-from parkingd.core.state import Applied, LotState
-from parkingd.core.stays import stay_since_ms
+from parkingd.core.lot.metadata import lot_id
+from parkingd.core.state.lot_state import Applied, LotState
+from parkingd.core.time import hybrid
+from parkingd.core.time.causal import CausalContext
+from parkingd.core.time.ids import HYBRID_MAX, Dot, HybridTime, ReplicaId
 from parkingd.protocol.limits import CAUSES_MAX, COVERS_MAX
 
 STEP_MS = 10_000

@@ -14,7 +14,7 @@ from hypothesis import strategies as st
 from parkingd.config import Config, load_config
 from parkingd.config.lines import key_lines
 from parkingd.config.options import OPTIONS
-from parkingd.core.registers import Thresholds
+from parkingd.core.lot.registers import Thresholds
 from parkingd.errors import ConfigError
 from parkingd.protocol.wire.messages import Address
 

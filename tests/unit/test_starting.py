@@ -78,7 +78,7 @@ def test_a_directory_whose_disk_is_not_mounted_yet_is_waited_for(
 
 def test_the_daemon_takes_the_descriptors_that_the_system_allows() -> None:
     code = (
-        "import resource; from parkingd.adapters.descriptors import take_descriptors;"
+        "import resource; from parkingd.adapters.system.descriptors import take_descriptors;"
         "resource.setrlimit(resource.RLIMIT_NOFILE, (64, 200)); take_descriptors();"
         "print(resource.getrlimit(resource.RLIMIT_NOFILE))"
     )

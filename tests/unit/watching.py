@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from parkingd.core.events import Claim
-from parkingd.core.gates import PHASE_OWNED
+from parkingd.core.events.kinds import Claim
+from parkingd.core.lot.gates import PHASE_OWNED
 from parkingd.protocol.api.commands import AskToEnter, ReadGates, ReadStatus
 from parkingd.protocol.api.node_warnings import Value, WarningKind
 from parkingd.protocol.api.outcomes import Decision, GateList, GateRow, Status
-from parkingd.protocol.base.members import Member
+from parkingd.protocol.members import Member
 from parkingd.protocol.wire.messages import Heartbeat, Suspicion
 from tests.unit.scripted import Box, Stage
 

@@ -20,7 +20,7 @@ from typing import Any, Final
 
 from tests.daemon.harness import Cluster
 from tests.daemon.samples import GOLDEN, PLAIN_FILES
-from tests.strong.engine import EtcdCluster
+from tests.strong.etcd import EtcdCluster
 from tests.upgrade.release import Release, installed
 from tests.upgrade.test_commands import Ctl
 

@@ -11,11 +11,11 @@ from typing import Final
 
 from parkingd.adapters.api.openapi import STATUS_OF_CODE
 from parkingd.adapters.api.verbs import VERBS
-from parkingd.adapters.asking import LONGER_TIMEOUTS_S
 from parkingd.adapters.client import ControlClient, Trouble
+from parkingd.adapters.ctl_client.conventions import LONGER_TIMEOUTS_S
 from parkingd.adapters.documents.document_values import Document, envelope
 from parkingd.adapters.ops.http import CLOSE, Response
-from parkingd.core.ids import REQUEST_ID_BYTES
+from parkingd.core.time.ids import REQUEST_ID_BYTES
 from parkingd.errors import UsageError
 from parkingd.protocol.api.outcomes import ErrorCode
 

@@ -12,8 +12,8 @@ from datetime import datetime
 from functools import cache
 from typing import Any, Final, NamedTuple, cast
 
-from parkingd.adapters.import_rows import sent_row
-from parkingd.core.ids import SEQ_MAX
+from parkingd.adapters.ctl_client.import_rows import sent_row
+from parkingd.core.time.ids import SEQ_MAX
 from parkingd.errors import UsageError
 from parkingd.protocol.api.arguments import (
     GATE,

@@ -23,8 +23,8 @@ from itertools import islice
 from typing import Any, Final, NamedTuple
 
 from parkingd.adapters.api.messages import Message
-from parkingd.core.ids import REQUEST_ID_BYTES
-from parkingd.core.plates import UNREADABLE, normalise_plate
+from parkingd.core.plates.normalization import UNREADABLE, normalise_plate
+from parkingd.core.time.ids import REQUEST_ID_BYTES
 from parkingd.errors import UsageError
 
 LATE_S: Final = 60.0

@@ -20,7 +20,7 @@ from urllib.parse import parse_qsl
 
 from parkingd.adapters.api.answers import JSON, Answers, wrong_role
 from parkingd.adapters.api.arguments import parameters_of, wire_arguments
-from parkingd.adapters.api.camera_desk import CameraDesk
+from parkingd.adapters.api.camera_endpoint import CameraDesk
 from parkingd.adapters.api.cameras import Camera
 from parkingd.adapters.api.openapi import CAMERA_ROLES, CAMERAS_PATH, KEY_PATTERN, PATH, openapi
 from parkingd.adapters.api.stream import CONTENT_TYPE, EventStream

@@ -20,8 +20,8 @@ from typing import Any, Final
 
 from parkingd.adapters.api.openapi import EVENT_ID_PATTERN
 from parkingd.adapters.client import Trouble
+from parkingd.adapters.ctl_client.journal_pages import Page, missed_event
 from parkingd.adapters.documents.document_values import Document
-from parkingd.adapters.journal_pages import Page, missed_event
 from parkingd.errors import UsageError
 
 CONTENT_TYPE: Final = "text/event-stream"

@@ -12,8 +12,8 @@ from pathlib import Path
 from typing import Final
 from urllib.parse import parse_qs
 
-from parkingd.adapters.keys import is_credential, others_bits
-from parkingd.adapters.text_files import decoded
+from parkingd.adapters.secrets.keys import is_credential, others_bits
+from parkingd.adapters.system.text_files import decoded
 from parkingd.errors import ConfigError
 from parkingd.protocol.api.commands import LANE, ROLES
 

@@ -23,7 +23,7 @@ from typing import Final
 
 from parkingd.adapters.control.connection import NO_SIGNAL
 from parkingd.adapters.control.zmtp import GREETING, Conversation, message
-from parkingd.adapters.descriptors import are_descriptors_scarce
+from parkingd.adapters.system.descriptors import are_descriptors_scarce
 from parkingd.errors import WireError
 
 READ_BYTES: Final = 65_536

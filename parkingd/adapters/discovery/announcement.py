@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from typing import Final
 
 from parkingd.adapters.discovery.addresses import valid_name
-from parkingd.core.ids import REPLICA_MAX, replica_hex
+from parkingd.core.time.ids import REPLICA_MAX, replica_hex
 
 INSTANCE_BYTES_MAX: Final = 63
 """The greatest length of one DNS label."""

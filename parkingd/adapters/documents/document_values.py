@@ -15,7 +15,7 @@ from collections.abc import Callable, Mapping, Sequence
 from functools import lru_cache
 from typing import Any, Final, TypeAlias
 
-from parkingd.core.ids import replica_hex
+from parkingd.core.time.ids import replica_hex
 
 API: Final = "parkingd/v1"
 

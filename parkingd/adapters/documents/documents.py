@@ -24,8 +24,8 @@ from parkingd.adapters.documents.document_values import (
     page_items,
     rfc3339,
 )
-from parkingd.core.gates import FencingToken
-from parkingd.core.ids import replica_hex
+from parkingd.core.lot.gates import FencingToken
+from parkingd.core.time.ids import replica_hex
 from parkingd.protocol.api.json_forms import Form, Key
 from parkingd.protocol.api.outcomes import Failure, LogPage, Outcome, Vehicle
 

@@ -21,7 +21,7 @@ from typing import Final
 from parkingd.adapters.ops.scrape import DaemonView
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Status
-from parkingd.protocol.base.members import MemberState
+from parkingd.protocol.members import MemberState
 
 LOOP_STILL_MS_MAX: Final = 5_000
 """A node's timer fires at least four times a second."""

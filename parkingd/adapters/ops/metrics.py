@@ -29,7 +29,7 @@ from parkingd import __version__
 from parkingd.adapters.ops import tally
 from parkingd.adapters.ops.health import DEGRADATIONS, degradations, ready_checks
 from parkingd.adapters.ops.scrape import MetricsInput
-from parkingd.protocol.base.members import MemberState
+from parkingd.protocol.members import MemberState
 from parkingd.protocol.wire.messages import WIRE_VERSION
 
 CONTENT_TYPE: Final = "text/plain; version=0.0.4; charset=utf-8"

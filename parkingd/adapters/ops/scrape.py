@@ -7,9 +7,9 @@ from dataclasses import dataclass
 
 from parkingd.adapters.ops.tally import Tally
 from parkingd.adapters.transport.counters import Counters
-from parkingd.core.ids import Now
+from parkingd.core.time.ids import Now
 from parkingd.protocol.api.outcomes import CandidateRow, GateRow, MemberRow, Status
-from parkingd.protocol.base.members import MemberState
+from parkingd.protocol.members import MemberState
 from parkingd.protocol.node import Node
 
 

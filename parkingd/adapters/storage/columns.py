@@ -7,7 +7,7 @@ import struct
 from itertools import accumulate, pairwise
 from typing import Final
 
-from parkingd.core.ids import ReplicaId
+from parkingd.core.time.ids import ReplicaId
 
 SIGN: Final = 1 << 63
 

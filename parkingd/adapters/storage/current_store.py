@@ -16,12 +16,12 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Final
 
-from parkingd.adapters.clock import wall_ms
 from parkingd.adapters.storage.data_dir import DataDir
 from parkingd.adapters.storage.store import EphemeralStore, SqliteStore
-from parkingd.protocol.base.saved_values import META_AGREED, META_CONTEXT, META_HYBRID
+from parkingd.adapters.system.clock import wall_ms
 from parkingd.protocol.effects import Persist, StoredState
 from parkingd.protocol.facts import Fact
+from parkingd.protocol.replica.saved_values import META_AGREED, META_CONTEXT, META_HYBRID
 
 STORE_CLOSE_S: Final = 3.0
 

@@ -38,7 +38,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Final
 
-from parkingd.core.ids import REPLICA_MAX, ReplicaId, make_replica_id, replica_hex
+from parkingd.core.time.ids import REPLICA_MAX, ReplicaId, make_replica_id, replica_hex
 from parkingd.errors import ConfigError, StorageError
 
 IDENTITY_FORMAT: Final = 1

@@ -57,7 +57,7 @@ from parkingd.adapters.storage.journal_table import (
     read_lines,
 )
 from parkingd.adapters.storage.statements import Value, insert_columns, insert_rows, room_for
-from parkingd.core.ids import ReplicaId
+from parkingd.core.time.ids import ReplicaId
 from parkingd.errors import ConfigError
 from parkingd.protocol.effects import Occurrence, Persist
 from parkingd.protocol.wire.messages import Run

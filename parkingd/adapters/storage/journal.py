@@ -27,8 +27,8 @@ from typing import Final, Protocol
 from parkingd.adapters.documents.document_values import Document, dot_document, rfc3339
 from parkingd.adapters.request_errors import fail_request
 from parkingd.adapters.storage.journal_table import LineQuery, LineSlice
-from parkingd.core.ids import replica_hex
-from parkingd.core.plates import may_be_same_car
+from parkingd.core.plates.normalization import may_be_same_car
+from parkingd.core.time.ids import replica_hex
 from parkingd.errors import StorageError
 from parkingd.protocol.api.commands import LineFilter, ReadJournal
 from parkingd.protocol.api.outcomes import ErrorCode, Failure

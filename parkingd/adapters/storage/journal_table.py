@@ -22,8 +22,8 @@ from parkingd.adapters.storage.counts_table import (
     take_lines,
 )
 from parkingd.adapters.storage.statements import Value, insert_columns, insert_rows
-from parkingd.core.erased import erased_among
-from parkingd.core.plates import may_be_same_car
+from parkingd.core.events.erased import erased_among
+from parkingd.core.plates.normalization import may_be_same_car
 from parkingd.protocol.api.commands import LineFilter
 from parkingd.protocol.effects import (
     CORRECTED,

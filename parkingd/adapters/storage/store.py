@@ -44,7 +44,6 @@ from parkingd.adapters.storage.journal_table import LineQuery, LineSlice
 from parkingd.adapters.storage.pace import HANG_S, DiskPace
 from parkingd.adapters.storage.succession import open_latest, renew
 from parkingd.errors import StorageError
-from parkingd.protocol.base.node_context import STALL_MS
 from parkingd.protocol.effects import Persist, StoredState
 from parkingd.protocol.facts import (
     Fact,
@@ -53,6 +52,7 @@ from parkingd.protocol.facts import (
     StorageRecovered,
     StorageSlow,
 )
+from parkingd.protocol.node_context import STALL_MS
 
 GROUP_MAX: Final = 64
 """Batches in one commit. During an import that is some 3 MiB, and 50 ms on a slow disk. With more,

@@ -19,7 +19,7 @@ from typing import Final
 from parkingd.adapters.storage.data_dir import DataDir, fsync_directory, new_journal_name
 from parkingd.adapters.storage.database import Contents, Database, is_damage
 from parkingd.adapters.storage.journal_table import STORE_JOURNAL
-from parkingd.core.ids import ReplicaId, replica_hex
+from parkingd.core.time.ids import ReplicaId, replica_hex
 from parkingd.errors import LocalError, StorageError
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.effects import StoredState

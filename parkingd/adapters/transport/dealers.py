@@ -18,7 +18,7 @@ from typing import Final
 
 import zmq
 
-from parkingd.adapters.descriptors import EXHAUSTED
+from parkingd.adapters.system.descriptors import EXHAUSTED
 from parkingd.adapters.transport.counters import Counters
 from parkingd.adapters.transport.curve import KeyPair
 from parkingd.adapters.transport.drain import Drain

@@ -21,7 +21,7 @@ from typing import Final
 
 import zmq
 
-from parkingd.adapters.descriptors import take_descriptors
+from parkingd.adapters.system.descriptors import take_descriptors
 from parkingd.adapters.transport.counters import Counters
 from parkingd.adapters.transport.curve import KeyPair
 from parkingd.adapters.transport.dealers import Dealers

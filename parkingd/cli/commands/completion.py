@@ -17,14 +17,14 @@ from typing import Final
 
 import shtab
 
-from parkingd.adapters.rundir import find_daemons
-from parkingd.adapters.target import places
+from parkingd.adapters.ctl_client.target import places
+from parkingd.adapters.system.rundir import find_daemons
 from parkingd.cli.grammar.arguments import NODES, SETTINGS
 from parkingd.cli.grammar.commands import COMMANDS, add_flags
 from parkingd.cli.grammar.flags import PROGRAM, add_global_flags
 from parkingd.cli.parkingd import daemon_parser
 from parkingd.cli.session.ctl_session import EXIT_DONE, Session, local_document
-from parkingd.config import LOG_FORMATS, LOG_LEVELS
+from parkingd.config.loading import LOG_FORMATS, LOG_LEVELS
 from parkingd.protocol.settings import ADMISSION_MODES
 
 _BY_METAVAR: Final = {

@@ -10,11 +10,17 @@ from pathlib import Path
 from typing import Any, Final
 
 from parkingd import __version__
-from parkingd.adapters.asking import COUNTED, FLAGS, THRESHOLDS, condition_of, setting_of
 from parkingd.adapters.client import CODE_NO_DAEMON, Trouble
 from parkingd.adapters.control.control_wire import CONTROL_VERSION
+from parkingd.adapters.ctl_client.conventions import (
+    COUNTED,
+    FLAGS,
+    THRESHOLDS,
+    condition_of,
+    setting_of,
+)
 from parkingd.adapters.documents.document_values import Document
-from parkingd.adapters.rundir import ENDED_WAIT_S, await_end
+from parkingd.adapters.system.rundir import ENDED_WAIT_S, await_end
 from parkingd.cli.grammar.arguments import GATE_NAME
 from parkingd.cli.grammar.commands import COMMANDS
 from parkingd.cli.session.ctl_session import (
@@ -188,7 +194,7 @@ def _remove(session: Session) -> int:
 
 
 def _list(session: Session) -> int:
-    from parkingd.cli.commands.plate_listing import run_list
+    from parkingd.cli.commands.plate_list import run_list
 
     return run_list(session)
 
@@ -269,7 +275,7 @@ def _watch(session: Session) -> int:
 
 
 def _log(session: Session) -> int:
-    from parkingd.cli.commands.listing import run_log
+    from parkingd.cli.commands.log import run_log
 
     return run_log(session)
 

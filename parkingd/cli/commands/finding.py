@@ -17,8 +17,8 @@ from parkingd.cli.session.ctl_session import (
     local_document,
 )
 from parkingd.cli.text.times import parse_time
-from parkingd.core.likeness import index_of, search
-from parkingd.core.plates import REGION_MARK, bare, normalise_plate, region_of
+from parkingd.core.plates.normalization import REGION_MARK, bare, normalise_plate, region_of
+from parkingd.core.plates.similarity import index_of, search
 from parkingd.errors import UsageError
 
 ANYTHING: Final = "*"

@@ -18,8 +18,8 @@ from pathlib import Path
 from typing import IO, Any, Final, TypeAlias
 
 from parkingd.adapters.client import GRACE_S, ControlClient, Trouble
+from parkingd.adapters.ctl_client.import_rows import SentRow, in_batches, row_request
 from parkingd.adapters.documents.document_values import rfc3339
-from parkingd.adapters.import_rows import SentRow, in_batches, row_request
 from parkingd.cli.commands.row_tally import Tally, Words, end
 from parkingd.cli.lists.car_list import CarList, Choices, LeftRow, Row, Understood
 from parkingd.cli.lists.records import BadRow

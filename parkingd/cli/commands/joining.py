@@ -11,8 +11,8 @@ from parkingd.adapters.client import Trouble
 from parkingd.adapters.discovery.addresses import is_ip_address, is_loopback
 from parkingd.adapters.discovery.static import system_lookup
 from parkingd.adapters.documents.document_values import Document
-from parkingd.adapters.invitation import joining_command, peer_address
-from parkingd.adapters.rundir import check_name
+from parkingd.adapters.secrets.invitation import joining_command, peer_address
+from parkingd.adapters.system.rundir import check_name
 from parkingd.cli.session.ctl_session import (
     EXIT_DONE,
     EXIT_TIMED_OUT,

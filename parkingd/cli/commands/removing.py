@@ -15,7 +15,7 @@ from parkingd.adapters.client import Trouble
 from parkingd.adapters.documents.document_values import rfc3339
 from parkingd.cli.session.ctl_session import EXIT_DONE, Session, local_document
 from parkingd.cli.text.times import parse_time
-from parkingd.core.ids import REQUEST_ID_BYTES
+from parkingd.core.time.ids import REQUEST_ID_BYTES
 from parkingd.protocol.api.outcomes import ErrorCode
 
 

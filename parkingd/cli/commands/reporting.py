@@ -12,11 +12,11 @@ from itertools import starmap
 from typing import Any
 
 from parkingd.adapters.client import Trouble
-from parkingd.adapters.clock import wall_ms
+from parkingd.adapters.ctl_client.journal_pages import JournalPages, Selection
 from parkingd.adapters.documents.car_events import QUARTER_MS, RECOUNTED
 from parkingd.adapters.documents.document_values import rfc3339
 from parkingd.adapters.documents.quarters import GateCount, LotCount, Quarters, quarters_of
-from parkingd.adapters.journal_pages import JournalPages, Selection
+from parkingd.adapters.system.clock import wall_ms
 from parkingd.cli.commands.traffic import COUNTED, DAY, counted
 from parkingd.cli.session.ctl_session import EXIT_DONE, EXIT_INTERRUPTED, Session, local_document
 from parkingd.cli.text.times import parse_time

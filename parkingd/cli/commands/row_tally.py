@@ -8,8 +8,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from typing import Any, Final, NamedTuple, TypeVar
 
-from parkingd.adapters.asking import SAID
 from parkingd.adapters.client import Trouble
+from parkingd.adapters.ctl_client.conventions import SAID
 from parkingd.cli.lists.records import BadRow
 from parkingd.cli.session.ctl_session import EXIT_DONE, EXIT_NO, Session, local_document
 from parkingd.cli.text.render import message

@@ -13,8 +13,8 @@ from types import FrameType
 from typing import Final, NoReturn
 
 from parkingd.adapters.client import Trouble
+from parkingd.adapters.ctl_client.journal_pages import JournalPages, Page, Selection, missed_event
 from parkingd.adapters.documents.document_values import Document
-from parkingd.adapters.journal_pages import JournalPages, Page, Selection, missed_event
 from parkingd.cli.commands.event_lines import EventLines, chosen_types
 from parkingd.cli.commands.hooks import Hook
 from parkingd.cli.session.ctl_session import EXIT_DONE, EXIT_INTERRUPTED, EXIT_NO, Session

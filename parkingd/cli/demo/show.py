@@ -19,7 +19,7 @@ from itertools import cycle, pairwise
 from types import TracebackType
 from typing import Final, NamedTuple
 
-from parkingd.adapters.clock import wall_ms
+from parkingd.adapters.system.clock import wall_ms
 from parkingd.cli.demo.car_park_day import Movement, Step, read_day, steps_of
 from parkingd.cli.demo.days import DATA, DAYS
 from parkingd.cli.demo.lane_computers import NAMES, LaneComputers, PastMovement, flags_of

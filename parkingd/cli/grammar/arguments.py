@@ -12,11 +12,11 @@ import shlex
 from collections.abc import Callable
 from typing import Any, Final, TypeAlias
 
-from parkingd.adapters.asking import THRESHOLDS
+from parkingd.adapters.ctl_client.conventions import THRESHOLDS
 from parkingd.cli.demo.days import DAYS
 from parkingd.cli.grammar.flags import PROGRAM
 from parkingd.cli.text.flag_parser import did_you_mean
-from parkingd.core.registers import RULES
+from parkingd.core.lot.registers import RULES
 from parkingd.errors import UsageError
 
 AddArguments: TypeAlias = Callable[[argparse.ArgumentParser], object]

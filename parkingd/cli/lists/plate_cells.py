@@ -8,7 +8,7 @@ from typing import Final, NamedTuple
 
 from parkingd.cli.lists.column_names import plain
 from parkingd.cli.lists.text_source import TextSource
-from parkingd.core.plates import REGION_MARK, normalise_plate
+from parkingd.core.plates.normalization import REGION_MARK, normalise_plate
 from parkingd.protocol.limits import PLATE_LENGTH_MAX, RAW_LENGTH_MAX
 
 _ROUNDED: Final = re.compile(r"\d[.,]\d+E\+\d+")

@@ -15,7 +15,7 @@ from collections.abc import Callable, Iterator
 from itertools import chain
 from typing import IO, Final
 
-from parkingd.adapters.text_files import encoding_of
+from parkingd.adapters.system.text_files import encoding_of
 
 LINE_LENGTH_MAX: Final = 65_536
 BLOCK_LENGTH: Final = LINE_LENGTH_MAX

@@ -16,15 +16,6 @@ from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import Any, Final, TextIO
 
-from parkingd.adapters.asking import (
-    LONGER_TIMEOUTS_S,
-    SAID,
-    TIMEOUT_S,
-    UNCERTAIN,
-    may_have,
-    request_id,
-    timeout_s,
-)
 from parkingd.adapters.client import (
     CODE_DAEMON_STOPPED,
     CODE_NO_DAEMON,
@@ -34,8 +25,17 @@ from parkingd.adapters.client import (
     ControlClient,
     Trouble,
 )
+from parkingd.adapters.ctl_client.conventions import (
+    LONGER_TIMEOUTS_S,
+    SAID,
+    TIMEOUT_S,
+    UNCERTAIN,
+    may_have,
+    request_id,
+    timeout_s,
+)
+from parkingd.adapters.ctl_client.target import Target, find_socket
 from parkingd.adapters.documents.document_values import Document, envelope
-from parkingd.adapters.target import Target, find_socket
 from parkingd.cli.grammar.commands import COMMANDS
 from parkingd.cli.grammar.flags import PROGRAM
 from parkingd.cli.text.flag_parser import did_you_mean
@@ -48,7 +48,7 @@ from parkingd.cli.text.render import (
     printable,
     shortened,
 )
-from parkingd.core.plates import REGION_MARK
+from parkingd.core.plates.normalization import REGION_MARK
 from parkingd.errors import UsageError
 
 EXIT_DONE: Final = 0

@@ -11,7 +11,7 @@ import time
 from collections.abc import Sequence
 from typing import Final
 
-from parkingd.core.plates import mask_plate
+from parkingd.core.plates.normalization import mask_plate
 from parkingd.protocol.effects import Occurrence
 
 CAR_EVENTS: Final = frozenset({"admitted", "entered", "denied", "exited", "unmatched_exit"})

@@ -26,11 +26,11 @@ from parkingd.adapters.client import (
     document_of,
     items_of,
 )
-from parkingd.adapters.clock import wall_ms
 from parkingd.adapters.control.control_wire import Reply
 from parkingd.adapters.documents.car_events import RECOUNTED
 from parkingd.adapters.documents.document_values import Document
 from parkingd.adapters.documents.last_day import COUNTED, LastDay
+from parkingd.adapters.system.clock import wall_ms
 from parkingd.cli.top.model import (
     Compared,
     Counted,

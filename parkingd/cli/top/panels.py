@@ -16,7 +16,7 @@ from parkingd.cli.top.model import NO_EVENTS, STALE_AFTER_S, Model, Moment
 from parkingd.cli.top.reading import Event
 from parkingd.cli.top.ui import Panel, Ui
 from parkingd.client.answers import Gate, Member, Stay
-from parkingd.core.plates import mask_plate
+from parkingd.core.plates.normalization import mask_plate
 
 WIDE_GAP_WIDTH: Final = 60
 """From this panel width, two blanks separate the columns."""

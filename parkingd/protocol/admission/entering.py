@@ -24,31 +24,31 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
-from parkingd.core.events import FLAG_ADMITTED, Claim
-from parkingd.core.gates import FencingToken, fence_of
-from parkingd.core.ids import REQUEST_ID_BYTES, Now, ReplicaId
-from parkingd.core.plate_list import is_denied
-from parkingd.core.plates import UNREAD_WORDS, unreadable_key
-from parkingd.core.records import REASON
-from parkingd.core.registers import CLOSED, OPEN
-from parkingd.core.stays import VERB_ENTER
+from parkingd.core.cars.plate_list import is_denied
+from parkingd.core.cars.stays import VERB_ENTER
+from parkingd.core.events.kinds import FLAG_ADMITTED, Claim
+from parkingd.core.events.records import REASON
+from parkingd.core.lot.gates import FencingToken, fence_of
+from parkingd.core.lot.registers import CLOSED, OPEN
+from parkingd.core.plates.normalization import UNREAD_WORDS, unreadable_key
+from parkingd.core.time.ids import REQUEST_ID_BYTES, Now, ReplicaId
 from parkingd.protocol.admission.misread_exits import is_inside, settle_exit, way_out
 from parkingd.protocol.admission.modes import AdmissionMode, Verdict
 from parkingd.protocol.admission.pending import PendingEnter
-from parkingd.protocol.agreement.agreement import Agreement, drafted_entries
-from parkingd.protocol.agreement.requests import Request
 from parkingd.protocol.api.commands import AskToEnter
 from parkingd.protocol.api.denials import WARNING_MISREAD_EXIT, WARNING_UNKNOWN_MODE, Denial
 from parkingd.protocol.api.outcomes import Decision, ErrorCode, Failure, Outcome
-from parkingd.protocol.base.entries import mint_entry
-from parkingd.protocol.base.known_plates import key_of
-from parkingd.protocol.base.members import GONE
-from parkingd.protocol.base.node_context import NodeContext
-from parkingd.protocol.base.outbox import draining, storage_failure
-from parkingd.protocol.base.repeats import WARNING_REPEATED, repeated
+from parkingd.protocol.car_events.entries import mint_entry
+from parkingd.protocol.car_events.idempotency import WARNING_REPEATED, repeated
+from parkingd.protocol.car_events.plate_keys import key_of
+from parkingd.protocol.consensus.requests import Request
+from parkingd.protocol.consensus.rounds import Agreement, drafted_entries
 from parkingd.protocol.gates.serving import Gates
 from parkingd.protocol.limits import GATES_MAX
-from parkingd.protocol.requests.recounting import Recounting
+from parkingd.protocol.members import GONE
+from parkingd.protocol.node_context import NodeContext
+from parkingd.protocol.outbox import draining, storage_failure
+from parkingd.protocol.requests.changes.recounting import Recounting
 from parkingd.protocol.settings import ADMISSION_MODES
 from parkingd.protocol.wire.messages import EnterAnswer, EnterAsk, Route, Sender
 

@@ -8,7 +8,7 @@ wants to admit more asks the other owners what they hold, and waits a moment for
 
 An owner that does not answer, because it is frozen or cut off, is left out. Then the lot may be
 overbooked, as in a partition, and `status` shows that. In a lot with the rule ``share`` the spaces
-that such a member may give away are kept for it: see `kept_spaces`.
+that such a member may give away are kept for it: see `fair_shares`.
 """
 
 from __future__ import annotations
@@ -16,15 +16,15 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Callable
 
-from parkingd.core.groups import GroupRow
-from parkingd.core.ids import Now
-from parkingd.core.registers import OPEN
-from parkingd.protocol.admission.kept_spaces import KeptSpaces
+from parkingd.core.lot.groups import GroupRow
+from parkingd.core.lot.registers import OPEN
+from parkingd.core.time.ids import Now
+from parkingd.protocol.admission.fair_shares import KeptSpaces
 from parkingd.protocol.admission.modes import Verdict
 from parkingd.protocol.admission.pending import PendingEnter
 from parkingd.protocol.api.denials import Denial, kept_for, kept_for_groups
-from parkingd.protocol.base.members import Member
-from parkingd.protocol.base.node_context import NodeContext
+from parkingd.protocol.members import Member
+from parkingd.protocol.node_context import NodeContext
 
 ASK_PAUSE_MS = 15
 """Pause between two questions to the other owners. An answer may have crossed the last admission of

@@ -8,14 +8,14 @@ and the denial names the command that settles the case.
 
 from __future__ import annotations
 
-from parkingd.core.events import Removal
-from parkingd.core.ids import Now, replica_hex
-from parkingd.core.plates import is_unreadable
-from parkingd.core.records import EFFECT_PLATE
-from parkingd.core.state import LotState
-from parkingd.core.unmatched import likely_exit, settling_request
-from parkingd.protocol.base.entries import open_dots, requests_of
-from parkingd.protocol.base.node_context import NodeContext
+from parkingd.core.cars.unmatched import likely_exit, settling_request
+from parkingd.core.events.kinds import Removal
+from parkingd.core.events.records import EFFECT_PLATE
+from parkingd.core.plates.normalization import is_unreadable
+from parkingd.core.state.lot_state import LotState
+from parkingd.core.time.ids import Now, replica_hex
+from parkingd.protocol.car_events.entries import open_dots, requests_of
+from parkingd.protocol.node_context import NodeContext
 
 
 def is_inside(state: LotState, plate: str) -> bool:

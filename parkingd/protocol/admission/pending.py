@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from parkingd.core.gates import FencingToken
-from parkingd.core.records import GROUP, Listed
+from parkingd.core.events.records import GROUP, Listed
+from parkingd.core.lot.gates import FencingToken
 from parkingd.protocol.wire.messages import Route
 
 

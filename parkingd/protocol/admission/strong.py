@@ -6,14 +6,14 @@ leave anything to the others, and no lot is overbooked, whichever nodes die mean
 
 from __future__ import annotations
 
-from parkingd.core.groups import GroupRow
-from parkingd.core.ids import Now
-from parkingd.core.registers import OPEN
+from parkingd.core.lot.groups import GroupRow
+from parkingd.core.lot.registers import OPEN
+from parkingd.core.time.ids import Now
 from parkingd.protocol.admission.modes import Verdict
 from parkingd.protocol.admission.pending import PendingEnter
-from parkingd.protocol.agreement.agreement import drafted_entries
 from parkingd.protocol.api.denials import Denial, kept_for_groups
-from parkingd.protocol.base.node_context import NodeContext
+from parkingd.protocol.consensus.rounds import drafted_entries
+from parkingd.protocol.node_context import NodeContext
 
 
 class StrongAdmission:

@@ -9,11 +9,11 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Final, Literal, NamedTuple, TypeAlias
 
-from parkingd.core.gates import SCORE_MAX, FencingToken
-from parkingd.core.groups import GROUP_LENGTH_MAX
-from parkingd.core.ids import REPLICA_MAX, REQUEST_ID_BYTES, SEQ_MAX
-from parkingd.core.plates import normalise_plate
-from parkingd.core.registers import NAME_OF_GATE_MAX
+from parkingd.core.lot.gates import SCORE_MAX, FencingToken
+from parkingd.core.lot.groups import GROUP_LENGTH_MAX
+from parkingd.core.lot.registers import NAME_OF_GATE_MAX
+from parkingd.core.plates.normalization import normalise_plate
+from parkingd.core.time.ids import REPLICA_MAX, REQUEST_ID_BYTES, SEQ_MAX
 from parkingd.errors import UsageError, WireError
 from parkingd.protocol.api.event_types import EVENT_TYPES
 from parkingd.protocol.limits import EPOCH_SEEN_MAX, RAW_LENGTH_MAX, TEXT_LENGTH_MAX

@@ -13,7 +13,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Final
 
-from parkingd.core.ids import REQUEST_ID_BYTES
+from parkingd.core.time.ids import REQUEST_ID_BYTES
 from parkingd.errors import UsageError
 from parkingd.protocol.api.arguments import GATE_NUMBER_MAX
 from parkingd.protocol.api.commands import VERBS, Command, Direct, Fields, RecordExit, Track

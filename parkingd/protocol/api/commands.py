@@ -14,8 +14,8 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Final, NamedTuple, Protocol, TypeAlias, cast
 
-from parkingd.core import registers
-from parkingd.core.gates import FencingToken
+from parkingd.core.lot import registers
+from parkingd.core.lot.gates import FencingToken
 from parkingd.errors import UsageError
 from parkingd.protocol.api import arguments as types
 from parkingd.protocol.api.arguments import Argument, Choice, Number, nonempty_text, required
@@ -415,7 +415,7 @@ Fields: TypeAlias = dict[str, object]
 
 
 class Level(NamedTuple):
-    """The level (see `core.levels`) that every member must have before a verb is performed."""
+    """The level (see `core.lot.levels`) that every member must have before a verb is performed."""
 
     number: int
     refusal: str

@@ -7,7 +7,7 @@ from enum import StrEnum
 from typing import TYPE_CHECKING, Final
 
 if TYPE_CHECKING:
-    from parkingd.core.groups import GroupRow
+    from parkingd.core.lot.groups import GroupRow
 
 
 class Denial(StrEnum):

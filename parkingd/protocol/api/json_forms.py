@@ -10,7 +10,7 @@ from __future__ import annotations
 from enum import Enum, auto
 from typing import Annotated, NamedTuple, TypeAlias
 
-from parkingd.core.ids import Dot, ReplicaId
+from parkingd.core.time.ids import Dot, ReplicaId
 
 
 class Form(Enum):

@@ -11,10 +11,10 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Annotated, Final, NamedTuple, TypeAlias
 
-from parkingd.core.gates import FencingToken
-from parkingd.core.groups import GroupRow
-from parkingd.core.ids import ReplicaId
-from parkingd.core.registers import DEFAULT_THRESHOLDS, Thresholds
+from parkingd.core.lot.gates import FencingToken
+from parkingd.core.lot.groups import GroupRow
+from parkingd.core.lot.registers import DEFAULT_THRESHOLDS, Thresholds
+from parkingd.core.time.ids import ReplicaId
 from parkingd.protocol.api.json_forms import Form, HexDot, HexReplica, Key, WallMs
 
 

@@ -1,8 +1,8 @@
 """What one node knows of the claims to the gates, of their owners, and for how long it knows it.
 
-The greatest claim to a gate says which node serves it (`core.gates`). A node also knows since when
-it has that claim, whether the owner's heartbeats name the gate, which greater claims exist that
-have not arrived (`unseen_claims`), and which gates two nodes have served at once (`disputes`).
+The greatest claim to a gate says which node serves it (`core.lot.gates`). A node also knows since
+when it has that claim, whether the owner's heartbeats name the gate, which greater claims exist
+that have not arrived (`unseen_claims`), and which gates two nodes have served at once (`disputes`).
 `serving` acts on all that. The rules are in docs/protocol-membership.md#gates."""
 
 from __future__ import annotations
@@ -10,15 +10,15 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final, NamedTuple
 
-from parkingd.core.events import Claim
-from parkingd.core.gates import PHASE_OWNED, FencingToken, fence_of
-from parkingd.core.ids import Dot, Now
-from parkingd.core.lot import SmallState
-from parkingd.protocol.base.members import ALIVE, GONE, SUSPECT, Member
-from parkingd.protocol.base.node_context import NodeContext
+from parkingd.core.events.kinds import Claim
+from parkingd.core.lot.gates import PHASE_OWNED, FencingToken, fence_of
+from parkingd.core.lot.metadata import SmallState
+from parkingd.core.time.ids import Dot, Now
 from parkingd.protocol.gates.disputes import Disputes
 from parkingd.protocol.gates.unseen_claims import UnseenClaims
-from parkingd.protocol.membership.membership import Membership
+from parkingd.protocol.members import ALIVE, GONE, SUSPECT, Member
+from parkingd.protocol.membership.failure_detector import Membership
+from parkingd.protocol.node_context import NodeContext
 
 RAN_SHARE: Final = 0.5
 """A member that was not heard for a while and has sent at least this share of its heartbeats

@@ -12,9 +12,9 @@ from collections.abc import Collection
 from dataclasses import dataclass
 from typing import Final
 
-from parkingd.core.ids import Now
-from parkingd.protocol.base.node_context import NodeContext
+from parkingd.core.time.ids import Now
 from parkingd.protocol.limits import DISPUTES_MAX
+from parkingd.protocol.node_context import NodeContext
 
 MEMORY_MS: Final = 3_600_000
 """How long `status` warns that two nodes served a gate at once."""

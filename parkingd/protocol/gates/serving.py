@@ -26,8 +26,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Final
 
-from parkingd.core.events import Claim
-from parkingd.core.gates import (
+from parkingd.core.events.kinds import Claim
+from parkingd.core.lot.gates import (
     PHASE_OWNED,
     PHASE_RELEASED,
     FencingToken,
@@ -36,12 +36,12 @@ from parkingd.core.gates import (
     fence_of,
     is_balanced,
 )
-from parkingd.core.ids import Now
-from parkingd.protocol.base.members import ALIVE
-from parkingd.protocol.base.node_context import NodeContext
+from parkingd.core.time.ids import Now
 from parkingd.protocol.effects import Level
 from parkingd.protocol.gates.claims import Claims, HeartbeatNews, claimant
-from parkingd.protocol.membership.membership import Membership
+from parkingd.protocol.members import ALIVE
+from parkingd.protocol.membership.failure_detector import Membership
+from parkingd.protocol.node_context import NodeContext
 
 GIVEN_UP_MS: Final = 2_000
 """A living owner whose heartbeats do not name its gate for this long has given it up: its disk

@@ -7,7 +7,7 @@ other sources tell this node that a greater claim exists:
                  sender's disk. A greater claim than this node has counts at once. It counts until
                  it arrives, until its owner is gone, or until the owner does not name the gate any
                  more
-    a barrier    remembers the greatest fence that it was opened with (`core.gates.Barrier`), also
+    a barrier    remembers the greatest fence that it was opened with (`gates.Barrier`), also
                  if the claim of that fence was lost with a disk
 """
 
@@ -17,10 +17,10 @@ from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Final
 
-from parkingd.core.events import Claim
-from parkingd.core.gates import PHASE_OWNED, FencingToken, fence_of
-from parkingd.core.ids import Now
-from parkingd.protocol.base.members import Member
+from parkingd.core.events.kinds import Claim
+from parkingd.core.lot.gates import PHASE_OWNED, FencingToken, fence_of
+from parkingd.core.time.ids import Now
+from parkingd.protocol.members import Member
 
 UNNAMED_MS: Final = 2_000
 """A living member has claimed a gate, as its own heartbeats or a barrier say, and its heartbeats

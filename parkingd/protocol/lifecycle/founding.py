@@ -12,19 +12,19 @@ from __future__ import annotations
 
 from typing import cast
 
-from parkingd.core.events import FLAG_MERGED, Enter, Found, Join, Setting
-from parkingd.core.hybrid import from_ms, physical_ms
-from parkingd.core.ids import Now
-from parkingd.core.lot import lot_id
-from parkingd.core.meeting_notes import CONFIGURED_REASON, FOUNDING_VALUES
-from parkingd.core.records import EXTRA, EXTRA_RAW, GATE, PLATE, Stay, dot_of, stay_cause
-from parkingd.core.registers import THRESHOLD_KEYS
-from parkingd.core.stays import stay_since_ms
+from parkingd.core.cars.stays import stay_since_ms
+from parkingd.core.events.kinds import FLAG_MERGED, Enter, Found, Join, Setting
+from parkingd.core.events.records import EXTRA, EXTRA_RAW, GATE, PLATE, Stay, dot_of, stay_cause
+from parkingd.core.lot.metadata import lot_id
+from parkingd.core.lot.registers import THRESHOLD_KEYS
+from parkingd.core.state.merge_notes import CONFIGURED_REASON, FOUNDING_VALUES
+from parkingd.core.time.hybrid import from_ms, physical_ms
+from parkingd.core.time.ids import Now
 from parkingd.protocol.api.node_warnings import WarningKind
-from parkingd.protocol.base.node_context import NodeContext
 from parkingd.protocol.effects import Level, Stop
 from parkingd.protocol.facts import DiscoveryReady
 from parkingd.protocol.limits import IMPORT_ROWS_MAX
+from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.wire.messages import Address, Hello, Sender
 
 HANDSHAKE_WAIT_FACTOR = 2

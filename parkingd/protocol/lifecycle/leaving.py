@@ -8,12 +8,12 @@ disk will not come back.
 
 from __future__ import annotations
 
-from parkingd.core.ids import Now
+from parkingd.core.time.ids import Now
 from parkingd.protocol.api.outcomes import Left
-from parkingd.protocol.base.node_context import NodeContext
 from parkingd.protocol.effects import Level, Stop
 from parkingd.protocol.gates.serving import Gates
-from parkingd.protocol.replication.forgetting import Forgetting
+from parkingd.protocol.node_context import NodeContext
+from parkingd.protocol.replication.decommissioning import Forgetting
 from parkingd.protocol.replication.replication import Replication
 from parkingd.protocol.wire.messages import Goodbye
 

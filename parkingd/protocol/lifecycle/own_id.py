@@ -20,11 +20,11 @@ up.
 
 from __future__ import annotations
 
-from parkingd.core.causal import CausalContext
-from parkingd.core.ids import DOT_ORIGIN, DOT_SEQ, Dot, Now, make_later_replica_id, replica_hex
-from parkingd.protocol.base.node_context import NodeContext
+from parkingd.core.time.causal import CausalContext
+from parkingd.core.time.ids import DOT_ORIGIN, DOT_SEQ, Dot, Now, make_later_replica_id, replica_hex
 from parkingd.protocol.effects import Level
 from parkingd.protocol.membership.peering import RUNS_TWICE
+from parkingd.protocol.node_context import NodeContext
 
 HELD_ELSEWHERE = "members hold later events of this replica than its disk"
 UNCONFIRMED = "not every member could say that it holds no later event of this replica"

@@ -1,8 +1,8 @@
 """The level of this node in the record, and the levels of members that cannot write their own.
 
-`core/levels` says what a level is. A node of version 0.1.0 knows no level. When such a node runs on
-the data directory of a later version, the record still has the level of that version, so the
-members that the node greets correct it. The node writes its own level again when it has been
+`core/lot/levels` says what a level is. A node of version 0.1.0 knows no level. When such a node
+runs on the data directory of a later version, the record still has the level of that version, so
+the members that the node greets correct it. The node writes its own level again when it has been
 upgraded.
 """
 
@@ -10,10 +10,10 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from parkingd.core.events import Setting
-from parkingd.core.ids import Now, ReplicaId
-from parkingd.core.levels import LEVEL, level_key, level_of
-from parkingd.protocol.base.node_context import NodeContext
+from parkingd.core.events.kinds import Setting
+from parkingd.core.lot.levels import LEVEL, level_key, level_of
+from parkingd.core.time.ids import Now, ReplicaId
+from parkingd.protocol.node_context import NodeContext
 
 
 def are_levels_awaited(shared: NodeContext) -> bool:

@@ -8,11 +8,11 @@ is called notices the pause.
 
 from __future__ import annotations
 
-from parkingd.core.ids import Now
-from parkingd.protocol.base.node_context import NodeContext
+from parkingd.core.time.ids import Now
 from parkingd.protocol.effects import Level
 from parkingd.protocol.gates.serving import Gates
-from parkingd.protocol.membership.membership import Membership
+from parkingd.protocol.membership.failure_detector import Membership
+from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.replication.replication import Replication
 
 

@@ -16,12 +16,12 @@ import json
 from collections.abc import Iterator
 from typing import Final
 
-from parkingd.core.ids import ReplicaId
-from parkingd.protocol.base.members import ALIVE, LEFT, Member
-from parkingd.protocol.base.node_context import NodeContext
-from parkingd.protocol.base.saved_values import META_ADDRESS_BOOK
+from parkingd.core.time.ids import ReplicaId
 from parkingd.protocol.facts import Candidate
 from parkingd.protocol.limits import HELLO_PEERS_MAX
+from parkingd.protocol.members import ALIVE, LEFT, Member
+from parkingd.protocol.node_context import NodeContext
+from parkingd.protocol.replica.saved_values import META_ADDRESS_BOOK
 from parkingd.protocol.wire.messages import Address, Whereabouts
 
 SOURCE: Final = "memory"

@@ -13,13 +13,13 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from typing import Final
 
-from parkingd.core.ids import Now
+from parkingd.core.time.ids import Now
 from parkingd.protocol.api.outcomes import CandidateList, CandidateRow
-from parkingd.protocol.base.members import ALIVE, DEAD, LEFT, SUSPECT
-from parkingd.protocol.base.node_context import NodeContext
 from parkingd.protocol.facts import Candidate, ConnectionFailed, LinkFailure, LookUp
 from parkingd.protocol.limits import CANDIDATES_MAX, CANDIDATES_WAITING_MAX, LOOK_UPS_MAX
+from parkingd.protocol.members import ALIVE, DEAD, LEFT, SUSPECT
 from parkingd.protocol.membership.address_book import AddressBook
+from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.wire.messages import Address
 
 STATE_TRYING = "trying"

@@ -2,18 +2,16 @@
 
 A hello goes to every address that is proposed, until a node answers (`candidates`). The answer
 makes that node a member, and so does a hello that arrives. Both are checked in the same way: for an
-own echo, the same replica twice, a name that a living node has (`namesakes`), a replica that was
-let go, and another lot.
+own echo, the same replica twice, a name that a living node has (`name_conflicts`), a replica that
+was let go, and another lot.
 """
 
 from __future__ import annotations
 
 from typing import Final, Protocol
 
-from parkingd.core.ids import Now, replica_hex
-from parkingd.core.levels import LEVEL
-from parkingd.protocol.base.members import ALIVE, LEFT, Member
-from parkingd.protocol.base.node_context import NodeContext, from_wire
+from parkingd.core.lot.levels import LEVEL
+from parkingd.core.time.ids import Now, replica_hex
 from parkingd.protocol.effects import (
     Disconnect,
     Level,
@@ -21,11 +19,13 @@ from parkingd.protocol.effects import (
 )
 from parkingd.protocol.facts import Candidate
 from parkingd.protocol.limits import HELLO_PEERS_MAX
+from parkingd.protocol.members import ALIVE, LEFT, Member
 from parkingd.protocol.membership.address_book import AddressBook
 from parkingd.protocol.membership.candidates import STATE_SELF, Candidates
-from parkingd.protocol.membership.first_meeting import FirstMeeting
-from parkingd.protocol.membership.namesakes import Namesakes
+from parkingd.protocol.membership.first_contact import FirstMeeting
+from parkingd.protocol.membership.name_conflicts import Namesakes
 from parkingd.protocol.membership.search_warnings import SearchWarnings
+from parkingd.protocol.node_context import NodeContext, from_wire
 from parkingd.protocol.wire.messages import (
     REFUSED_FENCED,
     REFUSED_NAME_TAKEN,

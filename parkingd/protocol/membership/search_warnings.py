@@ -12,14 +12,14 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from parkingd.core.ids import Now
+from parkingd.core.time.ids import Now
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
-from parkingd.protocol.base.node_context import NodeContext
 from parkingd.protocol.effects import Level
 from parkingd.protocol.facts import LinkFailure
 from parkingd.protocol.membership.address_book import AddressBook
 from parkingd.protocol.membership.candidates import Candidates, Greeting
-from parkingd.protocol.membership.first_meeting import FirstMeeting
+from parkingd.protocol.membership.first_contact import FirstMeeting
+from parkingd.protocol.node_context import NodeContext
 
 PATIENCE_MS: Final = 10_000
 """Nodes that start together, or a member that is restarted, need a few seconds."""

@@ -20,14 +20,14 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Final
 
-from parkingd.core.events import Removal
-from parkingd.core.hybrid import from_ms, latest_of, physical_ms
-from parkingd.core.ids import HYBRID_MAX, SEQ_MAX, Dot, Now, ReplicaId
-from parkingd.core.lot import founded_ms
-from parkingd.core.mark_collection import hidden_by, marks_of_origin, oldest_marks
-from parkingd.core.records import ORIGIN, PLATE, SEQ, Mark, is_of_removal, marked_at, thinned
-from parkingd.protocol.base.node_context import NodeContext
+from parkingd.core.cars.mark_collection import hidden_by, marks_of_origin, oldest_marks
+from parkingd.core.events.kinds import Removal
+from parkingd.core.events.records import ORIGIN, PLATE, SEQ, Mark, is_of_removal, marked_at, thinned
+from parkingd.core.lot.metadata import founded_ms
+from parkingd.core.time.hybrid import from_ms, latest_of, physical_ms
+from parkingd.core.time.ids import HYBRID_MAX, SEQ_MAX, Dot, Now, ReplicaId
 from parkingd.protocol.limits import REQUEST_MEMORY_MS
+from parkingd.protocol.node_context import NodeContext
 
 MARKS_MS: Final = 30 * 24 * 3600 * 1000
 """Half: an entry that arrives after 15 days brings a car back that has left. Double: twice the

@@ -21,14 +21,14 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Final, Protocol
 
-from parkingd.core.causal import CausalContext
-from parkingd.core.ids import Now, ReplicaId
+from parkingd.core.time.causal import CausalContext
+from parkingd.core.time.ids import Now, ReplicaId
 from parkingd.errors import WireError
 from parkingd.protocol.api.node_warnings import DIVERGENCE, WarningKind
-from parkingd.protocol.base.members import Member
-from parkingd.protocol.base.node_context import NodeContext, from_wire, to_wire
 from parkingd.protocol.effects import Level
 from parkingd.protocol.limits import RUN_BYTES_MAX
+from parkingd.protocol.members import Member
+from parkingd.protocol.node_context import NodeContext, from_wire, to_wire
 from parkingd.protocol.replication.push_pace import PushPace
 from parkingd.protocol.wire.messages import (
     ContextWire,

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
-from parkingd.core.causal import CausalContext
-from parkingd.core.ids import Now
+from parkingd.core.time.causal import CausalContext
+from parkingd.core.time.ids import Now
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Digest, DigestGroup
-from parkingd.protocol.base.members import ALIVE, LEFT, Member
-from parkingd.protocol.base.node_context import NodeContext, from_wire
+from parkingd.protocol.members import ALIVE, LEFT, Member
+from parkingd.protocol.node_context import NodeContext, from_wire
 from parkingd.protocol.wire.messages import RootAnswer, RootQuery, Sender
 
 

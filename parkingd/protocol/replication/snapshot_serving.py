@@ -14,16 +14,16 @@ from dataclasses import dataclass, replace
 from operator import itemgetter
 from typing import Final
 
-from parkingd.core.ids import Now, ReplicaId
-from parkingd.core.packed_stays import Cut
-from parkingd.core.records import ORIGIN, SEQ, Record, RequestEffect
-from parkingd.protocol.base.node_context import NodeContext, to_wire
+from parkingd.core.cars.packed_stays import Cut
+from parkingd.core.events.records import ORIGIN, SEQ, Record, RequestEffect
+from parkingd.core.time.ids import Now, ReplicaId
 from parkingd.protocol.limits import (
     CHUNK_CREDIT,
     CHUNK_FRAME_BYTES_MAX,
     CHUNK_RECORDS_MAX,
     EARLY_MAX,
 )
+from parkingd.protocol.node_context import NodeContext, to_wire
 from parkingd.protocol.wire.codec import pack_records, pack_requests, pack_small
 from parkingd.protocol.wire.messages import (
     Route,

@@ -16,15 +16,15 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import Final, Protocol
 
-from parkingd.core.causal import CausalContext
-from parkingd.core.ids import Dot, Now
-from parkingd.core.records import ORIGIN, SEQ, Record
+from parkingd.core.events.records import ORIGIN, SEQ, Record
+from parkingd.core.time.causal import CausalContext
+from parkingd.core.time.ids import Dot, Now
 from parkingd.errors import WireError
 from parkingd.protocol.api.node_warnings import DIVERGENCE, WarningKind
-from parkingd.protocol.base.members import ALIVE, GONE, Member
-from parkingd.protocol.base.node_context import NodeContext, from_wire
 from parkingd.protocol.effects import Level
 from parkingd.protocol.limits import CHUNK_RECORDS_MAX
+from parkingd.protocol.members import ALIVE, GONE, Member
+from parkingd.protocol.node_context import NodeContext, from_wire
 from parkingd.protocol.replication.snapshot_serving import SnapshotServer
 from parkingd.protocol.wire.codec import (
     unpack_records_untrusted,

@@ -15,10 +15,8 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
-from parkingd.core.ids import REQUEST_ID_BYTES, Now
-from parkingd.core.plates import bare, normalise_plate
-from parkingd.protocol.agreement.agreement import Agreement
-from parkingd.protocol.agreement.requests import Request
+from parkingd.core.plates.normalization import bare, normalise_plate
+from parkingd.core.time.ids import REQUEST_ID_BYTES, Now
 from parkingd.protocol.api.commands import (
     VERB_OF_COMMAND,
     CarChange,
@@ -44,23 +42,25 @@ from parkingd.protocol.api.outcomes import (
     Outcome,
 )
 from parkingd.protocol.api.outcomes import ErrorCode as Code
-from parkingd.protocol.base.node_context import NodeContext
-from parkingd.protocol.base.outbox import draining, storage_failure
+from parkingd.protocol.consensus.requests import Request
+from parkingd.protocol.consensus.rounds import Agreement
 from parkingd.protocol.lifecycle.leaving import Leaving
 from parkingd.protocol.lifecycle.own_level import are_levels_awaited
-from parkingd.protocol.replication.forgetting import Forgetting
+from parkingd.protocol.node_context import NodeContext
+from parkingd.protocol.outbox import draining, storage_failure
+from parkingd.protocol.replication.decommissioning import Forgetting
 from parkingd.protocol.replication.roots import Roots
 from parkingd.protocol.replication.snapshots import Snapshots
-from parkingd.protocol.requests.crowds import track_crowd
-from parkingd.protocol.requests.erasing import forget_plate
-from parkingd.protocol.requests.late_exits import LateExits
-from parkingd.protocol.requests.lot_settings import LotSettings
-from parkingd.protocol.requests.plate_listing import PlateListing
-from parkingd.protocol.requests.recording import Recording
-from parkingd.protocol.requests.recounting import Recounting
-from parkingd.protocol.requests.repairs import Repairs
-from parkingd.protocol.requests.reports import Reports
-from parkingd.protocol.requests.rereads import Rereads
+from parkingd.protocol.requests.changes.erasure import forget_plate
+from parkingd.protocol.requests.changes.known_plates import PlateListing
+from parkingd.protocol.requests.changes.late_exits import LateExits
+from parkingd.protocol.requests.changes.lot_settings import LotSettings
+from parkingd.protocol.requests.changes.recording import Recording
+from parkingd.protocol.requests.changes.recounting import Recounting
+from parkingd.protocol.requests.changes.rereads import Rereads
+from parkingd.protocol.requests.changes.track_batch import track_crowd
+from parkingd.protocol.requests.queries.repairs import Repairs
+from parkingd.protocol.requests.queries.reports import Reports
 
 WAITING_MAX: Final = 1_024
 """So many requests may wait for the node to be ready. More are refused at once."""

@@ -11,9 +11,9 @@ from functools import lru_cache
 from types import NoneType
 from typing import Final, cast
 
-from parkingd.core.causal import Span
-from parkingd.core.ids import REPLICA_MAX, REQUEST_ID_BYTES, SEQ_MAX, Dot, ReplicaId
-from parkingd.core.plates import is_key
+from parkingd.core.plates.normalization import is_key
+from parkingd.core.time.causal import Span
+from parkingd.core.time.ids import REPLICA_MAX, REQUEST_ID_BYTES, SEQ_MAX, Dot, ReplicaId
 from parkingd.errors import WireError
 from parkingd.protocol.limits import NAME_LENGTH_MAX, RAW_LENGTH_MAX, TEXT_LENGTH_MAX
 

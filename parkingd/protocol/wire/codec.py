@@ -21,10 +21,10 @@ from typing import Final, NamedTuple, TypeVar, cast
 
 import msgpack  # type: ignore[import-untyped]
 
-from parkingd.core.causal import Part
-from parkingd.core.events import Event, Unknown
-from parkingd.core.ids import SEQ_MAX, ReplicaId, Vector
-from parkingd.core.records import Record, RequestEffect
+from parkingd.core.events.kinds import Event, Unknown
+from parkingd.core.events.records import Record, RequestEffect
+from parkingd.core.time.causal import Part
+from parkingd.core.time.ids import SEQ_MAX, ReplicaId, Vector
 from parkingd.errors import WireError
 from parkingd.protocol.limits import (
     CHUNK_BYTES_MAX,

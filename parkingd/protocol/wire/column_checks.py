@@ -6,8 +6,8 @@ from __future__ import annotations
 
 from typing import TypeAlias, cast
 
-from parkingd.core.ids import REQUEST_ID_BYTES
-from parkingd.core.plates import PLATE_LENGTH_MAX
+from parkingd.core.plates.normalization import PLATE_LENGTH_MAX
+from parkingd.core.time.ids import REQUEST_ID_BYTES
 from parkingd.protocol.wire import checks
 
 Column: TypeAlias = tuple[object, ...]

@@ -14,10 +14,10 @@ from __future__ import annotations
 
 from typing import Final
 
-from parkingd.core import events
-from parkingd.core.events import Body, Enter, Event, Seal, Unknown
-from parkingd.core.ids import REQUEST_ID_BYTES, ReplicaId
-from parkingd.core.registers import is_key
+from parkingd.core.events import kinds
+from parkingd.core.events.kinds import Body, Enter, Event, Seal, Unknown
+from parkingd.core.lot.registers import is_key
+from parkingd.core.time.ids import REQUEST_ID_BYTES, ReplicaId
 from parkingd.protocol.limits import (
     CAUSES_MAX,
     COVERS_MAX,
@@ -78,48 +78,48 @@ CAUSES: Final = checked(lambda item: checks.request_ids(item, CAUSES_MAX, "cause
 VALUE: Final = checked(_register_value)
 
 LAYOUTS: Final[dict[int, Layout[Body]]] = {
-    1: layout(events.Join, 2, name=NAME, ephemeral=BOOLEAN),
+    1: layout(kinds.Join, 2, name=NAME, ephemeral=BOOLEAN),
     2: layout(
-        events.Found, 4,
+        kinds.Found, 4,
         lot=LOT, spaces=integer(0, SPACES_MAX), gates=integer(1, GATES_MAX), admission=NAME,
     ),
     4: layout(
-        events.Exit, 6,
+        kinds.Exit, 6,
         plate=PLATE, gate=GATE, request=optional(REQUEST), covers=COVERS, causes=CAUSES,
-        matched=integer(events.MATCHED_NONE, events.MATCHED_CONFLICT), since=optional(WALL_MS),
+        matched=integer(kinds.MATCHED_NONE, kinds.MATCHED_CONFLICT), since=optional(WALL_MS),
         raw=RAW, flags=FLAGS,
     ),
     5: layout(
-        events.Removal, 3,
+        kinds.Removal, 3,
         plate=PLATE, request=optional(REQUEST), covers=COVERS, causes=CAUSES, reason=TEXT,
     ),
     6: layout(
-        events.Correction, 9,
+        kinds.Correction, 9,
         old_plate=PLATE, covers=COVERS, plate=PLATE, gate=GATE, cause=REQUEST,
         request=optional(REQUEST), since=WALL_MS, raw=RAW, flags=FLAGS, made=optional(WALL_MS),
         later=LATER,
     ),
     7: layout(
-        events.Claim, 6,
+        kinds.Claim, 6,
         gate=GATE, epoch=SEQ, owner=NAME, incarnation=INCARNATION, phase=integer(0, 1),
         target=optional(NAME),
     ),
     8: layout(
-        events.Setting, 3,
+        kinds.Setting, 3,
         key=checked(_register_key), value=VALUE, request=optional(REQUEST), reason=TEXT,
         old=optional(VALUE),
     ),
-    9: layout(events.Capacity, 1, delta=integer(-SPACES_MAX, SPACES_MAX)),
-    10: layout(events.Transfer, 2, to=REPLICA, total=SEQ),
-    11: layout(events.Freeze, 1, replica=REPLICA),
+    9: layout(kinds.Capacity, 1, delta=integer(-SPACES_MAX, SPACES_MAX)),
+    10: layout(kinds.Transfer, 2, to=REPLICA, total=SEQ),
+    11: layout(kinds.Freeze, 1, replica=REPLICA),
     12: layout(
-        events.Seal, 3,
+        kinds.Seal, 3,
         replica=REPLICA, upto=SEQ,
         intervals=checked(lambda item: checks.intervals(item, 0, INTERVALS_MAX), flat_spans),
     ),
     64: layout(
-        events.Listing, 3,
-        plate=PLATE, access=integer(events.ACCESS_NONE, events.ACCESS_DENIED), covers=COVERS,
+        kinds.Listing, 3,
+        plate=PLATE, access=integer(kinds.ACCESS_NONE, kinds.ACCESS_DENIED), covers=COVERS,
         until=optional(WALL_MS), group=GROUP, reason=TEXT,
     ),
 }  # fmt: skip

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Final
 
-from parkingd.core.ids import SEQ_MAX, ReplicaId
+from parkingd.core.time.ids import SEQ_MAX, ReplicaId
 from parkingd.protocol.limits import (
     BEATS_EVERY_MAX,
     DISPUTES_MAX,

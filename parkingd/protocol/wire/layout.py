@@ -15,9 +15,9 @@ from collections.abc import Callable
 from inspect import signature
 from typing import Final, Generic, NamedTuple, TypeAlias, TypeVar, cast
 
-from parkingd.core.causal import Span
-from parkingd.core.groups import GROUP_LENGTH_MAX
-from parkingd.core.ids import REQUEST_ID_BYTES, SEQ_MAX, Dot, ReplicaId
+from parkingd.core.lot.groups import GROUP_LENGTH_MAX
+from parkingd.core.time.causal import Span
+from parkingd.core.time.ids import REQUEST_ID_BYTES, SEQ_MAX, Dot, ReplicaId
 from parkingd.errors import WireError
 from parkingd.protocol.limits import TEXT_LENGTH_MAX
 from parkingd.protocol.wire import checks

@@ -9,8 +9,8 @@ from __future__ import annotations
 
 from typing import Final, cast
 
-from parkingd.core.ids import SEQ_MAX
-from parkingd.core.levels import LEVEL_MAX
+from parkingd.core.lot.levels import LEVEL_MAX
+from parkingd.core.time.ids import SEQ_MAX
 from parkingd.protocol.limits import (
     EARLY_MAX,
     HELLO_PEERS_MAX,

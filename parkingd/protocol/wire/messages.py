@@ -9,10 +9,10 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Final, NamedTuple, TypeAlias
 
-from parkingd.core.causal import Part
-from parkingd.core.gates import FencingToken
-from parkingd.core.ids import Dot, HybridTime, ReplicaId
-from parkingd.core.levels import FIRST_LEVEL
+from parkingd.core.lot.gates import FencingToken
+from parkingd.core.lot.levels import FIRST_LEVEL
+from parkingd.core.time.causal import Part
+from parkingd.core.time.ids import Dot, HybridTime, ReplicaId
 
 WIRE_VERSION: Final = 1
 
@@ -119,7 +119,7 @@ class Hello(NamedTuple):
     """The addresses of the live members that the sender knows. So a node that knows one member
     finds all of them."""
     level: int = FIRST_LEVEL
-    """The feature level of the sender: see `core/levels`. Version 0.1.0 omits it."""
+    """The feature level of the sender: see `core/lot/levels`. Version 0.1.0 omits it."""
     away: tuple[Whereabouts, ...] = ()
     """The other members that the sender knows. So two members find each other that were never up at
     the same time, also when the sender is down. Version 0.1.0 ignores them."""
@@ -266,7 +266,7 @@ class SnapshotHeader:
 
 @dataclass(frozen=True, slots=True)
 class SnapshotChunk:
-    """Records (stays and marks) or remembered requests, packed by `core.stays`."""
+    """Records (stays and marks) or remembered requests, packed by `core.cars.stays`."""
 
     nonce: int
     index: int

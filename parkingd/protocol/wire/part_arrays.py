@@ -10,9 +10,9 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Final, cast
 
-from parkingd.core.causal import Part
-from parkingd.core.gates import SCORE_MAX, FencingToken
-from parkingd.core.ids import REPLICA_MAX, SEQ_MAX, Dot, ReplicaId
+from parkingd.core.lot.gates import SCORE_MAX, FencingToken
+from parkingd.core.time.causal import Part
+from parkingd.core.time.ids import REPLICA_MAX, SEQ_MAX, Dot, ReplicaId
 from parkingd.protocol.limits import (
     CHUNK_BYTES_MAX,
     EPOCH_SEEN_MAX,

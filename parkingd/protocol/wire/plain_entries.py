@@ -11,10 +11,10 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import count, repeat
 from typing import Final, TypeAlias, cast
 
-from parkingd.core.events import FLAG_ADMITTED, FLAG_IMPORTED, FLAG_MERGED, Enter, Event
-from parkingd.core.ids import HybridTime, ReplicaId
-from parkingd.core.records import EXTRA_FLAGS, EXTRA_SINCE, Stay, StayExtra
-from parkingd.core.stays import shared_extra
+from parkingd.core.cars.stays import shared_extra
+from parkingd.core.events.kinds import FLAG_ADMITTED, FLAG_IMPORTED, FLAG_MERGED, Enter, Event
+from parkingd.core.events.records import EXTRA_FLAGS, EXTRA_SINCE, Stay, StayExtra
+from parkingd.core.time.ids import HybridTime, ReplicaId
 from parkingd.protocol.limits import GATES_MAX
 from parkingd.protocol.wire import checks, column_checks
 from parkingd.protocol.wire.column_checks import Column

@@ -15,16 +15,13 @@ from itertools import accumulate
 from operator import sub
 from typing import Final, TypeAlias, cast
 
-from parkingd.core.events import (
+from parkingd.core.events.kinds import (
     ACCESS_ALLOWED,
     ACCESS_DENIED,
     MATCHED_CONFLICT,
     MATCHED_NONE,
 )
-from parkingd.core.groups import GROUP_LENGTH_MAX
-from parkingd.core.ids import REPLICA_MAX, SEQ_MAX
-from parkingd.core.plates import PLATE_LENGTH_MAX
-from parkingd.core.records import (
+from parkingd.core.events.records import (
     CAUSE,
     CAUSES,
     EFFECT_FIELDS,
@@ -52,6 +49,9 @@ from parkingd.core.records import (
     Stay,
     Unread,
 )
+from parkingd.core.lot.groups import GROUP_LENGTH_MAX
+from parkingd.core.plates.normalization import PLATE_LENGTH_MAX
+from parkingd.core.time.ids import REPLICA_MAX, SEQ_MAX
 from parkingd.protocol.limits import CAUSES_MAX, CHUNK_RECORDS_MAX, EVENT_BYTES_MAX, GATES_MAX
 from parkingd.protocol.wire import checks, column_checks
 from parkingd.protocol.wire.column_checks import Column

@@ -1,0 +1,123 @@
+"""Answers to the requests that concern the disk and the software of a daemon, and not its node."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import os
+from collections.abc import Callable
+from pathlib import Path
+from typing import assert_never
+
+from parkingd import __version__
+from parkingd.adapters.control.server import ControlServer
+from parkingd.adapters.discovery.search import JOINED_MAX, Search
+from parkingd.adapters.documents.document_values import rfc3339
+from parkingd.adapters.secrets.invitation import Invitation
+from parkingd.adapters.storage.counts_table import Counts
+from parkingd.adapters.storage.current_store import CurrentStore
+from parkingd.adapters.storage.journal import JournalReader
+from parkingd.errors import StorageError
+from parkingd.protocol.api.commands import (
+    Backup,
+    Direct,
+    Invite,
+    Join,
+    ReadCounts,
+    ReadJournal,
+    Version,
+)
+from parkingd.protocol.api.outcomes import ErrorCode, Failure
+from parkingd.protocol.wire.messages import WIRE_VERSION, Address
+
+
+class DirectAnswers:
+    """Answers each request once, through the control server that it came from."""
+
+    def __init__(
+        self,
+        loop: asyncio.AbstractEventLoop,
+        control: ControlServer,
+        journal: JournalReader,
+        store: CurrentStore,
+        invite: Callable[[int], Invitation],
+        search: Search,
+    ) -> None:
+        """``invite``: an invitation to this node, from the seconds that it is valid."""
+        self._loop = loop
+        self._control = control
+        self._journal = journal
+        self._store = store
+        self._invite = invite
+        self._search = search
+
+    def ask(self, handle: int, verb: Direct) -> None:
+        """Answer now, or when the disk has done its part."""
+        match verb:
+            case Version():
+                body = {"version": __version__, "wire": WIRE_VERSION}
+                self._control.reply_document(handle, "Version", body)
+            case Invite(valid_s=valid_s):
+                self._reply_invitation(handle, self._invite(valid_s))
+            case Join(host=host, port=port):
+                self._join(handle, Address(host, port))
+            case ReadJournal():
+                self._journal.ask(handle, verb)
+            case ReadCounts(since_ms=since_ms):
+                self._store.store.read_counts(since_ms, lambda found: self._counted(handle, found))
+            case Backup(path=path):
+                self._store.store.backup(Path(path), lambda e: self._backed_up(handle, path, e))
+            case _:
+                assert_never(verb)
+
+    def _reply_invitation(self, handle: int, invitation: Invitation) -> None:
+        body = {
+            "invitation": str(invitation),
+            "cluster": invitation.cluster,
+            "addresses": [str(address) for address in invitation.addresses],
+            "until": rfc3339(invitation.until_s * 1_000),
+        }
+        self._control.reply_document(handle, "Invitation", body)
+
+    def _join(self, handle: int, address: Address) -> None:
+        if not self._search.look_at(address):
+            failure = Failure(
+                ErrorCode.OVERLOADED,
+                f"this node looks at {JOINED_MAX} addresses already",
+                "restart it with those that are needed, each with --peer",
+            )
+            self._control.reply(handle, failure)
+            return
+        self._control.reply_document(handle, "Join", {"address": str(address)})
+
+    def _counted(self, handle: int, found: Counts | StorageError) -> None:
+        """Called by the writer thread."""
+        with contextlib.suppress(RuntimeError):  # As below.
+            self._loop.call_soon_threadsafe(self._reply_counts, handle, found)
+
+    def _reply_counts(self, handle: int, found: Counts | StorageError) -> None:
+        if isinstance(found, StorageError):
+            failure = Failure(ErrorCode.STORAGE_FAILED, str(found), found.hint)
+            self._control.reply(handle, failure)
+            return
+        self._control.reply_document(handle, "Counts", found._asdict())
+
+    def _backed_up(self, handle: int, path: str, error: StorageError | None) -> None:
+        """Called by the writer thread."""
+        with contextlib.suppress(
+            RuntimeError
+        ):  # The loop has ended, and so has the wait of the client.
+            self._loop.call_soon_threadsafe(self._reply_backup, handle, path, error)
+
+    def _reply_backup(self, handle: int, path: str, error: StorageError | None) -> None:
+        if error is not None:
+            failure = Failure(ErrorCode.STORAGE_FAILED, str(error), error.hint)
+            self._control.reply(handle, failure)
+            return
+        try:
+            size = os.path.getsize(path)
+        except OSError as gone:
+            reason = f"the backup {path} has been made and is gone: {gone.strerror}"
+            self._control.reply(handle, Failure(ErrorCode.STORAGE_FAILED, reason, "make another"))
+            return
+        self._control.reply_document(handle, "Backup", {"path": path, "bytes": size})

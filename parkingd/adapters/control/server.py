@@ -1,0 +1,404 @@
+"""The control socket's server: requests in and answers out, in the daemon's loop.
+
+A frame is decoded and parsed, and becomes a call of ``on_command`` (for the node) or ``on_direct``
+(for the daemon) with a new handle. The called part answers with `reply` or `reply_document` under
+that handle, in one page or several, at once or later. A request whose client may have given up is
+refused instead, see `lateness`.
+
+Each turn of the loop does a bounded part of the work, so that a flood delays the node by
+milliseconds at most. `listener` has the connections.
+
+The answers of one moment go to their client as one message, a part each. A client reads the parts
+one by one, as if each had come alone.
+
+Pages wait as outcomes and are encoded a few per turn, as the client takes them. So a hundred
+thousand stays neither block the loop nor fill the socket. A client that does not read gets
+`PAGES_MAX` pages for at most its deadline; then everything that it asked for is forgotten.
+
+Invariants: nothing that a client sends raises here or makes memory grow without a bound; a handle
+is forgotten with its last page, or one second after its deadline; every refusal is counted.
+
+The caller that makes a server holds the `rundir.ControlLock` of its path until `close` has
+returned.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections import Counter, deque
+from collections.abc import Callable, Iterable, Mapping
+from dataclasses import dataclass, field
+from itertools import count
+from pathlib import Path
+from typing import Any, Final, TypeAlias
+
+from parkingd.adapters.control.control_wire import (
+    BadRequest,
+    decode_request_untrusted,
+    encode_reply,
+)
+from parkingd.adapters.control.lateness import LOOK_MS, Lateness, asked_ms
+from parkingd.adapters.control.listener import Client, Listener
+from parkingd.adapters.documents.documents import to_wire
+from parkingd.adapters.request_errors import fail_request
+from parkingd.adapters.system.clock import boot_ms, wall_ms
+from parkingd.errors import ConfigError, UsageError, WireError
+from parkingd.protocol.api.command_parsing import parse_command
+from parkingd.protocol.api.commands import Command, Direct
+from parkingd.protocol.api.outcomes import TOO_LATE, ErrorCode, Failure, Outcome
+
+ENTRANCE: Final = "control socket"
+
+IN_FLIGHT_MAX: Final = 1_024
+"""Requests that wait for an answer, over all clients."""
+
+FRAMES_PER_TURN: Final = 128
+TURN_MS: Final = 10
+"""Requests taken in one turn of the loop: some 6 ms for small requests; imports take longer."""
+
+TOGETHER_BYTES_MAX: Final = 65_536
+"""Answers that travel together have at most so many bytes, or one more answer."""
+
+PAGES_PER_TURN: Final = 4
+"""Pages with rows encoded in one turn: 2,000 stays take about a millisecond."""
+
+ANSWERS_PER_PAGE: Final = 16
+"""So many answers without rows take as long as a page with them."""
+
+PAGES_MAX: Final = 512
+"""Pages that wait for clients to read, over all clients: the stays of a million cars."""
+
+PAGES_WAIT_S_MAX: Final = 30.0
+"""A client takes its next page within this time, however far away its deadline is."""
+
+FORGET_AFTER_S: Final = 1.0
+"""An answer that is later than this has no reader: the client has given up at its deadline."""
+
+
+_InFlight: TypeAlias = tuple[Client, int, int]
+"""The client, its id of the request, and the deadline by `clock.boot_ms`."""
+
+_Page: TypeAlias = tuple[_InFlight, str, dict[str, Any], bool]
+"""The request, the kind and the body of the page, and whether the page is the last."""
+
+
+@dataclass(slots=True)
+class _Queue:
+    """Pages that one client has not taken yet."""
+
+    taken_ms: int
+    pages: deque[_Page] = field(default_factory=deque)
+    frame: bytes | None = None
+    """The first page, encoded, when the socket had no room for it."""
+
+
+class ControlServer:
+    """Binds the socket at once. Raises ConfigError when that is not possible."""
+
+    def __init__(
+        self,
+        loop: asyncio.AbstractEventLoop,
+        path: Path,
+        on_command: Callable[[int, Command, int], None],
+        on_direct: Callable[[int, Direct], None],
+        *,
+        node: str,
+        on_taken: Callable[[], None] = lambda: None,
+    ) -> None:
+        """``on_command(handle, command, until_ms)`` and ``on_direct(handle, verb)`` may answer
+        before they return; the client waits ``until_ms`` of `clock.boot_ms`. ``on_taken`` is called
+        after the requests of a turn. ``node`` is the name in every answer."""
+        self._loop = loop
+        self._on_command = on_command
+        self._on_direct = on_direct
+        self._on_taken = on_taken
+        self._node = node
+        self._in_flight: dict[int, _InFlight] = {}
+        self._queues: dict[Client, _Queue] = {}
+        self._pages = 0
+        self._handles = count(1)
+        self._pump_planned = False
+        self._looked_ms = boot_ms()
+        self._next_look: asyncio.TimerHandle | None = None
+        self._lateness = Lateness(self._looked_ms)
+        self.counters: Counter[str] = Counter()
+        """The number of ``requests``, and of refusals and losses by reason."""
+        try:
+            self._listener = Listener(path, self.counters)
+        except OSError as error:
+            raise ConfigError(
+                f"cannot bind the control socket {path}: {error.strerror or error}",
+                "name another directory with --runtime-dir",
+            ) from error
+        self._fd = self._listener.fileno()
+        loop.add_reader(self._fd, self._pump)
+
+    @property
+    def in_flight(self) -> int:
+        """Requests that wait for an answer."""
+        return len(self._in_flight)
+
+    @property
+    def pages_waiting(self) -> int:
+        """Pages that clients have not taken yet."""
+        return self._pages
+
+    def reply(self, handle: int, outcome: Outcome, last: bool = True) -> None:
+        """Answer; an unknown handle (late, or its client gone) is counted and forgotten."""
+        self.reply_all(((handle, outcome, last),))
+
+    def reply_all(self, answers: Iterable[tuple[int, Outcome, bool]]) -> None:
+        """Answer many requests at once, each as `reply` does."""
+        together: dict[Client, list[_Page]] = {}
+        for handle, outcome, last in answers:
+            if (request := self._asked(handle, last)) is not None:
+                try:
+                    kind, body = to_wire(outcome)
+                except Exception as error:  # noqa: BLE001 - see `request_errors`
+                    (kind, body), last = to_wire(fail_request(ENTRANCE, error)), True
+                    self._in_flight.pop(handle, None)
+                together.setdefault(request[0], []).append((request, kind, body, last))
+        for client, pages in together.items():
+            self._answer(client, pages)
+
+    def reply_document(
+        self, handle: int, kind: str, body: Mapping[str, Any], last: bool = True
+    ) -> None:
+        """Answer with a body that is already made of strings, numbers, lists and maps."""
+        if (request := self._asked(handle, last)) is not None:
+            self._answer(request[0], [(request, kind, dict(body), last)])
+
+    def _asked(self, handle: int, last: bool) -> _InFlight | None:
+        """The request that gets a page under this handle; None if its client waits no more."""
+        request = self._in_flight.pop(handle, None) if last else self._in_flight.get(handle)
+        if request is None:
+            self.counters["late"] += 1
+        return request
+
+    def _answer(self, client: Client, pages: Iterable[_Page]) -> None:
+        """Send these pages to their client. Those of long answers wait in a queue, as do all for a
+        client that has not taken its last ones."""
+        together: list[_Page] = []
+        frames: list[bytes] = []
+        size, at_ms = 0, wall_ms()
+        for page in pages:
+            (_, id_, _), kind, body, last = page
+            if client in self._queues or not last:
+                self._enqueue(page, None)
+                self._plan_pump()
+                continue
+            frame = self._encode(id_, kind, body, at_ms)
+            together.append(page)
+            frames.append(frame)
+            size += len(frame)
+            if size >= TOGETHER_BYTES_MAX:
+                self._send_together(client, together, frames)
+                together, frames, size = [], [], 0
+        self._send_together(client, together, frames)
+
+    def _send_together(self, client: Client, pages: list[_Page], frames: list[bytes]) -> None:
+        """Send these pages, which are encoded, or let them wait for room in the socket."""
+        if pages and not self._send(client, *frames):
+            self._enqueue(pages[0], frames[0])
+            for page in pages[1:]:
+                self._enqueue(page, None)
+
+    def close(self, linger_ms: int = 200) -> None:
+        """Send the last answers, for at most this long; the path is free when this returns."""
+        if self._listener.is_closed:
+            return
+        self._loop.remove_reader(self._fd)
+        if self._next_look is not None:
+            self._next_look.cancel()
+        self._listener.close(linger_ms / 1_000)
+
+    def _plan_pump(self) -> None:
+        if not self._pump_planned:
+            self._pump_planned = True
+            self._loop.call_soon(self._pump_now)
+
+    def _pump_now(self) -> None:
+        self._pump_planned = False
+        self._pump()
+
+    def _pump(self) -> None:
+        """Take requests and hand out pages, a bounded number of each."""
+        if self._listener.is_closed:
+            return
+        now_ms = boot_ms()
+        self._lateness.looked(now_ms)
+        is_all_read = self._listener.exchange()
+        more_pages = bool(self._queues) and self._hand_out()
+        before = self.counters["requests"]
+        more_requests = self._take_requests()
+        if is_all_read and not more_requests:
+            self._lateness.found_empty(now_ms)
+        if more_pages or more_requests:
+            self._plan_pump()
+        if self.counters["requests"] > before:
+            self._on_taken()
+
+    def _take_requests(self) -> bool:
+        """As many as one turn allows; True if more may be waiting."""
+        until_ms = (now_ms := boot_ms()) + TURN_MS
+        for _ in range(FRAMES_PER_TURN):
+            asked = self._listener.take()
+            if asked is None:
+                return False
+            client, frame = asked
+            if frame is None:
+                self.counters["parts"] += 1
+            else:
+                self.counters["requests"] += 1
+                self._take(client, frame, now_ms)
+            if (now_ms := boot_ms()) >= until_ms:
+                break
+        return True
+
+    def _take(self, client: Client, frame: bytes, now_ms: int) -> None:
+        try:
+            request = decode_request_untrusted(frame)
+        except WireError as error:
+            self.counters[error.reason] += 1
+            return
+        if isinstance(request, BadRequest):
+            self._refuse(client, request.id, Failure(request.code, request.reason))
+            return
+        id_, verb, args, _, _, _ = request
+        if len(self._in_flight) >= IN_FLIGHT_MAX:
+            reason = f"{IN_FLIGHT_MAX} requests are waiting for an answer"
+            self._refuse(
+                client, id_, Failure(ErrorCode.OVERLOADED, reason, "try again in a moment")
+            )
+            return
+        until_ms = now_ms + self._lateness.time_left_ms(request, now_ms)
+        if until_ms <= now_ms:
+            self._refuse(client, id_, TOO_LATE)
+            return
+        try:
+            command = parse_command(verb, args, asked_ms(request, now_ms))
+            if isinstance(command, Direct):
+                self._on_direct(self._admit((client, id_, until_ms)), command)
+            else:
+                self._on_command(self._admit((client, id_, until_ms)), command, until_ms)
+        except UsageError as error:
+            self._refuse(client, id_, Failure(ErrorCode.USAGE, str(error), error.hint))
+        except Exception as error:  # noqa: BLE001 - see `request_errors`
+            self._refuse(client, id_, fail_request(ENTRANCE, error))
+
+    def _admit(self, request: _InFlight) -> int:
+        handle = next(self._handles)
+        self._in_flight[handle] = request
+        return handle
+
+    def _refuse(self, client: Client, id_: int, failure: Failure) -> None:
+        """Answer without a handle. Never queued: a flood of nonsense must not make pages wait."""
+        self.counters[failure.code] += 1
+        kind, body = to_wire(failure)
+        if not self._send(client, self._encode(id_, kind, body, wall_ms())):
+            self.counters["unread"] += 1
+
+    def _encode(
+        self, id_: int, kind: str, body: dict[str, Any], at_ms: int, last: bool = True
+    ) -> bytes:
+        try:
+            return encode_reply((id_, last, kind, self._node, at_ms, body))
+        except Exception as error:  # noqa: BLE001 - see `request_errors`
+            kind, body = to_wire(fail_request(ENTRANCE, error))
+            return encode_reply((id_, True, kind, self._node, at_ms, body))
+
+    def _send(self, client: Client, *frames: bytes) -> bool:
+        """Send these frames as one message. False when the socket has no room for this client; a
+        client that is gone is forgotten."""
+        has_room = self._listener.send(client, frames)
+        if client.is_gone:
+            self._drop(client, "gone")
+        return has_room
+
+    def _enqueue(self, page: _Page, frame: bytes | None) -> None:
+        (client, _, _), _, _, _ = page
+        queue = self._queues.get(client)
+        if queue is None:
+            queue = self._queues[client] = _Queue(boot_ms(), frame=frame)
+        queue.pages.append(page)
+        self._pages += 1
+        if self._pages > PAGES_MAX:
+            slowest = max(self._queues, key=lambda each: len(self._queues[each].pages))
+            self._drop(slowest, "unread")
+
+    def _hand_out(self) -> bool:
+        """Send waiting pages, in turn from every client; True if some could go out at once."""
+        ready = deque(self._queues)
+        budget = PAGES_PER_TURN * ANSWERS_PER_PAGE
+        while ready and budget > 0:
+            client = ready.popleft()
+            queue = self._queues.get(client)
+            if queue is None:
+                continue
+            if queue.frame is None:
+                _, _, body, _ = queue.pages[0]
+                budget -= ANSWERS_PER_PAGE if "rows" in body else 1
+            if self._hand_out_first(client, queue):
+                ready.append(client)
+                # The client goes to the end of the line, also for the next turn.
+                self._queues[client] = self._queues.pop(client)
+        return bool(ready)
+
+    def _hand_out_first(self, client: Client, queue: _Queue) -> bool:
+        """True if the client took its first page and has more."""
+        if queue.frame is None:
+            (_, id_, _), kind, body, last = queue.pages[0]
+            queue.frame = self._encode(id_, kind, body, wall_ms(), last)
+        if not self._send(client, queue.frame) or client not in self._queues:
+            return False
+        queue.frame = None
+        queue.taken_ms = boot_ms()
+        queue.pages.popleft()
+        self._pages -= 1
+        if not queue.pages:
+            del self._queues[client]
+        return bool(queue.pages)
+
+    def _drop(self, client: Client, reason: str) -> None:
+        """Forget everything that this client asked for."""
+        self.counters[reason] += 1
+        queue = self._queues.pop(client, None)
+        if queue is not None:
+            self._pages -= len(queue.pages)
+        for handle in [handle for handle, (of, _, _) in self._in_flight.items() if of is client]:
+            del self._in_flight[handle]
+
+    def look(self) -> None:
+        """Look after the socket and what waits for it. The owner calls this about every `LOOK_MS`
+        or more often, when it is awake anyway: to wake up costs more than to look."""
+        now_ms = boot_ms()
+        if self._listener.is_closed or now_ms - self._looked_ms < LOOK_MS // 2:
+            return
+        self._looked_ms = now_ms
+        self._listener.keep_house()
+        if self._in_flight or self._queues:
+            self._forget_overdue(now_ms)
+        if not self._pump_planned:  # Else this turn would take requests for the third time.
+            self._pump()
+
+    def keep_looking(self) -> None:
+        """Call `look` until the server is closed: for an owner that has no timer."""
+        self._next_look = self._loop.call_later(LOOK_MS / 1_000, self._look_again)
+
+    def _look_again(self) -> None:
+        self.keep_looking()
+        self.look()
+
+    def _forget_overdue(self, now_ms: int) -> None:
+        overdue = [
+            handle
+            for handle, (_, _, until_ms) in self._in_flight.items()
+            if now_ms > until_ms + FORGET_AFTER_S * 1_000
+        ]
+        for handle in overdue:
+            del self._in_flight[handle]
+            self.counters["unanswered"] += 1
+        for client, queue in list(self._queues.items()):
+            (_, _, until_ms), _, _, _ = queue.pages[0]
+            if now_ms > min(until_ms, queue.taken_ms + PAGES_WAIT_S_MAX * 1_000):
+                self._drop(client, "unread")

@@ -1,0 +1,1 @@
+"""The cookie, the keys derived from it, and invitations."""

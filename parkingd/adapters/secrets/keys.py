@@ -1,0 +1,263 @@
+"""The cluster's secret: where the cookie comes from, and the key pair it turns into.
+
+The cookie is a text that people copy from machine to machine. The key pair is never stored: it is
+derived at every start with scrypt, which takes a tenth of a second and 32 MiB, so that guessing a
+cookie from a fingerprint costs as much for each guess. scrypt: RFC 7914.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import errno
+import hashlib
+import os
+import secrets
+import stat
+import tempfile
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Final
+
+from parkingd.adapters.storage.data_dir import make_directory
+from parkingd.adapters.system.text_files import decoded
+from parkingd.adapters.transport.curve import SECRET_BYTES, KeyPair, key_pair
+from parkingd.errors import ConfigError
+
+DEFAULT_FILE: Final = ".parkingd.cookie"
+KEPT_FILE: Final = "cookie"
+"""In the data directory of a node that was invited to another cookie than the machine's own."""
+COOKIE_BYTES_MAX: Final = 4_096
+"""A file larger than this is not a cookie but a mistake."""
+COOKIE_RANDOM_BYTES: Final = 32
+"""Random bytes in a cookie that parkingd makes: as many as the key has."""
+
+SCRYPT_N: Final = 2**15
+SCRYPT_R: Final = 8
+SCRYPT_P: Final = 1
+SCRYPT_MEMORY_MAX: Final = 64 * 1024 * 1024
+"""hashlib's own limit is a little below the 32 MiB that these parameters need."""
+
+GUESSED_MAX: Final = 16
+"""A cookie with fewer characters is one that a person has made up."""
+LETTERS_MIN: Final = 6
+"""So is a cookie with fewer different characters."""
+
+FROM_TEXT: Final = "PARKINGD_COOKIE"
+NAME_A_COOKIE: Final = f"set {FROM_TEXT} or --cookie-file"
+
+
+@dataclass(frozen=True, slots=True)
+class Cookie:
+    """The secret, and where it came from."""
+
+    text: str = field(repr=False)
+    """Without white space at its ends; not empty."""
+    origin: str
+    """A path, or the name of the variable: safe to show."""
+    warnings: tuple[str, ...] = ()
+    """Warnings for the log. Each is one line that says what is wrong and what to do."""
+
+
+def load_cookie(
+    *, text: str | None, file: Path | None, home: Path | None, data_dir: Path | None = None
+) -> Cookie:
+    """The cookie: ``text`` if given, else from ``file``, else the one that `keep_cookie` has put
+    into the data directory, else from the home directory, where it is made on the first start.
+    ConfigError with what to do when there is none to be had.
+
+    A file that was named may be readable by a group of this process, as Kubernetes mounts a Secret.
+    The file in the home directory was made by parkingd itself, for its owner alone.
+    """
+    if text is not None:
+        return Cookie(_checked(text, FROM_TEXT), FROM_TEXT)
+    if file is not None:
+        content, found = _read(file)
+        mode = stat.S_IMODE(found.st_mode)
+        warnings = (
+            (f"others can read the cookie {file} (mode {mode:04o}): chmod 600 {file}",)
+            if mode & others_bits(found) and not is_credential(file)
+            else ()
+        )
+        return Cookie(_checked(content, str(file)), str(file), warnings)
+    if data_dir is not None and os.path.lexists(data_dir / KEPT_FILE):
+        return _read_own(data_dir / KEPT_FILE)
+    if home is None:
+        raise ConfigError("there is no home directory to keep the cookie in", NAME_A_COOKIE)
+    default = home / DEFAULT_FILE
+    if not os.path.exists(default):
+        _make(default, secrets.token_hex(COOKIE_RANDOM_BYTES))
+    return _read_own(default)
+
+
+def keep_cookie(
+    cookie: str,
+    *,
+    text: str | None,
+    file: Path | None,
+    home: Path | None,
+    data_dir: Path | None,
+    is_late: bool,
+) -> None:
+    """Keep the cookie of an invitation where `load_cookie` finds it, at this start and the next.
+
+    The machine's own cookie file is made when it is missing, and never changed: other nodes of this
+    user may need it. Then the cookie goes into the data directory of this node. ``is_late``: the
+    time of the invitation is over, so it may bring nothing new. Raises ConfigError.
+    """
+    default = None if home is None else home / DEFAULT_FILE
+    kept = None if data_dir is None else data_dir / KEPT_FILE
+    places = [file] if file is not None else [kept, default]
+    there = [place for place in places if place is not None and os.path.lexists(place)]
+    if text is not None or there:
+        known = load_cookie(text=text, file=file, home=home, data_dir=data_dir)
+        if known.text == cookie.strip():
+            return
+        if text is not None or file is not None:
+            raise ConfigError(
+                f"the invitation has another cookie than {known.origin}", "leave one of them out"
+            )
+    if is_late:
+        raise ConfigError(
+            "the time of this invitation is over, or the clock of this machine is wrong",
+            "`parkingd-ctl invite`, on a machine that runs, prints another",
+        )
+    _checked(cookie, "the invitation")
+    if file is not None:
+        _make(file, cookie)
+    elif default is not None and not there:
+        _make(default, cookie)
+    elif kept is not None:
+        try:
+            make_directory(kept.parent)
+            kept.unlink(missing_ok=True)
+        except OSError as error:
+            raise ConfigError(
+                f"cannot keep the cookie in {kept.parent}: {error.strerror}",
+                "name another folder with --data-dir",
+            ) from error
+        _make(kept, cookie)
+    else:
+        raise ConfigError(
+            f"{default} has another cookie than the invitation, and --ephemeral keeps none",
+            "start without --ephemeral",
+        )
+
+
+def _read_own(path: Path) -> Cookie:
+    """The cookie in a file that parkingd has made itself, for its owner alone."""
+    content, found = _read(path)
+    mode = stat.S_IMODE(found.st_mode)
+    if mode & (stat.S_IRWXG | stat.S_IRWXO):
+        raise ConfigError(
+            f"others may use the cookie {path} (mode {mode:04o})", f"chmod 600 {path}"
+        )
+    return Cookie(_checked(content, str(path)), str(path))
+
+
+def guess_warnings(cookie: Cookie) -> tuple[str, ...]:
+    """A warning for a cookie that people may have made up; one line."""
+    if len(cookie.text) >= GUESSED_MAX and len(set(cookie.text)) >= LETTERS_MIN:
+        return ()
+    return (
+        f"the cookie from {cookie.origin} is short enough to be guessed: whoever finds it can join."
+        " Give all nodes a random one, such as `openssl rand -hex 32` makes",
+    )
+
+
+def derive_keys(cookie_text: str, cluster: str) -> KeyPair:
+    """The key pair of a cluster. Takes 0.1 s and 32 MiB: call it in a worker thread. The same
+    cookie gives every cluster name keys of its own. ConfigError where OpenSSL refuses scrypt, as it
+    does in FIPS mode."""
+    try:
+        secret = hashlib.scrypt(
+            cookie_text.strip().encode(),
+            salt=f"parkingd/1/{cluster}".encode(),
+            n=SCRYPT_N,
+            r=SCRYPT_R,
+            p=SCRYPT_P,
+            maxmem=SCRYPT_MEMORY_MAX,
+            dklen=SECRET_BYTES,
+        )
+    except (ValueError, AttributeError) as error:  # Python 3.15 leaves the function out.
+        raise ConfigError(
+            f"OpenSSL on this machine refuses scrypt, which makes the keys of the cluster: {error}",
+            "it does so in FIPS mode: start parkingd with an OPENSSL_CONF that does not ask for it",
+        ) from error
+    return key_pair(secret)
+
+
+def _checked(content: str, origin: str) -> str:
+    cookie = content.strip()
+    if not cookie:
+        raise ConfigError(
+            f"the cookie from {origin} is empty", "give every node of the cluster the same secret"
+        )
+    if len(cookie) > COOKIE_BYTES_MAX or not cookie.isprintable():
+        raise ConfigError(
+            f"the cookie from {origin} is not one line of text",
+            f"use up to {COOKIE_BYTES_MAX} printable characters",
+        )
+    return cookie
+
+
+def is_credential(file: Path) -> bool:
+    """Whether systemd made this file for the service alone (``LoadCredential=``). It gives the user
+    access by an ACL, and the mask of an ACL looks like a permission of the group."""
+    folder = os.environ.get("CREDENTIALS_DIRECTORY", "")
+    return folder != "" and Path(folder) in file.parents
+
+
+def others_bits(found: os.stat_result) -> int:
+    """The permissions of a named cookie file with which another user can read or change the
+    file."""
+    bits = stat.S_IROTH | stat.S_IWOTH | stat.S_IWGRP
+    is_own_group = found.st_gid in (os.getegid(), *os.getgroups())
+    return bits if is_own_group else bits | stat.S_IRGRP
+
+
+def _read(file: Path) -> tuple[str, os.stat_result]:
+    """Content and permissions, of the same file."""
+    try:
+        # Without O_NONBLOCK a fifo would hold the start up for ever.
+        descriptor = os.open(file, os.O_RDONLY | os.O_CLOEXEC | os.O_NONBLOCK)
+        with open(descriptor, "rb") as stream:
+            found = os.fstat(descriptor)
+            if not stat.S_ISREG(found.st_mode):
+                raise ConfigError(f"the cookie {file} is not a file", NAME_A_COOKIE)
+            content = stream.read(COOKIE_BYTES_MAX + 1)
+    except OSError as error:
+        raise ConfigError(
+            f"cannot read the cookie {file}: {error.strerror}", NAME_A_COOKIE
+        ) from error
+    try:
+        return decoded(content), found
+    except UnicodeDecodeError as error:
+        raise ConfigError(f"the cookie {file} is not text", NAME_A_COOKIE) from error
+
+
+def _make(file: Path, cookie: str) -> None:
+    """Make a cookie file. It is complete and on the disk before it gets its name. If another
+    process was faster, the cookie of that process stays."""
+    folder = file.parent
+    try:
+        descriptor, draft = tempfile.mkstemp(prefix=f"{DEFAULT_FILE}.", dir=folder)
+        try:
+            with open(descriptor, "w", encoding="utf-8") as stream:
+                stream.write(cookie + "\n")
+                stream.flush()
+                os.fsync(descriptor)
+            with contextlib.suppress(FileExistsError):
+                os.link(draft, file)
+        finally:
+            os.unlink(draft)
+        folder_descriptor = os.open(folder, os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
+        try:
+            os.fsync(folder_descriptor)
+        finally:
+            os.close(folder_descriptor)
+    except OSError as error:
+        # The home directory of an image is read-only for ever: no start waits for that.
+        raise ConfigError(
+            f"cannot make a cookie in {folder}: {error.strerror}",
+            f"make the directory writable, or {NAME_A_COOKIE}",
+        ) from (None if error.errno == errno.EROFS else error)

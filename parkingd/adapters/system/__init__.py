@@ -1,0 +1,1 @@
+"""The operating system: clocks, descriptors, files, the runtime directory and systemd."""

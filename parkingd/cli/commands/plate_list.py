@@ -1,0 +1,145 @@
+"""``list``: the list of known plates, shown and changed one by one or from a file.
+
+A file may be imported again whenever it has changed: a plate of which the list says just that is
+skipped. Plates that are not in the file stay on the list.
+"""
+
+from __future__ import annotations
+
+import time
+from typing import Any
+
+from parkingd.adapters.client import Trouble
+from parkingd.adapters.ctl_client.import_rows import SentRow, in_batches
+from parkingd.adapters.documents.document_values import rfc3339
+from parkingd.cli.commands.row_tally import Tally, Words, end
+from parkingd.cli.lists.known_list import KnownList, PlateRow
+from parkingd.cli.lists.records import BadRow
+from parkingd.cli.lists.source_file import open_file, size_of
+from parkingd.cli.session.ctl_session import Session
+from parkingd.cli.text.render import message
+from parkingd.cli.text.times import local_time, parse_end
+
+
+def run_list(session: Session) -> int:
+    """Carry out the command; the exit status."""
+    given = session.args
+    match given.action:
+        case "add":
+            access = "deny" if given.deny else "allow"
+            args = {"plate": session.plate, "access": access, **_said(session)}
+            return session.tell(session.ask("list_add", args))
+        case "remove":
+            return session.tell(session.ask("list_remove", {"plate": session.plate}))
+        case "import":
+            return _import(session)
+        case _:
+            args = {"group": given.group} if given.group else {}
+            return session.tell(session.ask("list", args))
+
+
+def _said(session: Session) -> dict[str, Any]:
+    """What the flags say of the plate."""
+    given = session.args
+    said = {"group": given.group, "reason": given.reason, "until_ms": _until_ms(session)}
+    return {name: value for name, value in said.items() if value is not None}
+
+
+def _until_ms(session: Session) -> int | None:
+    text = session.args.until
+    return None if text is None else parse_end("--until", text, time.time_ns() // 1_000_000)
+
+
+# --- files ---------------------------------------------------------------------------------------
+
+
+def _import(session: Session) -> int:
+    given = session.args
+    given.file = given.plate
+    until_ms = _until_ms(session)
+    tally, trouble = Tally(), None
+    with open_file(given.file) as source:
+        size_of(source)
+        known = KnownList(source, given.encoding, given.dates)
+        warnings = _warnings(known)
+        rows = [_with_flags(session, row, until_ms) for row in known.rows()]
+        if not session.wants_json:
+            _tell(session, known, rows)
+            session.warn(warnings)
+        if given.dry_run:
+            tally.readable = sum(1 for _ in tally.good_rows(rows))
+        else:
+            trouble = _send_all(session, rows, tally)
+    body = tally.body()
+    if session.wants_json:
+        body["warnings"] = [*warnings, *body["warnings"]]
+        body["understood"] = {
+            "form": known.form,
+            "columns": known.columns,
+            "unused": list(known.unused),
+        }
+    words = Words("plate", "the list was not changed", "what the list says already is skipped")
+    return end(session, tally, body, trouble, words)
+
+
+def _warnings(known: KnownList) -> list[str]:
+    found = []
+    if known.unused:
+        found.append(f"columns that were not used: {', '.join(known.unused)}")
+    if known.title is not None:
+        found.append(f"not read as a plate: line {known.title.line} ({known.title.reason[:40]!r})")
+    return found
+
+
+def _with_flags(
+    session: Session, row: PlateRow | BadRow, until_ms: int | None
+) -> PlateRow | BadRow:
+    """The row, with what the flags say where the file says nothing."""
+    if isinstance(row, BadRow):
+        return row
+    given = session.args
+    return row._replace(
+        is_denied=given.deny if row.is_denied is None else row.is_denied,
+        until_ms=until_ms if row.until_ms is None else row.until_ms,
+        group=row.group or given.group,
+        reason=row.reason or given.reason,
+    )
+
+
+def _tell(session: Session, known: KnownList, rows: list[PlateRow | BadRow]) -> None:
+    """Say what was understood, to a person."""
+    count = "1 row" if known.count == 1 else f"{known.count} rows"
+    lines = [f"{session.args.file}: {count}, {known.form}"]
+    if known.columns:
+        lines.append(", ".join(f"{what} from {name!r}" for what, name in known.columns.items()))
+    first = next((row for row in rows if isinstance(row, PlateRow)), None)
+    if first is not None:
+        said = f"line {first.line}: {first.plate} " + (
+            "is denied" if first.is_denied else "is known"
+        )
+        said += f", of the group {first.group}" if first.group else ""
+        if first.until_ms is not None:
+            said += f", until {local_time(rfc3339(first.until_ms))}"
+        lines.append(said)
+    print("\n  ".join(map(message, lines)), file=session.err, flush=True)
+
+
+def _send_all(session: Session, rows: list[PlateRow | BadRow], tally: Tally) -> Trouble | None:
+    """Send all rows; the trouble that stopped it, if any."""
+    for batch in in_batches(map(_sent, tally.good_rows(rows)), _texts_of):
+        answer = session.ask("list_rows", {"rows": batch})
+        if isinstance(answer, Trouble):
+            return answer
+        tally.node = answer["node"]
+        tally.add(answer)
+    return None
+
+
+def _sent(row: PlateRow) -> SentRow:
+    """The row as the daemon takes it."""
+    line, plate, is_denied, until_ms, group, reason = row
+    return line, plate, bool(is_denied), until_ms, group or "", reason or ""
+
+
+def _texts_of(row: SentRow) -> str:
+    return "".join(text for text in row if isinstance(text, str))

@@ -1,0 +1,396 @@
+"""Loads the configuration from its layers, and validates it.
+
+How it works. `options` names every setting once; the help, the flags and the file all use it.
+`load_config` lays the layers over each other, remembers the origin of each value, and turns the
+values into a checked, frozen `Config`. A list in a higher layer replaces the list of a lower one.
+
+Invariant: nothing here writes to the disk or opens a socket.
+"""
+
+from __future__ import annotations
+
+import ipaddress
+import re
+import socket
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import TYPE_CHECKING, Final
+
+from parkingd.adapters.discovery.addresses import valid_name
+from parkingd.adapters.etcd.access import EngineAddress
+from parkingd.adapters.secrets.invitation import Invitation
+from parkingd.adapters.storage.data_dir import names_beside, stored_name
+from parkingd.adapters.system.rundir import control_socket_path, default_runtime_dir
+from parkingd.adapters.system.text_files import trimmed
+from parkingd.config.layers import cookie_warnings, environment_layer, file_layer
+from parkingd.config.options import BY_KEY, CAMERAS, FILE_VARIABLE, OPTIONS
+from parkingd.config.values import Settings, Value, quoted
+from parkingd.core.lot.registers import DEFAULT_THRESHOLDS, PERCENT_MAX, Thresholds
+from parkingd.errors import ConfigError
+from parkingd.protocol.limits import GATES_MAX, NAME_LENGTH_MAX, SPACES_MAX
+from parkingd.protocol.settings import ADMISSION_MODES, LOCAL, STRONG
+from parkingd.protocol.wire.messages import Address
+
+if TYPE_CHECKING:
+    from parkingd.adapters.api.cameras import Camera
+
+PORT_MAX: Final = 65_534
+"""PUB listens on the port after this one."""
+
+JOURNAL_DAYS_MAX: Final = 3_650
+"""Ten years; a greater number is a mistake."""
+
+_IDLE_WITHOUT: Final = {
+    "etcd": ("etcd_ca", "etcd_cert", "etcd_user"),
+    "etcd_cert": ("etcd_cert_key",),
+    "etcd_user": ("etcd_password_file",),
+    "etcd_password_file": ("etcd_user",),
+    "api_cert": ("api_cert_key",),
+}
+"""Setting -> settings that do nothing without it, which is an error."""
+
+_UNUSED_WITHOUT: Final = {"srv": ("dns",), "api": ("api_tokens", "api_cert")}
+"""Setting -> settings that are not used without it, which is a warning."""
+
+LOG_LEVELS: Final = ("debug", "info", "warning", "error")
+LOG_FORMATS: Final = ("text", "json")
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Config:
+    """All settings of the daemon, checked."""
+
+    name: str
+    cluster: str
+    cookie: str | None = field(repr=False)
+    """The secret itself; None: it is in a file."""
+    cookie_file: Path | None
+    """The cookie file that the operator named; None: the file in the home directory."""
+    home: Path | None
+    """HOME. Never None if neither ``cookie`` nor ``cookie_file`` is given."""
+    join: Invitation | None = field(default=None, repr=False)
+    """What another machine has told this one."""
+    spaces: int
+    gates: int
+    admission: str
+    almost_full: int
+    """Percent of the spaces; so are the next three."""
+    almost_full_clear: int
+    full: int
+    full_clear: int
+    host: str | None
+    """IP address; None: all interfaces."""
+    port: int | None
+    """0: any; None: the first free pair."""
+    peers: tuple[Address, ...]
+    """The hosts may be names."""
+    mdns: bool
+    srv: str | None
+    """Full DNS name without the last dot."""
+    dns: Address | None
+    """The name server for ``srv``; None: the system's."""
+    etcd: tuple[EngineAddress, ...] = ()
+    """Where a majority is asked. Never empty if ``admission`` is ``strong``, else empty."""
+    etcd_ca: Path | None = None
+    etcd_cert: Path | None = None
+    etcd_cert_key: Path | None = None
+    etcd_user: str | None = None
+    etcd_password_file: Path | None = None
+    """Never None if there is a user."""
+    data_dir: Path | None
+    """None if ``ephemeral``."""
+    ephemeral: bool
+    journal_days: int
+    runtime_dir: Path
+    log_level: str
+    log_format: str | None
+    """``text`` or ``json``; None: text on a terminal, else JSON."""
+    ops: Address | None
+    """Where to serve health, metrics and status over HTTP; None: nowhere."""
+    api: Address | None
+    """Where to serve the HTTP API; None: nowhere."""
+    api_tokens: Path | None
+    """Never None if there is an API."""
+    api_cert: Path | None
+    """None: plain HTTP."""
+    api_cert_key: Path | None
+    cameras: tuple[Camera, ...]
+    """Cameras that post in a format of their own."""
+    origins: Mapping[str, str] = field(repr=False)
+    """Key of every setting -> ``default``, ``file PATH, line N``, a variable or a flag."""
+    warnings: tuple[str, ...] = ()
+    """Settings that are allowed and still deserve a warning, one line each."""
+
+    @property
+    def thresholds(self) -> Thresholds:
+        """From where on the lot is almost full and full, if this node founds it."""
+        return Thresholds(self.almost_full, self.almost_full_clear, self.full, self.full_clear)
+
+    @property
+    def control_path(self) -> Path:
+        """The path of the control socket; `load_config` has checked that it is short enough."""
+        return control_socket_path(self.runtime_dir, self.cluster, self.name)
+
+
+def load_config(
+    flags: Mapping[str, str | bool | list[str]],
+    environ: Mapping[str, str],
+    *,
+    config_file: str | None = None,
+    host_name: str | None = None,
+) -> Config:
+    """Lay the layers over each other and check the result.
+
+    ``flags``: key of `OPTIONS` -> what was given, absent if it was not. ``config_file``: what
+    ``--config`` said. ``host_name``: for the default name; None asks the system.
+    Raises ConfigError.
+    """
+    environ = trimmed(environ)
+    path = config_file or environ.get(FILE_VARIABLE) or None
+    from_environment, warnings = environment_layer(environ)
+    from_file, places = file_layer(path, environ) if path is not None else ({}, {})
+    layers: tuple[tuple[Mapping[str, object], Mapping[str, str]], ...] = (
+        (from_file, places),
+        (from_environment, {option.key: option.environment for option in OPTIONS}),
+        (flags, {option.key: option.flag for option in OPTIONS}),
+    )
+    values: dict[str, Value] = {}
+    for depth, (layer, origins) in enumerate(layers):
+        for key, raw in layer.items():
+            values[key] = Value(key, raw, origins[key], depth)
+    if path is not None and "cookie" in from_file:
+        warnings += cookie_warnings(path, environ.get("HOME"))
+    if "cookie" in flags:
+        warnings.append("--cookie can be read by every user of this machine; use --cookie-file")
+    config = _checked(Settings(values, environ), host_name, tuple(warnings))
+    control_socket_path(config.runtime_dir, config.cluster, config.name)
+    return config
+
+
+def _checked(settings: Settings, host_name: str | None, warnings: tuple[str, ...]) -> Config:
+    admission = settings.choice("admission", ADMISSION_MODES) or LOCAL
+    etcd = _etcd(settings, admission)
+    data_dir = settings.path("data_dir")
+    name = (
+        settings.name("name", "")
+        or (data_dir and stored_name(data_dir))
+        or _default_name(host_name)
+    )
+    join = settings.invitation("join")
+    cluster = settings.name("cluster", join.cluster if join is not None else "default")
+    if join is not None and cluster != join.cluster:
+        chosen = settings.get("cluster")
+        assert chosen is not None
+        raise chosen.wrong(f"is not the one of the invitation, {join.cluster}", "leave it out")
+    ephemeral = settings.switch("ephemeral", False)
+    cookie, cookie_file = _cookie(settings)
+    thresholds = _thresholds(settings)
+    used_dir = None if ephemeral else data_dir or _default_data_dir(settings, cluster, name)
+    if used_dir is not None and data_dir is None and settings.get("name") is None:
+        warnings += _renamed_host(used_dir, name)
+    cameras = _cameras(settings)
+    return Config(
+        name=name,
+        cluster=cluster,
+        cookie=cookie,
+        cookie_file=cookie_file,
+        home=settings.home,
+        join=join,
+        spaces=_or(settings.whole("spaces", 1, SPACES_MAX), 100),
+        gates=_or(settings.whole("gates", 1, GATES_MAX), 4),
+        admission=admission,
+        almost_full=thresholds.almost_full,
+        almost_full_clear=thresholds.almost_full_clear,
+        full=thresholds.full,
+        full_clear=thresholds.full_clear,
+        host=_host(settings),
+        port=settings.whole("port", 0, PORT_MAX),
+        peers=tuple(dict.fromkeys((*settings.peers(), *(join.addresses if join else ())))),
+        mdns=settings.switch("mdns", True),
+        srv=settings.dns_name("srv"),
+        etcd=etcd,
+        etcd_ca=settings.path("etcd_ca"),
+        etcd_cert=settings.path("etcd_cert"),
+        etcd_cert_key=settings.path("etcd_cert_key"),
+        etcd_user=settings.text("etcd_user"),
+        etcd_password_file=settings.path("etcd_password_file"),
+        dns=settings.name_server("dns"),
+        data_dir=used_dir,
+        ephemeral=ephemeral,
+        journal_days=_or(settings.whole("journal_days", 1, JOURNAL_DAYS_MAX), 30),
+        runtime_dir=settings.path("runtime_dir") or default_runtime_dir(settings.environ),
+        log_level=settings.choice("log_level", LOG_LEVELS) or "info",
+        log_format=settings.choice("log_format", LOG_FORMATS),
+        ops=settings.listener("ops"),
+        api=_api(settings),
+        api_tokens=settings.path("api_tokens"),
+        api_cert=settings.path("api_cert"),
+        api_cert_key=settings.path("api_cert_key"),
+        cameras=cameras,
+        origins=settings.origins(),
+        warnings=(*warnings, *_unused(settings, has_cameras=bool(cameras))),
+    )
+
+
+def _etcd(settings: Settings, admission: str) -> tuple[EngineAddress, ...]:
+    """Where a majority is asked. ConfigError if something is missing, or would do nothing."""
+    addresses = settings.engine()
+    if admission == STRONG and not addresses:
+        chosen = settings.get("admission")
+        assert chosen is not None
+        raise chosen.wrong("needs etcd", "give --etcd, such as --etcd http://127.0.0.1:2379")
+    _refuse_idle(settings, has_engine=bool(addresses))
+    for key in ("etcd_ca", "etcd_cert"):
+        given = settings.get(key)
+        if given is not None and not any(address.is_tls for address in addresses):
+            raise ConfigError(
+                f"{key} (from {given.origin}) does nothing for an address that begins with http://",
+                "write https:// in --etcd, if etcd has a certificate",
+            )
+    if addresses and admission != STRONG:
+        given = settings.get("etcd")
+        assert given is not None
+        raise ConfigError(
+            f"etcd (from {given.origin}) is for the admission mode strong, and this is {admission}",
+            "give --admission strong too",
+        )
+    return addresses
+
+
+def _refuse_idle(settings: Settings, *, has_engine: bool) -> None:
+    """ConfigError for a setting that does nothing because another one is missing."""
+    for needed, keys in _IDLE_WITHOUT.items():
+        is_missing = not has_engine if needed == "etcd" else settings.get(needed) is None
+        for key in keys:
+            given = settings.get(key)
+            if given is not None and is_missing:
+                raise ConfigError(
+                    f"{key} (from {given.origin}) does nothing without {needed}",
+                    f"give {BY_KEY[needed].flag} too",
+                )
+
+
+def _unused(settings: Settings, *, has_cameras: bool) -> Iterator[str]:
+    """Warnings for settings that are not used because another one is missing."""
+    for needed, keys in _UNUSED_WITHOUT.items():
+        why = f"is for {BY_KEY[needed].flag}, which is not given: it is not used"
+        for key in keys if settings.get(needed) is None else ():
+            if (given := settings.get(key)) is not None:
+                yield f"{key} (from {given.origin}) {why}"
+    if has_cameras and settings.get("api") is None:
+        yield "cameras post to --api, which is not given: they are not used"
+
+
+def _api(settings: Settings) -> Address | None:
+    """Where the API listens. ConfigError if nobody could use it."""
+    given = settings.get("api")
+    if given is not None and settings.get("api_tokens") is None:
+        raise ConfigError(
+            f"api (from {given.origin}) needs a file of tokens",
+            "give --api-tokens FILE, with lines such as 'lane TOKEN'",
+        )
+    return settings.listener("api")
+
+
+def _cameras(settings: Settings) -> tuple[Camera, ...]:
+    tables = settings.get(CAMERAS)
+    if tables is None:
+        return ()
+    # Only here, because few nodes have such cameras.
+    from parkingd.adapters.api.camera_tables import read_cameras
+
+    return read_cameras(tables.raw, tables.origin)
+
+
+def _default_name(host_name: str | None) -> str:
+    """The host's name up to the first dot, other characters turned into dashes."""
+    given = socket.gethostname() if host_name is None else host_name
+    short = re.sub(r"[^A-Za-z0-9._-]", "-", given.split(".")[0]).lstrip("._-")
+    if not valid_name(short[:NAME_LENGTH_MAX]):
+        raise ConfigError(f"the host name {quoted(given)} is no name for a node", "give --name")
+    return short[:NAME_LENGTH_MAX]
+
+
+def _thresholds(settings: Settings) -> Thresholds:
+    """A threshold without its own `clear` ends as far below itself as the default one does."""
+    usual = DEFAULT_THRESHOLDS
+    almost = _or(settings.whole("almost_full", 1, PERCENT_MAX), usual.almost_full)
+    almost_clear = _or(
+        settings.whole("almost_full_clear", 1, PERCENT_MAX),
+        max(1, almost - (usual.almost_full - usual.almost_full_clear)),
+    )
+    full = _or(settings.whole("full", 1, PERCENT_MAX), usual.full)
+    full_clear = _or(settings.whole("full_clear", 1, PERCENT_MAX), full)
+    for key, at, clear in (("almost_full", almost, almost_clear), ("full", full, full_clear)):
+        if clear > at:
+            value = settings.get(f"{key}_clear")
+            assert value is not None
+            raise value.wrong(f"is above {key}, which is {at}", f"give 1 to {at}")
+    return Thresholds(almost, almost_clear, full, full_clear)
+
+
+def _cookie(settings: Settings) -> tuple[str | None, Path | None]:
+    """The secret, or the file that holds it: the higher layer decides. Neither is given: two
+    None."""
+    text, path = settings.text("cookie"), settings.path("cookie_file")
+    from_text, from_file = settings.get("cookie"), settings.get("cookie_file")
+    if from_text is not None and from_file is not None:
+        if from_text.depth == from_file.depth:
+            raise ConfigError(
+                f"both {from_text.origin} and {from_file.origin} give a cookie"
+                if from_text.origin != from_file.origin
+                else f"{from_text.origin} gives both cookie and cookie_file",
+                "give one of them",
+            )
+        return (text, None) if from_text.depth > from_file.depth else (None, path)
+    if text is not None or path is not None:
+        return text, path
+    if settings.home is None:
+        raise ConfigError(
+            "HOME is not set, so there is no place for the cookie",
+            "set PARKINGD_COOKIE or give --cookie-file",
+        )
+    return None, None
+
+
+def _renamed_host(data_dir: Path, name: str) -> tuple[str, ...]:
+    """A warning for a node without a record on a machine that has one under another name."""
+    others = [] if data_dir.exists() else names_beside(data_dir)
+    if not others:
+        return ()
+    return (
+        f"{name} (the host name) is a new node; this machine has the record of "
+        f"{', '.join(others)} in {data_dir.parent}: give --name to go on with it",
+    )
+
+
+def _default_data_dir(settings: Settings, cluster: str, name: str) -> Path:
+    state = settings.environ.get("XDG_STATE_HOME", "")
+    if state.startswith("/"):
+        return Path(state) / "parkingd" / cluster / name
+    if settings.home is None:
+        raise ConfigError(
+            "HOME is not set, so there is no place for the database",
+            "give --data-dir (PARKINGD_DATA_DIR) or --ephemeral",
+        )
+    return settings.home / ".local/state/parkingd" / cluster / name
+
+
+def _host(settings: Settings) -> str | None:
+    text = settings.text("host")
+    if text is None:
+        return None
+    try:
+        address = ipaddress.ip_address(text.strip().removeprefix("[").removesuffix("]"))
+    except ValueError:
+        address = None
+    if address is None or address.is_multicast:
+        value = settings.get("host")
+        assert value is not None
+        raise value.wrong("is not an IP address", "give one of this machine, such as 127.0.0.1")
+    return str(address)
+
+
+def _or(value: int | None, default: int) -> int:
+    return default if value is None else value

@@ -1,0 +1,58 @@
+"""Erasure of plates from the stored stays, exit marks and request effects.
+
+`erased` defines the key that replaces a plate. This module applies that replacement to a
+`StayTable`. `Stays.erase` calls it, and keeps the counters of visible stays up to date.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Mapping
+
+from parkingd.core.cars.stay_table import StayTable
+from parkingd.core.events.erased import (
+    Until,
+    erased_among,
+    erased_effect,
+    erased_mark,
+    erased_stay,
+)
+from parkingd.core.events.records import (
+    EFFECT_PLATE,
+)
+
+
+def plates_to_move(table: StayTable, keys: Iterable[str]) -> dict[str, str]:
+    """Plate -> erased key, for the stored plates that do not share a slot with their key yet.
+
+    Hashes every stored plate: 0.1 s for 100,000.
+    """
+    return erased_among(table.plates(), [key for key in keys if key not in table.erased])
+
+
+def erase_records(table: StayTable, until: Until, to_move: Mapping[str, str]) -> None:
+    """Replace the plates of these erased keys in all stays and marks up to the given times."""
+    for key, time in until.items():
+        table.erased[key] = max(time, table.erased.get(key, 0))
+    for plate, key in to_move.items():
+        table.merge_slots(plate, key)
+    for key in until:
+        for stay in table.stays_of(key):
+            if (new_stay := erased_stay(stay, table.erased)) is not stay:
+                table.replace_stay(key, stay, new_stay)
+        for mark in table.marks_of(key):
+            if (new_mark := erased_mark(mark, table.erased)) is not mark:
+                table.replace_mark(key, mark, new_mark)
+
+
+def erase_requests(table: StayTable, keys: Collection[str]) -> None:
+    """Replace the plates of these erased keys in the remembered request effects."""
+    if not keys:
+        return
+    plates = erased_among({effect[EFFECT_PLATE] for effect in table.requests.values()}, keys)
+    for request, effect in table.requests.items() if plates else ():
+        if (
+            effect[EFFECT_PLATE] in plates
+            and (new := erased_effect(effect, table.erased)) != effect
+        ):
+            table.requests[request] = new
+            table.unsaved.requests.append((request, new))

@@ -1,0 +1,140 @@
+"""The list of known plates (season tickets, staff, denied plates), an observed-remove map.
+
+Each change is one event (docs/protocol-cars.md#known-plates). It covers the entries of its plate
+that its origin had seen, and replaces them; a removal puts nothing in their place. So the list
+needs no tombstones, and its entries are a pure function of the applied events. If two nodes list
+one plate concurrently, both entries are kept, and the later one takes effect.
+
+An entry is stored under the key of its plate. It applies to every key that may be the same car: the
+same text, unless the two keys name different regions.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from parkingd.core.cars.stay_table import UnsavedChanges
+from parkingd.core.cars.stays import Stays
+from parkingd.core.events.erased import erased_among, erased_key
+from parkingd.core.events.kinds import ACCESS_DENIED, ACCESS_NONE, Event, Listing
+from parkingd.core.events.records import (
+    ACCESS,
+    GROUP,
+    ORIGIN,
+    PLATE,
+    SEQ,
+    TIME,
+    UNTIL,
+    Listed,
+    dot_of,
+)
+from parkingd.core.lot.groups import group_key
+from parkingd.core.plates.normalization import bare, may_be_same_car
+from parkingd.core.time.ids import Dot, HybridTime, ReplicaId
+
+
+def listed_by(event: Event) -> Listed | None:
+    """The entry that this event adds to the list, if any."""
+    origin, seq, time, body = event
+    if not isinstance(body, Listing) or body.access == ACCESS_NONE:
+        return None
+    return (seq, origin, time, body.plate, body.access, body.until, body.group, body.reason)
+
+
+def is_denied(entry: Listed) -> bool:
+    """Whether the plate of this entry may not come in."""
+    return entry[ACCESS] == ACCESS_DENIED
+
+
+def is_over(entry: Listed, now_ms: int) -> bool:
+    """Whether this entry has expired at these wall milliseconds."""
+    return entry[UNTIL] is not None and entry[UNTIL] <= now_ms
+
+
+def _recency(entry: Listed) -> tuple[HybridTime, ReplicaId, int]:
+    """Of two entries of one key, the one with the greater value takes effect."""
+    return entry[TIME], entry[ORIGIN], entry[SEQ]
+
+
+class PlateList:
+    """The list of one lot. ``unsaved`` is shared with `Stays`."""
+
+    def __init__(self, unsaved: UnsavedChanges) -> None:
+        self.entries: dict[Dot, Listed] = {}
+        """Read only."""
+        self._by_plate: dict[str, tuple[Listed, ...]] = {}
+        """Bare key -> the entries of that text, of all regions."""
+        self._unsaved = unsaved
+
+    # --- changes -------------------------------------------------------------------------
+
+    def add(self, entry: Listed, *, save: bool = True) -> None:
+        """Put an entry on the list."""
+        dot = dot_of(entry)
+        self.drop(dot)
+        self.entries[dot] = entry
+        text = bare(entry[PLATE])
+        self._by_plate[text] = (*self._by_plate.get(text, ()), entry)
+        if save:
+            self._unsaved.dropped.pop(dot, None)
+            self._unsaved.records.append(entry)
+
+    def drop(self, dot: Dot) -> None:
+        """Take an entry off the list, if it is there."""
+        entry = self.entries.pop(dot, None)
+        if entry is None:
+            return
+        text = bare(entry[PLATE])
+        rest = tuple([other for other in self._by_plate[text] if other is not entry])
+        if rest:
+            self._by_plate[text] = rest
+        else:
+            del self._by_plate[text]
+        self._unsaved.dropped[dot] = None
+
+    def erase(self, until: Mapping[str, HybridTime]) -> None:
+        """Drop the entries of the plates with these erased keys, up to these times."""
+        plates = {entry[PLATE] for entry in self.entries.values()}
+        known = erased_among(plates, until)
+        for entry in list(self.entries.values()) if known else ():
+            if entry[PLATE] in known and entry[TIME] <= until[erased_key(entry[PLATE])]:
+                self.drop(dot_of(entry))
+
+    # --- reading -------------------------------------------------------------------------
+
+    def same_text(self, key: str) -> tuple[Listed, ...]:
+        """Every entry that may be of this plate, whether or not it is in effect."""
+        found = self._by_plate.get(bare(key), ())
+        return tuple([entry for entry in found if may_be_same_car(entry[PLATE], key)])
+
+    def of(self, key: str) -> tuple[Listed, ...]:
+        """The entries of exactly this key, the latest first."""
+        found = [entry for entry in self._by_plate.get(bare(key), ()) if entry[PLATE] == key]
+        return tuple(sorted(found, key=_recency, reverse=True))
+
+    def find(self, key: str, now_ms: int) -> Listed | None:
+        """The entry in effect for a car with this key. An entry of the exact key is preferred to
+        one that differs by having or lacking a region."""
+        found = self._by_plate.get(bare(key))
+        if found is None:
+            return None
+        if len(found) == 1 and found[0][PLATE] == key:  # The common case.
+            return None if is_over(found[0], now_ms) else found[0]
+        latest = {entry[PLATE]: entry for entry in sorted(self.same_text(key), key=_recency)}
+        valid = [entry for entry in latest.values() if not is_over(entry, now_ms)]
+        return max(valid, key=lambda entry: (entry[PLATE] == key, _recency(entry)), default=None)
+
+    def counting(self) -> list[Listed]:
+        """The latest entry of each key, sorted by key."""
+        latest = {entry[PLATE]: entry for entry in sorted(self.entries.values(), key=_recency)}
+        return [latest[key] for key in sorted(latest)]
+
+    def inside(self, stays: Stays, now_ms: int) -> dict[str, int]:
+        """How many cars of each group are inside, by `groups.group_key`."""
+        found: dict[str, int] = {}
+        for plate, count in stays.inside_among(self._by_plate.keys()).items():
+            entry = self.find(plate, now_ms)
+            if entry is not None and entry[GROUP]:
+                group = group_key(entry[GROUP])
+                found[group] = found.get(group, 0) + count
+        return found

@@ -1,0 +1,36 @@
+"""Restamping: recording an entry or an exit again, to correct the time that a wrong clock gave it.
+
+The new event covers the old one, so every node converges on the new time in either order of
+arrival. The cause and the request id stay the same: clients see the same car, and a retried request
+gets the same answer as before.
+"""
+
+from __future__ import annotations
+
+from parkingd.core.events.kinds import FLAG_IMPORTED, FLAG_REDATED, MATCHED_NONE, Enter, Exit
+from parkingd.core.events.records import Mark, Stay, dot_of, stay_cause
+from parkingd.core.time.ids import dot_cause
+
+
+def restamped_exit(mark: Mark, moved_ms: int = 0) -> Exit:
+    """The body of the event that restamps this exit. ``moved_ms`` is added to the recorded
+    beginning of the stay that the exit ended."""
+    _, _, _, plate, gate, request, causes, matched, since = mark
+    dot = dot_of(mark)
+    if request is None and matched == MATCHED_NONE:
+        request = dot_cause(dot)  # Under this id the exit is listed as unmatched.
+    if since is not None:
+        since = max(0, since + moved_ms)
+    return Exit(plate, gate, request, (dot,), causes, matched, since, None, FLAG_REDATED)
+
+
+def restamped_entry(stay: Stay, moved_ms: int = 0) -> Enter:
+    """The body of the event that restamps this entry. ``moved_ms`` is added to the stay's explicit
+    ``since``, unless the stay was imported: then that time came from the file."""
+    _, _, _, plate, gate, _, extra = stay
+    raw, since, flags, *later = extra or (None, None, 0)
+    if since is not None and not flags & FLAG_IMPORTED:
+        since = max(0, since + moved_ms)
+    covers = (dot_of(stay),)
+    flags |= FLAG_REDATED
+    return Enter(plate, gate, stay_cause(stay), covers, raw, since, flags, tuple(later))

@@ -1,0 +1,332 @@
+"""The memory layout of stays and exit marks, and the indexes that find them.
+
+Records are exact tuples (see `records`) in one dict for stays and one for marks. The *slot* of a
+plate holds a single record without a container, or a tuple of several. A stay that was not read
+recently is packed into bytes (see `packed_stays`). 100,000 cars take about 20 MB this way, and the
+garbage collector tracks none of them.
+
+An erased plate and its erased key share one slot (see `erased`), and every method accepts either.
+The subclass `stays.Stays` inserts and removes records, and decides which stays are visible.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_left
+from collections import deque
+from collections.abc import Iterable, Iterator
+from heapq import nsmallest
+from itertools import chain, compress
+from operator import not_
+from typing import Final, TypeVar, cast
+
+from parkingd.core.cars.packed_stays import Cut, PackedStays, cause_of
+from parkingd.core.events.erased import (
+    ERASED,
+    erased_key,
+)
+from parkingd.core.events.records import (
+    ORIGIN,
+    PLATE,
+    SEQ,
+    TIME,
+    Mark,
+    Record,
+    RequestEffect,
+    Stay,
+    stay_cause,
+)
+from parkingd.core.plates.normalization import UNREADABLE, bare, is_unreadable
+from parkingd.core.time.ids import Dot, HybridTime, ReplicaId
+
+STALE_ORDER_ENTRIES_MAX: Final = 1_024
+"""`mark_order` is compacted when its stale entries outnumber the marks by more than this. Most
+entries become stale because the next exit of the same car covers the mark."""
+
+PACK_BATCH_MAX: Final = 2_000
+"""The number of stays packed in one call, which takes 3 ms."""
+
+_R = TypeVar("_R", Stay, Mark)
+_K = TypeVar("_K", str, bytes)
+
+
+def slot_records(entry: _R | tuple[_R, ...] | None) -> tuple[_R, ...]:
+    """The records of a slot as a tuple. A slot holds nothing, a bare record, or several records."""
+    if entry is None:
+        return ()
+    if isinstance(entry[SEQ], int):
+        return (entry,)
+    return entry
+
+
+def _all_records(slots: dict[str, _R | tuple[_R, ...]], count: int) -> Iterable[_R]:
+    """The records of all slots. ``count`` is their number."""
+    if len(slots) == count:
+        return cast("Iterable[_R]", slots.values())
+    return chain.from_iterable(map(slot_records, slots.values()))
+
+
+def slot_of(records: tuple[_R, ...]) -> _R | tuple[_R, ...]:
+    """The inverse of `slot_records`."""
+    return records[0] if len(records) == 1 else records
+
+
+def find_by_dot(records: tuple[_R, ...], dot: Dot) -> _R | None:
+    """The record with this dot, if it is among these."""
+    origin, seq = dot
+    for record in records:
+        if record[SEQ] == seq and record[ORIGIN] == origin:
+            return record
+    return None
+
+
+def remove_from_slot(slots: dict[_K, _R | tuple[_R, ...]], key: _K, record: _R) -> None:
+    """Remove this record from its slot, and the slot if it becomes empty."""
+    rest = tuple([other for other in slot_records(slots[key]) if other is not record])
+    if rest:
+        slots[key] = slot_of(rest)
+    else:
+        del slots[key]
+
+
+def _move(slots: dict[str, _R | tuple[_R, ...]], plate: str, key: str) -> None:
+    """Move the records of ``plate`` into the slot of ``key``."""
+    if plate in slots:
+        slots[key] = slot_of(slot_records(slots.get(key)) + slot_records(slots.pop(plate)))
+
+
+def _replace_in_slot(slots: dict[_K, _R | tuple[_R, ...]], key: _K, record: _R, other: _R) -> None:
+    """Replace ``record`` with ``other``."""
+    slots[key] = slot_of(
+        tuple([other if each is record else each for each in slot_records(slots[key])])
+    )
+
+
+class UnsavedChanges:
+    """The changes since the last batch. They are committed with the events that caused them."""
+
+    __slots__ = ("dropped", "expired", "records", "requests")
+
+    def __init__(self) -> None:
+        self.records: list[Record] = []
+        self.dropped: dict[Dot, None] = {}
+        self.requests: list[tuple[bytes, RequestEffect]] = []
+        self.expired: list[bytes] = []
+
+
+class StayTable:
+    """The stays, exit marks and request effects of one replica."""
+
+    def __init__(self) -> None:
+        self._entries: dict[str, Stay | tuple[Stay, ...] | bytes] = {}
+        """Slot key -> stays. Bytes are a packed stay, which `_entry` unpacks."""
+        self._slots = cast("dict[str, Stay | tuple[Stay, ...]]", self._entries)
+        """The same dict, typed for slots that are known to be unpacked."""
+        self._packed = PackedStays(self._entries)
+        self._unpacked: deque[str] = deque()
+        """The keys of slots that are candidates for packing."""
+        self._marks: dict[str, Mark | tuple[Mark, ...]] = {}
+        self._by_cause: dict[bytes, Stay | tuple[Stay, ...]] = {}
+        """The unpacked stays by cause. `stays_of_cause` also finds the packed ones."""
+        self.mark_order: dict[ReplicaId, list[tuple[int, str]]] = {}
+        """Origin -> (seq, plate) of its marks, ascending. Some of these marks may be gone."""
+        self._stale_order_entries = 0
+        """An upper bound of the entries in `mark_order` whose mark is gone."""
+        self._spellings: dict[str, dict[str, None]] = {}
+        """Bare key -> its other spellings: keys with a region, and keys of version 0.1.0."""
+        self.erased: dict[str, HybridTime] = {}
+        """Erased key -> the time up to which it replaces its plate. The time is 0 if a record has
+        the key but the register has not arrived. Only `erasure` modifies this."""
+        self.requests: dict[bytes, RequestEffect] = {}
+        self.stay_count = 0
+        self.mark_count = 0
+        self.unsaved = UnsavedChanges()
+
+    # --- lookups -------------------------------------------------------------------------
+
+    def slot_key(self, plate: str) -> str:
+        """The key of this plate's slot: its erased key if it was ever erased, else the plate."""
+        if not self.erased:
+            return plate
+        key = erased_key(plate)
+        return key if key in self.erased else plate
+
+    def stays_of(self, plate: str) -> tuple[Stay, ...]:
+        """All stored stays of this plate, including hidden ones."""
+        return slot_records(self._entry(self.slot_key(plate)))
+
+    def marks_of(self, plate: str) -> tuple[Mark, ...]:
+        """The stored marks of this plate."""
+        return slot_records(self._marks.get(self.slot_key(plate)))
+
+    def stays_of_cause(self, cause: bytes) -> tuple[Stay, ...]:
+        """All stored stays with this cause."""
+        entry = self._by_cause.get(cause)
+        if entry is None and (plate := self._packed.plate_of(cause)) is not None:
+            entry = self._entry(plate)
+        return slot_records(entry)
+
+    def has(self, plate: str, dot: Dot) -> bool:
+        """Whether a stay or mark with this dot is stored."""
+        return (
+            find_by_dot(self.stays_of(plate), dot) is not None
+            or find_by_dot(self.marks_of(plate), dot) is not None
+        )
+
+    def latest_mark_time(self, plate: str) -> HybridTime:
+        """The time of the latest exit mark of this plate; -1 if there is none."""
+        return self._exit_time(self.slot_key(plate))
+
+    def _exit_time(self, key: str) -> HybridTime:
+        entry = self._marks.get(key)
+        if entry is None:
+            return -1
+        if isinstance(entry[SEQ], int):
+            return entry[TIME]
+        return max([mark[TIME] for mark in slot_records(entry)])
+
+    def spellings(self, key: str) -> tuple[str, ...]:
+        """The other keys under which a stay or mark of this bare key may be stored."""
+        return tuple(self._spellings.get(key, ()))
+
+    # --- scans ---------------------------------------------------------------------------
+
+    def plates(self) -> Iterable[str]:
+        """Every plate with a stay or a mark."""
+        return [*self._entries, *(plate for plate in self._marks if plate not in self._entries)]
+
+    def entry_plates(self) -> list[str]:
+        """A cheap, consistent copy of all plates that have a stay, visible or hidden."""
+        if not self.erased:
+            return list(self._entries)
+        return [
+            self.stays_of(key)[-1][PLATE] if key in self.erased else key for key in self._entries
+        ]
+
+    def unreadable_plates(self) -> list[str]:
+        """The keys of all stays, visible or hidden, whose plate could not be read. Searching one
+        joined string is ten times as fast as testing each plate."""
+        text = "\n".join(self.entry_plates() if self.erased else self._entries)
+        text = f"\n{text}\n"
+        found = []
+        start = text.find(f"\n{UNREADABLE}")
+        while start >= 0:
+            end = text.index("\n", start + 1)
+            found.append(text[start + 1 : end])
+            start = text.find(f"\n{UNREADABLE}", end)
+        return list(filter(is_unreadable, found))
+
+    def records(self) -> list[Record]:
+        """Every stay and mark."""
+        return list(self.cut())
+
+    def cut(self, more: Iterable[Record] = ()) -> Cut:
+        """Every stay and mark, and ``more``. The view is consistent because records are immutable.
+
+        Takes 10 ms for a million cars if no plate has two stays, which is the common case.
+        """
+        keys = list(self._entries)
+        entries = list(self._entries.values())
+        others: list[Record] = []
+        if len(entries) < self.stay_count:
+            is_single = [type(entry) is bytes or isinstance(entry[SEQ], int) for entry in entries]
+            for entry in compress(entries, map(not_, is_single)):
+                others += cast("tuple[Stay, ...]", entry)
+            keys, entries = list(compress(keys, is_single)), list(compress(entries, is_single))
+        others.extend(_all_records(self._marks, self.mark_count))
+        others.extend(more)
+        return Cut(self._packed, keys, cast("list[Stay | bytes]", entries), others)
+
+    def _oldest_candidates(self, count: int) -> Iterator[Stay]:
+        """The ``count`` oldest packed stays, then every unpacked stay."""
+        entries = self._entries.values()
+        for packed in nsmallest(count, [entry for entry in entries if type(entry) is bytes]):
+            plate = self._packed.plate_of(cause_of(packed))
+            assert plate is not None
+            yield self._packed.unpack(plate, packed)
+        for entry in entries:
+            if type(entry) is not bytes:
+                yield from slot_records(cast("Stay | tuple[Stay, ...]", entry))
+
+    # --- maintenance ---------------------------------------------------------------------
+
+    def _entry(self, key: str) -> Stay | tuple[Stay, ...] | None:
+        """The stays in this slot. A packed stay is unpacked, and remains so until the next
+        `pack`."""
+        entry = self._entries.get(key)
+        if type(entry) is not bytes:
+            return cast("Stay | tuple[Stay, ...] | None", entry)
+        stay = self._packed.unpack(key, entry)
+        cause = stay_cause(stay)
+        self._packed.remove(cause, key)
+        self._entries[key] = self._by_cause[cause] = stay
+        self._unpacked.append(key)
+        return stay
+
+    def pack(self) -> None:
+        """Pack some of the stays that were read or added individually. Call this every second."""
+        entries, by_cause = self._entries, self._by_cause
+        for _ in range(min(len(self._unpacked), PACK_BATCH_MAX)):
+            key = self._unpacked.popleft()
+            stay = entries.get(key)
+            if stay is None or type(stay) is bytes or not isinstance(stay[SEQ], int):
+                continue
+            stay = cast("Stay", stay)
+            cause = stay_cause(stay)
+            # Erased and non-ASCII keys can also stand for other plates.
+            is_packable = key.isascii() and not key.startswith(ERASED) and stay[PLATE] == key
+            if not is_packable or by_cause[cause] is not stay:
+                continue
+            packed = self._packed.put(stay, key.encode())
+            if packed is not None:
+                entries[key] = packed
+                del by_cause[cause]
+
+    def _note_spelling(self, plate: str) -> None:
+        key = bare(plate)
+        if key != plate:
+            self._spellings.setdefault(key, {})[plate] = None
+
+    def _forget_spelling(self, plate: str) -> None:
+        others = self._spellings.get(bare(plate), {})
+        if plate in others and not (self.stays_of(plate) or self.marks_of(plate)):
+            del others[plate]
+            if not others:
+                del self._spellings[bare(plate)]
+
+    def _note_stale_order_entry(self) -> None:
+        """Count a dropped mark, and compact `mark_order` when due: 0.1 s for 300,000 marks."""
+        self._stale_order_entries += 1
+        if self._stale_order_entries <= self.mark_count + STALE_ORDER_ENTRIES_MAX:
+            return
+        self._stale_order_entries = 0
+        kept: dict[ReplicaId, set[int]] = {origin: set() for origin in self.mark_order}
+        for seq, origin, *_ in _all_records(self._marks, self.mark_count):
+            kept[origin].add(seq)
+        for origin, order in self.mark_order.items():
+            seqs = kept[origin]
+            order[:] = [entry for entry in order if entry[SEQ] in seqs]
+
+    def merge_slots(self, plate: str, key: str) -> None:
+        """Move the records of this plate into the slot of its erased key."""
+        _move(self._slots, plate, key)
+        _move(self._marks, plate, key)
+
+    def replace_stay(self, key: str, stay: Stay, erased: Stay) -> None:
+        """Replace a stay in the slot of this erased key with its erased form."""
+        _replace_in_slot(self._slots, key, stay, erased)
+        _replace_in_slot(self._by_cause, stay_cause(stay), stay, erased)
+        self._note_replaced(stay[PLATE], erased)
+
+    def replace_mark(self, key: str, mark: Mark, erased: Mark) -> None:
+        """Replace a mark in the slot of this erased key with its erased form."""
+        _replace_in_slot(self._marks, key, mark, erased)
+        order = self.mark_order[mark[ORIGIN]]
+        order[bisect_left(order, (mark[SEQ], ""))] = (mark[SEQ], key)
+        self._note_replaced(mark[PLATE], erased)
+
+    def _note_replaced(self, plate: str, record: Stay | Mark) -> None:
+        self.unsaved.records.append(record)
+        spellings = self._spellings.get(bare(plate), {})
+        spellings.pop(plate, None)
+        if not spellings:
+            self._spellings.pop(bare(plate), None)

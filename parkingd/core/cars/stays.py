@@ -1,0 +1,674 @@
+"""Which cars are inside: an observed-remove set of stays, with exit marks as tombstones.
+
+The causal context is shared by the whole node, as in Almeida, Shoker and Baquero (2018). The rules
+(docs/protocol-cars.md#stays-and-exit-marks):
+  - An entry creates a stay, and an exit leaves a mark. Any event may *cover* dots, which removes
+    their stays and marks.
+  - A stay is a *candidate* if it is later than the latest mark of its plate and no exit has closed
+    its cause.
+  - Stays with the same cause are one car, as when a request was retried on another node or a stay
+    was corrected twice. The greatest of them *represents* the car, even if it is not a candidate. A
+    corrected stay is greater than an uncorrected one; then (time, origin, seq) decides.
+  - A representative that is a candidate is *visible*. So when a car has left under its corrected
+    plate, a stay that another node recorded under the misread plate does not take its place.
+  - The earliest record of a request gives the time of entry. A car that left after that time stays
+    out, however late another node records the same request.
+  - A removal, and an entry that replaces an older one, also close a cause, except for stays that an
+    operator has corrected on another node.
+
+Invariants:
+  1. Visibility depends only on the set of applied events, not on their order.
+  2. `early` holds the dots that were covered before they arrived. The stay or mark of such an event
+     is never inserted, but the dots that the event covers are still removed.
+  3. A mark is collected only when it hides nothing: see `mark_collection`.
+  4. `visible_count`, `conflicts` and `stays_sum` always equal the result of a full scan.
+
+`stay_table` has the memory layout, and `erasure` replaces erased plates.
+"""
+
+from __future__ import annotations
+
+import struct
+from bisect import insort
+from collections import deque
+from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
+from hashlib import blake2b
+from heapq import nsmallest
+from itertools import islice
+from typing import Final, cast
+
+from parkingd.core.cars import erasure
+from parkingd.core.cars.packed_stays import cause_of
+from parkingd.core.cars.stay_table import (
+    StayTable,
+    find_by_dot,
+    remove_from_slot,
+    slot_of,
+    slot_records,
+)
+from parkingd.core.events.erased import (
+    ERASED,
+    erased_effect,
+    erased_key,
+    is_erased,
+)
+from parkingd.core.events.kinds import FLAG_ADMITTED, FLAG_IMPORTED, FLAG_MERGED
+from parkingd.core.events.records import (
+    CAUSE,
+    CAUSES,
+    EFFECT_TIME,
+    EXTRA,
+    EXTRA_FLAGS,
+    EXTRA_SINCE,
+    FLAGS_ONLY_EXTRAS,
+    GATE,
+    ORIGIN,
+    PLATE,
+    SEQ,
+    STAY_FIELDS,
+    TIME,
+    Mark,
+    Record,
+    RequestEffect,
+    Stay,
+    StayExtra,
+    dot_of,
+    is_of_removal,
+    stay_cause,
+    thinned,
+)
+from parkingd.core.plates.normalization import bare
+from parkingd.core.time.causal import CausalContext
+from parkingd.core.time.hybrid import from_ms, physical_ms
+from parkingd.core.time.ids import DOT_ORIGIN, DOT_SEQ, HYBRID_MAX, Dot, HybridTime, ReplicaId
+
+SUM_MODULUS: Final = 1 << 128
+
+VERB_TRACK: Final = 0
+VERB_EXIT: Final = 1
+VERB_REMOVE: Final = 2
+VERB_CORRECT: Final = 3
+VERB_SET: Final = 4
+VERB_ENTER: Final = 5
+VERB_IMPORT: Final = 6
+VERB_REREAD: Final = 7
+"""The request was a repeated reading of something that had just been recorded."""
+
+
+FORGOTTEN_MAX: Final = 10_000
+"""The number of requests that one call of `forget_requests` expires, which takes 2 ms."""
+
+FUTURE_MOVED_MAX: Final = 100
+"""The number of future-dated requests that one call of `forget_requests` moves to the back."""
+
+
+OLDEST_MIN: Final = 250
+OLDEST_FACTOR: Final = 4
+"""`oldest` caches this many times the requested number of stays, counting at least `OLDEST_MIN` as
+requested. If halved, full scans are twice as frequent."""
+
+ANOMALIES_MAX: Final = 64
+"""The number of recent ambiguous plates kept for `status`."""
+
+SHARED_EXTRAS: Final[dict[StayExtra | None, StayExtra | None]] = {
+    (None, None, 0): None,
+    **FLAGS_ONLY_EXTRAS,
+}
+
+_pack_identity: Final = struct.Struct(">QQQH").pack
+_new_hash: Final = blake2b(digest_size=16).copy
+"""Copying a hash object takes two thirds as long as creating one with these parameters."""
+
+
+def stay_hash(stay: Stay) -> int:
+    """The 128-bit contribution of a visible stay to the root (the state checksum)."""
+    seq, origin, time, plate, gate, _, _ = stay
+    digest = _new_hash()
+    digest.update(_pack_identity(origin, seq, time, gate) + plate.encode())
+    return int.from_bytes(digest.digest(), "big")
+
+
+def _sum_of(digests: list[bytes]) -> int:
+    """The sum of these 128-bit numbers."""
+    halves = struct.unpack(f">{2 * len(digests)}Q", b"".join(digests))
+    return (sum(halves[::2]) << 64) + sum(halves[1::2])
+
+
+def shared_extra(extra: StayExtra) -> StayExtra | None:
+    """The interned form of this extra if there is one, else the extra itself."""
+    return SHARED_EXTRAS.get(extra, extra)
+
+
+def is_corrected(stay: Stay) -> bool:
+    """Whether an operator corrected the plate of this stay. Only corrections, imports and merges
+    set ``since``, and the last two also set a flag."""
+    extra = stay[EXTRA]
+    return (
+        extra is not None
+        and extra[EXTRA_SINCE] is not None
+        and not extra[EXTRA_FLAGS] & (FLAG_IMPORTED | FLAG_MERGED)
+    )
+
+
+def is_imported(stay: Stay) -> bool:
+    """Whether this stay was imported."""
+    return stay[EXTRA] is not None and bool(stay[EXTRA][EXTRA_FLAGS] & FLAG_IMPORTED)
+
+
+def stay_rank(stay: Stay) -> tuple[bool, HybridTime, ReplicaId, int]:
+    """The sort key among the stays of one cause. The greatest represents the car."""
+    return is_corrected(stay), stay[TIME], stay[ORIGIN], stay[SEQ]
+
+
+def stay_since_ms(stay: Stay) -> int:
+    """Wall milliseconds at which the stay began, for display: its explicit ``since``, or else the
+    physical part of its time."""
+    extra = stay[EXTRA]
+    if extra is not None and extra[EXTRA_SINCE] is not None:
+        return extra[EXTRA_SINCE]
+    return physical_ms(stay[TIME])
+
+
+def stay_effect(stay: Stay) -> RequestEffect:
+    """The effect of the request that created this stay."""
+    seq, origin, time, plate, gate, _, extra = stay
+    flags = extra[EXTRA_FLAGS] if extra is not None else 0
+    verb = VERB_TRACK
+    if flags & FLAG_ADMITTED:
+        verb = VERB_ENTER
+    elif flags & FLAG_IMPORTED:
+        verb = VERB_IMPORT
+    return (time, verb, plate, origin, seq, gate, 0, None)
+
+
+class Stays(StayTable):
+    """The cars inside, the exit marks of those that left, and the effects of recent requests."""
+
+    def __init__(self, ambiguous_ms: int = 2_000) -> None:
+        super().__init__()
+        self._closed: dict[bytes, int] = {}
+        """Cause -> the number of exit marks that close it."""
+        self._removed: dict[bytes, int] = {}
+        """Cause -> the number of removal marks that close it."""
+        self._ambiguous = from_ms(ambiguous_ms)
+        self.early: dict[Dot, None] = {}
+        self.conflicts: dict[str, None] = {}
+        self.anomalies: deque[str] = deque(maxlen=ANOMALIES_MAX)
+        self._oldest: list[Stay] = []
+        """The cache of `oldest`. Some of these stays may have ended since."""
+        self._oldest_until_ms = 0
+        """No stay outside the cache began before this time."""
+        self.visible_count = 0
+        self.stays_sum = 0
+
+    # --- what is inside ------------------------------------------------------------------
+
+    def visible(self, plate: str) -> tuple[Stay, ...]:
+        """The stays of this plate that count as inside; more than one is a conflict."""
+        if self.erased:
+            plate = self.slot_key(plate)
+        entry = self._entry(plate)
+        if entry is None:
+            return ()
+        if isinstance(entry[SEQ], int) and plate not in self._marks:  # The common case.
+            return (entry,) if self._represents(entry) else ()
+        latest = self.latest_mark_time(plate)
+        return tuple(
+            [
+                s
+                for s in slot_records(entry)
+                if self._represents(s) and self._arrival_time(s) > latest
+            ]
+        )
+
+    def seen(self, plate: str) -> tuple[Stay, ...]:
+        """Like `visible`, but for scans: packed stays remain packed. So two calls may return equal
+        stays that are not the same object."""
+        packed = self._entries.get(plate)
+        if type(packed) is not bytes or plate in self._marks:
+            return self.visible(plate)
+        cause = cause_of(packed)
+        if cause in self._closed or cause in self._removed:
+            return self.visible(plate)
+        return (self._packed.unpack(plate, packed),)
+
+    def seen_packed(self, plates: Sequence[str]) -> list[Stay] | None:
+        """The single stay of each plate, if all are packed and no stay is hidden; else None. A
+        packed stay has neither a raw plate nor an explicit ``since``."""
+        entries = list(map(self._entries.get, plates))
+        if self.visible_count != self.stay_count or set(map(type, entries)) != {bytes}:
+            return None
+        return self._packed.unpack_all(plates, cast("list[bytes]", entries))
+
+    def all_visible(self) -> Iterator[Stay]:
+        """Every visible stay, in order of arrival of its plate."""
+        for plate in list(self._entries):
+            yield from self.seen(plate)
+
+    def oldest(self, count: int) -> list[Stay]:
+        """The ``count`` visible stays that began first, or all if there are fewer.
+
+        A full scan takes 0.1 s for a million stays. So it caches more stays than were requested,
+        and the cache serves until most of them have ended.
+        """
+        found = self._oldest_visible()
+        if len(found) < min(count, self.visible_count):
+            cache_size = OLDEST_FACTOR * max(count, OLDEST_MIN)
+            while True:
+                self._oldest = nsmallest(
+                    cache_size, self._oldest_candidates(cache_size), key=stay_since_ms
+                )
+                found = self._oldest_visible()
+                if len(found) >= count or cache_size >= self.stay_count:
+                    break
+                cache_size *= OLDEST_FACTOR
+            self._oldest_until_ms = stay_since_ms(self._oldest[-1])
+        return found[:count]
+
+    def _oldest_visible(self) -> list[Stay]:
+        return [stay for stay in self._oldest if stay in self.seen(stay[PLATE])]
+
+    def inside_among(self, texts: Set[str]) -> dict[str, int]:
+        """Key -> number of visible stays, for the cars inside whose bare key is in ``texts``."""
+        found = dict.fromkeys(self._entries.keys() & texts)
+        for text in self._spellings.keys() & texts if self._spellings else ():
+            found |= self._spellings[text]
+        for key in self.erased.keys() & self._entries.keys() if self.erased else ():
+            plate = self.stays_of(key)[-1][PLATE]
+            if bare(plate) in texts:
+                found[plate] = None
+        return {plate: count for plate in found if (count := len(self.seen(plate)))}
+
+    def _represents(self, stay: Stay) -> bool:
+        cause = stay_cause(stay)
+        if cause in self._closed or (cause in self._removed and not is_corrected(stay)):
+            return False
+        peers = self._by_cause[cause]
+        return peers is stay or max(slot_records(peers), key=stay_rank) is stay
+
+    def _arrival_time(self, stay: Stay) -> HybridTime:
+        """When the car of this stay entered: the time of the earliest record of its request. A node
+        that was paused may record the request again long after the car has left."""
+        peers = self._by_cause[stay_cause(stay)]
+        if peers is stay or is_corrected(stay):
+            return stay[TIME]
+        twins = [
+            p[TIME]
+            for p in slot_records(peers)
+            if self.have_same_plate(p, stay) and not is_corrected(p)
+        ]
+        return min(twins)
+
+    def have_same_plate(self, stay: Stay, other: Stay) -> bool:
+        """Whether two stays have the same plate."""
+        plate, other_plate = stay[PLATE], other[PLATE]
+        return plate == other_plate or (
+            bool(self.erased) and self.slot_key(plate) == self.slot_key(other_plate)
+        )
+
+    def causes_of(self, stays: Iterable[Stay]) -> tuple[bytes, ...]:
+        """The causes of these stays, except those of stays that were corrected to another plate."""
+        causes = {
+            stay_cause(stay): None
+            for stay in stays
+            if is_corrected(stay)
+            or self.have_same_plate(max(self.stays_of_cause(stay_cause(stay)), key=stay_rank), stay)
+        }
+        return tuple(causes)
+
+    def shared_causes(self) -> list[bytes]:
+        """The causes that have several stays. At most one stay of each is visible."""
+        if self.visible_count == self.stay_count:
+            return []
+        return [cause for cause, entry in self._by_cause.items() if not isinstance(entry[SEQ], int)]
+
+    def is_outside(self, plate: str, request: bytes, time: HybridTime) -> bool:
+        """Whether an entry can take the fast path: the plate has no stay, no exit at or after
+        ``time``, no other spelling and no erasure, and the request is new."""
+        return not (
+            plate in self._entries
+            or (plate in self._marks and self._exit_time(plate) >= time)
+            or request in self._by_cause
+            or self._packed.plate_of(request) is not None
+            or request in self.requests
+            or request in self._closed
+            or request in self._removed
+            or plate in self._spellings
+            or ERASED in plate
+            or (self.erased and erased_key(plate) in self.erased)
+        )
+
+    # --- requests ------------------------------------------------------------------------
+
+    def request_effect(self, request: bytes) -> RequestEffect | None:
+        """The effect of this request id, if one is known."""
+        effect = self.requests.get(request)
+        if effect is not None:
+            return effect
+        made = self.stays_of_cause(request)
+        return stay_effect(made[0]) if made else None
+
+    def is_settled(self, request: bytes) -> bool:
+        """Whether the stay of this request has ended, or was corrected by an operator."""
+        if request in self._closed or request in self._removed:
+            return True
+        return any(map(is_corrected, self.stays_of_cause(request)))
+
+    def remember(self, request: bytes, effect: RequestEffect) -> None:
+        """Store the effect of a request, so that it outlives the record that the request
+        created."""
+        if request not in self.requests:
+            if self.erased:
+                effect = erased_effect(effect, self.erased)
+            self.requests[request] = effect
+            self.unsaved.requests.append((request, effect))
+
+    def remember_record(self, record: Record) -> None:
+        """Store the effect of the request that created this stay, when the stay itself is not kept.
+
+        Other records need nothing. The effect that belongs to a mark was stored when the mark was
+        created, and is part of every snapshot.
+        """
+        if len(record) == STAY_FIELDS and record[CAUSE] is not None:
+            self.remember(record[CAUSE], stay_effect(record))
+
+    def restamp_request(self, request: bytes, time: HybridTime) -> None:
+        """Change the time of this request's effect, if it is remembered."""
+        effect = self.requests.get(request)
+        if effect is not None and effect[EFFECT_TIME] != time:
+            _, verb, plate, origin, seq, gate, matched, since = effect
+            effect = (time, verb, plate, origin, seq, gate, matched, since)
+            if self.erased:
+                effect = erased_effect(effect, self.erased)
+            self.requests[request] = effect
+            self.unsaved.requests.append((request, effect))
+
+    def forget_requests(self, before: HybridTime, latest: HybridTime = HYBRID_MAX) -> None:
+        """Expire requests older than ``before`` from the front, at most `FORGOTTEN_MAX` per call.
+
+        A request later than ``latest``, the current time, was dated by a wrong clock. It moves to
+        the back, so that it does not delay the expiry of the others.
+        """
+        requests = self.requests
+        ahead: list[bytes] = []
+        old: list[bytes] = []
+        for request, effect in islice(requests.items(), FORGOTTEN_MAX):
+            if effect[EFFECT_TIME] > latest and len(ahead) < FUTURE_MOVED_MAX:
+                ahead.append(request)
+            elif effect[EFFECT_TIME] >= before:
+                break
+            else:
+                old.append(request)
+        for request in ahead:
+            requests[request] = requests.pop(request)
+        for request in old:
+            del requests[request]
+        self.unsaved.expired += old
+
+    # --- changes -------------------------------------------------------------------------
+
+    def cover(self, plate: str, covers: Iterable[Dot], context: CausalContext) -> None:
+        """Remove the records of these dots. Dots that have not arrived are added to `early`."""
+        self.note_erased_keys(plate)
+        for dot in covers:
+            if not context.contains(dot[DOT_ORIGIN], dot[DOT_SEQ]):
+                self.early[dot] = None
+            else:
+                self.drop(plate, dot)
+
+    def drop(self, plate: str, dot: Dot) -> bool:
+        """Remove the stay or mark with this dot; False if it is not stored."""
+        return self.remove_stay(plate, dot) or self._remove_mark_of(plate, dot)
+
+    def add_stay(self, stay: Stay, *, save: bool = True) -> None:
+        """Insert a stay whose dot is neither stored nor covered."""
+        seq, origin, time, plate, gate, own_cause, extra = stay
+        shared = FLAGS_ONLY_EXTRAS.get(extra)
+        if shared is not extra and shared is not None:
+            stay = (seq, origin, time, plate, gate, own_cause, shared)
+        cause = stay_cause(stay)
+        if not plate.isascii():
+            self._note_spelling(plate)
+        if save:
+            self.unsaved.records.append(stay)
+        if self._oldest and stay_since_ms(stay) < self._oldest_until_ms:
+            self._oldest = []
+        if plate.startswith(ERASED):
+            self.note_erased_keys(plate)
+        if self.erased:
+            plate = self.slot_key(plate)
+        self.stay_count += 1
+        entries = self._entries
+        if (
+            plate not in entries
+            and (plate not in self._marks or self._exit_time(plate) < time - self._ambiguous)
+            and not self.stays_of_cause(cause)
+            and cause not in self._closed
+            and cause not in self._removed
+        ):
+            entries[plate] = stay
+            self._by_cause[cause] = stay
+            self._unpacked.append(plate)
+            self.visible_count += 1
+            self.stays_sum = (self.stays_sum + self._hash(stay)) % SUM_MODULUS
+            return
+        plates = self._plates_sharing_cause(stay)
+        self._uncount(plates)
+        entries[plate] = slot_of((*self.stays_of(plate), stay))
+        self._by_cause[cause] = slot_of((*slot_records(self._by_cause.get(cause)), stay))
+        self._count(plates)
+        self._note_ambiguity(stay, self.marks_of(plate))
+
+    def add_stays(self, stays: Sequence[Stay], *, save: bool = True) -> None:
+        """`add_stay` for many stays, with a fast path for the common case: the car has no other
+        stay, and no exit that could hide this one."""
+        entries, marks, by_cause = self._entries, self._marks, self._by_cause
+        closed, removed = self._closed, self._removed
+        unsaved: list[Record] = self.unsaved.records if save else []
+        put = self._packed.put
+        erased = self.erased
+        digests: list[bytes] = []
+        for stay in stays:
+            seq, origin, time, plate, gate, cause, _ = stay
+            if (
+                (erased and erased_key(plate) in erased)
+                or cause is None
+                or plate in entries
+                or (plate in marks and self._exit_time(plate) >= time - self._ambiguous)
+                or cause in by_cause
+                or cause in closed
+                or cause in removed
+                or not plate.isascii()
+                or ERASED in plate  # Three times as fast as `startswith`.
+                or (packed := put(stay, text := plate.encode())) is None
+            ):
+                self.add_stay(stay, save=save)
+                continue
+            entries[plate] = packed
+            unsaved.append(stay)
+            digest = _new_hash()
+            digest.update(_pack_identity(origin, seq, time, gate) + text)
+            digests.append(digest.digest())
+        if self._oldest and min(map(stay_since_ms, stays)) < self._oldest_until_ms:
+            self._oldest = []
+        self.stay_count += len(digests)
+        self.visible_count += len(digests)
+        self.stays_sum = (self.stays_sum + _sum_of(digests)) % SUM_MODULUS
+
+    def remove_stay(self, plate: str, dot: Dot) -> bool:
+        """Remove the stay with this dot; False if it is not stored."""
+        stay = find_by_dot(self.stays_of(plate), dot)
+        if stay is not None:
+            self._remove_stay(stay)
+        return stay is not None
+
+    def discard(self, record: Stay | Mark) -> None:
+        """Remove exactly this record because it is corrupt, without remembering a request
+        effect."""
+        for stay in self.stays_of(record[PLATE]):
+            if stay == record:
+                self._remove_stay(stay, remember=False)
+                return
+        self._remove_mark_of(record[PLATE], dot_of(record))
+
+    def restore(self, record: Stay | Mark) -> None:
+        """Insert an intact record, possibly in place of a discarded one with the same dot."""
+        self.unsaved.dropped.pop(dot_of(record), None)
+        if len(record) == STAY_FIELDS:
+            self.add_stay(record)
+        else:
+            self.add_mark(record)
+
+    def _remove_stay(self, stay: Stay, *, remember: bool = True) -> None:
+        plate, cause = self.slot_key(stay[PLATE]), stay_cause(stay)
+        entries, by_cause = self._entries, self._by_cause
+        if entries[plate] is stay and by_cause[cause] is stay:  # The common case.
+            self._uncount([plate])
+            del entries[plate], by_cause[cause]
+        else:
+            plates = self._plates_sharing_cause(stay)
+            self._uncount(plates)
+            remove_from_slot(self._slots, plate, stay)
+            remove_from_slot(by_cause, cause, stay)
+            self._unpacked.extend(plates)
+            self._count(plates)
+        if not stay[PLATE].isascii():
+            self._forget_spelling(stay[PLATE])
+        if remember:
+            self.remember_record(stay)
+        self.stay_count -= 1
+        self.unsaved.dropped[stay[ORIGIN], stay[SEQ]] = None
+
+    def add_mark(self, mark: Mark, *, save: bool = True) -> None:
+        """Insert a mark, which closes its causes. The mark of an exit also hides the earlier stays
+        of its plate; the mark of a removal does not."""
+        seq, origin, _, plate, _, _, causes, _, _ = mark
+        if not plate.isascii():
+            self._note_spelling(plate)
+        if save:
+            self.unsaved.records.append(mark)
+        self.note_erased_keys(plate)
+        plates = self._plates_of_causes(plate, causes)
+        self._uncount(plates)
+        self._marks[self.slot_key(plate)] = slot_of((*self.marks_of(plate), mark))
+        closed = self._removed if is_of_removal(mark) else self._closed
+        for cause in causes:
+            closed[cause] = closed.get(cause, 0) + 1
+        self._count(plates)
+        self.mark_count += 1
+        insort(self.mark_order.setdefault(origin, []), (seq, plate))
+        self._note_ambiguity(mark, self.stays_of(plate))
+
+    def _remove_mark_of(self, plate: str, dot: Dot) -> bool:
+        mark = find_by_dot(self.marks_of(plate), dot)
+        if mark is not None:
+            self._remove_mark(mark)
+        return mark is not None
+
+    def _remove_mark(self, mark: Mark) -> None:
+        plate, causes = mark[PLATE], mark[CAUSES]
+        plates = self._plates_of_causes(plate, causes)
+        self._uncount(plates)
+        remove_from_slot(self._marks, self.slot_key(plate), mark)
+        if not plate.isascii():
+            self._forget_spelling(plate)
+        self._reopen(mark)
+        self._count(plates)
+        self.mark_count -= 1
+        self.unsaved.dropped[mark[ORIGIN], mark[SEQ]] = None
+        self._note_stale_order_entry()
+
+    def thin(self, mark: Mark) -> None:
+        """Drop the request and the causes of this mark, so that it hides stays by time only. It
+        must not hide any stay by cause: see `mark_collection.hidden_by`."""
+        thin = thinned(mark)
+        marks = self.marks_of(mark[PLATE])
+        self._marks[self.slot_key(mark[PLATE])] = slot_of(
+            tuple([thin if each is mark else each for each in marks])
+        )
+        self._reopen(mark)
+        self.unsaved.records.append(thin)
+
+    def _reopen(self, mark: Mark) -> None:
+        closed = self._removed if is_of_removal(mark) else self._closed
+        for cause in mark[CAUSES]:
+            if closed[cause] == 1:
+                del closed[cause]
+            else:
+                closed[cause] -= 1
+
+    # --- erased plates -------------------------------------------------------------------
+
+    def erase(self, until: Mapping[str, HybridTime]) -> None:
+        """Replace the plates of these erased keys in everything up to the given times."""
+        self._oldest = []
+        to_move = erasure.plates_to_move(self, until)
+        self._uncount([*to_move, *(key for key in until if key in self.erased)])
+        erasure.erase_records(self, until, to_move)
+        self._count(list(until))
+        if with_register := [key for key, time in until.items() if time]:
+            erasure.erase_requests(self, with_register)
+            self.anomalies = deque(map(self.slot_key, self.anomalies), maxlen=ANOMALIES_MAX)
+
+    def note_erased_keys(self, *plates: str) -> None:
+        """Give each erased key among these plates one slot with its plate. A record with an erased
+        key may arrive before the register that erases the plate."""
+        keys = [plate for plate in plates if plate.startswith(ERASED) and plate not in self.erased]
+        if keys:
+            self.erase({key: 0 for key in keys if is_erased(key)})
+
+    def awaits_erasure(self) -> bool:
+        """Whether a car is inside under an erased key whose register has not arrived. Another node
+        with the same events may still have the plate."""
+        return any(not time and self.visible(key) for key, time in self.erased.items())
+
+    # --- incremental counters ------------------------------------------------------------
+
+    def _plates_sharing_cause(self, stay: Stay) -> list[str]:
+        plates = {self.slot_key(stay[PLATE]): None}
+        for peer in self.stays_of_cause(stay_cause(stay)):
+            plates[self.slot_key(peer[PLATE])] = None
+        return list(plates)
+
+    def _plates_of_causes(self, plate: str, causes: Iterable[bytes]) -> list[str]:
+        key = self.slot_key(plate)
+        plates = {key: None} if key in self._entries else {}
+        for cause in causes:
+            for stay in self.stays_of_cause(cause):
+                plates[self.slot_key(stay[PLATE])] = None
+        return list(plates)
+
+    def _uncount(self, plates: list[str]) -> None:
+        for plate in plates:
+            visible = self.visible(plate)
+            self.visible_count -= len(visible)
+            for stay in visible:
+                self.stays_sum = (self.stays_sum - self._hash(stay)) % SUM_MODULUS
+            if len(visible) > 1:
+                del self.conflicts[min(visible)[PLATE]]
+
+    def _count(self, plates: list[str]) -> None:
+        for plate in plates:
+            visible = self.visible(plate)
+            self.visible_count += len(visible)
+            for stay in visible:
+                self.stays_sum = (self.stays_sum + self._hash(stay)) % SUM_MODULUS
+            if len(visible) > 1:
+                self.conflicts[min(visible)[PLATE]] = None
+
+    def _hash(self, stay: Stay) -> int:
+        """The contribution of this stay to `stays_sum`. It is the same whether or not the erased
+        plate has been replaced in this record yet."""
+        if self.erased and self.erased.get(key := erased_key(stay[PLATE])):
+            stay = (*stay[:PLATE], key, *stay[GATE:])
+        return stay_hash(stay)
+
+    def _note_ambiguity(
+        self, record: Stay | Mark, others: tuple[Stay, ...] | tuple[Mark, ...]
+    ) -> None:
+        origin, time, plate = record[ORIGIN], record[TIME], record[PLATE]
+        # Records of one origin are causally ordered, so their order is never ambiguous.
+        if others and any(
+            o[ORIGIN] != origin and abs(o[TIME] - time) < self._ambiguous for o in others
+        ):
+            self.anomalies.append(plate)

@@ -1,0 +1,1 @@
+"""The events that change the state, and the records that they leave."""

@@ -1,0 +1,204 @@
+"""Erased plates: the pseudonym that replaces a plate which must be forgotten.
+
+Exit marks, covers and causes must still determine which cars are inside, even when an entry arrives
+late. So an erased plate is not deleted. It is replaced everywhere by an *erased key*: `ERASED` and
+a hash of the plate. `Stays` keeps a plate and its erased key in one slot and treats them as one
+plate. Erasure therefore never changes which cars are inside, whenever and in whatever order the
+nodes apply it.
+
+A register of the lot marks a plate as erased. Its key contains the same hash, and its time is the
+cut-off: later events of the car are recorded under its plate again.
+"""
+
+from __future__ import annotations
+
+from base64 import b32decode
+from collections.abc import Iterable, Iterator, Mapping
+from functools import lru_cache
+from hashlib import blake2b
+from typing import Final
+
+from parkingd.core.events.kinds import ACCESS_NONE, Correction, Enter, Event, Exit, Listing, Removal
+from parkingd.core.events.records import (
+    GATE,
+    PLATE,
+    STAY_FIELDS,
+    TIME,
+    UNREAD_FIELDS,
+    Listed,
+    Mark,
+    RequestEffect,
+    Stay,
+    Unread,
+    marked_at,
+)
+from parkingd.core.time.ids import HybridTime
+
+ERASED: Final = "ERASED"
+"""The prefix of an erased key."""
+
+HASH_BYTES: Final = 6
+"""Among 400,000 plates, the chance of a collision with an erased plate is 1 in 700 million."""
+HASH_LETTERS: Final = 10
+"""6 bytes in base 32."""
+
+_LETTERS: Final = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567"
+_BASE32: Final = frozenset(_LETTERS)
+_PAIRS: Final = [first + second for first in _LETTERS for second in _LETTERS]
+"""Ten bits -> two base32 letters. `base64.b32encode` would take longer than the rest of a key."""
+_REGISTER: Final = "e"
+"""The prefix of the register key that marks a plate as erased. The hash follows."""
+
+Until = Mapping[str, HybridTime]
+"""Erased key -> the time up to which its plate is replaced."""
+
+
+class _Always(Mapping[str, HybridTime]):
+    """An `Until` that replaces every plate at every time."""
+
+    def __getitem__(self, key: str) -> HybridTime:
+        return 1 << 64
+
+    def __iter__(self) -> Iterator[str]:
+        return iter(())
+
+    def __len__(self) -> int:
+        return 0
+
+
+ALL_PLATES: Final = _Always()
+"""Erasing with this gives an event the same form whether or not its plate was erased before."""
+
+
+@lru_cache(maxsize=4_096)
+def erased_key(plate: str) -> str:
+    """The key that replaces this plate. An erased key is returned unchanged."""
+    if is_erased(plate):
+        return plate
+    bits = int.from_bytes(_digest(plate)) << 2
+    return (
+        f"{ERASED}{_PAIRS[bits >> 40]}{_PAIRS[bits >> 30 & 1023]}{_PAIRS[bits >> 20 & 1023]}"
+        f"{_PAIRS[bits >> 10 & 1023]}{_PAIRS[bits & 1023]}"
+    )
+
+
+_new_hash: Final = blake2b(digest_size=HASH_BYTES, person=b"erased plate").copy
+"""Copying a hash object takes half as long as creating one with these parameters."""
+
+
+def _digest(plate: str) -> bytes:
+    digest = _new_hash()
+    digest.update(plate.encode())
+    return digest.digest()
+
+
+def is_erased(key: str) -> bool:
+    """Whether this is an erased key."""
+    return (
+        key.startswith(ERASED)
+        and len(key) == len(ERASED) + HASH_LETTERS
+        and _BASE32.issuperset(key[len(ERASED) :])
+    )
+
+
+def erased_among(plates: Iterable[str], keys: Iterable[str]) -> dict[str, str]:
+    """Plate -> erased key, for those plates whose key is in ``keys``; 1 microsecond per plate."""
+    padding = "=" * (16 - HASH_LETTERS)
+    wanted = {b32decode(key.removeprefix(ERASED) + padding): key for key in keys}
+    if not wanted:
+        return {}
+    found = {}
+    for plate in plates:
+        hashed = _new_hash()  # `_digest` inlined: the call would add 50 %.
+        hashed.update(plate.encode())
+        digest = hashed.digest()
+        if digest in wanted:
+            found[plate] = wanted[digest]
+    return found
+
+
+def erasure_register(key: str) -> str:
+    """The key of the register that marks the plate of this erased key as erased."""
+    return _REGISTER + key.removeprefix(ERASED)
+
+
+def erased_by(register: str) -> str | None:
+    """The inverse of `erasure_register`; None for any other register."""
+    if register[:1] != _REGISTER:
+        return None
+    key = ERASED + register.removeprefix(_REGISTER)
+    return key if is_erased(key) else None
+
+
+# --- replacing plates ----------------------------------------------------------------------------
+
+
+def plate_at(plate: str, time: HybridTime, until: Until) -> str:
+    """The erased key of the plate if ``time`` is at or before its cut-off; otherwise the plate."""
+    key = erased_key(plate)
+    return key if time <= until.get(key, -1) else plate
+
+
+def erased_event(event: Event, until: Until) -> Event:
+    """The event with its erased plates replaced; the same object if it has none."""
+    origin, seq, time, body = event
+    if type(body) is Enter:  # Fast path: nine of ten events, in half the time.
+        plate, gate, cause, covers, _, since, flags, _ = body
+        if (key := plate_at(plate, time, until)) == plate:
+            return event
+        return Event(origin, seq, time, Enter(key, gate, cause, covers, None, since, flags))
+    match body:
+        case Exit(plate=plate) if (key := plate_at(plate, time, until)) != plate:
+            return event._replace(body=body._replace(plate=key, raw=None))
+        case Removal(plate=plate) if (key := plate_at(plate, time, until)) != plate:
+            return event._replace(body=body._replace(plate=key, reason=""))
+        case Listing(plate=plate, covers=covers) if (key := plate_at(plate, time, until)) != plate:
+            return event._replace(body=Listing(key, ACCESS_NONE, covers))
+        case Correction(plate=plate, old_plate=old):
+            key, old_key = plate_at(plate, time, until), plate_at(old, time, until)
+            if old_key != old:
+                body = body._replace(old_plate=old_key)
+            if key != plate:
+                body = body._replace(plate=key, raw=None, later=())
+            return event if body is event.body else event._replace(body=body)
+        case _:
+            return event
+
+
+def erased_record(record: Stay | Mark | Unread, until: Until) -> Stay | Mark | Unread:
+    """The stay or mark with its erased plate replaced; the same object if it has none."""
+    if len(record) == UNREAD_FIELDS:
+        return record
+    if len(record) == STAY_FIELDS:
+        return erased_stay(record, until)
+    return erased_mark(record, until)
+
+
+def is_entry_erased(entry: Listed, until: Until) -> bool:
+    """Whether this entry of the list of known plates is about an erased plate."""
+    return plate_at(entry[PLATE], entry[TIME], until) != entry[PLATE] or is_erased(entry[PLATE])
+
+
+def erased_stay(stay: Stay, until: Until) -> Stay:
+    """As `erased_record`."""
+    seq, origin, time, plate, gate, cause, extra = stay
+    key = plate_at(plate, time, until)
+    if key == plate:
+        return stay
+    if extra is not None:
+        _, since, flags, *_ = extra
+        extra = (None, since, flags) if flags or since is not None else None
+    return (seq, origin, time, key, gate, cause, extra)
+
+
+def erased_mark(mark: Mark, until: Until) -> Mark:
+    """As `erased_record`."""
+    key = plate_at(mark[PLATE], marked_at(mark), until)
+    return mark if key == mark[PLATE] else (*mark[:PLATE], key, *mark[GATE:])
+
+
+def erased_effect(effect: RequestEffect, until: Until) -> RequestEffect:
+    """The request effect with its erased plate replaced; the same object if it has none."""
+    time, verb, plate, origin, seq, gate, matched, since = effect
+    key = plate_at(plate, time, until)
+    return effect if key == plate else (time, verb, key, origin, seq, gate, matched, since)

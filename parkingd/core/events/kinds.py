@@ -1,0 +1,248 @@
+"""Events: the deltas of the CRDT, and the unit of logging, gossip and repair.
+
+An event has exactly one dot (origin, seq), one hybrid time and one body. An event of a kind that
+this version does not know has the body `Unknown`: it is stored and forwarded unchanged (see
+`unknown`).
+
+Events are named tuples: immutable, and a third of the cost of frozen dataclasses, which matters
+when a hundred thousand events pass in a few seconds. The objects are short-lived. What remains of
+an event is a record (see `records`) and its packed bytes in the log.
+"""
+
+from __future__ import annotations
+
+from typing import Final, NamedTuple, TypeAlias
+
+from parkingd.core.time.ids import Dot, HybridTime, ReplicaId
+
+FLAG_MERGED: Final = 1
+"""The stay was recorded again after two lots merged."""
+FLAG_IMPORTED: Final = 2
+"""The stay came from ``import``."""
+FLAG_ADMITTED: Final = 4
+"""The stay came from ``enter``: a node decided to admit the car."""
+FLAG_REDATED: Final = 8
+"""The event restamps an earlier entry or exit with a corrected time: see `core.cars.restamping`."""
+FLAG_REREAD: Final = 16
+"""The gate read the same car again. The event replaces the stay that it covers."""
+
+LaterFields: TypeAlias = tuple[object, ...]
+"""Fields that a later version has appended to an entry. This version stores them with the stay and
+forwards them unchanged."""
+
+MATCHED_NONE: Final = 0
+MATCHED_EXACT: Final = 1
+MATCHED_CONFLICT: Final = 2
+
+
+class Join(NamedTuple):
+    """The first event of every replica. It adds the replica to the roster."""
+
+    name: str
+    ephemeral: bool
+
+
+class Found(NamedTuple):
+    """The event that creates a lot. ``lot`` is 16 bytes: hybrid time and replica of the founder."""
+
+    lot: bytes
+    spaces: int
+    gates: int
+    admission: str
+
+
+class Enter(NamedTuple):
+    """A car came in: creates a stay, and replaces the stays of the plate that the origin had
+    seen."""
+
+    plate: str
+    gate: int
+    cause: bytes | None
+    """The id of the request that made the stay (16 bytes); None: its own dot is its cause."""
+    covers: tuple[Dot, ...] = ()
+    raw: str | None = None
+    """The plate as it was given, when that differs from ``plate``."""
+    since: int | None = None
+    """Wall milliseconds for display, when they differ from the event's own time."""
+    flags: int = 0
+    later: LaterFields = ()
+
+
+class Exit(NamedTuple):
+    """A car left: removes the records that it covers, and leaves an exit mark that hides every
+    earlier stay of the plate."""
+
+    plate: str
+    gate: int
+    request: bytes | None
+    covers: tuple[Dot, ...] = ()
+    """The dots of the stays and older marks of this plate that the origin had seen."""
+    causes: tuple[bytes, ...] = ()
+    """The causes of the covered stays. Every stay with one of them ends, whatever its plate."""
+    matched: int = MATCHED_NONE
+    since: int | None = None
+    """Wall milliseconds at which the ended stay began."""
+    raw: str | None = None
+    flags: int = 0
+
+
+class Removal(NamedTuple):
+    """An operator removed a car that is not inside: removes exactly the dots that it covers, and
+    hides no other stay of the plate."""
+
+    plate: str
+    request: bytes | None
+    covers: tuple[Dot, ...] = ()
+    causes: tuple[bytes, ...] = ()
+    """The requests that created these stays. A stay that another node recorded for one of them ends
+    too, unless an operator has corrected it."""
+    reason: str = ""
+    """The operator's reason."""
+
+
+class Correction(NamedTuple):
+    """An operator corrected a misread plate: removes the old stay and creates the right one."""
+
+    old_plate: str
+    covers: tuple[Dot, ...]
+    plate: str
+    gate: int
+    cause: bytes
+    """The cause (else the dot) of the stay that this correction replaces."""
+    request: bytes | None
+    since: int
+    raw: str | None = None
+    flags: int = 0
+    made: int | None = None
+    """Wall milliseconds of the correction itself, if the event carries the time of the stay."""
+    later: LaterFields = ()
+
+
+class Claim(NamedTuple):
+    """A node takes, releases or accepts ownership of a gate."""
+
+    gate: int
+    epoch: int
+    owner: str
+    incarnation: int
+    phase: int
+    """0: owned; 1: released to ``target``."""
+    target: str | None
+
+
+class Setting(NamedTuple):
+    """A write to a register of the lot. The last writer by (hybrid time, replica) wins."""
+
+    key: str
+    """1-16 ASCII letters or digits, see `registers`."""
+    value: int | str
+    request: bytes | None
+    reason: str = ""
+    """The operator's reason for the change."""
+    old: int | str | None = None
+    """The previous value as the origin saw it; None if it was not recorded."""
+
+
+class Capacity(NamedTuple):
+    """Reserved: the origin mints (positive) or burns (negative) rights to admit cars."""
+
+    delta: int
+
+
+class Transfer(NamedTuple):
+    """Reserved: all the rights to admit cars that the origin has ever given to ``to``."""
+
+    to: ReplicaId
+    total: int
+
+
+class Freeze(NamedTuple):
+    """Only version 0.1.0 creates it, as the first phase of forgetting a replica: members freeze the
+    events that they hold of that replica."""
+
+    replica: ReplicaId
+
+
+class Seal(NamedTuple):
+    """Only version 0.1.0 creates it, as the second phase of forgetting a replica: exactly these
+    dots of the replica exist, and a dot that no node holds is void."""
+
+    replica: ReplicaId
+    upto: int
+    intervals: tuple[tuple[int, int], ...]
+    """Inclusive (first, last) runs above ``upto``, ascending."""
+
+
+ACCESS_NONE: Final = 0
+ACCESS_ALLOWED: Final = 1
+ACCESS_DENIED: Final = 2
+
+
+class Listing(NamedTuple):
+    """An operator changed the list of known plates: replaces the entries of one plate."""
+
+    plate: str
+    access: int
+    """`ACCESS_NONE` removes the plate from the list."""
+    covers: tuple[Dot, ...] = ()
+    """The entries of this plate that the origin had seen."""
+    until: int | None = None
+    """Wall milliseconds at which the entry expires; None if it never does."""
+    group: str = ""
+    """Empty if the plate is in no group."""
+    reason: str = ""
+    """The operator's reason."""
+
+
+class Unknown(NamedTuple):
+    """An event of a later version, whose effect this version does not know."""
+
+    kind: int
+    packed: bytes
+    """The event as it was received, without its dot."""
+
+
+Body: TypeAlias = (
+    Join
+    | Found
+    | Enter
+    | Exit
+    | Removal
+    | Correction
+    | Claim
+    | Setting
+    | Capacity
+    | Transfer
+    | Freeze
+    | Seal
+    | Listing
+)
+"""The kinds of events that this version knows."""
+
+
+KIND_NAMES: Final[dict[type[Body | Unknown], str]] = {
+    Join: "join",
+    Found: "found",
+    Enter: "enter",
+    Exit: "exit",
+    Removal: "removal",
+    Correction: "correction",
+    Claim: "claim",
+    Setting: "setting",
+    Capacity: "capacity",
+    Transfer: "transfer",
+    Freeze: "fence",
+    Seal: "seal",
+    Listing: "listing",
+    Unknown: "unknown",
+}
+"""The name of each kind of event in output for people and programs."""
+
+
+class Event(NamedTuple):
+    """One mutation."""
+
+    origin: ReplicaId
+    seq: int
+    time: HybridTime
+    body: Body | Unknown

@@ -1,0 +1,141 @@
+"""Records: the bulk state, as exact tuples so that a million cars fit in memory.
+
+A *stay* is one car inside. An *exit mark* is the tombstone that an exit leaves
+(docs/protocol-cars.md#stays-and-exit-marks). An *unread event* has a kind that this version does
+not know (see `unknown`). A *list entry* is one known plate (see `plate_list`). Every record begins
+with its dot, seq first, so that the records of one origin sort by age. The number of fields
+identifies the kind of a record. A *request effect* lets a node answer a retried request (P9).
+
+Read fields with the index constants below, or by unpacking. A `NamedTuple` would have the same
+size, but the garbage collector would track it.
+"""
+
+from __future__ import annotations
+
+from typing import Final, TypeAlias
+
+from parkingd.core.time.hybrid import from_ms
+from parkingd.core.time.ids import Dot, HybridTime, ReplicaId, dot_cause
+
+StayExtra: TypeAlias = tuple[str | None, int | None, int, *tuple[object, ...]]
+"""(raw, since, flags, ...): the plate as it was given, the wall milliseconds to display, FLAG_*
+bits, and any fields that a later version has appended to the entry."""
+
+Stay: TypeAlias = tuple[int, ReplicaId, HybridTime, str, int, bytes | None, StayExtra | None]
+"""(seq, origin, time, plate, gate, cause, extra). The cause is None if it is the stay's own dot.
+The extra is None if all its fields are empty."""
+
+Mark: TypeAlias = tuple[
+    int, ReplicaId, HybridTime, str, int, bytes | None, tuple[bytes, ...], int, int | None
+]
+"""(seq, origin, time, plate, gate, request, causes, matched, since). Since is the wall time, in
+milliseconds, at which the ended stay began.
+
+A removal also leaves a mark if the removed stays have request ids. Such a mark has the time 0, so
+it hides no stay by time, and its since is the time of the removal.
+"""
+
+Unread: TypeAlias = tuple[int, ReplicaId, int, bytes]
+"""(seq, origin, kind, packed). Packed is the event as it was received, without its dot."""
+
+Listed: TypeAlias = tuple[int, ReplicaId, HybridTime, str, int, int | None, str, str]
+"""(seq, origin, time, plate, access, until, group, reason); see `events.Listing`."""
+
+Record: TypeAlias = Stay | Mark | Unread | Listed
+
+RequestEffect: TypeAlias = tuple[HybridTime, int, str, ReplicaId, int, int, int, int | None]
+"""(time, verb, plate, origin, seq, gate, matched, since)."""
+
+# Every record.
+SEQ: Final = 0
+ORIGIN: Final = 1
+
+# Stays, marks and list entries.
+TIME: Final = 2
+PLATE: Final = 3
+
+# Stays and marks.
+GATE: Final = 4
+
+# Stays.
+CAUSE: Final = 5
+EXTRA: Final = 6
+
+# The extra of a stay.
+EXTRA_RAW: Final = 0
+EXTRA_SINCE: Final = 1
+EXTRA_FLAGS: Final = 2
+
+# Marks.
+REQUEST: Final = 5
+CAUSES: Final = 6
+MATCHED: Final = 7
+SINCE: Final = 8
+
+# Unread events.
+KIND: Final = 2
+
+# List entries.
+ACCESS: Final = 4
+UNTIL: Final = 5
+GROUP: Final = 6
+REASON: Final = 7
+
+# Request effects.
+EFFECT_TIME: Final = 0
+EFFECT_VERB: Final = 1
+EFFECT_PLATE: Final = 2
+EFFECT_ORIGIN: Final = 3
+EFFECT_SEQ: Final = 4
+EFFECT_GATE: Final = 5
+EFFECT_MATCHED: Final = 6
+EFFECT_SINCE: Final = 7
+
+STAY_FIELDS: Final = 7
+MARK_FIELDS: Final = 9
+UNREAD_FIELDS: Final = 4
+LISTED_FIELDS: Final = 8
+EXTRA_FIELDS: Final = 3
+EFFECT_FIELDS: Final = 8
+
+FLAGS_ONLY_EXTRAS: Final[dict[StayExtra | None, StayExtra]] = {
+    extra: extra for extra in ((None, None, flags) for flags in range(1, 16))
+}
+"""The extras that hold only flags, such as those of imports. All stays share these tuples, which
+saves 64 bytes per car."""
+
+
+def dot_of(record: Record) -> Dot:
+    """The dot of the event that created this record."""
+    return record[ORIGIN], record[SEQ]
+
+
+def time_of(record: Stay | Mark) -> HybridTime:
+    """When this stay began, or when the exit that left this mark was recorded."""
+    return record[TIME]
+
+
+def stay_cause(stay: Stay) -> bytes:
+    """The id of the request that created this stay, or else the stay's own dot."""
+    return stay[CAUSE] if stay[CAUSE] is not None else dot_cause((stay[ORIGIN], stay[SEQ]))
+
+
+def is_of_removal(mark: Mark) -> bool:
+    """Whether this mark was left by a removal rather than an exit."""
+    return mark[TIME] == 0
+
+
+def thinned(mark: Mark) -> Mark:
+    """The mark without its request and its causes, which saves 270 bytes."""
+    seq, origin, time, plate, gate, _, _, matched, since = mark
+    return (seq, origin, time, plate, gate, None, (), matched, since)
+
+
+def marked_at(mark: Mark) -> HybridTime:
+    """When the exit or the removal that left this mark was recorded."""
+    return mark[TIME] or from_ms(mark[SINCE] or 0)
+
+
+def effect_dot(effect: RequestEffect) -> Dot:
+    """The dot of the event that the request recorded."""
+    return effect[EFFECT_ORIGIN], effect[EFFECT_SEQ]

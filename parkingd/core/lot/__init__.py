@@ -1,0 +1,1 @@
+"""The metadata of a lot: settings, gate claims, member names and feature levels."""

@@ -1,0 +1,144 @@
+"""Gate ownership: fencing tokens order the claims, and rendezvous hashing helps assign the gates.
+
+The owner of a gate is the node with the greatest claim to it. Claims are compared by their fencing
+token: the epoch, then a deterministic score, then the owner's name. The score also depends on the
+incarnation, so two incarnations never share a token, even if they have the same name and the first
+lost its disk.
+
+The plan is a pure function of the current owners and the live nodes
+(docs/protocol-membership.md#gates). It moves fewer gates than plain, ring and bounded-load hashing
+do. Live owners keep their gates, and orphans go to the least loaded node. Then one gate at a time
+moves from the most to the least loaded node while their loads differ by more than one. Rendezvous
+hashing (highest random weight; Thaler and Ravishankar, 1998) breaks ties, so the order of the
+inputs does not matter.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping
+from functools import lru_cache
+from hashlib import blake2b
+from typing import Final, NamedTuple
+
+from parkingd.core.events.kinds import Claim
+
+PHASE_OWNED = 0
+PHASE_RELEASED = 1
+
+SCORE_MAX: Final = 2**64 - 1
+
+
+class FencingToken(NamedTuple):
+    """Accompanies every action at a gate. A barrier refuses a token below the highest it has
+    seen."""
+
+    epoch: int
+    score: int
+    """0 to `SCORE_MAX`."""
+    owner: str
+
+
+def fence_of(claim: Claim) -> FencingToken:
+    """The fencing token of this claim."""
+    return FencingToken(
+        claim.epoch, _score(claim.gate, claim.owner, claim.incarnation), claim.owner
+    )
+
+
+class Barrier:
+    """The fencing rule: a barrier opens only for a token at least as high as any that it has seen.
+
+    The controller of a real barrier must apply this rule. A node that was paused or partitioned may
+    still act as the owner of the gate, and the rule makes it harmless. Only the barrier knows every
+    token under which it has opened: a claim may be lost with its disk, or belong to a lot that
+    another lot has replaced. So a caller whose action is refused reports the barrier's token to the
+    owner.
+    """
+
+    def __init__(self) -> None:
+        self._highest: dict[int, FencingToken] = {}
+
+    def admits(self, gate: int, fence: FencingToken) -> bool:
+        """Whether an action with this token is allowed. A higher token is remembered."""
+        highest = self._highest.get(gate)
+        if highest is not None and fence < highest:
+            return False
+        self._highest[gate] = fence
+        return True
+
+    def seen(self, gate: int) -> FencingToken | None:
+        """The highest token seen at this gate."""
+        return self._highest.get(gate)
+
+
+def plan(owners: Mapping[int, str | None], live: Collection[str]) -> dict[int, str]:
+    """Gate -> the node that should serve it; empty if no node is alive.
+
+    ``owners``: the current owner of every gate. An orphan has None, or a name not in ``live``.
+    """
+    assigned = assign_orphans(owners, live)
+    return balance(assigned, live) if assigned else {}
+
+
+def assign_orphans(owners: Mapping[int, str | None], live: Collection[str]) -> dict[int, str]:
+    """Keep the gates of live owners, and give each orphan to the least loaded node."""
+    if not live:
+        return {}
+    assigned = {gate: owner for gate, owner in owners.items() if owner in live and owner}
+    if len(assigned) == len(owners):
+        return assigned
+    loads = _loads(assigned, live)
+    for gate in sorted(owners.keys() - assigned.keys()):
+        least = min(loads.values())
+        least_loaded = [name for name, load in loads.items() if load == least]
+        new_owner = max(least_loaded, key=lambda name: (_weight(str(gate), name), name))
+        assigned[gate] = new_owner
+        loads[new_owner] += 1
+    return assigned
+
+
+def is_balanced(assigned: Mapping[int, str], live: Collection[str]) -> bool:
+    """Whether the loads of the live nodes differ by at most one, so `balance` moves no gate."""
+    loads = _loads(assigned, live).values()
+    return not loads or max(loads) - min(loads) <= 1
+
+
+def balance(
+    assigned: Mapping[int, str], live: Collection[str], receivers: Collection[str] | None = None
+) -> dict[int, str]:
+    """Move gates from the most to the least loaded node while their loads differ by more than one.
+
+    ``receivers``: the nodes that may be given gates; None means all live nodes.
+    """
+    loads = _loads(assigned, live)
+    targets = sorted(live if receivers is None else receivers)
+    if not targets or max(loads.values()) - min(loads[name] for name in targets) <= 1:
+        return dict(assigned)
+    held = {name: {g for g, owner in assigned.items() if owner == name} for name in loads}
+    while True:
+        source = max(held, key=lambda name: len(held[name]))
+        target = min(targets, key=lambda name: len(held[name]))
+        if len(held[source]) - len(held[target]) <= 1:
+            break
+        gate = max(held[source], key=lambda gate: (_weight(str(gate), target), gate))
+        held[source].remove(gate)
+        held[target].add(gate)
+    return {gate: name for name, gates in held.items() for gate in sorted(gates)}
+
+
+def _loads(assigned: Mapping[int, str], live: Collection[str]) -> dict[str, int]:
+    loads = dict.fromkeys(sorted(live), 0)
+    for owner in assigned.values():
+        loads[owner] += 1
+    return loads
+
+
+@lru_cache(maxsize=2**16)
+def _score(gate: int, owner: str, incarnation: int) -> int:
+    return _weight(str(gate), owner, str(incarnation))
+
+
+@lru_cache(maxsize=2**16)
+def _weight(*parts: str) -> int:
+    """A 64-bit hash of these strings, equal on every node."""
+    return int.from_bytes(blake2b("\0".join(parts).encode(), digest_size=8).digest(), "big")

@@ -1,0 +1,425 @@
+"""The lot metadata: founding, last-writer-wins registers, node names, gate claims and seals.
+
+Each item is stored as the event that created it, one event per key. The winner does not depend on
+the order of arrival: it is the setting with the greatest (hybrid time, replica), the claim with the
+greatest fencing token, the transfer with the greatest total, or the earliest freeze of a replica.
+So the metadata is a set of events, and is stored, sent in snapshots and hashed as a set.
+"""
+
+from __future__ import annotations
+
+from hashlib import blake2b
+from typing import Final, TypeAlias
+
+from parkingd.core.events.kinds import (
+    Body,
+    Capacity,
+    Claim,
+    Event,
+    Found,
+    Freeze,
+    Join,
+    Seal,
+    Setting,
+    Transfer,
+)
+from parkingd.core.lot.agreed_log import AGREED, AGREED_NAME
+from parkingd.core.lot.gates import fence_of
+from parkingd.core.lot.groups import group_key, group_of, group_register
+from parkingd.core.lot.registers import (
+    APART_KEY,
+    AUTO,
+    CLOSED,
+    COUNT,
+    DEFAULT_THRESHOLDS,
+    GATES_MAX,
+    HELD_KEYS,
+    LIKELY,
+    MODES,
+    NAME_OF_GATE_MAX,
+    POLICY,
+    REREAD,
+    RULES,
+    SPACES_MAX,
+    STRICT,
+    THRESHOLD_KEYS,
+    Band,
+    Thresholds,
+    clamped,
+    gate_key,
+    gate_of,
+    is_recount_key,
+    let_go_of,
+    named_gate_of,
+)
+from parkingd.core.time.hybrid import physical_ms
+from parkingd.core.time.ids import Dot, HybridTime, ReplicaId
+
+FOUNDING_KEYS: Final = ("spaces", "gates", "admission")
+"""Registers whose first value is the one in the founding."""
+
+KNOWN_KEYS: Final = frozenset((*FOUNDING_KEYS, *THRESHOLD_KEYS, *RULES, *HELD_KEYS))
+"""The registers that this version knows, besides the gate modes. Unknown registers are stored for
+the nodes that know them."""
+
+SETTING_HASHED: Final = 3
+"""The number of leading fields of a setting that the root covers."""
+
+Key: TypeAlias = tuple[str, int | str, int | str]
+"""(kind, subject, owner): one event is kept for each key."""
+
+
+def lot_id(time: HybridTime, founder: ReplicaId) -> bytes:
+    """A 16-byte id that sorts by founding time."""
+    return time.to_bytes(8, "big") + founder.to_bytes(8, "big")
+
+
+def founder_of(lot: bytes) -> ReplicaId:
+    """The replica that founded the lot with this id."""
+    return int.from_bytes(lot[8:], "big")
+
+
+def founded_ms(lot: bytes) -> int:
+    """Wall milliseconds at which the lot with this id was founded."""
+    return physical_ms(int.from_bytes(lot[:8], "big"))
+
+
+class SmallState:
+    """The lot metadata. ``lot`` is None until this node founds or joins a lot."""
+
+    def __init__(self) -> None:
+        self.lot: bytes | None = None
+        self.events: dict[Key, Event] = {}
+        self.names: dict[ReplicaId, Join] = {}
+        self.seals: dict[ReplicaId, Seal] = {}
+        """Made by nodes of version 0.1.0 only. Events of a sealed replica that no node held are
+        void."""
+        self.released: frozenset[ReplicaId] = frozenset()
+        """The replicas that have left the roster: `members forget` removed them, or a newer replica
+        has joined under the same name."""
+        self._newest: dict[str, tuple[HybridTime, ReplicaId]] = {}
+        """The replica that joined last under each name."""
+        self._forgotten: dict[ReplicaId, bool] = {}
+        self.changed = False
+        """Set by every change, and cleared by the code that saves the small state."""
+        self._found: Found | None = None
+        self._registers: dict[str, int | str] = {}
+        self._modes: dict[int, str] = {}
+        """Gate -> its mode, for the gates whose mode was ever set."""
+        self._gate_names: dict[int, str] = {}
+        """Gate -> its display name."""
+        self._groups: dict[str, tuple[str, int]] = {}
+        """Register key -> (group name, reserved spaces)."""
+        self._recounts: dict[str, int] = {}
+        self.is_likely = False
+        """The number of cars inside follows `registers.LIKELY`."""
+        self.spaces = 0
+        """0 without a lot."""
+        self.gates = 0
+        """0 without a lot."""
+        self.admission = ""
+        """``local``, ``escrow`` or ``strong``; empty without a lot."""
+        self.apart = str(self.rule(APART_KEY))
+        """The admission rule for a node that is partitioned from other members."""
+        self.reread_ms = int(self.rule(REREAD)) * 1_000
+        """Within this time, another reading of a car at the same gate is a duplicate."""
+        self.is_strict = False
+        """Hard anti-passback: a car that is listed as inside is denied, even if its exit may have
+        been misread."""
+        self.thresholds = DEFAULT_THRESHOLDS
+        self.bands: tuple[Band, Band] = DEFAULT_THRESHOLDS.bands(0)
+        """The bands of almost full and of full."""
+        self.held: tuple[bool, bool] = (False, False)
+        """The hysteresis state (almost full, full), as last written to its registers."""
+        self._limits = (0, 0)
+        """The numbers of cars from which the lot is now almost full, and full. They are cached
+        because every mint reads them."""
+        self._claim_events: dict[int, Event] = {}
+        self._claims: dict[int, Claim] = {}
+        self.claims_changed = 0
+        """Counts how often the winning claim to a gate was replaced."""
+        self.settings_changed = 0
+        """Counts how often the founding or a register was replaced."""
+        self._digest: bytes | None = None
+
+    def absorb(self, event: Event) -> bool:
+        """Join one event; True if it changed anything. Order and repetition do not matter."""
+        key = _key(event)
+        if key is None:
+            return False
+        held = self.events.get(key)
+        if held is not None and not _wins(event, held):
+            return False
+        self.events[key] = event
+        self.changed = True
+        self._digest = None
+        match event.body:
+            case Found(lot=lot) as found:
+                self.lot = lot
+                self._found = found
+                self._recompute()
+                self.settings_changed += 1
+            case Setting(key=name, value=value):
+                self._set(name, value)
+                self.settings_changed += 1
+            case Claim(gate=gate) as claim:
+                self._claim_events[gate], self._claims[gate] = event, claim
+                self.claims_changed += 1
+            case Join(name=name) as join:
+                self.names[event.origin] = join
+                joined = (event.time, event.origin)
+                self._newest[name] = max(joined, self._newest.get(name, joined))
+                self._recompute_released()
+            case Seal(replica=replica) as seal:
+                self.seals[replica] = seal
+                self._recompute_released()
+            case _:
+                pass
+        return True
+
+    def _recompute_released(self) -> None:
+        superseded = {r for r, join in self.names.items() if self._newest[join.name][1] != r}
+        forgotten = {replica for replica, is_forgotten in self._forgotten.items() if is_forgotten}
+        self.released = frozenset(superseded | forgotten | self.seals.keys())
+
+    def is_forgotten(self, replica: ReplicaId) -> bool:
+        """Whether `members forget` has removed this replica from the roster."""
+        return self._forgotten.get(replica, False)
+
+    def _set(self, key: str, value: int | str) -> None:
+        replica = let_go_of(key)
+        if replica is not None:
+            self._forgotten[replica] = value == 1
+            self._recompute_released()
+            return
+        gate = gate_of(key)
+        if gate is not None:
+            self._modes[gate] = value if isinstance(value, str) and value in MODES else AUTO
+            return
+        if is_recount_key(key):
+            self._recounts[key] = clamped(value, -SPACES_MAX, SPACES_MAX, 0)
+            return
+        named = named_gate_of(key)
+        group = group_of(key, value)
+        if named is not None:
+            self._gate_names[named] = str(value)[:NAME_OF_GATE_MAX]
+        elif group is not None:
+            self._groups[key] = group
+        elif key in KNOWN_KEYS:
+            self._registers[key] = value
+            self._recompute()
+
+    def _recompute(self) -> None:
+        """Recompute the effective values: each register clamped to its range, or else the value of
+        the founding."""
+        found, registers = self._found, self._registers
+        if found is not None:
+            self.spaces = clamped(registers.get("spaces"), 0, SPACES_MAX, found.spaces)
+            self.gates = clamped(registers.get("gates"), 0, GATES_MAX, found.gates)
+            admission = registers.get("admission")
+            self.admission = admission if isinstance(admission, str) else found.admission
+        self.apart = str(self.rule(APART_KEY))
+        self.reread_ms = int(self.rule(REREAD)) * 1_000
+        self.is_strict = self.rule(POLICY) == STRICT
+        self.is_likely = self.rule(COUNT) == LIKELY
+        self.thresholds = Thresholds.of(registers)
+        self.bands = self.thresholds.bands(self.spaces)
+        almost_full, full = HELD_KEYS
+        self.held = registers.get(almost_full) == 1, registers.get(full) == 1
+        self._limits = self.bands[0].limit(self.held[0]), self.bands[1].limit(self.held[1])
+
+    def rule(self, key: str) -> int | str:
+        """The effective value of this key of `registers.RULES`."""
+        return RULES[key].effective(self._registers.get(key))
+
+    def latest_time(self, body: Body) -> HybridTime:
+        """The time that a new event with this body must exceed to take effect; 0 if any time will
+        do. This lets a write override a setting that a wrong clock dated in the future."""
+        match body:
+            case Setting(key=key):
+                event = self.setting_event(key)
+                return 0 if event is None else event.time
+            case Join(name=name):
+                time, _ = self._newest.get(name, (0, 0))
+                return time
+            case _:
+                return 0
+
+    def setting_event(self, key: str) -> Event | None:
+        """The event that wrote this register last; None: it was never written."""
+        return self.events.get(("setting", key, 0))
+
+    def founding_event(self) -> Event | None:
+        """The event that created the lot."""
+        return self.events.get(("found", 0, 0))
+
+    def mode(self, gate: int) -> str:
+        """``open``, ``closed`` or ``auto``."""
+        return self._modes.get(gate, AUTO)
+
+    def gate_name(self, gate: int) -> str:
+        """The display name of this gate; empty if it has none."""
+        return self._gate_names.get(gate, "")
+
+    def gate_names(self) -> dict[int, str]:
+        """Gate -> its name, by number, for the gates that have one."""
+        names = sorted(self._gate_names.items())
+        return {gate: name for gate, name in names if name and gate <= self.gates}
+
+    @property
+    def recount(self) -> int:
+        """The adjustment to the number of visible stays. It is negative if cars have left
+        unrecognised: see `unrecognised`."""
+        return sum(self._recounts.values()) if self.is_likely else 0
+
+    @property
+    def has_groups(self) -> bool:
+        """Whether any group has reserved spaces."""
+        return bool(self._groups) and any(spaces for _, spaces in self._groups.values())
+
+    @property
+    def group_spaces(self) -> list[tuple[str, int]]:
+        """(name, spaces) of the groups that have reserved spaces, sorted by name."""
+        if not self._groups:
+            return []
+        return sorted(
+            (group for group in self._groups.values() if group[1]), key=lambda it: group_key(it[0])
+        )
+
+    def spaces_of(self, group: str) -> int:
+        """The spaces of this group."""
+        return self._groups.get(group_register(group), (group, 0))[1]
+
+    def gates_in(self, mode: str) -> list[int]:
+        """The gates in this mode, ascending. Do not pass ``auto``: most gates have never left that
+        mode and are not stored."""
+        return sorted(gate for gate, it in self._modes.items() if it == mode and gate <= self.gates)
+
+    def mode_reason(self, gate: int) -> str:
+        """Why the gate has this mode; empty when no reason was given."""
+        if gate not in self._modes:
+            return ""
+        event = self.setting_event(gate_key(gate))
+        return event.body.reason if event is not None and isinstance(event.body, Setting) else ""
+
+    def is_closed(self) -> bool:
+        """Whether every gate is closed."""
+        gates = range(1, self.gates + 1)
+        return self.gates > 0 and all(self.mode(gate) == CLOSED for gate in gates)
+
+    def fullness(self, inside: int) -> tuple[bool, bool]:
+        """(almost full, full) with this many cars inside."""
+        almost_full, full = self._limits
+        return inside >= almost_full, inside >= full
+
+    def cars_to_threshold(self, inside: int) -> int:
+        """How many more cars can enter without changing `fullness`."""
+        return min(
+            [limit - 1 - inside for limit in self._limits if limit > inside], default=SPACES_MAX
+        )
+
+    def state_word(self, inside: int) -> str:
+        """``open``, ``almost_full``, ``full`` or ``closed`` with this many cars inside."""
+        return self.word_of(self.fullness(inside))
+
+    def word_of(self, fullness: tuple[bool, bool]) -> str:
+        """Like `state_word`, for a given (almost full, full)."""
+        if self.is_closed():
+            return "closed"
+        almost_full, full = fullness
+        return "full" if full else "almost_full" if almost_full else "open"
+
+    def founding(self) -> Found | None:
+        """The body of the event that created the lot."""
+        return self._found
+
+    def founding_dot(self) -> Dot | None:
+        """The dot of the event that created the lot."""
+        event = self.founding_event()
+        return None if event is None else (event.origin, event.seq)
+
+    def claim_event(self, gate: int) -> Event | None:
+        """The event that made the greatest claim to this gate."""
+        return self._claim_events.get(gate)
+
+    def claim(self, gate: int) -> Claim | None:
+        """The greatest claim to this gate; None if no node has ever served it."""
+        return self._claims.get(gate)
+
+    def name_of(self, replica: ReplicaId) -> str:
+        """The name of the node that minted under this id; the id in hex if its join is unknown."""
+        if replica == AGREED:
+            return AGREED_NAME
+        join = self.names.get(replica)
+        return join.name if join is not None else f"{replica:016x}"
+
+    def digest(self) -> bytes:
+        """A hash of the founding, the settings and the winning claims; equal on equal replicas.
+
+        Only the fields of a setting that version 0.1.0 had are hashed. Nodes that do not know the
+        other fields drop them from snapshots, and time and origin identify a setting anyway.
+        """
+        if self._digest is None:
+            hashed = blake2b(digest_size=16)
+            for key in sorted(k for k in self.events if k[0] in ("found", "setting", "claim")):
+                event = self.events[key]
+                body = event.body[:SETTING_HASHED] if key[0] == "setting" else tuple(event.body)
+                hashed.update(repr((key, event.time, event.origin, body)).encode())
+            self._digest = hashed.digest()
+        return self._digest
+
+
+def value_of(small: SmallState, key: str) -> int | str:
+    """The effective value of this register: a founding value, a rule, a threshold, or the mode or
+    name of a gate."""
+    named = named_gate_of(key)
+    if named is not None:
+        return small.gate_name(named)
+    match key:
+        case "spaces":
+            return small.spaces
+        case "gates":
+            return small.gates
+        case "admission":
+            return small.admission
+        case _ if key in RULES:
+            return small.rule(key)
+        case _ if key in THRESHOLD_KEYS:
+            return small.thresholds[THRESHOLD_KEYS.index(key)]
+        case _:
+            return small.mode(int(key.removeprefix("gate")))
+
+
+def _key(event: Event) -> Key | None:
+    match event.body:
+        case Join():
+            return ("join", event.origin, 0)
+        case Found():
+            return ("found", 0, 0)
+        case Setting(key=key):
+            return ("setting", key, 0)
+        case Claim(gate=gate):
+            return ("claim", gate, 0)
+        case Capacity():
+            return ("capacity", event.origin, event.seq)
+        case Transfer(to=to):
+            return ("transfer", event.origin, to)
+        case Freeze(replica=replica):
+            return ("fence", replica, 0)
+        case Seal(replica=replica):
+            return ("seal", replica, 0)
+        case _:
+            return None
+
+
+def _wins(event: Event, held: Event) -> bool:
+    match event.body, held.body:
+        case (Claim() as new, Claim() as old):
+            stamp = (fence_of(new), event.time, event.origin)
+            return stamp > (fence_of(old), held.time, held.origin)
+        case (Transfer(total=new_total), Transfer(total=old_total)):
+            return new_total > old_total
+        case (Freeze(), Freeze()) | (Found(), Found()):
+            return (event.time, event.origin) < (held.time, held.origin)
+        case _:
+            return (event.time, event.origin) > (held.time, held.origin)

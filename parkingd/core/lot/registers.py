@@ -1,0 +1,238 @@
+"""The settings of a lot: what may be changed while the lot runs, and which values are believed.
+
+A setting is a register, kept as the event that wrote it last. This event may come from a node of
+another version or from a hostile holder of the cookie, so its value is believed only within the
+ranges of this module: `clamped` and `Thresholds.of` never raise and never return a value that is
+out of range.
+
+Hysteresis. A lot becomes *almost full* (or *full*) when `Band.at` cars are inside, and stays so
+until fewer than `Band.clear` are inside. Between these two numbers the answer depends on what the
+lot was before, and that memory is a register of the lot too (`HELD_KEYS`). So the answer is a pure
+function of the replicated state, and equal replicas show the same word, also after a restart, a
+snapshot or a partition. When a node records a car that takes the lot across one of its limits, the
+node writes this register at the same time.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from typing import Final, NamedTuple
+
+from parkingd.core.time.ids import ReplicaId, replica_base32, replica_of_base32
+
+DEFAULT_SPACES: Final = 100
+DEFAULT_GATES: Final = 4
+"""The spaces and gates of a lot that is founded without other numbers. Its thresholds are then
+`DEFAULT_THRESHOLDS`."""
+
+SPACES_MAX: Final = 10_000_000
+GATES_MAX: Final = 1_000
+PERCENT_MAX: Final = 100
+
+KEY_LENGTH_MAX: Final = 16
+"""Length of a register's key, which has ASCII letters and digits only. A request that set a
+register is remembered under this key, in the place where other requests have the plate."""
+
+ALMOST_FULL: Final = "almostfull"
+FULL: Final = "full"
+THRESHOLD_KEYS: Final = ("almostfull", "almostfullclear", "full", "fullclear")
+"""Percent of the spaces, in the order of `Thresholds`."""
+HELD_KEYS: Final = ("almostfullheld", "fullheld")
+"""1 from the moment when the lot is almost full (or full) until it is clear again, else 0. Nodes
+write these registers, people do not."""
+
+
+class Rule(NamedTuple):
+    """A setting of the whole lot whose value is one word or one number.
+
+    Its verb, HTTP path, name and help in `set`, and row in `settings` are derived from this.
+    """
+
+    key: str
+    """Of its register."""
+    name: str
+    """What people type and read."""
+    about: str
+    """Completes the sentence "Set ..."."""
+    values: range | Mapping[str, str]
+    """The valid numbers, or the valid words with their meaning."""
+    default: int | str
+    about_value: str = "The rule"
+
+    def effective(self, stored: object) -> int | str:
+        """The value that holds when the register has this one, which may be invalid or None."""
+        if isinstance(self.values, range):
+            return clamped(stored, self.values[0], self.values[-1], int(self.default))
+        return stored if isinstance(stored, str) and stored in self.values else self.default
+
+
+# The keys and words that other modules refer to.
+APART_KEY: Final = "apart"
+SHARE: Final = "share"
+REREAD: Final = "reread"
+POLICY: Final = "policy"
+STRICT: Final = "strict"
+COUNT: Final = "count"
+LIKELY: Final = "likely"
+
+RULES: Final = {rule.key: rule for rule in (
+    Rule(APART_KEY, "apart", "what nodes do that cannot hear each other",
+         {"admit": "a node admits cars while it shows a free space",
+          SHARE: "it keeps a share of the free spaces for members that it cannot hear"},
+         default="admit"),
+    # With half the default, a camera that corrects itself late makes a second entry. With double,
+    # a car that turns round at once, and was not read when it left, is not seen to come back.
+    Rule(REREAD, "reread-seconds", "how long a second reading is the same car", range(3_600 + 1),
+         default=10, about_value="Seconds; 0: off"),
+    Rule(POLICY, "policy", "how misread plates are taken",
+         {"soft": "a car that is inside by the record is admitted if a similar plate has left",
+          STRICT: "it is denied"},
+         default="soft", about_value="The policy"),
+    Rule(COUNT, "count", "what the number of cars inside is made of",
+         {"listed": "the cars of the list",
+          LIKELY: "cars that left under a misread plate or none are gone"},
+         default="listed"),
+)}  # fmt: skip
+
+AUTO: Final = "auto"
+OPEN: Final = "open"
+CLOSED: Final = "closed"
+MODES: Final = (OPEN, CLOSED, AUTO)
+"""The modes of a gate: every car is let in, no car is let in, or the ordinary rules hold."""
+
+_LET_GO: Final = "x"
+"""The first letter of the register that says that no node waits for a replica; the id of the
+replica follows."""
+
+_RECOUNT: Final = "c"
+"""The first letter of the register that says by how many cars a replica has put the count right;
+the id of the replica follows."""
+
+NAME_OF_GATE_MAX: Final = 40
+"""Letters of the name that people give a gate."""
+
+_KEY: Final = re.compile(r"[A-Za-z0-9]{1,16}", re.ASCII)
+_GATE_KEY: Final = re.compile(r"gate([1-9][0-9]{0,3})", re.ASCII)
+_GATE_NAME_KEY: Final = re.compile(r"name([1-9][0-9]{0,3})", re.ASCII)
+
+
+class Band(NamedTuple):
+    """Where a state begins and where it ends, in cars inside."""
+
+    at: int
+    clear: int
+    """At most ``at``. The state ends when fewer cars than this are inside."""
+
+    def limit(self, held: bool) -> int:
+        """From how many cars on the state holds; ``held``: whether it held before."""
+        return self.clear if held else self.at
+
+    def holds(self, inside: int, held: bool) -> bool:
+        """Whether the state holds; ``held``: whether it held before."""
+        return inside >= self.limit(held)
+
+
+class Thresholds(NamedTuple):
+    """Percent of the spaces."""
+
+    almost_full: int = 90
+    almost_full_clear: int = 88
+    full: int = 100
+    full_clear: int = 100
+
+    @classmethod
+    def of(cls, settings: Mapping[str, object]) -> Thresholds:
+        """The thresholds in these registers, within their range. A clear value above its threshold
+        counts as equal to the threshold."""
+        almost, almost_clear, full, full_clear = (
+            clamped(settings.get(key), 0, PERCENT_MAX, default)
+            for key, default in zip(THRESHOLD_KEYS, DEFAULT_THRESHOLDS, strict=True)
+        )
+        return cls(almost, min(almost, almost_clear), full, min(full, full_clear))
+
+    def bands(self, spaces: int) -> tuple[Band, Band]:
+        """(almost full, full) for a lot of so many spaces. A part of a car counts as one car."""
+        return (
+            Band(_cars(spaces, self.almost_full), _cars(spaces, self.almost_full_clear)),
+            Band(_cars(spaces, self.full), _cars(spaces, self.full_clear)),
+        )
+
+    def wrong_pair(self) -> str:
+        """What makes no sense about a pair, as a sentence for people; empty when both pairs make
+        sense."""
+        for name, at, clear in (
+            ("almost-full", self.almost_full, self.almost_full_clear),
+            ("full", self.full, self.full_clear),
+        ):
+            if clear > at:
+                return f"{name} cannot be clear at {clear} % when it begins at {at} %"
+        return ""
+
+
+DEFAULT_THRESHOLDS: Final = Thresholds()
+
+
+def _cars(spaces: int, percent: int) -> int:
+    return -(-spaces * percent // 100)
+
+
+def clamped(value: object, low: int, high: int, default: int) -> int:
+    """The number within its range; ``default`` for what is no number."""
+    if not isinstance(value, int) or isinstance(value, bool):
+        return default
+    return min(max(value, low), high)
+
+
+def is_key(text: str) -> bool:
+    """Whether a register may have this key."""
+    return _KEY.fullmatch(text) is not None
+
+
+def let_go_key(replica: ReplicaId) -> str:
+    """The register that says that no node waits for this replica: 1, or 0 when it has returned.
+
+    The id is written in base 32, as 16 hexadecimal digits would leave no room for the first letter.
+    """
+    return _LET_GO + replica_base32(replica)
+
+
+def let_go_of(key: str) -> ReplicaId | None:
+    """The replica that this register is about; None for every other register."""
+    return replica_of_base32(key[1:]) if key[:1] == _LET_GO else None
+
+
+def recount_key(replica: ReplicaId) -> str:
+    """The register that says by how many cars this replica has put the count right: see
+    `unrecognised`. No other replica writes it."""
+    return _RECOUNT + replica_base32(replica)
+
+
+def is_recount_key(key: str) -> bool:
+    """Whether this register says by how many cars a replica has put the count right."""
+    return key[:1] == _RECOUNT and replica_of_base32(key[1:]) is not None
+
+
+def gate_key(gate: int) -> str:
+    """The register of the mode of this gate."""
+    return f"gate{gate}"
+
+
+def gate_of(key: str) -> int | None:
+    """The gate whose mode this register is; None for every other register."""
+    return _gate_in(_GATE_KEY.fullmatch(key))
+
+
+def gate_name_key(gate: int) -> str:
+    """The register of the name that people give this gate."""
+    return f"name{gate}"
+
+
+def named_gate_of(key: str) -> int | None:
+    """The gate whose name this register is; None for every other register."""
+    return _gate_in(_GATE_NAME_KEY.fullmatch(key))
+
+
+def _gate_in(found: re.Match[str] | None) -> int | None:
+    gate = int(found[1]) if found is not None else 0
+    return gate if 1 <= gate <= GATES_MAX else None

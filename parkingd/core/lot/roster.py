@@ -1,0 +1,80 @@
+"""Causal stability: the replicas that must have an event on disk before it may be discarded.
+
+The *roster* is every replica that the local context or any received vector names, except the
+released replicas (`SmallState.released`). It is not the list of live members: neither time nor
+silence removes a replica from it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Set
+
+from parkingd.core.lot.agreed_log import AGREED
+from parkingd.core.time.ids import ReplicaId, Vector
+
+
+class Roster:
+    """A matrix clock: the durable version vector of each replica, including this one."""
+
+    def __init__(self) -> None:
+        self.durable: dict[ReplicaId, Vector] = {}
+        self.named: dict[ReplicaId, None] = {}
+        """The replicas that any received vector names."""
+        self._covered: Vector = {}
+        """The cached result of `covered_by_all`."""
+        self._cache_key: tuple[frozenset[ReplicaId], frozenset[ReplicaId]] | None = None
+        """The origins and released replicas that the cached result is for; None after a change."""
+
+    def heard(self, replica: ReplicaId, durable: Vector) -> None:
+        """Record the version vector that ``replica`` reports to have on disk."""
+        known = self.durable.get(replica)
+        if known is None:
+            known = self.durable[replica] = {}
+            self._cache_key = None
+        for origin, upto in durable.items():
+            if upto > known.get(origin, 0):
+                known[origin] = upto
+                self.named[origin] = None
+                self._cache_key = None
+
+    def name(self, replicas: Iterable[ReplicaId]) -> None:
+        """Add these replicas to the roster: no event is discarded before their disks have it."""
+        for replica in replicas:
+            self.named[replica] = None
+            self._cache_key = None
+
+    def members(self, vector: Mapping[ReplicaId, int], released: Set[ReplicaId]) -> list[ReplicaId]:
+        """The roster, ascending. The agreed log has no disk of its own."""
+        named = {**vector, **self.named}
+        return sorted([r for r in named if r not in released and r != AGREED])
+
+    def covered_by_all(self, vector: Mapping[ReplicaId, int], released: Set[ReplicaId]) -> Vector:
+        """The stable vector: for each origin, the seq up to which every disk of the roster has its
+        events. The caller must not modify it.
+
+        The result is empty until every replica of the roster has reported its vector.
+        """
+        cache_key = frozenset(vector), frozenset(released)
+        if self._cache_key != cache_key:
+            self._cache_key = cache_key
+            rows = [self.durable.get(member) for member in self.members(vector, released)]
+            held = [row.get for row in rows if row is not None]
+            self._covered = (
+                {origin: min([upto(origin, 0) for upto in held]) for origin in vector}
+                if held and len(held) == len(rows)
+                else {}
+            )
+        return self._covered
+
+    def settled(self, vector: Mapping[ReplicaId, int], released: Set[ReplicaId]) -> Vector:
+        """`covered_by_all`, but empty while a replica reports own events that have not arrived
+        here.
+
+        An event that a replica recorded before it received an exit may be older than that exit.
+        Every event that it records afterwards is later.
+        """
+        covered = self.covered_by_all(vector, released)
+        for member in self.members(vector, released) if covered else ():
+            if self.durable[member].get(member, 0) > vector.get(member, 0):
+                return {}
+        return covered

@@ -1,0 +1,1 @@
+"""Licence plates: their normal form, and which plates a camera may confuse."""

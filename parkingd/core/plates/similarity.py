@@ -1,0 +1,142 @@
+"""Fuzzy matching of plates: which plates a camera or a typist may have confused.
+
+Characters that look alike form classes. A plate is *folded* by replacing each such character with
+the digit of its class. Two plates are *alike* if their folded forms have an edit distance of at
+most one (a substitution, deletion or insertion). This module only finds candidates; its callers
+decide what a match means.
+
+Invariants: likeness is symmetric, every plate is like itself, and `search` finds exactly the pairs
+for which `plate_distance` returns a number.
+
+A search scans every plate inside. Two forms at distance one become equal when at most one character
+is deleted from each. So a few lookups in an index of the wanted plates find all pairs that are
+alike (symmetric deletion: W. Garbe, SymSpell, 2012).
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+from operator import ne
+from typing import Final, TypeAlias
+
+from parkingd.core.plates.normalization import PLATE_LENGTH_MAX
+
+CLASSES: Final = ("0ODQ", "1I", "2Z", "5S", "8B", "6G")
+"""Look-alikes, the digit first."""
+
+EDIT_COST: Final = 2 * PLATE_LENGTH_MAX
+"""The cost of one edit, which exceeds that of any number of look-alikes."""
+
+_DIGITS: Final = "".join(each[0] * (len(each) - 1) for each in CLASSES)
+_LETTERS: Final = "".join(each[1:] for each in CLASSES)
+_FOLDED_BYTES: Final = bytes.maketrans(_LETTERS.encode(), _DIGITS.encode())
+
+Index: TypeAlias = dict[str, dict[str, None]]
+"""Folded form, whole or with one character missing -> the plates that have this form."""
+
+
+def fold(plates: Sequence[str]) -> list[str]:
+    """The folded form of each plate, in order. All are translated as one text in UTF-8, which takes
+    0.1 microseconds a plate."""
+    if not plates:
+        return []
+    return folded("\n".join(plates)).split("\n")
+
+
+def folded(plate: str) -> str:
+    """The folded form of one plate."""
+    return plate.encode().translate(_FOLDED_BYTES).decode()
+
+
+def share_half(form: str, other: str) -> bool:
+    """Whether two folded forms have the same first or last half. This holds for all that are alike,
+    because one edit leaves one half unchanged."""
+    shorter = min(len(form), len(other))
+    half = shorter // 2
+    return form[:half] == other[:half] or form[half - shorter :] == other[half - shorter :]
+
+
+def near(form: str, known: Iterable[tuple[str, str]]) -> list[str]:
+    """A quick filter: the plates that may be like this folded form. ``known`` holds (plate, folded
+    form) pairs."""
+    head, tail = (form[:2], form[-2:]) if len(form) >= 4 else ("", "")  # Parts of its halves.
+    return [
+        plate
+        for plate, other in known
+        if (head in other or tail in other or len(other) < 4) and share_half(form, other)
+    ]
+
+
+def plate_distance(one: str, other: str) -> int | None:
+    """The distance between two plates: 0 if they are equal, None if they are not alike.
+
+    Each pair of look-alikes adds 1, and an edit adds `EDIT_COST`.
+    """
+    forms = fold((one, other))
+    if not share_half(*forms):
+        return None
+    if len(one) == len(other):
+        differing = _differences(*forms)
+        if differing > 1:
+            return None
+        # A character that differs in the folded forms too is no look-alike.
+        return _differences(one, other) + differing * (EDIT_COST - 1)
+    longer, shorter = (one, other) if len(one) > len(other) else (other, one)
+    if len(longer) - len(shorter) > 1:
+        return None
+    wanted = folded(shorter)
+    rests = _without_one(longer)
+    costs = [
+        EDIT_COST + _differences(rest, shorter)
+        for rest, form in zip(rests, fold(rests), strict=True)
+        if form == wanted
+    ]
+    return min(costs, default=None)
+
+
+def two_apart(wanted: Sequence[str], plates: Sequence[str]) -> Iterator[tuple[str, str]]:
+    """The (wanted, plate) pairs whose folded forms differ in exactly two characters, as when a car
+    was misread at both entry and exit. Two errors leave one third of a plate unchanged."""
+    index: dict[tuple[int, int, str], list[tuple[str, str]]] = {}
+    for plate, form in zip(wanted, fold(wanted), strict=True):
+        for third in range(3):
+            index.setdefault((len(form), third, form[third::3]), []).append((plate, form))
+    for other, form in zip(plates, fold(plates), strict=True) if index else ():
+        near = {
+            it for third in range(3) for it in index.get((len(form), third, form[third::3]), ())
+        }
+        yield from ((plate, other) for plate, known in near if _differences(form, known) == 2)
+
+
+def index_of(wanted: Iterable[str]) -> Index:
+    """The index in which `search` looks for these plates."""
+    index: Index = {}
+    for plate in wanted:
+        (form,) = fold((plate,))
+        for key in (form, *_without_one(form)):
+            index.setdefault(key, {})[plate] = None
+    return index
+
+
+def search(index: Index, plates: Sequence[str]) -> list[tuple[str, int, str]]:
+    """(wanted, plate_distance, plate) for all pairs that are alike; 2 microseconds per plate."""
+    found: list[tuple[str, int, str]] = []
+    for plate, form in zip(plates, fold(plates), strict=True):
+        wanted = dict(index.get(form, ()))
+        for position in range(len(form)):
+            key = form[:position] + form[position + 1 :]
+            if key in index:
+                wanted |= index[key]
+        for each in wanted:
+            cost = plate_distance(each, plate)
+            if cost is not None:
+                found.append((each, cost, plate))
+    return found
+
+
+def _without_one(text: str) -> list[str]:
+    return [text[:position] + text[position + 1 :] for position in range(len(text))]
+
+
+def _differences(one: str, other: str) -> int:
+    return sum(map(ne, one, other))

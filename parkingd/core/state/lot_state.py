@@ -1,0 +1,535 @@
+"""The replicated state of one lot, a delta-state CRDT: causal context, records and lot metadata.
+
+`apply` is the delta join. It adds exactly the dot of the given event to the context, never a whole
+vector: joining a full context with only a part of its records loses data. `join_records`,
+`drop_closed` and `join_context` are the three steps of the full-state join with a snapshot. Only
+they merge a whole context, and only after all its records (docs/protocol-replication.md#snapshots).
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence, Set
+from enum import Enum
+from hashlib import blake2b
+
+from parkingd.core.cars.packed_stays import Cut
+from parkingd.core.cars.plate_list import PlateList, listed_by
+from parkingd.core.cars.stays import (
+    VERB_CORRECT,
+    VERB_EXIT,
+    VERB_REMOVE,
+    VERB_REREAD,
+    VERB_SET,
+    Stays,
+)
+from parkingd.core.events.erased import erased_by, erased_record, is_entry_erased
+from parkingd.core.events.kinds import (
+    FLAG_REDATED,
+    MATCHED_NONE,
+    Correction,
+    Enter,
+    Event,
+    Exit,
+    Listing,
+    Removal,
+    Seal,
+    Setting,
+    Unknown,
+)
+from parkingd.core.events.records import (
+    EXTRA,
+    EXTRA_FLAGS,
+    FLAGS_ONLY_EXTRAS,
+    LISTED_FIELDS,
+    ORIGIN,
+    PLATE,
+    SEQ,
+    STAY_FIELDS,
+    TIME,
+    UNREAD_FIELDS,
+    Record,
+    Stay,
+    StayExtra,
+    dot_of,
+    stay_cause,
+)
+from parkingd.core.lot.groups import GroupSpaces
+from parkingd.core.lot.metadata import SmallState
+from parkingd.core.lot.registers import HELD_KEYS, SPACES_MAX
+from parkingd.core.lot.roster import Roster
+from parkingd.core.state.unknown_events import UnknownEvents
+from parkingd.core.time.causal import CausalContext
+from parkingd.core.time.hybrid import HybridClock, physical_ms
+from parkingd.core.time.ids import DOT_ORIGIN, DOT_SEQ, Dot, HybridTime, ReplicaId, dot_cause
+
+
+class Applied(Enum):
+    """The result of applying an event."""
+
+    NEW = "new"
+    KNOWN = "known"
+
+
+def stay_of(event: Event) -> Stay | None:
+    """The stay that an enter or a correction creates."""
+    origin, seq, time, body = event
+    if isinstance(body, Enter):  # nine of ten events
+        plate, gate, cause, _, raw, since, flags, later = body
+        extra: StayExtra | None = None
+        if flags or since is not None or raw is not None or later:
+            extra = (raw, since, flags, *later)
+        return (seq, origin, time, plate, gate, cause, FLAGS_ONLY_EXTRAS.get(extra, extra))
+    if isinstance(body, Correction):
+        extra = (body.raw, body.since, body.flags, *body.later)
+        return (seq, origin, time, body.plate, body.gate, body.cause, extra)
+    return None
+
+
+class LotState:
+    """One replica's copy of the lot."""
+
+    def __init__(self, ambiguous_ms: int = 2_000) -> None:
+        self.context = CausalContext()
+        self.clock = HybridClock()
+        self.stays = Stays(ambiguous_ms)
+        self.small = SmallState()
+        self.plate_list = PlateList(self.stays.unsaved)
+        self.unknown = UnknownEvents(self.stays.unsaved)
+        self.roster = Roster()
+        self._root = b""
+        self._root_inputs: tuple[int, bytes] | None = None
+        """The input of the cached `_root`: the sum of the stays and the digest of the metadata."""
+
+    @property
+    def inside(self) -> int:
+        """The number of cars inside: the visible stays, adjusted for cars that came or left
+        unrecognised."""
+        return max(0, self.stays.visible_count + self.small.recount)
+
+    @property
+    def free(self) -> int:
+        """Spaces left in this replica; negative when more cars are inside than there are spaces."""
+        return self.small.spaces - self.inside
+
+    @property
+    def has_later_records(self) -> bool:
+        """Whether there are records that version 0.1.0 cannot read."""
+        return bool(self.plate_list.entries or self.unknown.events)
+
+    # --- events --------------------------------------------------------------------------
+
+    def apply(self, event: Event) -> Applied:
+        """Join one event. The operation is idempotent."""
+        origin, seq, time, _ = event
+        if self.context.contains(origin, seq):
+            return Applied.KNOWN
+        self.clock.merge(time)
+        self.context.add(origin, seq)
+        self._take_effect(event)
+        return Applied.NEW
+
+    def enter_many(self, stays: Sequence[Stay]) -> None:
+        """Join the events that created these stays. They must be consecutive entries of one origin
+        that cover nothing and are all new here."""
+        first, origin, *_ = stays[0]
+        self.clock.merge_all([stay[TIME] for stay in stays])
+        self.context.add_span(origin, first, first + len(stays) - 1)
+        early = self.stays.early
+        if not early:
+            self.stays.add_stays(stays)
+            return
+        for stay in stays:
+            if early.pop((origin, stay[SEQ]), 0) is None:
+                self.stays.remember_record(stay)
+            else:
+                self.stays.add_stay(stay)
+
+    def apply_unknown(self, event: Event) -> None:
+        """Apply a stored unknown event whose kind this version knows."""
+        dot = event.origin, event.seq
+        unsaved = self.stays.unsaved
+        self.unknown.drop(dot)
+        made = len(unsaved.records)
+        self._take_effect(event)
+        if any(dot_of(record) == dot for record in unsaved.records[made:]):
+            # On disk, the new record overwrites the unread event.
+            unsaved.dropped.pop(dot, None)
+
+    def _take_effect(self, event: Event) -> None:
+        origin, seq, time, body = event
+        stays = self.stays
+        covered = stays.early.pop((origin, seq), 0) is None if stays.early else False
+        match body:
+            case Enter(plate=plate, covers=covers):
+                if covers:
+                    self._cover(plate, covers)
+                self._enter(event, covered)
+            case Exit():
+                self._exit(event, body, covered)
+            case Removal(plate=plate, covers=covers, request=request, causes=causes):
+                self._cover(plate, covers)
+                if causes and not covered:
+                    mark = (seq, origin, 0, plate, 0, None, causes, MATCHED_NONE, physical_ms(time))
+                    stays.add_mark(mark)
+                verb = VERB_REMOVE if covers else VERB_REREAD
+                self._remember(event, request, verb, plate)
+            case Correction(old_plate=old_plate, covers=covers, request=request, plate=plate):
+                self._cover(old_plate, covers)
+                self._enter(event, covered)
+                self._remember(event, request, VERB_CORRECT, plate)
+            case Listing():
+                self._list(event, body, covered)
+            case Setting(request=request, key=key):
+                self.small.absorb(event)
+                self._erase([event])
+                self._remember(event, request, VERB_SET, key.upper())
+            case Seal(replica=replica):
+                self.small.absorb(event)
+                self._void(self.small.seals[replica])
+            case Unknown(kind=kind, packed=packed):
+                self.unknown.add((seq, origin, kind, packed))
+                if covered:
+                    stays.early[origin, seq] = None
+            case _:
+                self.small.absorb(event)
+
+    def _erase(self, events: Iterable[Event]) -> None:
+        """Erase the plates that these settings mark as erased.
+
+        The cut-off is capped at the local clock, so a future-dated register erases no later event.
+        """
+        until = {
+            key: min(event.time, self.clock.last)
+            for event in events
+            if isinstance(event.body, Setting) and (key := erased_by(event.body.key)) is not None
+        }
+        if until:
+            self.stays.erase(until)
+            self.plate_list.erase(until)
+
+    def erase_up_to_now(self) -> None:
+        """Advance the cut-offs that `_erase` capped because the local clock was behind."""
+        behind = [
+            event
+            for event in self.small.events.values()
+            if isinstance(event.body, Setting)
+            and (key := erased_by(event.body.key)) is not None
+            and self.stays.erased.get(key, 0) < min(event.time, self.clock.last)
+        ]
+        if behind:
+            self._erase(behind)
+
+    def _cover(self, plate: str, covers: Iterable[Dot]) -> None:
+        if self.unknown.events:
+            self.stays.early.update((dot, None) for dot in covers if dot in self.unknown.events)
+        if self.small.seals:  # A void dot never arrives, so it must not become early.
+            covers = [dot for dot in covers if self.exists(*dot)]
+        self.stays.cover(plate, covers, self.context)
+
+    def _enter(self, event: Event, covered: bool) -> None:
+        stay = stay_of(event)
+        assert stay is not None
+        if covered:
+            self.stays.remember_record(stay)
+            return
+        self.stays.add_stay(stay)
+        if stay[EXTRA] is not None and stay[EXTRA][EXTRA_FLAGS] & FLAG_REDATED:
+            self.stays.restamp_request(stay_cause(stay), stay[TIME])
+
+    def _exit(self, event: Event, body: Exit, covered: bool) -> None:
+        origin, seq, time, _ = event
+        plate, gate, request, covers, causes, matched, since, _, flags = body
+        self._cover(plate, covers)
+        stays = self.stays
+        if not covered:
+            stays.add_mark((seq, origin, time, plate, gate, request, causes, matched, since))
+        if request is None and matched == MATCHED_NONE:
+            request = dot_cause((origin, seq))  # The effect must outlive the mark.
+        if request is None:
+            return
+        if flags & FLAG_REDATED:
+            if covers:
+                origin, seq = covers[0]  # Clients know the exit by its original dot.
+            if not covered:
+                stays.restamp_request(request, time)
+        stays.remember(request, (time, VERB_EXIT, plate, origin, seq, gate, matched, since))
+
+    def _list(self, event: Event, body: Listing, covered: bool) -> None:
+        self._cover(body.plate, body.covers)
+        for dot in body.covers:
+            self.plate_list.drop(dot)
+        entry = listed_by(event)
+        if entry is not None and not covered:
+            self.plate_list.add(entry)
+
+    def _remember(self, event: Event, request: bytes | None, verb: int, plate: str) -> None:
+        if request is not None:
+            self.stays.remember(
+                request, (event.time, verb, plate, event.origin, event.seq, 0, 0, None)
+            )
+
+    # --- seals of version 0.1.0 ----------------------------------------------------------
+
+    def _void(self, seal: Seal) -> None:
+        """Treat the lost events of a sealed replica as received, and remove them from `early`."""
+        for first, last in void_spans(seal):
+            self.context.add_span(seal.replica, first, last)
+        head = sealed_head(seal)
+        for dot in [d for d in self.stays.early if d[DOT_ORIGIN] == seal.replica]:
+            if dot[DOT_SEQ] > head or not sealed_in(seal, dot[DOT_SEQ]):
+                del self.stays.early[dot]
+
+    def exists(self, origin: ReplicaId, seq: int) -> bool:
+        """Whether this event may exist, that is, no known seal declares it void."""
+        seal = self.small.seals.get(origin)
+        return seal is None or sealed_in(seal, seq)
+
+    # --- fullness ------------------------------------------------------------------------
+
+    def group_spaces(self, now_ms: int) -> GroupSpaces:
+        """The reserved spaces of the groups and their use, at these wall milliseconds."""
+        spaces = self.small.group_spaces
+        inside = self.plate_list.inside(self.stays, now_ms) if spaces else {}
+        return GroupSpaces(spaces, inside, self.free)
+
+    def fullness(self) -> tuple[bool, bool]:
+        """(almost full, full). If groups have reserved spaces, these are the values last written to
+        the registers: see `open_fullness`."""
+        return self.small.held if self.small.has_groups else self.small.fullness(self.inside)
+
+    def entries_to_threshold(self) -> int:
+        """How many cars can enter before `fullness` may change."""
+        return SPACES_MAX if self.small.has_groups else self.small.cars_to_threshold(self.inside)
+
+    def open_fullness(self, groups: GroupSpaces) -> tuple[bool, bool]:
+        """(almost full, full) for a car of no group: only unreserved spaces count."""
+        spaces = max(0, self.small.spaces - sum(row.spaces for row in groups.rows))
+        taken = spaces - groups.room()
+        almost_full, full = self.small.thresholds.bands(spaces)
+        was_almost_full, was_full = self.small.held
+        return almost_full.holds(taken, was_almost_full), full.holds(taken, was_full)
+
+    def fullness_writes(self, before: tuple[bool, bool]) -> list[tuple[str, bool]]:
+        """The register writes that keep the hysteresis state, given the fullness ``before``.
+
+        A band that is set and cleared at the same number of cars needs no register.
+        """
+        if self.small.has_groups:
+            return []
+        inside = self.inside
+        registers = zip(HELD_KEYS, self.small.bands, self.small.held, before, strict=True)
+        return [
+            (key, band.holds(inside, was))
+            for key, band, held, was in registers
+            if band.clear < band.at and band.holds(inside, was) != held
+        ]
+
+    def is_whole(self) -> bool:
+        """Whether the context has no gap, except for events that were lost with a disk.
+
+        A gap in the events of a released replica may be permanent, because no member has them.
+        """
+        return all(origin in self.small.released for origin in self.context.intervals)
+
+    # --- root ----------------------------------------------------------------------------
+
+    def is_root_comparable(self) -> bool:
+        """Whether every intact replica with the same events has this root. That may not hold while
+        an unknown event is stored, or an erased stay has arrived before its register."""
+        return self.unknown.is_root_complete and not self.stays.awaits_erasure()
+
+    def root(self) -> bytes:
+        """The 16-byte state checksum over visible stays, founding, settings and winning claims."""
+        inputs = stays_sum, digest = self.stays.stays_sum, self.small.digest()
+        if self._root_inputs != inputs:
+            self._root_inputs = inputs
+            self._root = blake2b(stays_sum.to_bytes(16, "big") + digest, digest_size=16).digest()
+        return self._root
+
+    # --- snapshots -----------------------------------------------------------------------
+
+    def records(self) -> list[Record]:
+        """Every record."""
+        return list(self.cut())
+
+    def cut(self) -> Cut:
+        """Every record. The view is consistent because records are immutable."""
+        return self.stays.cut([*self.unknown.events.values(), *self.plate_list.entries.values()])
+
+    def join_records(self, records: Iterable[Record]) -> None:
+        """First step of the full-state join: insert the sender's records that are new here.
+
+        A record is new if its dot is neither early nor in the local context (a known dot without a
+        record was removed here). For an early record, only its request effect is stored. An unread
+        event is stored even if it is early.
+        """
+        stays = self.stays
+        context, early = self.context, stays.early
+        records = list(records)
+        stays.note_erased_keys(
+            *(record[PLATE] for record in records if len(record) != UNREAD_FIELDS)
+        )
+        fresh: list[Record] = []
+        for record in records:
+            if early and (record[ORIGIN], record[SEQ]) in early and len(record) != UNREAD_FIELDS:
+                stays.remember_record(record)
+            elif not context.contains(record[ORIGIN], record[SEQ]):
+                fresh.append(record)
+        self.add_records(fresh)
+
+    def drop_closed(
+        self,
+        records: Iterable[Record],
+        context: CausalContext,
+        early: Mapping[Dot, None],
+        sent: Set[Dot],
+    ) -> None:
+        """Second step: drop those of these local records that the sender has removed.
+
+        With L1 and ctx the local records and context, and L2 and C those of the sender:
+        live = (L1 & L2 | L1 - C | L2 - ctx) - early1 - early2
+        """
+        for record in records:
+            dot = dot_of(record)
+            is_closed = dot not in sent and context.contains(*dot)
+            if len(record) == UNREAD_FIELDS:
+                if is_closed:  # The sender knows this kind: its records show what the event did.
+                    self.unknown.drop(dot)
+            elif len(record) == LISTED_FIELDS:
+                if is_closed or dot in early:
+                    self.plate_list.drop(dot)
+            elif is_closed or dot in early:
+                self.stays.drop(record[PLATE], dot)
+
+    def drop_damaged(
+        self, records: Iterable[Record], context: CausalContext, sent: Mapping[Dot, Record]
+    ) -> None:
+        """First step of a repair, which trusts the sender about every dot in ``context``.
+
+        Drops those of these local records that the sender lacks or holds with other contents, and
+        those that no node ever minted. A repair replaces the first two steps of the join.
+        """
+        for record in records:
+            dot = dot_of(record)
+            if context.contains(*dot):
+                is_intact = sent.get(dot) == record
+            else:
+                is_intact = self.context.contains(*dot)
+            if is_intact:
+                continue
+            if len(record) == UNREAD_FIELDS:
+                self.unknown.drop(dot)
+            elif len(record) == LISTED_FIELDS:
+                self.plate_list.drop(dot)
+            else:
+                self.stays.discard(record)
+
+    def restore(self, records: Iterable[Record], closed: Set[Dot]) -> None:
+        """Second step of a repair: insert the sender's records that are missing here, except those
+        that are ``closed`` by events outside the sender's context."""
+        stays = self.stays
+        for record in records:
+            dot = dot_of(record)
+            if len(record) == UNREAD_FIELDS:
+                self.unknown.add(record)
+            elif dot in closed or dot in stays.early:
+                stays.remember_record(record)
+            elif len(record) == LISTED_FIELDS:
+                self.plate_list.add(record)
+            elif not stays.has(record[PLATE], dot):
+                stays.restore(record)
+
+    def join_context(
+        self,
+        context: CausalContext,
+        early: Iterable[Dot],
+        hybrid_high: HybridTime,
+        small: Iterable[Event],
+    ) -> None:
+        """Last step: ctx |= C; early = (early1 | early2) - ctx; and join the lot metadata.
+
+        The dot of an unread event stays early.
+        """
+        stays = self.stays
+        self.context.join(context)
+        self.clock.merge(hybrid_high)
+        self.join_small(small)
+        unread = self.unknown.events
+        for dot in (*stays.early, *early):
+            if dot not in unread and self.context.contains(*dot):
+                stays.early.pop(dot, None)
+            else:
+                stays.early[dot] = None
+        for seal in self.small.seals.values():
+            self._void(seal)
+        self.roster.name(origin for origin in context.replicas() if context.highest(origin))
+
+    def join_small(self, events: Iterable[Event]) -> None:
+        """Join the events of lot metadata, which a later version may have saved or sent."""
+        events = list(events)
+        for event in events:
+            if isinstance(event.body, Unknown):
+                self.unknown.add((event.seq, event.origin, *event.body))
+            else:
+                self.small.absorb(event)
+        self._erase(events)
+
+    def add_records(self, records: Sequence[Record], *, save: bool = True) -> None:
+        """`add_record` for many records."""
+        if self.stays.erased:
+            stays: list[Stay] = []
+        else:
+            stays = [record for record in records if len(record) == STAY_FIELDS]
+        if stays:
+            self.stays.add_stays(stays, save=save)
+        if len(stays) < len(records):
+            for record in records:
+                if not stays or len(record) != STAY_FIELDS:
+                    self.add_record(record, save=save)
+
+    def add_record(self, record: Record, *, save: bool = True) -> None:
+        """Insert a record unconditionally. The number of its fields identifies its kind."""
+        if len(record) == LISTED_FIELDS:
+            if not is_entry_erased(record, self.stays.erased):
+                self.plate_list.add(record, save=save)
+            return
+        if self.stays.erased:
+            kept = erased_record(record, self.stays.erased)
+            record, save = kept, save or kept is not record
+        if len(record) == STAY_FIELDS:
+            self.stays.add_stay(record, save=save)
+        elif len(record) == UNREAD_FIELDS:
+            self.unknown.add(record, save=save)
+        else:
+            self.stays.add_mark(record, save=save)
+
+
+def covers_of(event: Event) -> tuple[Dot, ...]:
+    """The dots that this event covers."""
+    match event.body:
+        case Enter(covers=covers) | Exit(covers=covers) | Removal(covers=covers):
+            return covers
+        case Correction(covers=covers) | Listing(covers=covers):
+            return covers
+        case _:
+            return ()
+
+
+def sealed_head(seal: Seal) -> int:
+    """The highest seq of the sealed replica that exists."""
+    return seal.intervals[-1][1] if seal.intervals else seal.upto
+
+
+def sealed_in(seal: Seal, seq: int) -> bool:
+    """Whether the event of the sealed replica with this seq exists."""
+    return seq <= seal.upto or any(first <= seq <= last for first, last in seal.intervals)
+
+
+def void_spans(seal: Seal) -> list[tuple[int, int]]:
+    """The gaps below the sealed head: no node holds these events."""
+    spans = []
+    first = seal.upto + 1
+    for start, last in seal.intervals:
+        spans.append((first, start - 1))
+        first = last + 1
+    return spans

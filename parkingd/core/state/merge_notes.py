@@ -1,0 +1,177 @@
+"""Merge notes: how the outcome of a merge of lots is stored in the registers.
+
+The value that wins a merge is written as an ordinary setting. Its reason, which both people and
+other nodes read, names the lots that arrived, their values, and the weight of the winner:
+
+    barrier is broken; kept when spare came with auto (names: 3, events: 5120, set: 1700000000000)
+"""
+
+from __future__ import annotations
+
+import re
+from typing import Final, NamedTuple, TypeAlias
+
+from parkingd.core.events.kinds import Setting
+from parkingd.core.events.records import ORIGIN
+from parkingd.core.lot.metadata import FOUNDING_KEYS, SmallState, value_of
+from parkingd.core.lot.registers import (
+    AUTO,
+    DEFAULT_GATES,
+    DEFAULT_SPACES,
+    DEFAULT_THRESHOLDS,
+    THRESHOLD_KEYS,
+    gate_of,
+)
+from parkingd.core.state.lot_state import LotState
+from parkingd.core.state.merge_rules import Proposal, Source, Values, Weight
+from parkingd.core.time.causal import CausalContext
+from parkingd.core.time.hybrid import physical_ms
+from parkingd.core.time.ids import DOT_ORIGIN, Dot, HybridTime
+
+Keys: TypeAlias = tuple[str, ...]
+"""Registers that are always written together."""
+
+FOUNDING_VALUES: Final[dict[Keys, Values]] = {
+    ("spaces",): (DEFAULT_SPACES,),
+    ("gates",): (DEFAULT_GATES,),
+    THRESHOLD_KEYS[:2]: DEFAULT_THRESHOLDS[:2],
+    THRESHOLD_KEYS[2:]: DEFAULT_THRESHOLDS[2:],
+}
+"""The registers that the configuration can set at founding, with their defaults."""
+
+CONFIGURED_REASON: Final = "configured"
+_CONFIGURED_REASONS: Final = (CONFIGURED_REASON, "founded")
+"""Version 0.1.0 wrote the second."""
+
+_KEPT: Final = {
+    "default kept": Source.DEFAULT,
+    "configured value kept": Source.CONFIGURED,
+    "kept": Source.TYPED,
+}
+_NOTE: Final = re.compile(
+    rf"(?:(?P<why>.*); )?(?P<kept>{'|'.join(_KEPT)})"
+    r"(?P<came>(?:,? when [\w.-]+ came(?: with [\w/]+)?)+)"
+    r" \(names: (?P<names>\d{1,9}), events: (?P<events>\d{1,18}), set: (?P<set>\d{1,15})\)",
+    re.DOTALL | re.ASCII,
+)
+_CAME: Final = re.compile(r"when (\S+) came(?: with ([\w/]+))?", re.ASCII)
+
+
+class Dropped(NamedTuple):
+    """The values that another lot lost in a merge; empty if they need no warning."""
+
+    by: str
+    values: Values
+
+
+class Note(NamedTuple):
+    """The provenance of a register's value, parsed from its last write."""
+
+    source: Source
+    why: str = ""
+    behind: Weight | None = None
+    """None unless a merge wrote the value."""
+    dropped: tuple[Dropped, ...] = ()
+    set_ms: int = 0
+    """Wall milliseconds at which the value was first written, if a merge has rewritten it."""
+
+
+class RegisterState(NamedTuple):
+    """The current state of a set of registers."""
+
+    values: Values
+    note: Note
+    time: HybridTime = 0
+    dot: Dot | None = None
+    """The dot of the last write, which may be the founding; None if there was no write."""
+
+    @property
+    def set_ms(self) -> int:
+        """Wall milliseconds at which these values were first written."""
+        return self.note.set_ms or physical_ms(self.time)
+
+
+def keys_of(small: SmallState) -> list[Keys]:
+    """The registers that a merge can change: founding values, and gate modes that were ever set."""
+    modes = [str(key) for kind, key, _ in small.events if kind == "setting"]
+    return [*FOUNDING_VALUES, *((key,) for key in modes if gate_of(key) is not None)]
+
+
+def held(small: SmallState, keys: Keys) -> RegisterState:
+    """The current values of these registers, with their note."""
+    values = tuple(value_of(small, key) for key in keys)
+    writes = [event for key in keys if (event := small.setting_event(key)) is not None]
+    if writes:
+        last = max(writes, key=lambda event: (event.time, event.origin))
+        assert isinstance(last.body, Setting)
+        return RegisterState(values, read(last.body), last.time, (last.origin, last.seq))
+    is_default = values == FOUNDING_VALUES.get(keys, (AUTO,))
+    note = Note(Source.DEFAULT if is_default else Source.CONFIGURED)
+    founding = small.founding_event() if keys[0] in FOUNDING_KEYS else None
+    if founding is None:
+        return RegisterState(values, note)
+    return RegisterState(values, note, founding.time, (founding.origin, founding.seq))
+
+
+def read(setting: Setting) -> Note:
+    """The note of one write. A value that neither a merge nor a founding wrote counts as typed."""
+    if setting.request is None:
+        found = _NOTE.fullmatch(setting.reason)
+        if found is not None:
+            return Note(
+                _KEPT[found["kept"]],
+                found["why"] or "",
+                Weight(int(found["names"]), int(found["events"])),
+                tuple(Dropped(by, _values(said)) for by, said in _CAME.findall(found["came"])),
+                int(found["set"]),
+            )
+        if setting.reason in _CONFIGURED_REASONS:
+            return Note(Source.CONFIGURED)
+    return Note(Source.TYPED, setting.reason)
+
+
+def _values(said: str) -> Values:
+    return tuple(int(each) if each.isdecimal() else each for each in said.split("/") if each)
+
+
+def write(
+    keys: Keys, kept: Proposal, dropped: tuple[Dropped, ...], length_max: int
+) -> list[Setting]:
+    """The settings that record the kept and the dropped values. If the reason would be too long,
+    the oldest dropped values are omitted."""
+    note_text = _note_text(kept, dropped)
+    while len(dropped) > 1 and len(note_text) > length_max:
+        dropped = dropped[1:]
+        note_text = _note_text(kept, dropped)
+    why = kept.why[: max(0, length_max - len(note_text) - 2)]
+    reason = f"{why}; {note_text}" if why else note_text
+    old_values = dropped[-1].values or (None,) * len(keys)
+    return [
+        Setting(key, value, None, reason, old)
+        for key, value, old in zip(keys, kept.values, old_values, strict=True)
+    ]
+
+
+def _note_text(kept: Proposal, dropped: tuple[Dropped, ...]) -> str:
+    said = next(said for said, source in _KEPT.items() if source is kept.source)
+    came = ", ".join(
+        f"when {by} came" + (f" with {'/'.join(map(str, values))}" if values else "")
+        for by, values in dropped
+    )
+    names, events, _ = kept.behind
+    return f"{said} {came} (names: {names}, events: {events}, set: {kept.set_ms})"
+
+
+def weight_of(state: LotState, context: CausalContext) -> Weight:
+    """The weight of the history in ``context``, whose events ``state`` must contain."""
+    origins = {origin: upto for origin, upto in context.vector.items() if upto}
+    settings = (held(state.small, keys) for keys in keys_of(state.small))
+    return Weight(
+        len({state.small.name_of(origin) for origin in origins}),
+        sum(origins.values()),
+        any(record[ORIGIN] in origins for record in state.stays.cut())
+        or any(
+            it.note.source is Source.TYPED and it.dot is not None and it.dot[DOT_ORIGIN] in origins
+            for it in settings
+        ),
+    )

@@ -1,0 +1,55 @@
+"""Forward compatibility: events of unknown kinds are stored unchanged until an upgrade.
+
+A later version records new kinds of events. This version adds the dot of such an event to the
+context, so that its origin has no gap, and keeps its bytes on disk, in the log and in snapshots.
+After an upgrade, `LotState.apply_unknown` applies the event. If its dot was covered in the
+meantime, the dot stays in `Stays.early`, as if the event had not arrived.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+from parkingd.core.cars.stay_table import UnsavedChanges
+from parkingd.core.events.records import KIND, Unread, dot_of
+from parkingd.core.time.ids import Dot
+
+KIND_OUTSIDE_ROOT_MIN: Final = 64
+"""Event kinds from this number on change nothing that the root (the state checksum) covers: no
+visible stay, founding, setting or claim. A node that holds an unknown event of a lower kind does
+not compare roots, because its root lacks the effect of that event."""
+
+
+class UnknownEvents:
+    """The unknown events of one lot. ``unsaved`` is shared with `Stays`."""
+
+    def __init__(self, unsaved: UnsavedChanges) -> None:
+        self.events: dict[Dot, Unread] = {}
+        """Read only."""
+        self._unsaved = unsaved
+        self._in_root = 0
+        """How many of them have a kind below `KIND_OUTSIDE_ROOT_MIN`."""
+
+    @property
+    def is_root_complete(self) -> bool:
+        """Whether the root covers everything here that it covers on nodes of later versions."""
+        return not self._in_root
+
+    def add(self, unread: Unread, *, save: bool = True) -> None:
+        """Store an event."""
+        dot = dot_of(unread)
+        self.drop(dot)
+        self.events[dot] = unread
+        self._in_root += unread[KIND] < KIND_OUTSIDE_ROOT_MIN
+        if save:
+            self._unsaved.dropped.pop(dot, None)
+            self._unsaved.records.append(unread)
+
+    def drop(self, dot: Dot) -> bool:
+        """Remove an event; False if it is not stored."""
+        unread = self.events.pop(dot, None)
+        if unread is None:
+            return False
+        self._in_root -= unread[KIND] < KIND_OUTSIDE_ROOT_MIN
+        self._unsaved.dropped[dot] = None
+        return True

@@ -1,0 +1,1 @@
+"""Logical time: dots, the causal context, and the hybrid logical clock."""

@@ -1,0 +1,1 @@
+"""How a request about a car becomes an event: plate keys, idempotency, minting."""

@@ -1,0 +1,180 @@
+"""A car comes in or leaves: the events that record it, whatever the request was.
+
+What is told afterwards, by a list or by a person, is recorded at the time at which it happened. So
+an entry from before the last exit of its car brings no car back, and an exit ends no later stay.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from parkingd.core.cars.stays import Stays, shared_extra, stay_since_ms
+from parkingd.core.events.kinds import (
+    MATCHED_CONFLICT,
+    MATCHED_EXACT,
+    Enter,
+    Event,
+    Exit,
+    Removal,
+)
+from parkingd.core.events.records import CAUSE, Stay, dot_of, is_of_removal, stay_cause, time_of
+from parkingd.core.plates.normalization import UNREAD_WORDS, normalise_plate
+from parkingd.core.time import hybrid
+from parkingd.core.time.ids import HYBRID_MAX, Dot, HybridTime
+from parkingd.protocol.car_events.plate_keys import other_keys
+from parkingd.protocol.limits import CAUSES_MAX, COVERS_MAX, GATES_MAX
+from parkingd.protocol.replica.replica import Replica
+from parkingd.protocol.wire.plain_entries import NewCar
+
+
+def time_told(told_ms: int | None, physical_ms: int, *, is_exit: bool = False) -> HybridTime | None:
+    """The time of something that happened at ``told_ms``; None: it happens now, ``physical_ms``.
+
+    Of an entry and an exit in the same millisecond the exit is the later: lists round their times.
+    """
+    if told_ms is None or told_ms >= physical_ms:
+        return None
+    return hybrid.from_ms(told_ms + is_exit) - is_exit
+
+
+def mint_entry(
+    replica: Replica,
+    plate: str,
+    text: str,
+    gate: int,
+    request: bytes | None,
+    *,
+    physical_ms: int,
+    at: HybridTime | None = None,
+    since_ms: int | None = None,
+    flags: int = 0,
+) -> Event:
+    """Record that this car came in. The event closes the earlier stays of the plate that are known
+    here. ``text``: the plate as it was given; ``at``: when the car came, if that was earlier;
+    ``since_ms``: what people are shown instead of the time of the event."""
+    stays = replica.state.stays
+    known = stays.stays_of(plate)
+    requests: tuple[bytes, ...] = ()
+    if known:  # Nearly no car that comes in is inside already.
+        known = tuple([s for s in known if at is None or time_of(s) <= at])
+        requests = tuple([each for each in requests_of(stays, known) if each != request])
+    raw = text if text != plate else None
+    body = Enter(plate, gate, request, open_dots(known), raw, since_ms, flags)
+    event = replica.mint(body, physical_ms) if at is None else replica.mint_at(body, at)
+    if requests:
+        replica.mint(Removal(plate, None, (), requests), physical_ms)
+    return event
+
+
+class NewCars:
+    """Entries of cars that are new here or have left. They are gathered, and recorded at once."""
+
+    def __init__(self, replica: Replica, physical_ms: int, flags: int = 0) -> None:
+        self._replica = replica
+        self._flags = flags
+        self._usual_extra = shared_extra((None, None, flags))
+        self._physical_ms = physical_ms
+        self._gates = replica.state.small.gates
+        self._entries: dict[str, NewCar] = {}
+        self._requests: set[bytes] = set()
+        self._times: list[HybridTime | None] = []
+
+    def key_of(
+        self, text: str, gate: int, request: bytes, at: HybridTime | None = None
+    ) -> str | None:
+        """The key of this plate if its car is outside, its request is new, and the gate exists.
+        ``at``: when the car came; None: now."""
+        time = hybrid.from_ms(self._physical_ms) if at is None else at
+        plate = normalise_plate(text) if text.isascii() else None
+        if (
+            plate is None
+            or not 1 <= gate <= self._gates
+            or plate in self._entries
+            or request in self._requests
+            or plate in UNREAD_WORDS
+            or not self._replica.state.stays.is_outside(plate, request, time)
+        ):
+            return None
+        return plate
+
+    def add(
+        self,
+        plate: str,
+        text: str,
+        gate: int,
+        request: bytes,
+        at: HybridTime | None = None,
+        since_ms: int | None = None,
+    ) -> None:
+        """Gather the entry of such a car. The arguments are those of `mint_entry`."""
+        extra = self._usual_extra
+        if text != plate or since_ms is not None:
+            extra = (text if text != plate else None, since_ms, self._flags)
+        self._entries[plate] = plate, gate, request, extra
+        self._requests.add(request)
+        self._times.append(at)
+
+    def record(self) -> Sequence[Stay]:
+        """Record what was gathered. Returns the stays of these cars."""
+        if not self._entries:
+            return ()
+        cars = list(self._entries.values())
+        stays = self._replica.mint_entries(cars, self._times, self._physical_ms)
+        self._entries, self._requests, self._times = {}, set(), []
+        return stays
+
+
+def mint_exit(
+    replica: Replica,
+    plate: str,
+    text: str,
+    gate: int,
+    request: bytes | None,
+    *,
+    physical_ms: int,
+    at: HybridTime | None = None,
+    since_ms: int | None = None,
+    misread: Stay | None = None,
+) -> tuple[Event, Exit]:
+    """Record that this car left, and ended every earlier stay. ``text`` and ``at`` are as for an
+    entry; ``since_ms``: when the car came, if that was told together with the exit.
+    ``misread``: a stay that was no entry, but this very exit."""
+    until = HYBRID_MAX if at is None else at
+    stays = replica.state.stays
+    visible = [stay for stay in stays.visible(plate) if stay is not misread]
+    inside = [stay for stay in visible if time_of(stay) <= until]
+    known = tuple(stay for stay in stays.stays_of(plate) if time_of(stay) <= until)
+    marks = [m for m in stays.marks_of(plate) if not is_of_removal(m) and time_of(m) <= until]
+    causes = dict.fromkeys(stays.causes_of(known))
+    for _, _, _, _, _, _, known_causes, _, _ in sorted(marks, key=time_of, reverse=True):
+        causes.update(dict.fromkeys(known_causes))
+    for other in other_keys(stays, plate):
+        twins = (stay for stay in stays.visible(other) if time_of(stay) <= until)
+        causes.update(dict.fromkeys(map(stay_cause, twins)))
+    matched = min(len(inside), MATCHED_CONFLICT)
+    if inside:
+        since_ms = stay_since_ms(max(inside, key=time_of))
+    elif since_ms is not None:
+        matched = MATCHED_EXACT
+    body = Exit(
+        plate,
+        gate if gate <= GATES_MAX else 0,  # 0: no gate there can be
+        request,
+        (*open_dots(known), *map(dot_of, marks))[:COVERS_MAX],
+        tuple(causes)[:CAUSES_MAX],
+        matched,
+        since_ms,
+        text if text != plate else None,
+    )
+    return (replica.mint(body, physical_ms) if at is None else replica.mint_at(body, at)), body
+
+
+def requests_of(stays: Stays, known: tuple[Stay, ...]) -> tuple[bytes, ...]:
+    """The requests that made these stays, as a removal names them: another node may have recorded
+    one of them, too."""
+    return stays.causes_of([stay for stay in known if stay[CAUSE] is not None])[:CAUSES_MAX]
+
+
+def open_dots(stays: tuple[Stay, ...]) -> tuple[Dot, ...]:
+    """The dots that an event names to close these stays, within its limit."""
+    return tuple([(origin, seq) for seq, origin, *_ in stays[:COVERS_MAX]])

@@ -1,0 +1,62 @@
+"""Which key a plate has here: the one under which its car is known, else that of today.
+
+A key is made from the text alone, but two things give one text several keys. Version 0.1.0 made
+other keys of some texts, and what it recorded keeps them. And a text may come with its region or
+without. So a request first looks for the car under each key that its plate may have.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+from parkingd.core.cars.stays import Stays
+from parkingd.core.events.records import TIME
+from parkingd.core.plates.normalization import (
+    REGION_MARK,
+    bare,
+    legacy_key,
+    may_be_same_car,
+    normalise_plate,
+    region_of,
+)
+from parkingd.protocol.node_context import NodeContext
+
+LEVEL_OF_KEYS: Final = 2
+"""Members of this level find a car under each of its keys. An older member finds only the key that
+it would have made itself."""
+
+
+def key_of(shared: NodeContext, text: str) -> str | None:
+    """The key of this plate at this node; None for a text that is no plate."""
+    key = normalise_plate(text)
+    if key is None:
+        return None
+    stays = shared.replica.state.stays
+    if text.isascii() and not stays.spellings(key):
+        return key  # Such a text names no region.
+    plate, region = bare(key), region_of(key)
+    others = stays.spellings(plate)
+    if others or region:
+        keys = dict.fromkeys((key, plate, *others))
+        same = [each for each in keys if may_be_same_car(each, key)]
+        inside = [each for each in same if stays.visible(each)]
+        if inside:
+            # The region that was given, then the car that came first.
+            return min(
+                inside, key=lambda each: (region_of(each) != region, stays.visible(each)[0][TIME])
+            )
+        known = [each for each in same if region_of(each) == region]
+        if len(known) > 1 or known[0] != key:
+            return next(
+                (each for each in known if stays.stays_of(each) or stays.marks_of(each)), key
+            )
+    if text.isascii() or shared.common_level() >= LEVEL_OF_KEYS:
+        return key
+    return legacy_key(text.partition(REGION_MARK)[0]) or plate
+
+
+def other_keys(stays: Stays, key: str) -> list[str]:
+    """Other keys of the same plate and region, under which the same car may be inside: a node of
+    version 0.1.0 and a newer one have both recorded it."""
+    others = (bare(key), *stays.spellings(bare(key)))
+    return [each for each in others if each != key and region_of(each) == region_of(key)]

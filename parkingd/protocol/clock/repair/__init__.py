@@ -1,0 +1,1 @@
+"""The repair of events that a wrong clock has stamped."""

@@ -1,0 +1,208 @@
+"""A node whose clock was put right records anew what it recorded meanwhile, at the right times.
+
+The monotonic clock says when each entry and exit happened (`clock.source.offsets`). The new event
+covers the old one, so all nodes end with the right time. What the node recorded before the machine
+was started again keeps its time: the monotonic clock of that time is gone.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Callable
+from typing import Final, cast
+
+from parkingd.core.cars.restamping import restamped_entry, restamped_exit
+from parkingd.core.cars.stays import is_corrected
+from parkingd.core.events.kinds import Removal
+from parkingd.core.events.records import (
+    CAUSES,
+    EXTRA,
+    EXTRA_SINCE,
+    PLATE,
+    SINCE,
+    STAY_FIELDS,
+    TIME,
+    Mark,
+    Stay,
+    dot_of,
+    time_of,
+)
+from parkingd.core.time.hybrid import from_ms, physical_ms
+from parkingd.core.time.ids import Dot, HybridTime, Now
+from parkingd.protocol.car_events.entries import time_told
+from parkingd.protocol.clock.repair.corrected_times import CorrectedTimes
+from parkingd.protocol.clock.source.cluster_clock import STEADY_MS
+from parkingd.protocol.clock.source.offsets import Period
+from parkingd.protocol.effects import MovedLines
+from parkingd.protocol.node_context import NodeContext
+
+SETTLED_MS: Final = 2_000
+"""A clock that was set is believed when it has not been set again for this long. Half: a time
+server that needs two steps makes each event anew twice. Double: wrong times are shown longer."""
+
+SURE_MS: Final = 3_600_000
+"""When clocks have agreed for this long, the time was right. Half: nodes that all wait half an hour
+for a time server keep wrong times. Double: a cluster of virtual machines that is halted two hours
+after its start gives its cars wrong times."""
+
+SLICE_MAX: Final = 500
+"""Events recorded anew in one call: some 20 ms."""
+
+
+class Redating:
+    """One per node."""
+
+    def __init__(self, shared: NodeContext, may_mint: Callable[[Now], bool]) -> None:
+        self._shared = shared
+        self._may_mint = may_mint
+        self._offset_ms = 0
+        self._settled_ms: int | None = None
+        """Since when the wall time has not jumped, in monotonic milliseconds."""
+        self._waiting: deque[tuple[Stay | Mark, Period]] = deque()
+        self._mended: set[Period] = set()
+        self._moved: dict[Dot, bool] = {}
+        """The events that were made here, whose times are those of the clock, however early; and
+        whether the beginning of the stay moved along."""
+        self._by_clock: dict[Dot, HybridTime] = {}
+        """Events that were recorded anew at a time that was told -> the time that the clock gave
+        them. That clock may turn out to be wrong as well."""
+        self.corrected = CorrectedTimes(shared)
+
+    def tick(self, now: Now) -> int:
+        """Record anew what has a wrong time; returns how many events. To be called each second."""
+        shared = self._shared
+        offset_ms = shared.physical_ms(now) - now.mono_ms
+        spread_ms = shared.settings.clock_spread_ms_max
+        if self._settled_ms is None or abs(offset_ms - self._offset_ms) > spread_ms:
+            self._settled_ms = now.mono_ms
+            self._offset_ms = offset_ms
+            self.corrected.look_at_all()
+        if now.mono_ms - self._settled_ms < SETTLED_MS or shared.clock.is_guess(now):
+            return 0
+        if now.mono_ms - self._settled_ms >= (SURE_MS if shared.clock.is_agreed else STEADY_MS):
+            shared.dating.trust()
+        if not self._may_mint(now):
+            return 0
+        self._find(offset_ms)
+        count = self.corrected.follow(now)
+        while self._waiting and count < SLICE_MAX:
+            record, period = self._waiting.popleft()
+            if time_of(record):
+                count += self._record_anew(record, period, offset_ms - period.offset_ms)
+            else:
+                self._remove_anew(cast("Mark", record), now)
+                count += 1
+        if count:
+            shared.dating.save()
+        return count
+
+    def _find(self, offset_ms: int) -> None:
+        """Queue the records of periods in which the clock was wrong."""
+        shared = self._shared
+        wrong = {
+            period: last_line
+            for period, last_line in shared.dating.unsure()
+            if period not in self._mended and self._differ(offset_ms, period.offset_ms)
+        }
+        if not wrong:
+            return
+        self._mended |= wrong.keys()
+        for each, last_line in wrong.items():
+            by_ms = offset_ms - each.offset_ms
+            if each not in shared.dating.moved:
+                moved = MovedLines(each.line, last_line, each.replica, by_ms)
+                shared.journal.move(moved)
+        shared.dating.moved |= wrong.keys()
+        shared.dating.save()
+        records = self._as_by_clock(shared.dating.made_here(shared.replica.state.stays.cut()))
+        asked = shared.dating.asked
+        if self._moved or asked:
+            kept = set(map(dot_of, records))
+            self._moved = {dot: moved for dot, moved in self._moved.items() if dot in kept}
+            asked &= kept
+        told = shared.replica.intended_times_ms
+        found: list[tuple[Stay | Mark, Period]] = []
+        for record in records:
+            period = shared.dating.of(record)
+            if period is None:
+                continue
+            if not time_of(record):  # The mark of a removal matters only by when it goes.
+                if period in wrong and period.offset_ms < offset_ms:
+                    found.append((record, period))
+                continue
+            is_earlier = physical_ms(time_of(record)) < period.since_ms + period.offset_ms
+            is_by_clock = any(dot_of(record) in dots for dots in (self._moved, told, asked))
+            if is_earlier and not (is_by_clock or shared.dating.is_anew(dot_of(record))):
+                continue  # A list or a person told its time, and not this clock.
+            if period in wrong:
+                found.append((record, period))
+        # In this order no event is hidden, not even for a moment, behind an earlier one that
+        # has its right time already.
+        found.sort(key=lambda it: time_of(it[0]))
+        earlier = [it for it in found if it[1].offset_ms > offset_ms]
+        later = [it for it in reversed(found) if it[1].offset_ms < offset_ms]
+        self._waiting.extend(earlier + later)
+
+    def _differ(self, now_ms: int, then_ms: int) -> bool:
+        """Whether these two offsets are too far apart. They are not if the clock of a member agrees
+        with both: then neither is the better time."""
+        spread_ms = self._shared.settings.clock_spread_ms_max
+        clocks = (member.clock_offset_ms for member in self._shared.members.all())
+        return abs(now_ms - then_ms) > spread_ms and not any(
+            max(abs(it - now_ms), abs(it - then_ms)) <= spread_ms for it in clocks
+        )
+
+    def _as_by_clock(self, records: list[Stay | Mark]) -> list[Stay | Mark]:
+        """These records with the times of the clock. Forgets such times of all other records."""
+        times = self._by_clock
+        if not times:
+            return records
+        self._by_clock = {dot: times[dot] for dot in map(dot_of, records) if dot in times}
+        dated = [(*it[:TIME], times.get(dot_of(it), time_of(it)), *it[PLATE:]) for it in records]
+        return cast("list[Stay | Mark]", dated)
+
+    def _remove_anew(self, mark: Mark, now: Now) -> None:
+        """A clock that was behind has dated this mark of a removal, so the mark would go too early.
+        A new mark closes the same requests."""
+        shared = self._shared
+        shared.replica.mint(Removal(mark[PLATE], None, (), mark[CAUSES]), shared.physical_ms(now))
+
+    def _record_anew(self, record: Stay | Mark, period: Period, moved_ms: int) -> bool:
+        """False if the record was closed meanwhile, or has the right time."""
+        replica = self._shared.replica
+        is_kept = replica.state.stays.has(record[PLATE], dot_of(record))
+        if not is_kept or abs(moved_ms) <= self._shared.settings.clock_spread_ms_max:
+            return False
+        time = by_clock = max(0, record[TIME] + from_ms(moved_ms))
+        told = replica.intended_times_ms
+        told_ms = told.pop(dot_of(record), None)
+        if told_ms is not None:
+            is_exit = len(record) != STAY_FIELDS
+            time = time_told(told_ms, physical_ms(time), is_exit=is_exit) or time
+
+        def moved_since_ms(since_ms: int | None) -> int:
+            """The beginning of a stay moves along if this clock has dated it, too."""
+            began_ms = period.since_ms + period.offset_ms
+            was_wrong = since_ms is not None and began_ms <= since_ms <= physical_ms(record[TIME])
+            has_moved = self._moved.get(dot_of(record), was_wrong)
+            return moved_ms if has_moved else 0
+
+        if len(record) == STAY_FIELDS:
+            since_ms = record[EXTRA][EXTRA_SINCE] if record[EXTRA] is not None else None
+            is_by_entry = (
+                told_ms is None and is_corrected(record) and since_ms == physical_ms(record[TIME])
+            )
+            since_by_ms = moved_ms if is_by_entry else moved_since_ms(since_ms)
+            event = replica.mint_at(restamped_entry(record, since_by_ms), time)
+        else:
+            since_by_ms = moved_since_ms(record[SINCE])
+            event = replica.mint_at(restamped_exit(record, since_by_ms), time)
+        self._moved[event.origin, event.seq] = since_by_ms != 0
+        if dot_of(record) in self._shared.dating.asked:
+            self._shared.dating.has_waited((event.origin, event.seq))
+        if told_ms is not None:
+            told[event.origin, event.seq] = told_ms
+            self._by_clock[event.origin, event.seq] = by_clock
+        else:
+            self._shared.dating.note_anew((event.origin, event.seq))
+        return True

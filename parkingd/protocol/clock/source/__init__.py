@@ -1,0 +1,1 @@
+"""Which wall-clock time a node uses, and when data may expire."""

@@ -1,0 +1,467 @@
+"""The journal: what happened, with the car, the gate, the time and the reason, as this node saw it.
+
+How it works. Every event that is applied here, own or not, every change of a member, every car
+that is denied and every warning that begins or ends becomes one occurrence with a number that only
+grows. The occurrences of a turn travel in the same `Persist` as the events they tell of, so that
+the disk has both or neither. Clients that watch the journal are told only when this batch is on the
+disk: so no client hears of something that a crash could undo, and after a restart the numbers go on
+where they were.
+
+The lines add up to the number of cars inside: each type says by how many cars that number has
+changed, and a line of which this is not true has the right change in its details. A car that was
+read again after its exit was missed is one car, for example, though it came in twice.
+
+An occurrence that tells of a replicated event carries the dot of the event: by this dot a program
+that follows several nodes knows that two lines are one event. A snapshot brings no events, only
+their result, and is one occurrence.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Callable, Iterable, Sequence
+from typing import Final, TypeAlias, TypeVar
+
+from parkingd.core.events.erased import erased_by, is_erased
+from parkingd.core.events.kinds import (
+    ACCESS_DENIED,
+    ACCESS_NONE,
+    FLAG_ADMITTED,
+    FLAG_IMPORTED,
+    FLAG_MERGED,
+    FLAG_REDATED,
+    FLAG_REREAD,
+    KIND_NAMES,
+    MATCHED_CONFLICT,
+    MATCHED_NONE,
+    Body,
+    Claim,
+    Correction,
+    Enter,
+    Event,
+    Exit,
+    Found,
+    Freeze,
+    Join,
+    Listing,
+    Removal,
+    Seal,
+    Setting,
+    Unknown,
+)
+from parkingd.core.events.records import EXTRA_FLAGS, ORIGIN, Stay
+from parkingd.core.lot.groups import shown_setting
+from parkingd.core.lot.levels import is_level_key
+from parkingd.core.lot.metadata import FOUNDING_KEYS
+from parkingd.core.lot.registers import HELD_KEYS, is_recount_key, let_go_of
+from parkingd.core.time.hybrid import AHEAD_MS_MAX as CLOCKS_DIFFER_MS
+from parkingd.core.time.hybrid import COUNTER_BITS, physical_ms
+from parkingd.core.time.ids import Dot, HybridTime, Now, ReplicaId, replica_hex
+from parkingd.protocol.effects import CORRECTED, WAS, Detail, ErasedLines, MovedLines, Occurrence
+from parkingd.protocol.members import Member
+from parkingd.protocol.replica.replica import Replica
+from parkingd.protocol.wire.plain_entries import Events, PlainEntries
+
+_T = TypeVar("_T")
+
+MORE: Final = "more"
+"""In the details of a line: by how many cars the number inside has changed, where the type does not
+say so."""
+
+CLOSED: Final = "closed"
+"""In the details of a line: how many stays a person has removed."""
+
+_REASONED: Final = (Setting, Removal, Listing)
+"""Events with a reason in the words of a person."""
+
+AHEAD_MS_MAX: Final = 60_000
+"""An event whose time is further in the future than this was made by a wrong clock: its line has
+the time at which the event came. Else the line would outlive the time for which lines are kept."""
+
+_ENTERED_FLAGS: Final = FLAG_MERGED | FLAG_IMPORTED | FLAG_ADMITTED
+_ANEW: Final = FLAG_REDATED | FLAG_REREAD
+
+
+def _entered(flags: int) -> tuple[str, Detail]:
+    """The type of the line for a stay with these flags, and how the stay was recorded."""
+    if flags & FLAG_MERGED:
+        return "entered", (("by", "merge"),)
+    if flags & FLAG_IMPORTED:
+        return "entered", (("by", "import"),)
+    if flags & FLAG_ADMITTED:
+        return "admitted", ()
+    return "entered", (("by", "track"),)
+
+
+_ENTERED: Final = tuple(_entered(flags) for flags in range(_ENTERED_FLAGS + 1))
+
+
+GROWTH: Final = {"entered": 1, "admitted": 1, "exited": -1} | dict.fromkeys(
+    (
+        "unmatched_exit",
+        "removed",
+        "recounted",
+        "corrected",
+        "redated",
+        "setting",
+        "snapshot_joined",
+    ),
+    0,
+)
+"""Types of lines with which the number of cars may change -> by how many cars it mostly does."""
+
+
+def cars_more(line: Occurrence) -> int:
+    """By how many cars the number inside has changed with this line."""
+    return _more(line.type, line.detail)
+
+
+def _more(type_: str, detail: Detail) -> int:
+    for name, value in detail:
+        if name in (MORE, CLOSED) and isinstance(value, int):
+            return value if name == MORE else -value
+    return GROWTH.get(type_, 0)
+
+
+class Journal:
+    """The occurrences of one node on their way to the disk and to the clients that watch."""
+
+    def __init__(
+        self, replica: Replica, own: str, last_seq: int, wall_ms: Callable[[Now], int]
+    ) -> None:
+        """``own``: this node. ``last_seq``: the greatest number on its disk, 0 if there is none.
+        ``wall_ms``: the time that is believed."""
+        self._replica = replica
+        self._own = own
+        self.used_seq = last_seq
+        """The greatest number, on disk or not."""
+        self._wall_ms = wall_ms
+        self._new: list[Occurrence] = []
+        self._moved: list[MovedLines] = []
+        self._erased = dict(replica.state.stays.erased)
+        """The plates that the lines on the disk have lost, or lose with the next batch."""
+        self._forget_before: int | None = None
+        self._in_flight: deque[tuple[int, tuple[Occurrence, ...]]] = deque()
+        self._inside = replica.state.inside
+        """The number of cars inside, as all lines tell it."""
+        self._conflicts = set(replica.state.stays.conflicts)
+        self._is_overbooked = self._excess() > 0
+        self._settings: dict[str, tuple[HybridTime, ReplicaId, int | str]] = {}
+        self._look_at_settings()
+        self.told_seq = last_seq
+        """The greatest number that is on disk."""
+
+    # --- what happens --------------------------------------------------------------------
+
+    def note(
+        self,
+        type_: str,
+        now: Now,
+        *,
+        plate: str | None = None,
+        gate: int | None = None,
+        reason: str | None = None,
+        request: bytes | None = None,
+        detail: Detail = (),
+    ) -> None:
+        """This node noticed something that is no replicated event."""
+        at_ms, own = self._wall_ms(now), self._replica.id
+        self.used_seq += 1
+        self._new.append(
+            Occurrence(
+                self.used_seq,
+                at_ms,
+                type_,
+                plate,
+                gate,
+                self._own,
+                own,
+                None,
+                reason,
+                request,
+                detail,
+            )
+        )
+
+    def note_denied(
+        self, plate: str | None, gate: int, reason: str, request: bytes, now: Now
+    ) -> None:
+        """A car may not enter. A plate of None: the text that was read is no plate."""
+        self.note("denied", now, plate=plate, gate=gate, reason=reason, request=request)
+
+    def note_member(
+        self, type_: str, member: Member, now: Now, reason: str | None = None, detail: Detail = ()
+    ) -> None:
+        """Something is new about a member."""
+        at_ms, name, replica = self._wall_ms(now), member.name, member.replica
+        self.used_seq = seq = self.used_seq + 1
+        self._new.append(
+            Occurrence(seq, at_ms, type_, None, None, name, replica, None, reason, None, detail)
+        )
+
+    def events(self, parts: Iterable[Events], now: Now) -> None:
+        """These events have been applied here, in this order."""
+        wall_ms, more = self._wall_ms(now), 0
+        for part in parts:
+            if isinstance(part, PlainEntries):
+                more += self._entries(part.stays, wall_ms)
+            else:
+                for event in part:
+                    more += self._event(event, wall_ms)
+        self._add_up(more)
+        self._look_at_cars(now)
+
+    def _entries(self, stays: Sequence[Stay], wall_ms: int) -> int:
+        """Add the lines of plain entries of one origin, each as `_event` does."""
+        origin, latest_ms = stays[0][ORIGIN], wall_ms + AHEAD_MS_MAX
+        name = self._replica.state.small.name_of(origin)
+        add, new, number = self._new.append, tuple.__new__, self.used_seq
+        has_erased = bool(self._replica.state.stays.erased)
+        for seq, _, time, key, gate, request, extra in stays:
+            plate = _known(key) if has_erased else key
+            type_, detail = _ENTERED[0 if extra is None else extra[EXTRA_FLAGS]]
+            if (at_ms := time >> COUNTER_BITS) > latest_ms:
+                at_ms = wall_ms
+            number += 1
+            what = (number, at_ms, type_, plate, gate, name, origin, seq, None, request, detail)
+            add(new(Occurrence, what))
+        self.used_seq = number
+        return len(stays)
+
+    def _event(self, event: Event, wall_ms: int) -> int:
+        """Add the line of this event, if it has one. Returns by how many cars the line changes the
+        number inside."""
+        origin, seq, time, body = event
+        at_ms, reason, more = physical_ms(time), None, 1
+        plate: str | None
+        gate: int | None
+        if type(body) is Enter and not body.flags & _ANEW:
+            plate, gate, request, _, _, _, flags, _ = body
+            type_, detail = _ENTERED[flags & _ENTERED_FLAGS]
+        elif isinstance(body, Unknown) or _tells_nothing(body):
+            return 0  # `status` says that there are unknown events.
+        else:
+            type_, plate, gate, request, detail = _told(body, time)
+            more = _more(type_, detail)
+            if type_ == "lot_founded":
+                self._look_at_settings(is_early=True)
+            elif type_ == "setting":
+                detail = self._change(origin, time, body)
+            if isinstance(body, Correction) and body.made is not None:
+                at_ms = body.made  # The event has the time of its stay.
+            reason = body.reason or None if isinstance(body, _REASONED) else None
+        if at_ms > wall_ms + AHEAD_MS_MAX:
+            at_ms = wall_ms
+        state = self._replica.state
+        if state.stays.erased:
+            plate = _known(plate)
+            detail = detail and tuple(it for it in detail if _known(it[1]) == it[1])
+        self.used_seq = number = self.used_seq + 1
+        name = state.small.name_of(origin)
+        what = (number, at_ms, type_, plate, gate, name, origin, seq, reason, request, detail)
+        self._new.append(tuple.__new__(Occurrence, what))
+        return more
+
+    def _add_up(self, more: int) -> None:
+        """Make the lines tell the number of cars that are inside. ``more``: by how many cars it has
+        changed, as the newest of them say."""
+        lines, inside = self._new, self._replica.state.inside
+        self._inside += more
+        if self._inside == inside or self._replica.has_minted:
+            return  # Events of this node that have no lines yet get theirs in the same turn.
+        places = range(len(lines) - 1, -1, -1)
+        place = next((place for place in places if lines[place].type in GROWTH), None)
+        if place is None:
+            return  # The next line about a car tells it.
+        line = lines[place]
+        right = cars_more(line) + inside - self._inside
+        detail = tuple(each for each in line.detail if each[0] != MORE)
+        lines[place] = line._replace(detail=((MORE, right), *detail))
+        self._inside = inside
+
+    def joined(self, member: Member, now: Now) -> None:
+        """A snapshot of this member has become part of the state."""
+        inside = self._replica.state.inside
+        self.note_member("snapshot_joined", member, now, detail=(("inside", inside),))
+        self._add_up(0)
+        self._look_at_settings()
+        self._look_at_cars(now)
+
+    def _change(self, origin: ReplicaId, time: HybridTime, body: Body) -> Detail:
+        """The old and the new value of a setting. A setting that comes late changes nothing, as a
+        later one holds."""
+        assert isinstance(body, Setting)
+        key, value = shown_setting(body.key, body.value)
+        held = self._settings.get(body.key)
+        here = None if held is None else shown_setting(body.key, held[2])[1]
+        if held is not None and (time, origin) < held[:2]:
+            return (("key", key), ("new", value), ("superseded_by", here))
+        self._settings[body.key] = (time, origin, body.value)
+        old = here if body.old is None else body.old
+        return (("key", key), ("old", old), ("new", value))
+
+    def _look_at_settings(self, *, is_early: bool = False) -> None:
+        """Remember the values that hold now. ``is_early``: only those of the founding, as each
+        later change is told by its own line."""
+        record = self._replica.state.small
+        found = record.founding()
+        if found is not None:
+            values: tuple[int | str, ...] = (found.spaces, found.gates, found.admission)
+            for key, value in zip(FOUNDING_KEYS, values, strict=True):
+                self._settings.setdefault(key, (0, 0, value))
+        for event in record.events.values():
+            if isinstance(event.body, Setting) and not is_early:
+                self._settings[event.body.key] = (event.time, event.origin, event.body.value)
+
+    def _excess(self) -> int:
+        """How many more cars than spaces there are."""
+        state = self._replica.state
+        if state.small.founding() is None:
+            return 0
+        return -state.free
+
+    def _look_at_cars(self, now: Now) -> None:
+        """Conflicts and overbooking that have begun or ended."""
+        stays = self._replica.state.stays
+        conflicts = stays.conflicts.keys()
+        if conflicts != self._conflicts:
+            for plate in sorted(conflicts - self._conflicts):
+                count = len(stays.visible(plate))
+                self.note("conflict", now, plate=_known(plate), detail=(("stays", count),))
+            for plate in sorted(self._conflicts - conflicts):
+                self.note("conflict_settled", now, plate=_known(plate))
+            self._conflicts = set(conflicts)
+        excess = self._excess()
+        if self._is_overbooked != (excess > 0):
+            self._is_overbooked = excess > 0
+            spaces = self._replica.state.small.spaces
+            detail = (("inside", self._replica.state.inside), ("spaces", spaces))
+            self.note("overbooked" if excess > 0 else "overbooking_ended", now, detail=detail)
+
+    # --- to the disk and out -------------------------------------------------------------
+
+    def move(self, lines: MovedLines) -> None:
+        """With the next batch these lines get their right times."""
+        self._moved.append(lines)
+
+    def forget(self, before_ms: int) -> None:
+        """The next batch deletes the lines from before this wall time."""
+        self._forget_before = before_ms
+
+    @property
+    def has_news(self) -> bool:
+        """There is something for the disk."""
+        is_told = self._erased == self._replica.state.stays.erased
+        return bool(self._new or self._moved) or not is_told or self._forget_before is not None
+
+    def take(
+        self,
+    ) -> tuple[tuple[Occurrence, ...], tuple[MovedLines, ...], tuple[ErasedLines, ...], int | None]:
+        """What goes to the disk with the next batch: new lines, lines that get other times, lines
+        that lose their plates, and the wall time before which lines are deleted."""
+        taken = tuple(self._new), tuple(self._moved), self._newly_erased(), self._forget_before
+        self._new, self._moved, self._forget_before = [], [], None
+        return taken
+
+    def _newly_erased(self) -> tuple[ErasedLines, ...]:
+        """The plates that were erased since this was last asked. They go to the disk with the
+        register that says so."""
+        erased = self._replica.state.stays.erased
+        if self._erased == erased:
+            return ()
+        until = tuple(
+            (key, physical_ms(time) + CLOCKS_DIFFER_MS)
+            for key, time in erased.items()
+            if time > self._erased.get(key, 0)
+        )
+        self._erased = dict(erased)
+        return (ErasedLines(self.used_seq, until),) if until else ()
+
+    def submitted(self, token: int, lines: tuple[Occurrence, ...]) -> None:
+        """These lines travel in the batch with this token."""
+        if lines:
+            self._in_flight.append((token, lines))
+
+    def persisted(self, token: int) -> list[Occurrence]:
+        """The lines that may be told now that this batch, and all before it, are on the disk."""
+        told: list[Occurrence] = []
+        while self._in_flight and self._in_flight[0][0] <= token:
+            told += self._in_flight.popleft()[1]
+        if told:
+            self.told_seq = told[-1].seq
+        return told
+
+
+def _known(value: _T) -> _T | None:
+    """The plate, or another value of a line; None for one that was erased."""
+    return None if isinstance(value, str) and is_erased(value) else value
+
+
+def _was(covers: tuple[Dot, ...]) -> Detail:
+    """The event that had a wrong time."""
+    return tuple([("was", f"{replica_hex(origin)}:{seq}") for origin, seq in covers[:1]])
+
+
+_Told: TypeAlias = tuple[str, str | None, int | None, bytes | None, Detail]
+
+
+def _tells_nothing(body: Body) -> bool:
+    """Whether people learn nothing from this event: the level of a node, an erased plate, or the
+    end of requests without a stay, as when a car was read twice."""
+    if isinstance(body, Removal):
+        return not body.covers
+    if isinstance(body, Listing):
+        return is_erased(body.plate)
+    return isinstance(body, Setting) and (is_level_key(body.key) or erased_by(body.key) is not None)
+
+
+def _told(body: Body, time: HybridTime) -> _Told:  # noqa: C901 - one arm per kind
+    """Type, plate, gate, request and details of the line that tells of an event."""
+    detail: Detail
+    match body:
+        case Enter(plate=plate, gate=gate, cause=cause, covers=covers):  # recorded anew
+            return "redated", plate, gate, cause, (("what", "entry"), *_was(covers))
+        case Exit(plate=plate, gate=gate, request=request, flags=flags) if flags & FLAG_REDATED:
+            return "redated", plate, gate, request, (("what", "exit"), *_was(body.covers))
+        case Exit(plate=plate, gate=gate, request=request, matched=matched, since=since):
+            if matched == MATCHED_NONE:
+                return "unmatched_exit", plate, gate, request, ()
+            stay_s = None if since is None else max(0, physical_ms(time) - since) // 1000
+            word = "conflict" if matched == MATCHED_CONFLICT else "exact"
+            return "exited", plate, gate, request, (("matched", word), ("stay_s", stay_s))
+        case Removal(plate=plate, request=request, covers=covers):
+            return "removed", plate, None, request, ((CLOSED, len(covers)),)
+        case Correction(plate=plate, gate=gate, request=request, old_plate=old):
+            return CORRECTED, plate, gate, request, ((WAS, old),)
+        case Claim(gate=gate, epoch=epoch, owner=owner, target=None):
+            return "gate_claimed", None, gate, None, (("owner", owner), ("epoch", epoch))
+        case Claim(gate=gate, epoch=epoch, owner=owner, target=target):
+            detail = (("owner", owner), ("epoch", epoch), ("target", target))
+            return "gate_released", None, gate, None, detail
+        case Listing(plate=plate, access=access) if access == ACCESS_NONE:
+            return "unlisted", plate, None, None, ()
+        case Listing(plate=plate, access=access, group=group):
+            word = "deny" if access == ACCESS_DENIED else "allow"
+            detail = (("access", word), ("group", group or None))
+            return "listed", plate, None, None, detail
+        case Setting(key=key, value=value) if key in HELD_KEYS:
+            word = "almost_full" if key == HELD_KEYS[0] else "full"
+            return (f"lot_{word}" if value else f"lot_{word}_ended"), None, None, None, ()
+        case Setting(key=key, value=value) if (replica := let_go_of(key)) is not None:
+            what = "forgotten" if value else "returned"
+            return f"replica_{what}", None, None, None, ((what, replica_hex(replica)),)
+        case Setting(key=key, value=int(value), old=int(old)) if is_recount_key(key):
+            return "recounted", None, None, None, ((MORE, value - old),)
+        case Setting(request=request):
+            return "setting", None, None, request, ()
+        case Found(spaces=spaces, gates=gates, admission=admission):
+            detail = (("spaces", spaces), ("gates", gates), ("admission", admission))
+            return "lot_founded", None, None, None, detail
+        case Join(ephemeral=ephemeral):
+            return "replica_joined", None, None, None, (("ephemeral", ephemeral),)
+        case Freeze(replica=replica):
+            return "replica_fenced", None, None, None, (("fenced", replica_hex(replica)),)
+        case Seal(replica=replica):
+            return "replica_forgotten", None, None, None, (("forgotten", replica_hex(replica)),)
+        case other:
+            return KIND_NAMES[type(other)], None, None, None, ()

@@ -1,0 +1,195 @@
+"""The membership table: peers with whom a hello succeeded, and what is known of each.
+
+Identity is (name, incarnation), never an address. The table only keeps the members; `membership`
+judges them.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from enum import Enum
+from typing import Final
+
+from parkingd.core.lot.levels import FIRST_LEVEL
+from parkingd.core.time.ids import Dot, Now, ReplicaId, is_later_replica_id
+from parkingd.protocol.wire.messages import Address, Sender, Suspicion
+
+CLOCK_LOWER_AFTER_MS: Final = 3_000
+
+
+class MemberState(Enum):
+    """SWIM member states."""
+
+    ALIVE = "alive"
+    SUSPECT = "suspect"
+    DEAD = "dead"
+    LEFT = "left"
+
+
+ALIVE: Final = MemberState.ALIVE
+SUSPECT: Final = MemberState.SUSPECT
+DEAD: Final = MemberState.DEAD
+LEFT: Final = MemberState.LEFT
+"""The states as globals: to read a state from the enum costs ten times as much, and every heartbeat
+reads them for every member."""
+
+GONE: Final = (DEAD, LEFT)
+"""The states of members from which nothing is expected any more."""
+
+
+@dataclass(slots=True)
+class Member:
+    """One peer as this node sees it."""
+
+    name: str
+    replica: ReplicaId
+    incarnation: int
+    address: Address
+    pub_port: int
+    version: str
+    lot: bytes | None
+    ephemeral: bool
+    last_heard_ms: int
+    """Own monotonic milliseconds."""
+    clock_offset_ms: int
+    """The member's wall clock minus our monotonic clock, as `hear_clock` judges it."""
+    level: int = FIRST_LEVEL
+    """What its program understands: see `core/lot/levels`."""
+    is_clock_wrong: bool = False
+    """The member does not believe its own wall clock."""
+    state: MemberState = ALIVE
+    beat: int = 0
+    head: int = 0
+    """The highest seq of its own events that the member says it has on disk."""
+    told: int = 0
+    """The same, as its hellos and earlier processes of this replica have said it."""
+    rtt_ms: float | None = None
+    root: bytes | None = None
+    leaving: bool = False
+    final_seq: int | None = None
+    refutation: int = 0
+    """The highest refutation number that this member, or a member that suspects it, has named."""
+    replaced: frozenset[int] = frozenset()
+    """Incarnations of earlier nodes of this name with another replica id. They may be greater than
+    this member's own if its machine lost its disk and its clock was put back."""
+    synced_ms: int | None = None
+    """Own monotonic milliseconds at which this node last held everything that the member held;
+    None: not yet."""
+    alive_since_ms: int = 0
+    """Own monotonic milliseconds at which the member was last found alive."""
+    gates: tuple[tuple[int, int], ...] | None = None
+    """(gate, epoch) of the gates that the member says it serves; None while it cannot serve any."""
+    holds_own_seq: int = 0
+    """The highest of our own seqs that the member is known to hold, on disk or not. Its word counts
+    only when we hold every event that the member had made itself by then."""
+    says_held: tuple[int, int] = (0, 0)
+    """What the member said last: (highest seq of ours that it holds, its own head at that time)."""
+    beat_ms: int = 0
+    """Own monotonic milliseconds at which its last heartbeat arrived."""
+    pause_ms: int = 0
+    """The longest pause between its heartbeats if it leaves some out that this node would hear;
+    else 0."""
+    lost_beat: int | None = None
+    """The number of its last heartbeat before it was judged dead; None once the silence is
+    explained."""
+    lost_ms: int = 0
+    """When the heartbeat `lost_beat` arrived."""
+    called_ms: int = 0
+    """When the member had to speak, by the first roll call after it was last heard: see
+    `membership`."""
+    calls: int = 0
+    """The number of the last roll call that the member has heard of, as its last heartbeat says."""
+    accuses: dict[tuple[str, int], Suspicion] = field(default_factory=dict)
+    """The nodes that its last heartbeat suspects, by name and incarnation."""
+    accused_ms: dict[tuple[str, int], int] = field(default_factory=dict)
+    """Since when this member has suspected each of these nodes."""
+    refused_ms: int | None = None
+    """When its machine refused a connection, if nothing was heard from the member since."""
+    probed_ms: int | None = None
+    _lower_since_ms: int | None = None
+    _lower_offset_ms: int = 0
+
+    def renew(self, replica: ReplicaId) -> None:
+        """The same process records under another id from now on."""
+        if is_later_replica_id(replica, self.replica):  # Else a message from before comes late.
+            self.replica, self.head, self.told = replica, 0, 0
+            self.says_held = (self.says_held[0], 0)
+
+    @property
+    def last_told(self) -> Dot:
+        """The last event of its own of which this member has ever told here."""
+        return self.replica, max(self.head, self.told, self.says_held[1])
+
+    def hear_clock(self, wall_ms: int, now: Now) -> None:
+        """The member says that its wall clock shows this. A message can be late, never early.
+
+        So a greater offset is believed at once, and a smaller one only after nothing greater was
+        heard for `CLOCK_LOWER_AFTER_MS`: a node that was paused finds a minute of old heartbeats
+        in its sockets, and must not conclude that its own clock is wrong.
+        """
+        offset_ms = wall_ms - now.mono_ms
+        if offset_ms >= self.clock_offset_ms:
+            self.clock_offset_ms, self._lower_since_ms = offset_ms, None
+        elif self._lower_since_ms is None:
+            self._lower_since_ms, self._lower_offset_ms = now.mono_ms, offset_ms
+        else:
+            if offset_ms > self._lower_offset_ms:
+                self._lower_offset_ms = offset_ms
+            if now.mono_ms - self._lower_since_ms >= CLOCK_LOWER_AFTER_MS:
+                self.clock_offset_ms, self._lower_since_ms = self._lower_offset_ms, None
+
+    def age_ms(self, wall_ms: int, now: Now) -> int:
+        """How long ago this member sent a message, when its wall clock showed this. If that clock
+        may have been set back since, the message counts as the younger."""
+        is_lower = self._lower_since_ms is not None
+        offset_ms = self._lower_offset_ms if is_lower else self.clock_offset_ms
+        return now.mono_ms + offset_ms - wall_ms
+
+
+class Members:
+    """By name, in the order of names; the own node is not in it."""
+
+    def __init__(self) -> None:
+        self._members: dict[str, Member] = {}
+        self._all: tuple[Member, ...] = ()
+
+    def get(self, name: str) -> Member | None:
+        """The member of this name, in whatever state."""
+        return self._members.get(name)
+
+    def put(self, member: Member) -> None:
+        """Add a member, or replace one of the same name."""
+        self._members[member.name] = member
+        self._members = {name: self._members[name] for name in sorted(self._members)}
+        self._all = tuple(self._members.values())
+
+    def all(self) -> tuple[Member, ...]:
+        """Every member ever met in this run, by name."""
+        return self._all
+
+    def alive(self) -> list[Member]:
+        """Members in state alive, by name."""
+        return [m for m in self._all if m.state is ALIVE]
+
+    def of_replica(self, replica: ReplicaId) -> Member | None:
+        """The member that mints under this id."""
+        return next((m for m in self._members.values() if m.replica == replica), None)
+
+    def at(self, address: Address) -> Member | None:
+        """The member that listens at this address. If several members have used the address, one
+        after another, it is the one that was heard last."""
+        there = (m for m in self._members.values() if m.address == address)
+        return max(there, key=lambda m: m.last_heard_ms, default=None)
+
+    def hear(self, sender: Sender, now: Now) -> Member | None:
+        """A message arrived: the member that sent it; None if the sender is no (longer a) member.
+
+        A message of an earlier incarnation, or of one that left, revives nobody.
+        """
+        member = self._members.get(sender.name)
+        if member is None or member.incarnation != sender.incarnation or member.state is LEFT:
+            return None
+        if member.replica != sender.replica:
+            member.renew(sender.replica)
+        member.last_heard_ms = now.mono_ms
+        return member

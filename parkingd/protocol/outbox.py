@@ -1,0 +1,247 @@
+"""Effects in the making, and the replies that wait for the disk."""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Callable, Iterable
+from dataclasses import replace
+from functools import partial
+from typing import Final, TypeAlias
+
+from parkingd.protocol.api.node_warnings import WarningKind
+from parkingd.protocol.api.outcomes import (
+    Decision,
+    Entry,
+    ErrorCode,
+    Exit,
+    Failure,
+    ImportResult,
+    Lot,
+    Outcome,
+    Vehicle,
+)
+from parkingd.protocol.effects import (
+    Consult,
+    Effects,
+    Level,
+    Notice,
+    Occurrence,
+    Outgoing,
+    Persist,
+    Publish,
+    Reply,
+    Send,
+    Stop,
+)
+from parkingd.protocol.replica.replica import Replica
+from parkingd.protocol.wire.messages import Address, Message, Route
+
+STORAGE_WARNING = WarningKind.DISK_FAILING.of().text
+STALL_WARNING = "the disk is very slow: the data shown may not be on disk yet"
+
+
+NOTHING: Final = Effects()
+
+_RECORDED: Final = (Entry, Exit, ImportResult, Decision)
+"""Answers to requests whose event has been made, though it may not be on disk yet."""
+
+_Held: TypeAlias = tuple[Callable[[Outcome], None], Outcome, bool]
+"""How an outcome is delivered, the outcome, and whether it answers a read."""
+
+
+class Outbox:
+    """Effects in the making."""
+
+    def __init__(self) -> None:
+        self.outgoing: list[Outgoing] = []
+        self.replies: list[Reply] = []
+        self.notices: list[Notice] = []
+        self.occurrences: list[Occurrence] = []
+        self.end: Stop | None = None
+        self.consult: Consult | None = None
+
+    @property
+    def is_any(self) -> bool:
+        """Whether there is an effect."""
+        return bool(
+            self.outgoing
+            or self.replies
+            or self.notices
+            or self.occurrences
+            or self.consult
+            or self.end
+        )
+
+    def send(self, to: Address | Route, message: Message) -> None:
+        """To one peer."""
+        self.outgoing.append(Send(to, message))
+
+    def publish(self, message: Message) -> None:
+        """To all subscribers."""
+        self.outgoing.append(Publish(message))
+
+    def reply(self, handle: int, outcome: Outcome, *, last: bool = True) -> None:
+        """To the client that submitted ``handle``."""
+        self.replies.append(tuple.__new__(Reply, (handle, outcome, last)))
+
+    def notice(self, level: Level, event: str, **values: object) -> None:
+        """For the log."""
+        self.notices.append(Notice(level, event, tuple(values.items())))
+
+    def take(self, batch: Persist | None) -> Effects:
+        """Everything so far, and the batch that has to be on its way to the disk first."""
+        if batch is None and not self.is_any:
+            return NOTHING
+        outgoing = self.outgoing
+        rest = bool(self.replies or self.notices or self.occurrences or self.consult)
+        persist = (batch,) if batch is not None else ()
+        if outgoing:
+            self.outgoing = []
+        if not rest:
+            return Effects(persist, tuple(outgoing), end=self.end)
+        replies, notices, occurrences = self.replies, self.notices, self.occurrences
+        self.replies, self.notices, self.occurrences = [], [], []
+        consult, self.consult = self.consult, None
+        return Effects(
+            persist,
+            tuple(outgoing),
+            tuple(replies),
+            tuple(notices),
+            tuple(occurrences),
+            self.end,
+            consult,
+        )
+
+
+class Replies:
+    """Answers that depend on own events are held until the disk has them.
+
+    A failed commit is not rolled back: the events stay, and their commit is retried. A client that
+    waits for them gets `storage_failed` (outcome unknown, safe to repeat with the same request id);
+    reads go on, with a warning.
+    """
+
+    def __init__(self, replica: Replica, outbox: Outbox) -> None:
+        self._replica = replica
+        self._outbox = outbox
+        self._held: deque[tuple[int, _Held | list[Reply]]] = deque()
+        """The token of a batch, and what waits for that batch. A list has answers to writes."""
+        self.acts: list[Callable[[], None]] | None = None
+        """While a request is decided that a majority has to agree to: what follows from the
+        decision once they have. None: it follows at once."""
+        self.is_agreed = False
+        """While answers are given to which a majority has agreed."""
+
+    @property
+    def is_any_held(self) -> bool:
+        """Whether an answer waits for the disk."""
+        return bool(self._held)
+
+    def answer(self, handle: int, outcome: Outcome, *, is_read: bool = False) -> None:
+        """Reply as soon as the disk has the events on which the answer depends."""
+        self.when_durable(outcome, partial(self._outbox.reply, handle), is_read=is_read)
+
+    def answer_all(self, answers: Iterable[tuple[int, Outcome]]) -> None:
+        """Answer many writes, each as `answer` does."""
+        replica = self._replica
+        if self.acts is not None or replica.is_settled or replica.failing:
+            for handle, outcome in answers:
+                self.answer(handle, outcome)
+            return
+        new = tuple.__new__
+        replies = [new(Reply, (handle, outcome, True)) for handle, outcome in answers]
+        self._held.append((replica.covering_token, replies))
+
+    def when_durable(
+        self, outcome: Outcome, deliver: Callable[[Outcome], None], *, is_read: bool = False
+    ) -> None:
+        """Deliver the outcome as soon as the disk has the events on which it depends, or a failure.
+
+        A read depends on own events only. An answer to a write depends on everything: a repeated
+        request is answered with what another node recorded, which must be on *this* disk then. What
+        a majority has agreed to is on the disks of that majority, so its answer waits for own
+        events only, such as the claim to a gate.
+        """
+        if self.acts is not None:
+            self.acts.append(partial(self.when_durable, outcome, deliver, is_read=is_read))
+            return
+        replica = self._replica
+        rests_on_own = is_read or self.is_agreed
+        covered = replica.durable_seq >= replica.own_seq if rests_on_own else replica.is_settled
+        if covered:
+            deliver(outcome)
+        elif replica.failing:
+            deliver(_while_failing(outcome, is_read=is_read))
+        elif is_read and replica.is_stalling:
+            deliver(_with_warning(outcome, STALL_WARNING))
+        else:
+            self._held.append((replica.covering_token, (deliver, outcome, is_read)))
+
+    def when_decided(self, act: Callable[[], None]) -> None:
+        """Do this as soon as the decision that is being made stands."""
+        if self.acts is not None:
+            self.acts.append(act)
+        else:
+            act()
+
+    def release(self) -> None:
+        """More is on the disk now: deliver the answers that waited for it."""
+        while self._held and self._held[0][0] <= self._replica.durable_token:
+            _, held = self._held.popleft()
+            if isinstance(held, list):
+                self._outbox.replies += held
+            else:
+                deliver, outcome, _ = held
+                deliver(outcome)
+
+    def release_reads(self) -> None:
+        """The disk is so slow that reads are answered without it, with a warning."""
+        waiting, self._held = self._held, deque()
+        for token, held in waiting:
+            if isinstance(held, list) or not held[2]:
+                self._held.append((token, held))
+            else:
+                deliver, outcome, _ = held
+                deliver(_with_warning(outcome, STALL_WARNING))
+
+    def fail(self) -> None:
+        """A commit has failed: answer every client that waits for the disk."""
+        while self._held:
+            _, held = self._held.popleft()
+            if isinstance(held, list):
+                for handle, outcome, _ in held:
+                    self._outbox.reply(handle, _while_failing(outcome, is_read=False))
+            else:
+                deliver, outcome, is_read = held
+                deliver(_while_failing(outcome, is_read=is_read))
+
+
+def _with_warning(outcome: Outcome, warning: str) -> Outcome:
+    if isinstance(outcome, Lot | Vehicle) and warning not in outcome.warnings:
+        return replace(outcome, warnings=(*outcome.warnings, warning))
+    return outcome
+
+
+def _while_failing(outcome: Outcome, *, is_read: bool) -> Outcome:
+    if is_read:
+        return _with_warning(outcome, STORAGE_WARNING)
+    if isinstance(outcome, Failure):
+        return outcome
+    assert not isinstance(outcome, Lot)
+    return storage_failure(recorded=isinstance(outcome, _RECORDED))
+
+
+def draining() -> Failure:
+    """The answer to a write while this node is leaving."""
+    return Failure(ErrorCode.DRAINING, "this node is leaving", "ask another node")
+
+
+def storage_failure(*, recorded: bool) -> Failure:
+    """The answer to a write while the disk is failing."""
+    reason = "the disk of this node is failing"
+    if recorded:
+        reason += ": this will be recorded if it recovers"
+    else:
+        reason += ": nothing was recorded"
+    hint = "repeat it with the same --request-id, here or on another node"
+    return Failure(ErrorCode.STORAGE_FAILED, reason, hint)

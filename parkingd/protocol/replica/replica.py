@@ -1,0 +1,669 @@
+"""One node's replica of the lot: it mints and applies events, and tracks which are durable.
+
+A local event is applied when it is minted, so that the next decision sees it. But it is *shown* to
+no client and no other node before `Persisted` covers it: `shown_context` and every reply, delta,
+snapshot and head end at `durable_seq` (docs/protocol-replication.md#durability). A remote event is
+applied at once and saved with the next batch. The vector that a committed batch covers is the
+durable vector, on which garbage collection may rely.
+
+Everything that changed since the last `take_batch` becomes one `Persist`. Batches commit in order,
+each with the context that covers it and the highest hybrid time seen.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Sequence
+from operator import itemgetter
+from typing import Final, cast
+
+from parkingd.core.cars.erasure import erase_requests
+from parkingd.core.cars.restamping import restamped_exit
+from parkingd.core.events.erased import ALL_PLATES, erased_event, erased_key
+from parkingd.core.events.kinds import Body, Correction, Enter, Event, Setting, Unknown
+from parkingd.core.events.records import ORIGIN, PLATE, SEQ, TIME, Record, Stay
+from parkingd.core.lot.agreed_log import AGREED, EMPTY, Head, head_of
+from parkingd.core.state.lot_state import (
+    Applied,
+    LotState,
+    covers_of,
+)
+from parkingd.core.time.causal import CausalContext
+from parkingd.core.time.hybrid import from_ms, latest_of, physical_ms
+from parkingd.core.time.ids import DOT_ORIGIN, DOT_SEQ, Dot, HybridTime, ReplicaId, Vector
+from parkingd.errors import WireError
+from parkingd.protocol.effects import ErasedLines, MovedLines, Occurrence, Persist, StoredState
+from parkingd.protocol.limits import INTERVALS_MAX, REQUEST_MEMORY_MS, RUN_BYTES_MAX
+from parkingd.protocol.replica.event_log import EventLog
+from parkingd.protocol.replica.log_erasure import LogErasing
+from parkingd.protocol.replica.saved_values import (
+    BATCH_STARTING_KEYS,
+    META_AGREED,
+    META_CONTEXT,
+    META_EARLY,
+    META_FLOORS,
+    META_HYBRID,
+    META_JOIN_KNOWN,
+    META_LATE_EXITS,
+    META_LOT,
+    META_SMALL,
+    OPAQUE_KEYS,
+    PackedLot,
+    load_meta,
+    pack_early,
+    pack_floors,
+    pack_held,
+    pack_id,
+)
+from parkingd.protocol.settings import NodeSettings
+from parkingd.protocol.wire.codec import (
+    pack_entries,
+    pack_event,
+    pack_request,
+    pack_rows,
+    unpack_effects_untrusted,
+    unpack_entries_untrusted,
+    unpack_event_untrusted,
+    unpack_rows_untrusted,
+)
+from parkingd.protocol.wire.messages import Run
+from parkingd.protocol.wire.plain_entries import (
+    Events,
+    NewCar,
+    PlainEntries,
+    new_entries,
+    plain_body,
+)
+
+_ENTRIES: Final = (Enter, Correction)
+_origin: Final = itemgetter(ORIGIN)
+_seq: Final = itemgetter(SEQ)
+
+MANY_EVENTS: Final = 4
+"""The shortest run for which the fast path for plain entries is worth trying."""
+
+
+def head_after(head: Head, *events: Event) -> Head:
+    """The head of the agreed log after these events are appended."""
+    return head.then([pack_event(erased_event(event, ALL_PLATES)) for event in events])
+
+
+class Replica:
+    """The state, the event log, and the watermark of what is durable."""
+
+    def __init__(self, settings: NodeSettings, stored: StoredState) -> None:
+        self.settings = settings
+        self.id: ReplicaId = stored.replica
+        self.used_ids = {self.id}
+        """Every replica id that this process has had."""
+        self.was_join_durable = False
+        """The disk has the join of an earlier one of these ids."""
+        self.state = LotState(settings.ambiguous_ms)
+        self.log = EventLog()
+        self.is_id_old = stored.is_id_old
+        """Events may have been recorded under this id that this disk lacks: see `OwnId`."""
+        self.own_seq = 0
+        self.durable_seq = 0
+        self.durable_vector: Vector = {}
+        self.durable_token = 0
+        self.failing = False
+        """The last commit failed and has not succeeded since."""
+        self.is_stalling = False
+        """A commit takes a second or more."""
+        self.pending: dict[int, Record] = {}
+        """Stays of a younger lot that still have to be recorded again in this one."""
+        self.lot = stored.meta.get(META_LOT)
+        """The lot that this replica has founded or joined."""
+        self._lot_saved = self.lot
+        self.saved_values = {key: stored.meta.get(key, b"") for key in OPAQUE_KEYS}
+        """Values that other modules pack and unpack. A change goes to disk with the next batch."""
+        self._values_in_last_batch = dict(self.saved_values)
+        self.intended_times_ms: dict[Dot, int] = {}
+        """Dot -> the wall milliseconds that its event is meant to have. That time was in the future
+        by the local clock, so the event was recorded with the current time."""
+        self.drafts: list[Event] | None = None
+        """While requests that need a quorum are decided, the events that they propose. Otherwise
+        None, and an event takes effect when it is minted."""
+        self._head = self._head_saved = head_of(stored.meta.get(META_AGREED, b"").decode()) or EMPTY
+        self._runs: list[tuple[ReplicaId, int, list[bytes]]] = []
+        """(origin, first seq, events) for the next batch, in the order of arrival."""
+        self._floors: dict[ReplicaId, int] = {}
+        self._log_erasing = LogErasing()
+        self._rewritten: list[tuple[ReplicaId, int, bytes]] = []
+        self._minted: list[Events] = []
+        self._pending_done: list[int] = []
+        self._token = 0
+        self._in_flight: deque[tuple[int, Vector]] = deque()
+        self._open_ended = False
+        self.is_id_given_up = False
+        """This node is about to take a new id. Until then it requests no snapshot, which could
+        bring more events of the current id."""
+        self._is_renewed = False
+        """The new replica id is not saved yet."""
+        self._wipe = False
+        self._has_joined = False
+        self._early_saved: dict[Dot, None] | None = None
+        """The dots of `Stays.early` as they were last saved; None: not saved yet."""
+        self._packed_lot = PackedLot()
+        self.is_join_known = self._join_known_saved = False
+        """A member has this replica's join on disk, and this replica holds everything that the
+        member held when it reported that."""
+        self._load(stored)
+
+    # --- loading -------------------------------------------------------------------------
+
+    def _load(self, stored: StoredState) -> None:
+        """Rebuild the state from disk. Raises WireError if the stored data is corrupt."""
+        state = self.state
+        load_meta(stored.meta, state, self.log)
+        for run in stored.runs:
+            for offset, packed in enumerate(run.events):
+                self.log.add(run.origin, run.first + offset, packed)
+        records = unpack_rows_untrusted([packed for _, _, packed in stored.records])
+        state.add_records(records, save=False)
+        effects = unpack_effects_untrusted([packed for _, packed in stored.requests])
+        requests = (request for request, _ in stored.requests)
+        state.stays.requests.update(zip(requests, effects, strict=True))
+        # A node whose clock was behind erased only up to its own time.
+        erase_requests(state.stays, state.stays.erased)
+        rows = unpack_rows_untrusted([packed for _, packed in stored.pending])
+        self.pending.update(zip((number for number, _ in stored.pending), rows, strict=True))
+        self.own_seq = self.durable_seq = state.context.highest(self.id)
+        self.durable_vector = dict(state.context.vector)
+        self._update_own_roster_row()
+        known = stored.meta.get(META_JOIN_KNOWN) == pack_id(self.id)
+        self._join_known_saved = self.is_join_known = known or self.own_seq > 1
+        state.small.changed = False
+        self.apply_unknown_events()
+
+    def apply_unknown_events(self) -> None:
+        """Apply the events that an earlier version stored as unknown, on this disk or at the sender
+        of a snapshot."""
+        for seq, origin, _, packed in list(self.state.unknown.events.values()):
+            try:
+                event = unpack_event_untrusted(origin, seq, packed)
+            except WireError:
+                continue  # A later version has changed what this kind may say.
+            if not isinstance(event.body, Unknown):
+                self.state.apply_unknown(event)
+
+    def belong_to(self, lot: bytes) -> None:
+        """Mint events in this lot from now on."""
+        self.lot = lot
+
+    def renew(self, replica: ReplicaId) -> None:
+        """Mint under a new id from now on. All stored data and all events are kept."""
+        assert self.is_settled
+        self.id = replica
+        self.used_ids.add(replica)
+        self.was_join_durable |= self.durable_seq > 0
+        self.own_seq = self.durable_seq = 0
+        self.is_id_old = False
+        self.is_join_known = self._join_known_saved = False
+        self.is_id_given_up = False
+        self._is_renewed = True
+        self._update_own_roster_row()
+
+    # --- minting and applying ------------------------------------------------------------
+
+    def mint(self, body: Body, physical: int) -> Event:
+        """Create one local event, apply it, and queue it for the disk. ``physical`` is the cluster
+        time in wall milliseconds.
+
+        An entry would be hidden by a future-dated mark of its plate, so such an exit is first
+        restamped with the current time. An event that crosses a threshold is followed by a register
+        write that stores whether the lot is almost full or full: see `registers`.
+        """
+        self.state.clock.limit(physical)
+        before = self.state.fullness()
+        if isinstance(body, _ENTRIES):
+            self._bring_marks_back(body.plate, physical)
+        event = self._mint(body, physical)
+        if self.drafts is not None:
+            return event  # `Agreement` writes these registers when the event has taken effect.
+        if self.state.fullness() != before or isinstance(body, Setting):
+            self.remember_fullness(before, physical)
+        return event
+
+    def remember_fullness(self, before: tuple[bool, bool], physical: int) -> None:
+        """Write the registers of the hysteresis state, if they have to change."""
+        for key, holds in self.state.fullness_writes(before):
+            self._mint(Setting(key, int(holds), None), physical)
+
+    def _bring_marks_back(self, plate: str, physical: int) -> None:
+        """Make every mark of this plate earlier than the next time that is minted."""
+        marks = self.state.stays.marks_of(plate)
+        if not marks:
+            return
+        self.state.clock.merge(max(mark[TIME] for mark in marks))
+        for mark in marks:
+            if mark[TIME] > self.state.clock.last:
+                event = self._mint(restamped_exit(mark), physical)
+                self.intended_times_ms[event.origin, event.seq] = physical_ms(mark[TIME])
+
+    def mint_at(self, body: Body, time: HybridTime) -> Event:
+        """Mint a backdated event. ``time`` is when it happened."""
+        before = self.state.fullness()
+        event = self._make(body, time)
+        if self.state.fullness() != before:
+            self.remember_fullness(before, physical_ms(self.state.clock.last))
+        return event
+
+    def _mint(self, body: Body, physical: int) -> Event:
+        time = self.state.clock.mint(physical)
+        return self._make(body, max(time, self.state.small.latest_time(body) + 1))
+
+    def _make(self, body: Body, time: HybridTime) -> Event:
+        state = self.state
+        if self.drafts is not None:
+            seq = state.context.upto(AGREED) + len(self.drafts) + 1
+            self.drafts.append(erased_event(Event(AGREED, seq, time, body), state.stays.erased))
+            return self.drafts[-1]
+        event = Event(self.id, self.own_seq + 1, time, body)
+        if state.stays.erased:
+            event = erased_event(event, state.stays.erased)
+        packed = pack_event(event)
+        applied = state.apply(event)
+        assert applied is Applied.NEW, f"own event {event.seq} was {applied.value}"
+        self.own_seq = event.seq
+        self.log.add(self.id, event.seq, packed)
+        self._save(self.id, event.seq, (packed,))
+        self._minted.append((event,))
+        return event
+
+    def mint_entries(
+        self, cars: Sequence[NewCar], times: Sequence[HybridTime | None], physical: int
+    ) -> list[Stay]:
+        """Mint the entries of many cars for which `Stays.is_outside` holds, and return their stays.
+        Each is equivalent to `mint`, or to `mint_at` if its time is given."""
+        if self.drafts is not None:
+            first = self.agreed_position + len(self.drafts) + 1
+            drafts = new_entries(AGREED, first, self._times_of(times, physical), cars)
+            self.drafts += drafts
+            return drafts.stays
+        stays: list[Stay] = []
+        while (done := len(stays)) < len(cars):
+            count = min(len(cars) - done, self.state.entries_to_threshold())
+            if count:
+                stays += self._make_entries(
+                    cars[done : done + count], times[done : done + count], physical
+                )
+            else:  # This entry may cross a threshold, which needs a register write.
+                body, time = plain_body(*cars[done]), times[done]
+                event = self.mint(body, physical) if time is None else self.mint_at(body, time)
+                stays.append((event.seq, event.origin, event.time, *cars[done]))
+        return stays
+
+    def _make_entries(
+        self, cars: Sequence[NewCar], times: Sequence[HybridTime | None], physical: int
+    ) -> list[Stay]:
+        entries = new_entries(self.id, self.own_seq + 1, self._times_of(times, physical), cars)
+        self._insert_entries(entries, pack_entries(entries))
+        self.own_seq += len(cars)
+        self._minted.append(entries)
+        return entries.stays
+
+    def _times_of(self, times: Sequence[HybridTime | None], physical: int) -> Sequence[HybridTime]:
+        """These times, with a newly minted time in place of each None."""
+        clock, count = self.state.clock, times.count(None)
+        if not count:
+            return cast("Sequence[HybridTime]", times)
+        clock.limit(physical)
+        minted = clock.mint_many(physical, count)
+        if count == len(times):
+            return minted
+        next_time = iter(minted).__next__
+        return [next_time() if time is None else time for time in times]
+
+    def apply_run(self, run: Run) -> Events:
+        """Apply the new events of a peer's run, and return them.
+
+        Raises:
+            WireError: an event is not valid; all events before it have been applied.
+        """
+        if len(run.events) >= MANY_EVENTS and (entered := self._apply_entries(run)):
+            return entered
+        fresh: list[Event] = []
+        origin = run.origin
+        contains, intervals = self.state.context.contains, self.state.context.intervals
+        erased = self.state.stays.erased
+        for seq, packed in enumerate(run.events, start=run.first):
+            if contains(origin, seq):
+                continue
+            if origin in intervals and self._exceeds_gap_limit(origin, seq):
+                continue
+            if origin == AGREED and seq != self.state.context.upto(AGREED) + 1:
+                break  # Agreed events take effect in the order of their log.
+            if origin == self.id:
+                raise WireError("foreign_dot", "an event of this replica that it never made")
+            event = unpack_event_untrusted(origin, seq, packed)
+            if erased and (without := erased_event(event, erased)) is not event:
+                event, packed = without, pack_event(without)
+            self.state.apply(event)
+            self.log.add(origin, seq, packed)
+            self._save(origin, seq, (packed,))
+            fresh.append(event)
+            if origin == AGREED and self._head.position == seq - 1:
+                self._head = head_after(self._head, event)
+        return fresh
+
+    def _apply_entries(self, run: Run) -> PlainEntries | None:
+        """Apply a run at once if all its events are plain entries that are new here. None: apply
+        it event by event."""
+        origin, first, packed = run
+        context, erased = self.state.context, self.state.stays.erased
+        if origin == self.id or first != context.highest(origin) + 1:
+            return None
+        if origin == AGREED and first != self.agreed_position + 1:
+            return None
+        entries = unpack_entries_untrusted(origin, first, packed)
+        if entries is None:
+            return None
+        if erased and any(erased_key(stay[PLATE]) in erased for stay in entries.stays):
+            return None
+        self._insert_entries(entries, packed)
+        if origin == AGREED and self._head.position == first - 1:
+            self._head = head_after(self._head, *entries)
+        return entries
+
+    def _insert_entries(self, entries: PlainEntries, packed: Sequence[bytes]) -> None:
+        first, origin, *_ = entries.stays[0]
+        self.state.enter_many(entries.stays)
+        self.log.add_all(origin, first, packed)
+        self._save(origin, first, packed)
+
+    def _save(self, origin: ReplicaId, first: int, packed: Sequence[bytes]) -> None:
+        """Add events to the next batch. Consecutive events of one origin become one run."""
+        if self._runs:
+            run_origin, run_first, events = self._runs[-1]
+            if run_origin == origin and run_first + len(events) == first:
+                events += packed
+                return
+        self._runs.append((origin, first, list(packed)))
+
+    @property
+    def agreed_position(self) -> int:
+        """How many events of the agreed log are held here."""
+        return self.state.context.upto(AGREED)
+
+    @property
+    def agreed_head(self) -> Head | None:
+        """The head of the local copy of the agreed log. None if the last events came in a snapshot,
+        which does not include the head."""
+        return self._head if self._head.position == self.agreed_position else None
+
+    def set_agreed_head(self, head: Head) -> None:
+        """Set the head of the local copy of the agreed log."""
+        assert head.position == self.agreed_position
+        self._head = head
+
+    def _exceeds_gap_limit(self, origin: ReplicaId, seq: int) -> bool:
+        """Whether this event would give the context too many gaps to fit a message or to be read
+        back from disk.
+
+        A refused event is sent again when the gaps below it have been filled.
+        """
+        context = self.state.context
+        held = context.intervals.get(origin, ())
+        return len(held) >= INTERVALS_MAX and not context.contains(origin, seq - 1)
+
+    # --- what others may see -------------------------------------------------------------
+
+    def shown_context(self) -> CausalContext:
+        """The context without own events that are not on disk yet."""
+        if self.durable_seq == self.own_seq:
+            return self.state.context
+        context = self.state.context.copy()
+        context.vector[self.id] = self.durable_seq
+        return context
+
+    def shown_root(self) -> bytes | None:
+        """The root that belongs to `shown_context`. None while the state has events that are not
+        shown, or may differ from an intact replica with the same events."""
+        is_shown = self.durable_seq == self.own_seq and self.state.is_root_comparable()
+        return self.state.root() if is_shown else None
+
+    def own_runs(self, first: int, last: int) -> list[Run]:
+        """Own durable events as runs that fit a frame each."""
+        assert last <= self.durable_seq
+        return self.runs_of(self.id, first, last)
+
+    def runs_of(self, origin: ReplicaId, first: int, last: int) -> list[Run]:
+        """Events of the log as runs that fit a frame each."""
+        runs = []
+        while first <= last:
+            run, _ = self.log.span(origin, first, last, RUN_BYTES_MAX)
+            if run is None:
+                break  # Trimmed already: every disk of the roster has it.
+            runs.append(run)
+            first = run.last + 1
+        return runs
+
+    # --- the disk ------------------------------------------------------------------------
+
+    def persisted(self, token: int, own_seq: int) -> None:
+        """The batch with this token and all before it are on disk."""
+        self.durable_seq = max(self.durable_seq, own_seq)
+        self.durable_token = max(self.durable_token, token)
+        while self._in_flight and self._in_flight[0][0] <= token:
+            self.durable_vector = self._in_flight.popleft()[1]
+        self._update_own_roster_row()
+
+    def _update_own_roster_row(self) -> None:
+        self.state.roster.heard(self.id, self.durable_vector)
+
+    def housekeep(self, ageing_ms: int, believed_ms: int) -> None:
+        """Pack stays, expire old requests and trim the log. For the two times see `WallClock`."""
+        state = self.state
+        state.stays.pack()
+        before_ms = max(0, ageing_ms - REQUEST_MEMORY_MS)
+        state.stays.forget_requests(from_ms(before_ms), latest_of(believed_ms))
+        if state.small.founding() is None:
+            return  # This node is joining: its join may be only here, whatever the roster says.
+        if not self.log.count:
+            return
+        covered = state.roster.covered_by_all(state.context.vector, state.small.released)
+        for origin, upto in covered.items():
+            self._trim(origin, upto)
+        excess = self.log.count - self.settings.log_events_max
+        if excess > 0:
+            largest = max(self.log.origins(), key=lambda origin: (self.log.size(origin), origin))
+            oldest = self.log.oldest(largest)
+            assert oldest is not None
+            upto = min(oldest + excess - 1, self.durable_vector.get(largest, 0))
+            self._trim(largest, upto)
+
+    def erase_in_log(self) -> None:
+        """Replace erased plates in the next slice of the log."""
+        if self.state.stays.erased:
+            self.state.erase_up_to_now()
+        self._rewritten += self._log_erasing.step(self.log, self.state.stays)
+
+    def _trim(self, origin: ReplicaId, upto: int) -> None:
+        if self.log.raise_floor(origin, upto):
+            self._floors[origin] = upto
+
+    @property
+    def is_settled(self) -> bool:
+        """Everything applied is on disk."""
+        return self.durable_token >= self.covering_token
+
+    @property
+    def covering_token(self) -> int:
+        """Token of the batch that covers everything applied so far, taken or not."""
+        unsaved = self.state.stays.unsaved
+        waiting = self._runs or unsaved.records or unsaved.dropped or self.state.small.changed
+        return self._token + 1 if waiting or self._is_unsaved(META_LATE_EXITS) else self._token
+
+    @property
+    def is_founding_durable(self) -> bool:
+        """The founding of the lot came from another disk, or is on this one."""
+        founded = self.state.small.founding_dot()
+        return founded is not None and (
+            founded[DOT_ORIGIN] != self.id or founded[DOT_SEQ] <= self.durable_seq
+        )
+
+    @property
+    def is_empty(self) -> bool:
+        """Whether the state holds only local events, so that a snapshot may be streamed into it."""
+        return self.own_seq <= 1 and self.state.context.replicas() in ([], [self.id])
+
+    def hold_commits(self) -> None:
+        """A snapshot is being joined: nothing commits before `release_commits`."""
+        self._open_ended = True
+
+    def release_commits(self) -> None:
+        """The snapshot is complete: the next batch commits all of it in one transaction."""
+        self._open_ended = False
+        self._has_joined = True
+
+    def wipe(self) -> None:
+        """Drop everything but the local events, after a streamed snapshot was interrupted."""
+        clock = self.state.clock
+        joined = [e for e in self.state.small.events.values() if e.origin == self.id]
+        self.state = LotState(self.settings.ambiguous_ms)
+        self.state.clock = clock
+        self.state.context.add_span(self.id, 1, self.own_seq)
+        for event in joined:
+            self.state.small.absorb(event)
+        self._runs = []
+        for origin, seq, packed in self.log.entries():
+            if origin == self.id:
+                self._save(origin, seq, (packed,))
+        self._wipe, self._open_ended = True, False
+        self._head = EMPTY
+        self._lot_saved = None
+        self._update_own_roster_row()
+
+    def pending_recorded(self, number: int) -> None:
+        """Note that this pending stay has been minted again, in the current batch."""
+        del self.pending[number]
+        self._pending_done.append(number)
+
+    def closed_outside(self, context: CausalContext) -> set[Dot]:
+        """The dots covered by events that ``context`` lacks. The log must still hold those
+        events."""
+        closed: set[Dot] = set()
+        for origin in self.state.context.replicas():
+            for first, last in context.missing(self.state.context, origin):
+                for seq in range(first, last + 1):
+                    run, _ = self.log.span(origin, seq, seq, RUN_BYTES_MAX)
+                    if run is not None:
+                        closed.update(covers_of(unpack_event_untrusted(origin, seq, run.events[0])))
+        return closed
+
+    def raise_floors(self, context: CausalContext) -> None:
+        """Trim the log up to the context of a snapshot, whose events the log does not hold."""
+        for origin in context.replicas():
+            self._trim(origin, context.upto(origin))
+
+    @property
+    def has_minted(self) -> bool:
+        """Whether local events were minted since the last `take_minted`."""
+        return bool(self._minted)
+
+    def take_minted(self) -> list[Events]:
+        """The local events minted since the last call."""
+        minted, self._minted = self._minted, []
+        return minted
+
+    @property
+    def has_changed(self) -> bool:
+        """Whether anything needs to be saved since the last batch."""
+        state = self.state
+        unsaved = state.stays.unsaved
+        return bool(
+            self._runs
+            or self._rewritten
+            or unsaved.records
+            or unsaved.dropped
+            or unsaved.requests
+            or unsaved.expired
+            or state.small.changed
+            or self._floors
+            or self._pending_done
+            or self._wipe
+            or self._is_renewed
+            or self._has_joined
+            or self.is_join_known != self._join_known_saved
+            or (
+                self.saved_values != self._values_in_last_batch
+                and any(map(self._is_unsaved, BATCH_STARTING_KEYS))
+            )
+        )
+
+    def _is_unsaved(self, key: str) -> bool:
+        return self.saved_values[key] != self._values_in_last_batch[key]
+
+    def take_batch(
+        self,
+        lines: tuple[Occurrence, ...] = (),
+        moved: tuple[MovedLines, ...] = (),
+        erased: tuple[ErasedLines, ...] = (),
+        forget_before: int | None = None,
+    ) -> Persist:
+        """Everything that changed since the last batch.
+
+        ``lines``: the lines of the journal about these changes. ``moved``, ``erased``,
+        ``forget_before``: see `Persist`.
+        """
+        unsaved = self.state.stays.unsaved
+        records = unsaved.records
+        self._token += 1
+        batch = Persist(
+            wipe=self._wipe,
+            open_ended=self._open_ended,
+            replica=self.id if self._is_renewed else None,
+            runs=tuple([Run(origin, first, tuple(events)) for origin, first, events in self._runs]),
+            floors=tuple(self._floors.items()),
+            rewritten=tuple(self._rewritten),
+            records=tuple(
+                zip(map(_origin, records), map(_seq, records), pack_rows(records), strict=True)
+            ),
+            dropped=tuple(unsaved.dropped),
+            requests=tuple([(request, pack_request(e)) for request, e in unsaved.requests]),
+            expired=tuple(unsaved.expired),
+            journal=lines,
+            journal_moved=moved,
+            journal_erased=erased,
+            journal_before=forget_before,
+            pending_done=tuple(self._pending_done),
+            meta=() if self._open_ended else self._meta(),
+            own_seq=self.own_seq,
+            token=self._token,
+        )
+        self._wipe = self._has_joined = self._is_renewed = False
+        self._runs, self._floors, self._pending_done = [], {}, []
+        self._rewritten = []
+        unsaved.records, unsaved.dropped, unsaved.requests, unsaved.expired = [], {}, [], []
+        if not self._open_ended:
+            self._in_flight.append((self._token, dict(self.state.context.vector)))
+            self.state.small.changed = False
+        return batch
+
+    def _meta(self) -> tuple[tuple[str, bytes], ...]:
+        state = self.state
+        meta = [
+            (META_CONTEXT, pack_held(state.context)),
+            (META_HYBRID, state.clock.last.to_bytes(8, "big")),
+        ]
+        if self._early_saved != state.stays.early:
+            self._early_saved = dict(state.stays.early)
+            meta.append((META_EARLY, pack_early(state.stays.early)))
+        if self.lot is not None and self._lot_saved != self.lot:
+            meta.append((META_LOT, self.lot))
+            self._lot_saved = self.lot
+        if self.is_join_known and not self._join_known_saved:
+            self._join_known_saved = True
+            meta.append((META_JOIN_KNOWN, pack_id(self.id)))
+        if self.saved_values != self._values_in_last_batch:
+            meta += [(key, self.saved_values[key]) for key in filter(self._is_unsaved, OPAQUE_KEYS)]
+            self._values_in_last_batch = dict(self.saved_values)
+        if self._head != self._head_saved:
+            self._head_saved = self._head
+            meta.append((META_AGREED, str(self._head).encode()))
+        if self._floors:
+            meta.append((META_FLOORS, pack_floors(self.log.floors())))
+        if state.small.changed:
+            meta.append((META_SMALL, self._packed_lot.pack(state.small)))
+        return tuple(meta)

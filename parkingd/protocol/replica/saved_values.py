@@ -1,0 +1,136 @@
+"""The rows of the meta table: what a replica stores besides events, records and requests.
+
+This module packs and loads the causal context and the highest hybrid time that a batch covers, the
+lot metadata, and the seqs up to which the log was trimmed.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+
+from parkingd.core.events.kinds import Event
+from parkingd.core.lot.metadata import Key, SmallState
+from parkingd.core.state.lot_state import LotState
+from parkingd.core.time.causal import CausalContext
+from parkingd.core.time.ids import Dot, ReplicaId
+from parkingd.protocol.limits import INTERVALS_MAX
+from parkingd.protocol.replica.event_log import EventLog
+from parkingd.protocol.wire.codec import (
+    pack_context,
+    pack_small,
+    pack_vector,
+    unpack_context_untrusted,
+    unpack_small_untrusted,
+)
+
+META_CONTEXT = "context"
+META_HYBRID = "hybrid_high"
+META_SMALL = "small"
+META_EARLY = "early"
+META_FLOORS = "floors"
+META_LOT = "lot"
+META_ADDRESS_BOOK = "address_book"
+"""The last known address of each member: see `membership.address_book`."""
+META_KEPT_SPACES = "kept_spaces"
+"""The spaces reserved for unreachable members: see `admission.fair_shares`."""
+META_AGREED = "agreed"
+"""The head of the local copy of the agreed log: see `core.lot.agreed_log`."""
+META_LATE_EXITS = "late_exits"
+"""Exits that wait for a quorum: see `requests.changes.late_exits`."""
+META_TRUSTED_TIME = "trusted_time"
+"""A lower bound of the current time: see `clock.source.lower_bound`."""
+META_DATING = "dating"
+"""The clock offsets under which events were recorded, saved with them: see
+`clock.source.offsets`."""
+META_JOIN_KNOWN = "join_known"
+"""The replica id whose join a member is known to hold."""
+
+BATCH_STARTING_KEYS = (META_ADDRESS_BOOK, META_KEPT_SPACES, META_LATE_EXITS)
+OPAQUE_KEYS = (*BATCH_STARTING_KEYS, META_DATING, META_TRUSTED_TIME)
+"""The keys of `Replica.saved_values`. A change of one of `BATCH_STARTING_KEYS` causes a commit; the
+other values are saved with the next commit that happens anyway."""
+
+
+def load_meta(meta: dict[str, bytes], state: LotState, log: EventLog) -> None:
+    """Load the meta rows into an empty state and log. Raises WireError if a row is corrupt."""
+    if META_CONTEXT in meta:
+        state.context = CausalContext.from_parts(unpack_context_untrusted(meta[META_CONTEXT]))
+        state.clock.merge(int.from_bytes(meta[META_HYBRID], "big"))
+        for part in unframed(meta.get(META_EARLY, b"")):
+            state.stays.early.update(dict.fromkeys(_dots_untrusted(part)))
+    if META_FLOORS in meta:
+        for origin, upto, _ in unpack_context_untrusted(meta[META_FLOORS]):
+            log.raise_floor(origin, upto)
+    if META_SMALL in meta:
+        state.join_small(unpack_small_untrusted(unframed(meta[META_SMALL])))
+
+
+def pack_held(context: CausalContext) -> bytes:
+    """The context that a batch covers."""
+    if context.intervals:
+        return pack_context(context.parts())
+    return pack_vector(context.vector)
+
+
+def pack_early(early: Iterable[Dot]) -> bytes:
+    """Dots that were covered before they arrived."""
+    return framed(_pack_dots(early))
+
+
+def pack_floors(floors: dict[ReplicaId, int]) -> bytes:
+    """Up to which seq the log of each replica was trimmed."""
+    return pack_vector(floors)
+
+
+class PackedLot:
+    """Packs the lot metadata for the disk, and repacks only the events that have changed."""
+
+    def __init__(self) -> None:
+        self._packed: dict[Key, tuple[Event, bytes]] = {}
+
+    def pack(self, record: SmallState) -> bytes:
+        """The whole lot metadata, packed."""
+        before, packed = self._packed, dict[Key, tuple[Event, bytes]]()
+        for key, event in record.events.items():
+            cached, part = before.get(key, (None, b""))
+            packed[key] = event, part if cached is event else framed(pack_small([event]))
+        self._packed = packed
+        return b"".join([part for _, part in packed.values()])
+
+
+def pack_id(replica: ReplicaId) -> bytes:
+    """A replica id as eight bytes."""
+    return replica.to_bytes(8, "big")
+
+
+def _pack_dots(dots: Iterable[Dot]) -> Iterator[bytes]:
+    """A set of dots as contexts, each small enough to be read back."""
+    held = CausalContext()  # A context is a set of dots.
+    for dot in dots:
+        held.add(*dot)
+    for origin, upto, spans in held.parts():
+        yield pack_context([(origin, upto, spans[:INTERVALS_MAX])])
+        for start in range(INTERVALS_MAX, len(spans), INTERVALS_MAX):
+            yield pack_context([(origin, 0, spans[start : start + INTERVALS_MAX])])
+
+
+def _dots_untrusted(packed: bytes) -> Iterator[Dot]:
+    for origin, upto, spans in unpack_context_untrusted(packed):
+        for first, last in ((1, upto), *spans):
+            yield from ((origin, seq) for seq in range(first, last + 1))
+
+
+def framed(parts: Iterable[bytes]) -> bytes:
+    """Several values joined into one, each with a length prefix."""
+    return b"".join(len(part).to_bytes(4, "big") + part for part in parts)
+
+
+def unframed(blob: bytes) -> list[bytes]:
+    """The inverse of `framed`."""
+    parts = []
+    position = 0
+    while position < len(blob):
+        size = int.from_bytes(blob[position : position + 4], "big")
+        parts.append(blob[position + 4 : position + 4 + size])
+        position += 4 + size
+    return parts

@@ -1,0 +1,104 @@
+"""Letting a member go: the other nodes no longer wait for its disk.
+
+Events stay in the logs, and exit marks stay, until every disk that is waited for has them. A member
+that never comes back would hold them for ever; `members forget NAME` ends the waiting, and does
+nothing else. The command writes one register of the lot for each replica id of that name. Events
+that the member has recorded stay in the record. When the member returns, its events are taken like
+those of any other member, and its disk is waited for again.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Final
+
+from parkingd.core.events.kinds import Setting
+from parkingd.core.lot.registers import let_go_key
+from parkingd.core.time.ids import Dot, Now, ReplicaId, replica_hex
+from parkingd.protocol.api.outcomes import Change, ErrorCode, Failure, Outcome
+from parkingd.protocol.effects import Level
+from parkingd.protocol.members import ALIVE
+from parkingd.protocol.node_context import NodeContext
+
+LEVEL_OF_LETTING_GO: Final = 2
+"""Version 0.1.0 keeps the register, and does not know what it means."""
+
+
+class Forgetting:
+    """Ends the waiting for members that do not come back, and begins it again when they do."""
+
+    def __init__(self, shared: NodeContext, may_mint: Callable[[Now], bool]) -> None:
+        self._shared = shared
+        self._may_mint = may_mint
+
+    def forget(self, name: str, now: Now) -> Outcome:
+        """For `members forget`: the name of a member, or the replica id that it had."""
+        shared = self._shared
+        state = shared.replica.state
+        member = shared.members.get(name)
+        current = {shared.replica_id, *(m.replica for m in shared.members.alive())}
+        # Also an earlier id of a name that lives, as after its disk was lost: nobody waits for that
+        # any more, but an operator who says so is right.
+        let_go = {r for r in state.small.released if state.small.is_forgotten(r)}
+        waited = state.roster.members(state.context.vector, let_go | state.small.seals.keys())
+        gone = [
+            replica
+            for replica in waited
+            if name in (state.small.name_of(replica), replica_hex(replica))
+            and replica not in current
+        ]
+        if gone:
+            dots = tuple(self._wait(replica, False, now) for replica in gone)
+            text = f"{name} is no longer waited for"
+            if shared.common_level() < LEVEL_OF_LETTING_GO:
+                text += ", but by members of version 0.1.0 until they are upgraded"
+            return Change((), dots, (), text)
+        if name == shared.settings.name or (member is not None and member.state is ALIVE):
+            return Failure(
+                ErrorCode.MEMBER_ALIVE,
+                f"{name} is alive",
+                "only a dead member can be forgotten; stop it with `leave` if it should go",
+            )
+        is_known = any(join.name == name for join in state.small.names.values())
+        hint = "it has been forgotten already" if is_known else "see `parkingd-ctl members`"
+        return Failure(ErrorCode.UNKNOWN_MEMBER, f"no member called {name} is waited for", hint)
+
+    def leave(self, now: Now) -> None:
+        """This node is ephemeral and leaves: its disk will not come back."""
+        self._wait(self._shared.replica_id, False, now)
+
+    def _wait(self, replica: ReplicaId, is_waited_for: bool, now: Now) -> Dot:
+        shared = self._shared
+        event = shared.replica.mint(
+            Setting(let_go_key(replica), int(not is_waited_for), None), shared.physical_ms(now)
+        )
+        name = shared.replica.state.small.name_of(replica)
+        notice = "member_waited_for" if is_waited_for else "member_forgotten"
+        shared.outbox.notice(Level.INFO, notice, member=name, replica=replica_hex(replica))
+        return event.origin, event.seq
+
+    def tick(self, now: Now) -> None:
+        """If this node was let go and has returned, have it waited for again. Let go of ephemeral
+        members that died long ago. To be called each second."""
+        shared = self._shared
+        small = shared.replica.state.small
+        if small.is_forgotten(shared.replica_id) and self._may_mint(now):
+            self._wait(shared.replica_id, True, now)
+        limit_ms = now.mono_ms - shared.settings.ephemeral_forget_ms
+        for member in shared.members.all():
+            if (
+                member.ephemeral
+                and member.state is not ALIVE
+                and member.last_heard_ms < limit_ms
+                and member.replica in small.names
+                and member.replica not in small.released
+                and self._is_lowest_alive()
+                and self._may_mint(now)
+            ):
+                self._wait(member.replica, False, now)
+
+    def _is_lowest_alive(self) -> bool:
+        """Whether this node has the lowest replica id of the living members. Only that node lets
+        others go, so the members need no messages to agree on one."""
+        own = self._shared.replica_id
+        return all(own < member.replica for member in self._shared.peers_in_lot())

@@ -1,0 +1,198 @@
+"""Rows of a list: entries and exits, each recorded at the time that the list tells.
+
+A list may be recorded again at any time and on any node, also when rows were added to it. What is
+known already is skipped, and so is an entry from before the last exit of its car. An entry from a
+time of which exits have been forgotten is skipped with a warning, since that car may have left long
+ago.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+from parkingd.core.cars.stays import VERB_EXIT, VERB_IMPORT, is_imported
+from parkingd.core.events.kinds import FLAG_IMPORTED
+from parkingd.core.events.records import SINCE, is_of_removal, time_of
+from parkingd.core.plates.normalization import UNREAD_WORDS, unreadable_key
+from parkingd.core.time import hybrid
+from parkingd.core.time.hybrid import AHEAD_MS_MAX
+from parkingd.core.time.ids import HybridTime, Now
+from parkingd.protocol.api.commands import ImportRows
+from parkingd.protocol.api.list_arguments import ImportRow
+from parkingd.protocol.api.outcomes import Failure, ImportResult, RowFailure
+from parkingd.protocol.car_events.entries import NewCars, mint_entry, mint_exit, time_told
+from parkingd.protocol.car_events.idempotency import repeated
+from parkingd.protocol.car_events.plate_keys import key_of
+from parkingd.protocol.node_context import NodeContext
+from parkingd.protocol.replication.exit_marks import exits_known_since_ms
+
+NOT_A_PLATE: Final = "not a plate: 1 to 16 letters or digits, separators do not count"
+REUSED: Final = "its request id was used for another"
+WARNING_TOO_OLD: Final = "too_old"
+"""Entries were skipped because exits of their time are no longer known."""
+
+
+_NEVER_MS: Final = 1 << 62
+
+
+def _gather(new: NewCars, row: ImportRow, usual_ms: range, physical_ms: int) -> bool:
+    """Gather this row if it is the entry of a car that is outside, at a usual time, as nearly all
+    rows of a first import are."""
+    _, text, gate, since_ms, request, left_ms = row
+    if left_ms is not None or not (since_ms is None or usual_ms.start <= since_ms < usual_ms.stop):
+        return False
+    at = time_told(since_ms, physical_ms)
+    plate = new.key_of(text, gate, request, at)
+    if plate is None:
+        return False
+    new.add(plate, text, gate, request, at, since_ms if at is None else None)
+    return True
+
+
+class Lists:
+    """Records the rows of lists at one node."""
+
+    def __init__(self, shared: NodeContext) -> None:
+        self._shared = shared
+        self._doubtful_ms = _NEVER_MS
+        """From this wall time on, a list says nothing of what was read here since the machine was
+        switched on: the node only guesses the time, and may be far behind."""
+
+    def record(self, command: ImportRows, now: Now) -> ImportResult:
+        """Record what is new in these rows."""
+        accepted = skipped = 0
+        failed = []
+        known_since_ms = exits_known_since_ms(self._shared, now)
+        physical_ms = self._shared.physical_ms(now)
+        is_guess = self._shared.clock.is_guess(now)
+        self._doubtful_ms = self._shared.dating.dated_since_ms if is_guess else _NEVER_MS
+        new = NewCars(self._shared.replica, physical_ms, FLAG_IMPORTED)
+        usual_ms = range(known_since_ms, min(physical_ms + AHEAD_MS_MAX + 1, self._doubtful_ms))
+        warnings: tuple[str, ...] = ()
+        for row in command.rows:
+            if _gather(new, row, usual_ms, physical_ms):
+                accepted += 1
+                continue
+            new.record()  # What follows is judged by all rows before it.
+            is_new = self._record(row, physical_ms, known_since_ms)
+            if isinstance(is_new, str) and is_new != WARNING_TOO_OLD:
+                failed.append(RowFailure(row.line, is_new))
+                continue
+            if is_new == WARNING_TOO_OLD:
+                warnings = (WARNING_TOO_OLD,)
+            accepted += is_new is True
+            skipped += is_new is not True
+        new.record()
+        return ImportResult(accepted, skipped, tuple(failed), warnings)
+
+    def _record(self, row: ImportRow, physical_ms: int, known_since_ms: int) -> bool | str:
+        """Whether the row was recorded; a text says why that cannot be done."""
+        plate = key_of(self._shared, row.plate)
+        if plate in UNREAD_WORDS:
+            plate = unreadable_key(row.request)
+        if plate is None:
+            return NOT_A_PLATE
+        if row.left_ms is not None:
+            return self._leave(row, plate, physical_ms, known_since_ms)
+        if not 1 <= row.gate <= self._shared.replica.state.small.gates:
+            return f"there is no gate {row.gate}"
+        return self._enter(row, plate, physical_ms, known_since_ms)
+
+    def _enter(
+        self, row: ImportRow, plate: str, physical_ms: int, known_since_ms: int
+    ) -> bool | str:
+        """Whether the entry was recorded; a text says why that cannot be done."""
+        replica = self._shared.replica
+        stays = replica.state.stays
+        if stays.is_settled(row.request):
+            return False
+        effect = repeated(replica.state, row.request, VERB_IMPORT, plate)
+        if isinstance(effect, Failure):
+            return REUSED
+        if effect is not None or stays.visible(plate):
+            return False
+        at = time_told(row.since_ms, physical_ms)
+        if at is not None and stays.latest_mark_time(plate) >= at:
+            return False
+        is_to_come = row.since_ms is not None and row.since_ms > physical_ms + AHEAD_MS_MAX
+        since_ms = row.since_ms or 0
+        if is_to_come and self._has_left_since(plate, since_ms, physical_ms):
+            return False
+        is_doubtful = since_ms >= self._doubtful_ms
+        exits = (mark for mark in stays.marks_of(plate) if not is_of_removal(mark))
+        if is_doubtful and any(map(self._shared.dating.of, exits)):
+            return False
+        if row.since_ms is not None and row.since_ms < known_since_ms:
+            return WARNING_TOO_OLD
+        event = mint_entry(
+            replica,
+            plate,
+            row.plate,
+            row.gate,
+            row.request,
+            physical_ms=physical_ms,
+            at=at,
+            since_ms=row.since_ms if at is None else None,
+            flags=FLAG_IMPORTED,
+        )
+        if row.since_ms is not None and (is_doubtful or row.since_ms > physical_ms):
+            replica.intended_times_ms[event.origin, event.seq] = row.since_ms
+        return True
+
+    def _leave(
+        self, row: ImportRow, plate: str, physical_ms: int, known_since_ms: int
+    ) -> bool | str:
+        """The same for an exit."""
+        replica = self._shared.replica
+        stays = replica.state.stays
+        effect = repeated(replica.state, row.request, VERB_EXIT, plate)
+        if isinstance(effect, Failure):
+            return REUSED
+        assert row.left_ms is not None
+        at = time_told(row.left_ms, physical_ms, is_exit=True)
+        is_to_come = row.left_ms > physical_ms + AHEAD_MS_MAX
+        if is_to_come:
+            at = self._before_readings(plate)
+            if at is None and self._has_left_since(plate, row.left_ms, physical_ms):
+                return False
+        is_doubtful = row.left_ms >= self._doubtful_ms
+        if is_doubtful and not is_to_come:
+            here = filter(self._shared.dating.of, stays.visible(plate))
+            read = [time_of(stay) for stay in here if not is_imported(stay)]
+            at = min(read) - 1 if read else at
+        if effect is not None or (at is not None and stays.latest_mark_time(plate) >= at):
+            return False
+        if row.left_ms < known_since_ms and not stays.visible(plate):
+            return False
+        event, _ = mint_exit(
+            replica,
+            plate,
+            row.plate,
+            row.gate,
+            row.request,
+            physical_ms=physical_ms,
+            at=at,
+            since_ms=row.since_ms,
+        )
+        if is_doubtful or row.left_ms > physical_ms:
+            replica.intended_times_ms[event.origin, event.seq] = row.left_ms
+        return True
+
+    # A list tells what is over. So if it tells of a time to come, the clock of this node is behind,
+    # and what was read here came after that.
+
+    def _before_readings(self, plate: str) -> HybridTime | None:
+        """When a car left by a list that tells of a time to come; None: now."""
+        stays = self._shared.replica.state.stays.visible(plate)
+        read = [time_of(stay) for stay in stays if not is_imported(stay)]
+        return min(read) - 1 if read else None
+
+    def _has_left_since(self, plate: str, told_ms: int, physical_ms: int) -> bool:
+        """Whether this car was seen on its way out, after what the list tells. If a list told of
+        the exit, the list also told since when the car had been inside: since a time to come."""
+        latest_ms = physical_ms + AHEAD_MS_MAX
+        stays = self._shared.replica.state.stays
+        is_later = hybrid.physical_ms(stays.latest_mark_time(plate)) >= told_ms
+        return is_later or any(
+            mark[SINCE] is None or mark[SINCE] <= latest_ms for mark in stays.marks_of(plate)
+        )

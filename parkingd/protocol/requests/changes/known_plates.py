@@ -1,0 +1,138 @@
+"""The list of known plates, as operators read and change it.
+
+Each change is one event that replaces what the list said of the plate (see `core.cars.plate_list`).
+A change that would change nothing is skipped, so a file may be imported again and again.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final
+
+from parkingd.core.cars.plate_list import is_denied
+from parkingd.core.events.kinds import ACCESS_ALLOWED, ACCESS_DENIED, ACCESS_NONE, Listing
+from parkingd.core.events.records import ACCESS, GROUP, Listed, dot_of
+from parkingd.core.lot.groups import is_same_group
+from parkingd.core.plates.normalization import UNREAD_WORDS, normalise_plate
+from parkingd.core.time.hybrid import physical_ms
+from parkingd.core.time.ids import Dot, Now
+from parkingd.protocol.api.commands import ListChange, ListPlate, ListPlates, UnlistPlate
+from parkingd.protocol.api.list_arguments import ListRow
+from parkingd.protocol.api.outcomes import (
+    Change,
+    ErrorCode,
+    Failure,
+    ImportResult,
+    ListedRow,
+    PlateList,
+    RowFailure,
+)
+from parkingd.protocol.limits import COVERS_MAX, LISTED_MAX
+from parkingd.protocol.node_context import NodeContext
+from parkingd.protocol.requests.changes.imports import NOT_A_PLATE
+from parkingd.protocol.requests.changes.recording import invalid_plate
+
+PAGE_ROWS: Final = 2_000
+"""So many rows are made in one turn of the loop."""
+
+LIST_FULL: Final = f"the list is full: {LISTED_MAX:,} plates fit"
+
+
+class PlateListing:
+    """The list at one node."""
+
+    def __init__(self, shared: NodeContext) -> None:
+        self._shared = shared
+
+    # --- changes -------------------------------------------------------------------------
+
+    def perform(self, command: ListChange, now: Now) -> Change | ImportResult | Failure:
+        """Check and mint. Returns the answer, which the caller gives when the events are on
+        disk."""
+        match command:
+            case ListPlate(row=row):
+                return self._put_one(row, now)
+            case ListPlates(rows=rows):
+                return self._put_all(rows, now)
+            case UnlistPlate(plate=plate):
+                return self._remove(plate, now)
+
+    def _put_one(self, row: ListRow, now: Now) -> Change | Failure:
+        created = self._put(row, now)
+        if created == NOT_A_PLATE:
+            return invalid_plate(row.plate)
+        if isinstance(created, str):
+            hint = "take off what nobody needs: `parkingd-ctl list remove PLATE`"
+            return Failure(ErrorCode.LIST_FULL, created, hint)
+        is_over = row.until_ms is not None and row.until_ms <= self._shared.physical_ms(now)
+        warnings = ("that time is over: the entry counts as not there",) if is_over else ()
+        what = f"{normalise_plate(row.plate)} " + ("is denied" if row.is_denied else "is known")
+        what += f", of the group {row.group}" if row.group else ""
+        return Change((), () if created is None else (created,), warnings, what)
+
+    def _put_all(self, rows: tuple[ListRow, ...], now: Now) -> ImportResult:
+        accepted = skipped = 0
+        failed: list[RowFailure] = []
+        for row in rows:
+            created = self._put(row, now)
+            if isinstance(created, str):
+                failed.append(RowFailure(row.line, created))
+            else:
+                accepted += created is not None
+                skipped += created is None
+        return ImportResult(accepted, skipped, tuple(failed))
+
+    def _put(self, row: ListRow, now: Now) -> Dot | str | None:
+        """The dot of the change; None if the list says just that already; a text says why it cannot
+        be done."""
+        key = normalise_plate(row.plate)
+        if key is None or key in UNREAD_WORDS:
+            return NOT_A_PLATE
+        replica = self._shared.replica
+        plates = replica.state.plate_list
+        known = plates.of(key)
+        access = ACCESS_DENIED if row.is_denied else ACCESS_ALLOWED
+        if len(known) == 1 and known[0][ACCESS:] == (access, row.until_ms, row.group, row.reason):
+            return None
+        if not known and len(plates.entries) + len(replica.drafts or ()) >= LISTED_MAX:
+            return LIST_FULL
+        return self._mint(
+            Listing(key, access, _dots(known), row.until_ms, row.group, row.reason), now
+        )
+
+    def _remove(self, text: str, now: Now) -> Change | Failure:
+        key = normalise_plate(text)
+        if key is None:
+            return invalid_plate(text)
+        known = self._shared.replica.state.plate_list.same_text(key)
+        if not known:
+            hint = "`parkingd-ctl list` shows the plates that are"
+            return Failure(ErrorCode.NOT_LISTED, f"{key} is not on the list", hint)
+        created = self._mint(Listing(key, ACCESS_NONE, _dots(known)), now)
+        return Change((), (created,), (), f"{key} is not on the list any more")
+
+    def _mint(self, body: Listing, now: Now) -> Dot:
+        event = self._shared.replica.mint(body, self._shared.physical_ms(now))
+        return event.origin, event.seq
+
+    # --- reading -------------------------------------------------------------------------
+
+    def pages(self, group: str) -> Iterator[PlateList]:
+        """The plates of this group, or all, in pages. Entries that are over are listed too, until
+        somebody takes them off."""
+        entries = self._shared.replica.state.plate_list.counting()
+        if group:
+            entries = [each for each in entries if is_same_group(each[GROUP], group)]
+        for start in range(0, max(1, len(entries)), PAGE_ROWS):
+            yield PlateList(tuple(map(self._row, entries[start : start + PAGE_ROWS])))
+
+    def _row(self, entry: Listed) -> ListedRow:
+        _, origin, time, plate, _, until, group, reason = entry
+        name = self._shared.replica.state.small.name_of(origin)
+        access = "deny" if is_denied(entry) else "allow"
+        return (plate, access, until, group, reason, name, physical_ms(time))
+
+
+def _dots(entries: tuple[Listed, ...]) -> tuple[Dot, ...]:
+    """What one event can replace. More entries of one plate than that are left for the next."""
+    return tuple([dot_of(entry) for entry in entries[:COVERS_MAX]])

@@ -1,0 +1,238 @@
+"""Settings of the lot, as an operator changes and reads them while the lot runs.
+
+Each change of a register is one event, with the reason and with the old value at the node where it
+was changed. The two registers of a threshold are always written together, so that two operators at
+two nodes cannot mix their pairs. ``current`` is compared with what this node knows. Two nodes that
+cannot hear each other may both find the value unchanged; then the later change stays.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from parkingd.core.cars.stays import VERB_SET
+from parkingd.core.events.kinds import Event, Setting
+from parkingd.core.lot.groups import group_register, group_value, is_same_group, shown_group
+from parkingd.core.lot.metadata import FOUNDING_KEYS, SmallState, value_of
+from parkingd.core.lot.registers import (
+    ALMOST_FULL,
+    APART_KEY,
+    RULES,
+    THRESHOLD_KEYS,
+    Thresholds,
+    gate_key,
+    gate_name_key,
+    named_gate_of,
+)
+from parkingd.core.time.hybrid import physical_ms
+from parkingd.core.time.ids import Dot, Now
+from parkingd.protocol.api.commands import (
+    NameGate,
+    SetGates,
+    SetGroupSpaces,
+    SetLot,
+    SetMode,
+    SetRule,
+    SetSpaces,
+    SetThreshold,
+)
+from parkingd.protocol.api.node_warnings import WarningKind
+from parkingd.protocol.api.outcomes import (
+    Change,
+    ErrorCode,
+    Failure,
+    Outcome,
+    SettingChange,
+    SettingList,
+    SettingRow,
+)
+from parkingd.protocol.car_events.idempotency import WARNING_REPEATED, repeated
+from parkingd.protocol.node_context import NodeContext
+
+
+class LotSettings:
+    """The settings of the lot at one node."""
+
+    def __init__(self, shared: NodeContext) -> None:
+        self._shared = shared
+
+    # --- changes -------------------------------------------------------------------------
+
+    def perform(self, command: SetLot, now: Now) -> Outcome:
+        """Check and mint. Returns the answer, which the caller gives when the event is on disk."""
+        match command:
+            case SetSpaces(spaces=spaces, current=current):
+                return self._set(command, (("spaces", spaces),), current, now)
+            case SetGroupSpaces():
+                return self._set_group(command, now)
+            case SetGates(gates=gates, current=current):
+                return self._set(command, (("gates", gates),), current, now)
+            case SetThreshold(current=current):
+                pair = self._pair(command)
+                if isinstance(pair, Failure):
+                    return pair
+                return self._set(command, pair, current, now)
+            case SetRule(key=key) if key == APART_KEY and self._shared.is_strong:
+                reason = "a majority decides in this car park, so no node keeps spaces for another"
+                return Failure(ErrorCode.USAGE, reason, "there is nothing to set")
+            case SetRule(key=key, value=value, current=current):
+                return self._set(command, ((key, value),), current, now)
+            case SetMode(gate=gate, mode=mode, current=held):
+                refusal = self._no_gate(gate)
+                return refusal or self._set(command, ((gate_key(gate), mode),), held, now)
+            case NameGate(gate=gate, name=name):
+                refusal = self._no_gate(gate) or self._name_taken(gate, name)
+                return refusal or self._set(command, ((gate_name_key(gate), name),), None, now)
+
+    def _set_group(self, command: SetGroupSpaces, now: Now) -> Outcome:
+        record, group = self._record, command.group
+        others = sum(most for name, most in record.group_spaces if not is_same_group(name, group))
+        if others + command.spaces > record.spaces:
+            wanted = f"{others + command.spaces} spaces would be kept for groups"
+            return Failure(
+                ErrorCode.USAGE,
+                f"{wanted}, and the lot has {record.spaces}: nothing was changed",
+                "`parkingd-ctl lot` shows the spaces of all groups",
+            )
+        change = SettingChange(shown_group(group), record.spaces_of(group), command.spaces)
+        value = group_value(group, command.spaces)
+        return self._set(
+            command, ((group_register(group), value),), command.current, now, (change,)
+        )
+
+    def _no_gate(self, gate: int) -> Failure | None:
+        gates = self._record.gates
+        if gate <= gates:
+            return None
+        hint = f"the gates are 1 to {gates}"
+        return Failure(ErrorCode.UNKNOWN_GATE, f"there is no gate {gate}", hint)
+
+    def _name_taken(self, gate: int, name: str) -> Failure | None:
+        for other, known in self._record.gate_names().items():
+            if other != gate and known.casefold() == name.casefold():
+                return Failure(ErrorCode.USAGE, f"gate {other} is called {known}", "choose another")
+        return None
+
+    def _set(
+        self,
+        command: SetLot,
+        values: tuple[tuple[str, int | str], ...],
+        current: int | str | None,
+        now: Now,
+        changes: tuple[SettingChange, ...] = (),
+    ) -> Outcome:
+        """``current``: the value that the first of these registers must have; None: any.
+        ``changes``: what people are told, where a register has its value in another form."""
+        shared = self._shared
+        changes = changes or tuple(
+            [SettingChange(shown(key), self._value(key), new) for key, new in values]
+        )
+        first = changes[0]
+        effect = repeated(shared.replica.state, command.request, VERB_SET, values[0][0].upper())
+        if isinstance(effect, Failure):
+            return effect
+        if effect is not None:
+            return Change((), (), (WARNING_REPEATED,), f"{first.key} is {first.old}")
+        if current is not None and first.old != current:
+            return Failure(
+                ErrorCode.NOT_CURRENT,
+                f"{first.key} is {first.old}, not {current}: nothing was changed",
+                "look at it with `parkingd-ctl settings`, then decide again",
+            )
+        created: list[Dot] = []
+        for (key, new), change in zip(values, changes, strict=True):
+            # Only the first event carries the request id: one request has one effect.
+            body = Setting(
+                key, new, None if created else command.request, command.reason, change.old
+            )
+            event = shared.replica.mint(body, shared.physical_ms(now))
+            created.append((event.origin, event.seq))
+        what = ", ".join(f"{change.key}: {change.old} -> {change.new}" for change in changes)
+        return Change((), tuple(created), (), what, changes)
+
+    def _pair(self, command: SetThreshold) -> tuple[tuple[str, int], ...] | Failure:
+        """Both registers of a threshold. Without ``clear`` the distance between them stays."""
+        now = self._record.thresholds
+        clear = command.clear
+        if command.key == ALMOST_FULL:
+            at, key = now.almost_full, "almostfullclear"
+            clear = clear or max(1, command.percent - (at - now.almost_full_clear))
+            wanted = now._replace(almost_full=command.percent, almost_full_clear=clear)
+        else:
+            at, key = now.full, "fullclear"
+            clear = clear or max(1, command.percent - (at - now.full_clear))
+            wanted = now._replace(full=command.percent, full_clear=clear)
+        wrong = wanted.wrong_pair()
+        if wrong:
+            return Failure(ErrorCode.USAGE, wrong, "give a --clear that is not greater")
+        return (command.key, command.percent), (key, clear)
+
+    def warned(self, outcome: Outcome) -> Outcome:
+        """The same answer, with what the change has brought about. To be called when the change has
+        taken effect."""
+        if isinstance(outcome, Change) and outcome.settings:
+            return replace(outcome, warnings=self._warnings())
+        return outcome
+
+    def _warnings(self) -> tuple[str, ...]:
+        free = self._shared.replica.state.free
+        kept = sum(most for _, most in self._record.group_spaces)
+        found: tuple[str, ...] = (WarningKind.OVERBOOKED.of(cars=-free).text,) if free < 0 else ()
+        if kept > self._record.spaces:
+            found = (*found, f"{kept} spaces are kept for groups, and the lot has fewer")
+        return (*found, "the lot is closed: every gate is") if self._record.is_closed() else found
+
+    # --- reading -------------------------------------------------------------------
+
+    def settings(self) -> SettingList:
+        """All settings, without the modes and names of gates that were never set. There must be a
+        lot."""
+        gates = range(1, self._record.gates + 1)
+        keys = (key(gate) for key in (gate_key, gate_name_key) for gate in gates)
+        touched = [key for key in keys if self._record.setting_event(key)]
+        ordinary = (*FOUNDING_KEYS, *THRESHOLD_KEYS, *RULES)
+        groups = (self._group_row(group) for group, _ in self._record.group_spaces)
+        return SettingList((*(self._row(key) for key in (*ordinary, *touched)), *groups))
+
+    def _group_row(self, group: str) -> SettingRow:
+        record = self._record
+        event = record.setting_event(group_register(group))
+        assert event is not None
+        old, reason = _audit(event)
+        by = record.name_of(event.origin)
+        spaces = record.spaces_of(group)
+        return SettingRow(shown_group(group), spaces, old, by, physical_ms(event.time), reason)
+
+    def _row(self, key: str) -> SettingRow:
+        record = self._record
+        event = record.setting_event(key)
+        if event is None and key in FOUNDING_KEYS:
+            event = record.founding_event()
+        if event is None:
+            return SettingRow(shown(key), self._value(key), None, None, None, "")
+        old, reason = _audit(event)
+        by = record.name_of(event.origin)
+        return SettingRow(shown(key), self._value(key), old, by, physical_ms(event.time), reason)
+
+    def _value(self, key: str) -> int | str:
+        return value_of(self._record, key)
+
+    @property
+    def _record(self) -> SmallState:
+        return self._shared.replica.state.small
+
+
+def shown(key: str) -> str:
+    """A register's key as people type and read it."""
+    if key in THRESHOLD_KEYS:
+        return Thresholds._fields[THRESHOLD_KEYS.index(key)].replace("_", "-")
+    if key in RULES:
+        return RULES[key].name
+    if named_gate_of(key) is not None:
+        return key.replace("name", "gate-name-")
+    return key if key in FOUNDING_KEYS else key.replace("gate", "gate-")
+
+
+def _audit(event: Event) -> tuple[int | str | None, str]:
+    body = event.body
+    return (body.old, body.reason) if isinstance(body, Setting) else (None, "founded")

@@ -1,0 +1,550 @@
+"""What a request does to the record of cars, and the answer to it.
+
+A write is decided on the state in memory, minted, and answered when the disk has it. A request id
+that has had an effect gets the answer of that effect again, whichever node recorded it. An id that
+was used for another plate or command is refused.
+"""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import Final
+
+from parkingd.core.cars.stays import (
+    VERB_CORRECT,
+    VERB_ENTER,
+    VERB_EXIT,
+    VERB_IMPORT,
+    VERB_REMOVE,
+    VERB_REREAD,
+    VERB_TRACK,
+    Stays,
+    stay_since_ms,
+)
+from parkingd.core.cars.unmatched import find_unmatched, may_have_been, settling_request
+from parkingd.core.events.kinds import (
+    MATCHED_CONFLICT,
+    MATCHED_EXACT,
+    MATCHED_NONE,
+    Correction,
+    Event,
+    Removal,
+)
+from parkingd.core.events.records import (
+    EFFECT_PLATE,
+    EFFECT_TIME,
+    EFFECT_VERB,
+    EXTRA_FIELDS,
+    GATE,
+    PLATE,
+    RequestEffect,
+    Stay,
+    dot_of,
+    stay_cause,
+    time_of,
+)
+from parkingd.core.plates.normalization import UNREAD_WORDS, is_unreadable, unreadable_key
+from parkingd.core.time import hybrid
+from parkingd.core.time.ids import (
+    DOT_ORIGIN,
+    DOT_SEQ,
+    HYBRID_MAX,
+    Dot,
+    HybridTime,
+    Now,
+    dot_cause,
+    replica_hex,
+)
+from parkingd.protocol.api.commands import (
+    CarChange,
+    Correct,
+    CorrectToExit,
+    ImportRows,
+    RecordExit,
+    Remove,
+    Track,
+)
+from parkingd.protocol.api.outcomes import (
+    Change,
+    Entry,
+    ErrorCode,
+    Exit,
+    Failure,
+    Outcome,
+)
+from parkingd.protocol.car_events.entries import (
+    mint_entry,
+    mint_exit,
+    open_dots,
+    requests_of,
+    time_told,
+)
+from parkingd.protocol.car_events.idempotency import WARNING_REPEATED, repeated
+from parkingd.protocol.car_events.plate_keys import key_of
+from parkingd.protocol.node_context import NodeContext
+from parkingd.protocol.requests.changes.imports import NOT_A_PLATE, Lists
+from parkingd.protocol.requests.changes.recounting import Recounting
+from parkingd.protocol.requests.changes.rereads import Rereads
+
+WARNING_MISSED_EXIT = "missed_exit"
+WARNING_LEFT_LATER = "left_after_this_entry"
+WARNING_READ_AGAIN = "read_again"
+WARNING_CAME_AGAIN = "came_again_later"
+WARNING_UNMATCHED = "unmatched"
+WARNING_UNKNOWN_GATE = "unknown_gate"
+WARNING_UNREADABLE = "unreadable"
+
+LEVEL_OF_CORRECTED_STAYS: Final = 2
+"""Members of this level know that a corrected stay comes before the others of its cause. For an
+older member it has to be the latest of them."""
+
+MATCHED_WORDS = {MATCHED_NONE: "none", MATCHED_EXACT: "exact", MATCHED_CONFLICT: "conflict"}
+
+LATE_MS: Final = 5_000
+"""What a client asked for longer ago than this is recorded as of this long after it asked. Half: an
+exit may get an earlier time than its entry, because the clocks of nodes may differ by 5 s. Double:
+an exit that was repeated for so long may end the stay of a car that has come back."""
+
+AHEAD_MS_MAX: Final = 60_000
+"""A time that is told may be so far ahead of the clock of this node, and counts as now then."""
+
+
+class Recording:
+    """The commands that change the record of cars."""
+
+    def __init__(self, shared: NodeContext, rereads: Rereads, recounting: Recounting) -> None:
+        self._shared = shared
+        self._lists = Lists(shared)
+        self._rereads = rereads
+        self._recounting = recounting
+
+    def perform(self, command: CarChange, now: Now) -> Outcome:
+        """Decide and mint. Returns the answer, which the caller gives when the event is on disk."""
+        match command:
+            case Track():
+                return self._track(command, now)
+            case RecordExit():
+                return self._exit(command, now)
+            case Correct():
+                return self._correct(command, now)
+            case CorrectToExit():
+                return self._correct_to_exit(command, now)
+            case Remove():
+                return self._remove(command, now)
+            case ImportRows():
+                return self._lists.record(command, now)
+
+    # --- entries and exits ---------------------------------------------------------------
+
+    def _track(self, command: Track, now: Now) -> Outcome:
+        plate, unread = self._key_of_reading(command, now)
+        effect = self._repeated(command.request, VERB_TRACK, plate)
+        if isinstance(effect, Failure):
+            return effect
+        if effect is not None:
+            self._note_reading(command, plate, now)
+            time, _, _, origin, seq, gate, *_ = effect
+            gate = gate or command.gate
+            return Entry(plate, gate, (origin, seq), hybrid.physical_ms(time), (WARNING_REPEATED,))
+        if not self._is_gate(command.gate):
+            return self._unknown_gate(command.gate)
+        at = self._told(command, plate, now)
+        if isinstance(at, Failure):
+            return at
+        replica = self._shared.replica
+        inside = replica.state.stays.visible(plate)
+        latest = max(inside, key=time_of, default=None)
+        read = _read_at(command, at, now)
+        is_read_again = read is not None and self._rereads.is_known(
+            latest, command.gate, read, came=True
+        )
+        self._note_reading(command, plate, now)
+        if latest is not None and is_read_again:
+            dot = self._rereads.came_again(latest, command.request, now, at)
+            since_ms = stay_since_ms(latest)
+            return Entry(plate, command.gate, dot, since_ms, (WARNING_READ_AGAIN,))
+        physical_ms = self._shared.physical_ms(now)
+        event = mint_entry(
+            replica,
+            plate,
+            command.plate,
+            command.gate,
+            command.request,
+            physical_ms=physical_ms,
+            at=at,
+        )
+        self._note_told(command, event, physical_ms, at)
+        warnings: tuple[str, ...] = (WARNING_MISSED_EXIT,) if inside else unread
+        if at is not None and replica.state.stays.latest_mark_time(plate) >= at:
+            warnings = (WARNING_LEFT_LATER,)
+        elif at is not None and any(time_of(stay) > at for stay in inside):
+            # The car came again since then, and its later stay counts.
+            causes = () if command.request is None else (command.request,)
+            replica.mint(Removal(plate, None, ((event.origin, event.seq),), causes), physical_ms)
+            warnings = (WARNING_CAME_AGAIN,)
+        if at is None and inside:
+            self._recounting.was_gone(inside, now)  # Its last exit was not recognised.
+        for other in self._rereads.alike(plate, command.gate, now) if at is None else ():
+            self._recounting.read_twice(plate, other, now)
+            warnings += (
+                f"{other} was read at this gate just before; if it is this car: `parkingd-ctl"
+                f" remove {other}`",
+            )
+        return Entry(
+            plate, command.gate, (event.origin, event.seq), hybrid.physical_ms(event.time), warnings
+        )
+
+    def _exit(self, command: RecordExit, now: Now) -> Outcome:
+        plate, unread = self._key_of_reading(command, now)
+        effect = self._repeated(command.request, VERB_EXIT, plate)
+        if isinstance(effect, Failure):
+            return effect
+        if effect is not None:
+            self._note_reading(command, plate, now)
+            return _left_before(effect, plate, command.gate)
+        at = self._told(command, plate, now)
+        if isinstance(at, Failure):
+            return at
+        again = self._left_again(plate, command, at, now)
+        if again is not None:
+            return again
+        inside = self._shared.replica.state.stays.visible(plate)
+        physical_ms = self._shared.physical_ms(now)
+        event, body = mint_exit(
+            self._shared.replica,
+            plate,
+            command.plate,
+            command.gate,
+            command.request,
+            physical_ms=physical_ms,
+            at=at,
+        )
+        self._note_told(command, event, physical_ms, at)
+        warnings = [*unread] if self._is_gate(command.gate) else [*unread, WARNING_UNKNOWN_GATE]
+        if body.matched == MATCHED_NONE:
+            warnings.append(WARNING_UNMATCHED)
+            self._shared.replies.when_decided(self._count_unmatched)
+        if body.matched == MATCHED_NONE or is_unreadable(plate):
+            self._recounting.left(command.request or dot_cause((event.origin, event.seq)), now)
+        elif len(inside) == 1:
+            self._recounting.left_as_itself(inside[0], now)
+        stay_s = _stay_s(hybrid.physical_ms(event.time), body.since)
+        dot = (event.origin, event.seq)
+        words = MATCHED_WORDS[body.matched]
+        return Exit(plate, command.gate, words, stay_s, dot, tuple(warnings))
+
+    def _count_unmatched(self) -> None:
+        self._shared.counters["exits_unmatched"] += 1
+
+    def _left_again(
+        self, plate: str, command: RecordExit, at: HybridTime | None, now: Now
+    ) -> Exit | None:
+        """The answer of the exit that this reading tells once more, if there is one."""
+        read = _read_at(command, at, now)
+        if read is None:
+            return None
+        stays, until = self._shared.replica.state.stays, HYBRID_MAX if at is None else at
+        earlier = (mark for mark in stays.marks_of(plate) if time_of(mark) <= until)
+        latest = max(earlier, key=time_of, default=None)
+        is_read_again = self._rereads.is_known(latest, command.gate, read, came=False)
+        self._note_reading(command, plate, now)
+        is_inside = any(time_of(stay) <= until for stay in stays.visible(plate))
+        if latest is None or not is_read_again or is_inside:
+            return None
+        dot = self._rereads.left_again(latest, command.request, now, at)
+        _, _, time, _, gate, _, _, matched, since = latest
+        stay_s = _stay_s(hybrid.physical_ms(time), since)
+        words = MATCHED_WORDS[matched]
+        return Exit(plate, gate, words, stay_s, dot, (WARNING_READ_AGAIN,))
+
+    # --- repairs ------------------------------------------------------------------------
+
+    def _correct(self, command: Correct, now: Now) -> Outcome:
+        old, new = (key_of(self._shared, it) for it in (command.old_plate, command.new_plate))
+        if old is None or new is None:
+            return invalid_plate(command.old_plate if old is None else command.new_plate)
+        effect = self._repeated(command.request, VERB_CORRECT, new)
+        if isinstance(effect, Failure):
+            return effect
+        if effect is not None:
+            _, _, _, origin, seq, *_ = effect
+            what = f"{old} is now {new}"
+            return Change((), ((origin, seq),), (WARNING_REPEATED,), what)
+        if old == new:
+            return Failure(ErrorCode.USAGE, f"{old} and {new} are the same plate")
+        stays = self._shared.replica.state.stays
+        inside = stays.visible(old)
+        if not inside:
+            return not_inside(old)
+        if len(inside) > 1:
+            hint = "settle it first: `exit`, or `remove` with the --dot of the wrong one"
+            return Failure(ErrorCode.IN_CONFLICT, f"{old} is inside more than once", hint)
+        if stays.visible(new):
+            hint = f"if the car is the same, `remove {old}` drops the misread one"
+            return Failure(ErrorCode.ALREADY_INSIDE, f"{new} is inside already", hint)
+        (stay,) = inside
+        _, _, _, _, gate, _, extra = stay
+        closed = open_dots(stays.stays_of(old))
+        raw = command.new_plate if command.new_plate != new else None
+        body = Correction(
+            old,
+            closed,
+            new,
+            gate,
+            stay_cause(stay),
+            command.request,
+            stay_since_ms(stay),
+            raw,
+            later=() if extra is None else extra[EXTRA_FIELDS:],
+        )
+        shared = self._shared
+        if shared.common_level() >= LEVEL_OF_CORRECTED_STAYS:
+            body = body._replace(made=shared.physical_ms(now))
+            event = shared.replica.mint_at(body, time_of(stay))
+            shared.dating.take_over((event.origin, event.seq), (dot_of(stay),))
+        else:
+            physical_ms = shared.physical_ms(now)
+            body = body._replace(since=shared.dating.since_ms(stay))
+            event = shared.replica.mint(body, physical_ms)
+        left_later = hybrid.physical_ms(stays.latest_mark_time(new)) > stay_since_ms(stay)
+        warnings = (WARNING_LEFT_LATER,) if left_later else ()
+        return Change(closed, ((event.origin, event.seq),), warnings, f"{old} is now {new}")
+
+    def _correct_to_exit(self, command: CorrectToExit, now: Now) -> Outcome:
+        """The last entry of this car was its exit: a camera saw it on its way out."""
+        plate = key_of(self._shared, command.plate)
+        if plate is None:
+            return invalid_plate(command.plate)
+        effect = self._repeated(command.request, VERB_EXIT, plate)
+        if isinstance(effect, Failure):
+            return effect
+        if effect is not None:
+            return _left_before(effect, plate, 0)
+        stays = self._shared.replica.state.stays
+        inside = stays.visible(plate)
+        if not inside:
+            return not_inside(plate)
+        misread = max(inside, key=time_of)
+        event, body = mint_exit(
+            self._shared.replica,
+            plate,
+            plate,
+            misread[GATE],
+            command.request,
+            physical_ms=self._shared.physical_ms(now),
+            at=time_of(misread),
+            since_ms=_came_before(stays, misread),
+            misread=misread,
+        )
+        warnings = (WARNING_UNMATCHED,) if body.matched == MATCHED_NONE else ()
+        stay_s = _stay_s(hybrid.physical_ms(event.time), body.since)
+        dot = (event.origin, event.seq)
+        return Exit(plate, misread[GATE], MATCHED_WORDS[body.matched], stay_s, dot, warnings)
+
+    def _remove(self, command: Remove, now: Now) -> Outcome:
+        plate = key_of(self._shared, command.plate)
+        if plate is None:
+            return invalid_plate(command.plate)
+        effect = self._repeated(command.request, VERB_REMOVE, plate)
+        if isinstance(effect, Failure):
+            return effect
+        if effect is not None:
+            return Change((), (), (WARNING_REPEATED,), f"{plate} was removed")
+        if command.exit is not None:
+            return self._settle(plate, command.exit, command.reason, now)
+        stays = self._shared.replica.state.stays
+        known = stays.stays_of(plate)
+        if command.dot is not None:
+            causes = [stay_cause(stay) for stay in known if dot_of(stay) == command.dot]
+            known = tuple(stay for stay in known if stay_cause(stay) in causes)
+        dots = open_dots(known)
+        if not stays.visible(plate) or not dots:
+            return not_inside(plate, command.dot if stays.visible(plate) else None)
+        requests = requests_of(stays, known)
+        body = Removal(plate, command.request, dots, requests, command.reason)
+        if len(known) == len(stays.stays_of(plate)):
+            self._recounting.was_gone(stays.visible(plate), now)
+        self._shared.replica.mint(body, self._shared.physical_ms(now))
+        return Change(dots, (), (), f"{plate} was removed")
+
+    def _settle(self, plate: str, dot: Dot, reason: str, now: Now) -> Outcome:
+        """The car of an unmatched exit had been recorded under this plate: remove that stay.
+
+        A car that came in under this plate after the exit is not touched.
+        """
+        stays = self._shared.replica.state.stays
+        found = find_unmatched(stays.requests, dot)
+        if found is None:
+            shown = f"{replica_hex(dot[DOT_ORIGIN])}:{dot[DOT_SEQ]}"
+            hint = "`parkingd-ctl unmatched` lists them"
+            return Failure(ErrorCode.UNKNOWN_EXIT, f"no unmatched exit {shown} is known here", hint)
+        request, (time, _, left_as, *_) = found
+        settling = settling_request(request)
+        effect = stays.request_effect(settling)
+        if effect is not None:
+            _, _, settled_as, *_ = effect
+            if settled_as != plate:
+                reason = f"that exit is settled: its car was recorded as {settled_as}"
+                return Failure(ErrorCode.EXIT_SETTLED, reason)
+            return Change((), (), (WARNING_REPEATED,), f"{plate} was removed: it left as {left_as}")
+        inside = [s for s in stays.visible(plate) if may_have_been(s, time)]
+        if not inside:
+            return not_inside(plate)
+        causes = [stay_cause(stay) for stay in inside]
+        known = tuple(s for s in stays.stays_of(plate) if stay_cause(s) in causes)
+        dots = open_dots(known)
+        body = Removal(plate, settling, dots, requests_of(stays, known), reason)
+        self._shared.replica.mint(body, self._shared.physical_ms(now))
+        self._recounting.was_settled(request, now)
+        return Change(dots, (), (), f"{plate} was removed: it left as {left_as}")
+
+    # --- what the commands share -----------------------------------------------------------------
+
+    def _note_reading(self, command: Track | RecordExit, plate: str, now: Now) -> None:
+        """The car stands at the gate at this moment, also when its client asks once more."""
+        if command.time_ms is None:
+            came = isinstance(command, Track)
+            note = partial(self._rereads.note, plate, command.gate, now, came=came)
+            self._shared.replies.when_decided(note)
+
+    def _key_of_reading(self, command: Track | RecordExit, now: Now) -> tuple[str, tuple[str, ...]]:
+        """The key of what a camera has read, and a warning if that is no plate.
+
+        A car without a readable plate has a key of its own, made from the request or from the event
+        that will record it. When such a car leaves, it is the one that has been inside for longest.
+        """
+        plate = key_of(self._shared, command.plate)
+        if plate is not None and plate not in UNREAD_WORDS:
+            return plate, ()
+        replica = self._shared.replica
+        stays, request = replica.state.stays, command.request
+        effect = None if request is None else stays.request_effect(request)
+        if effect is not None and is_unreadable(effect[EFFECT_PLATE]):
+            return effect[EFFECT_PLATE], (WARNING_UNREADABLE,)
+        came = isinstance(command, Track)
+        small = replica.state.small
+        if command.time_ms is None and small.reread_ms and small.is_likely:
+            again = self._rereads.unread_just_now(command.gate, now, came=came)
+            if again is not None:
+                return again, (WARNING_UNREADABLE,)
+        if not came:
+            unread = [stay for key in stays.unreadable_plates() for stay in stays.visible(key)]
+            if unread:
+                return min(unread, key=time_of)[PLATE], (WARNING_UNREADABLE,)
+        seed = request or dot_cause((replica.id, replica.own_seq + 1))
+        return unreadable_key(seed), (WARNING_UNREADABLE,)
+
+    def _repeated(
+        self, request: bytes | None, verb: int, plate: str
+    ) -> RequestEffect | Failure | None:
+        state = self._shared.replica.state
+        effect = None if request is None else state.stays.request_effect(request)
+        if effect is None or (effect[EFFECT_VERB], effect[EFFECT_PLATE]) == (
+            VERB_REREAD,
+            plate,
+        ):
+            return effect
+        return repeated(state, request, verb, plate)
+
+    def _told(
+        self, command: Track | RecordExit, plate: str, now: Now
+    ) -> HybridTime | Failure | None:
+        """When it happened; None: now."""
+        is_exit = isinstance(command, RecordExit)
+        time_ms, asked_ms = command.time_ms, command.asked_ms
+        physical_ms = self._shared.physical_ms(now)
+        if time_ms is None:
+            late_ms = 0 if asked_ms is None else now.mono_ms - asked_ms - LATE_MS
+            if late_ms <= 0 or self._is_dated_ahead(plate, physical_ms):
+                return None
+            time_ms = physical_ms - late_ms
+        if time_ms > physical_ms + AHEAD_MS_MAX:
+            return Failure(
+                ErrorCode.USAGE, "the time lies in the future", "leave --time out for now"
+            )
+        return time_told(time_ms, physical_ms, is_exit=is_exit)
+
+    def _is_dated_ahead(self, plate: str, physical_ms: int) -> bool:
+        """Whether a wrong clock has put something about this car into the future. Then nothing says
+        what came before it."""
+        stays = self._shared.replica.state.stays
+        latest = max(map(time_of, stays.stays_of(plate)), default=0)
+        latest = max(latest, stays.latest_mark_time(plate))
+        return hybrid.physical_ms(latest) > physical_ms + LATE_MS
+
+    def _note_told(
+        self, command: Track | RecordExit, event: Event, physical_ms: int, at: HybridTime | None
+    ) -> None:
+        """Note whose time the event has, for the case that the clock is put right. A time that lies
+        ahead of the clock counts as now until then."""
+        dot = event.origin, event.seq
+        if command.time_ms is None and at is not None:
+            self._shared.dating.has_waited(dot)
+        elif command.time_ms is not None and command.time_ms > physical_ms:
+            self._shared.replica.intended_times_ms[dot] = command.time_ms
+
+    def _is_gate(self, gate: int) -> bool:
+        return 1 <= gate <= self._shared.replica.state.small.gates
+
+    def _unknown_gate(self, gate: int) -> Failure:
+        gates = self._shared.replica.state.small.gates
+        return Failure(
+            ErrorCode.UNKNOWN_GATE, f"there is no gate {gate}", f"the gates are 1 to {gates}"
+        )
+
+
+def _read_at(command: Track | RecordExit, at: HybridTime | None, now: Now) -> Now | None:
+    """When a camera has read this car; None: a person or a list tells of it."""
+    if at is None:
+        return now
+    if command.time_ms is not None or command.asked_ms is None:
+        return None
+    late_ms = now.mono_ms - command.asked_ms
+    return Now(now.mono_ms - late_ms, now.wall_ms - late_ms)
+
+
+def _left_before(effect: RequestEffect, plate: str, gate: int) -> Exit:
+    """The answer to an exit whose request is repeated."""
+    time, _, _, origin, seq, known_gate, matched, since = effect
+    stay_s = _stay_s(hybrid.physical_ms(time), since)
+    words = MATCHED_WORDS[matched]
+    return Exit(plate, known_gate or gate, words, stay_s, (origin, seq), (WARNING_REPEATED,))
+
+
+def _came_before(stays: Stays, stay: Stay) -> int | None:
+    """Wall milliseconds at which this car had come, before this stay took the place of an earlier
+    one; None: no request of the last day says so."""
+    left = max(
+        [time_of(m) for m in stays.marks_of(stay[PLATE]) if time_of(m) < time_of(stay)], default=0
+    )
+    came = [
+        effect[EFFECT_TIME]
+        for effect in stays.requests.values()
+        if effect[EFFECT_PLATE] == stay[PLATE]
+        and effect[EFFECT_VERB] in (VERB_TRACK, VERB_ENTER, VERB_IMPORT)
+        and left < effect[EFFECT_TIME] < time_of(stay)
+    ]
+    return hybrid.physical_ms(max(came)) if came else None
+
+
+def invalid_plate(text: str) -> Failure:
+    """The text cannot be normalised to a plate."""
+    shown = repr(text) if text.isprintable() else ascii(text[:32])
+    if len(text) > 32:
+        shown = f"{text[:32]!a}..."
+    hint = "give it as typed or read, such as 'KA 12 AB 3456'"
+    return Failure(ErrorCode.INVALID_PLATE, f"{shown} is {NOT_A_PLATE}", hint)
+
+
+def not_inside(plate: str, dot: Dot | None = None) -> Failure:
+    """The plate has no stay here; with ``dot``: it has others, but not this one."""
+    if dot is not None:
+        reason = f"{plate} is inside, but has no stay {replica_hex(dot[DOT_ORIGIN])}:{dot[DOT_SEQ]}"
+        hint = f"`parkingd-ctl where {plate}` lists its stays"
+        return Failure(ErrorCode.NOT_INSIDE, reason, hint)
+    hint = "`parkingd-ctl vehicles` lists the cars that are"
+    return Failure(ErrorCode.NOT_INSIDE, f"{plate} is not inside", hint)
+
+
+def _stay_s(end_ms: int, since_ms: int | None) -> float | None:
+    return None if since_ms is None else max(0, end_ms - since_ms) / 1000

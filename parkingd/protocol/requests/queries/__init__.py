@@ -1,0 +1,1 @@
+"""Requests that read the state and change nothing."""

@@ -1,0 +1,84 @@
+"""The gates as people see them: one row for each gate, and the warnings about gates."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import Final
+
+from parkingd.core.events.kinds import Claim
+from parkingd.core.lot.gates import PHASE_RELEASED
+from parkingd.core.time.ids import Now
+from parkingd.protocol.api.node_warnings import NodeWarning, Value, WarningKind
+from parkingd.protocol.api.outcomes import GateRow
+from parkingd.protocol.gates.claims import Claims
+from parkingd.protocol.gates.serving import Gates
+from parkingd.protocol.node_context import NodeContext
+
+SERVED: Final = "served"
+MOVING: Final = "moving"
+UNOWNED: Final = "unowned"
+CONTESTED: Final = "contested"
+
+_WARNINGS: Final = {UNOWNED: WarningKind.GATES_UNOWNED, CONTESTED: WarningKind.GATES_CONTESTED}
+
+
+class GateRows:
+    """The gates as one node sees them."""
+
+    def __init__(self, shared: NodeContext, claims: Claims, gates: Gates) -> None:
+        self._shared = shared
+        self._claims = claims
+        self._gates = gates
+
+    def rows(self, now: Now) -> tuple[GateRow, ...]:
+        """Every gate, by number; none without a lot."""
+        if not self._shared.has_lot:
+            return ()
+        live = self._gates.live(now)
+        contenders = enumerate(self._gates.contenders(now), 1)
+        return tuple([self._row(gate, names, live) for gate, names in contenders])
+
+    def _row(self, gate: int, names: tuple[str, ...], live: dict[str, int]) -> GateRow:
+        record = self._shared.replica.state.small
+        claim = self._claims.greatest(gate)
+        owner, state, target = _served_by(claim, names, live)
+        return GateRow(
+            gate,
+            owner,
+            0 if claim is None else claim.epoch,
+            state,
+            names,
+            target,
+            record.mode(gate),
+            record.mode_reason(gate),
+            record.gate_name(gate),
+        )
+
+    def warnings(self, rows: Sequence[GateRow]) -> Iterator[NodeWarning]:
+        """The warnings about gates. ``rows``: what `rows` returns now."""
+        for state, kind in _WARNINGS.items():
+            if gates := tuple(row.gate for row in rows if row.state == state):
+                yield kind.of(**_listed(gates), are="is" if len(gates) == 1 else "are")
+        disputes = self._claims.disputes
+        if gates := tuple(disputes.gates()):
+            names = ", ".join(disputes.names())
+            yield WarningKind.GATES_WERE_CONTESTED.of(**_listed(gates), names=names)
+
+
+def _served_by(
+    claim: Claim | None, names: tuple[str, ...], live: dict[str, int]
+) -> tuple[str | None, str, str | None]:
+    """(owner, state, target) of a gate. ``claim``: the greatest claim to it; ``names``: the nodes
+    that serve it now; ``live``: the nodes that may have gates."""
+    if len(names) > 1:
+        owner = claim.owner if claim is not None and claim.owner in names else names[0]
+        return owner, CONTESTED, None
+    if names:
+        return names[0], SERVED, None
+    if claim is not None and claim.phase == PHASE_RELEASED and claim.target in live:
+        return None, MOVING, claim.target
+    return None, UNOWNED, None
+
+
+def _listed(gates: tuple[int, ...]) -> dict[str, Value]:
+    return {"gates_word": "gate" if len(gates) == 1 else "gates", "gates": gates}

@@ -1,0 +1,438 @@
+"""What a node shows of the lot, of itself and of its cluster. Nothing here changes the state."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable, Iterator, Sequence
+from typing import Final
+
+from parkingd.core.cars.mark_collection import oldest_marks
+from parkingd.core.cars.stays import stay_since_ms
+from parkingd.core.events.kinds import (
+    KIND_NAMES,
+    Claim,
+    Correction,
+    Enter,
+    Event,
+    Exit,
+    Found,
+    Freeze,
+    Join,
+    Listing,
+    Removal,
+    Seal,
+    Setting,
+    Unknown,
+)
+from parkingd.core.events.records import EXTRA_RAW, ORIGIN, PLATE
+from parkingd.core.lot.groups import shown_setting
+from parkingd.core.lot.registers import HELD_KEYS, OPEN, Thresholds
+from parkingd.core.plates.normalization import UNREADABLE, bare, may_be_same_car, normalise_plate
+from parkingd.core.time.hybrid import COUNTER_BITS, from_ms, physical_ms
+from parkingd.core.time.ids import Now, ReplicaId, replica_hex
+from parkingd.protocol.api.commands import ReadGates, ReadLog, ReadLot, ReadVehicles, Report, Where
+from parkingd.protocol.api.node_warnings import NodeWarning, Value, WarningKind
+from parkingd.protocol.api.outcomes import (
+    Failure,
+    GateList,
+    GateRow,
+    LogPage,
+    LogRow,
+    Lot,
+    Majority,
+    MemberList,
+    MemberRow,
+    Outcome,
+    PlateText,
+    Status,
+    Vehicle,
+    VehicleList,
+    VehicleRow,
+    VersionNodes,
+)
+from parkingd.protocol.car_events.plate_keys import key_of
+from parkingd.protocol.members import ALIVE, GONE, Member, MemberState
+from parkingd.protocol.membership.failure_detector import Membership
+from parkingd.protocol.node_context import NodeContext
+from parkingd.protocol.outbox import STORAGE_WARNING
+from parkingd.protocol.replication.exit_marks import MARKS_MS
+from parkingd.protocol.replication.snapshot_serving import LEVEL_OF_ALL_RECORDS
+from parkingd.protocol.requests.changes.recording import invalid_plate
+from parkingd.protocol.requests.queries.dropped_settings import DroppedSettings
+from parkingd.protocol.requests.queries.gate_rows import CONTESTED, UNOWNED, GateRows
+from parkingd.protocol.settings import DAY_MS
+from parkingd.protocol.wire.codec import unpack_event_untrusted
+
+PAGE_ROWS: Final = 2_000
+"""So many rows are made in one turn of the loop. That takes a few milliseconds."""
+
+WARNING_NOT_SYNCED: Final = "not_synced"
+"""This node has not heard from the others since it started: it may lack what they recorded."""
+
+OVERDUE_MS: Final = 24 * 3600 * 1000
+"""An exit mark that stays for a day longer than it has to waits for a member."""
+
+
+class Reports:
+    """What one node answers to requests that read."""
+
+    def __init__(
+        self,
+        shared: NodeContext,
+        membership: Membership,
+        gates: GateRows,
+        kept_spaces: Callable[[], tuple[tuple[str, int], ...]],
+        may_lack_news: Callable[[], bool],
+        majority: Callable[[], Majority | None],
+        now: Now,
+    ) -> None:
+        """``kept_spaces``: members that cannot be heard, and the spaces that are kept for them.
+        ``may_lack_news``: see `Readiness.may_lack_news`."""
+        self._shared = shared
+        self._membership = membership
+        self._gates = gates
+        self._kept_spaces = kept_spaces
+        self._may_lack_news = may_lack_news
+        self._majority = majority
+        self._dropped = DroppedSettings(shared)
+        self._started_ms = now.mono_ms
+
+    def answer(self, command: Report, now: Now) -> Outcome | Iterator[Outcome]:
+        """The answer, or the pages of a long one."""
+        match command:
+            case ReadLot():
+                return self.lot(now)
+            case Where(plate=plate):
+                return self.vehicle(plate)
+            case ReadGates():
+                return GateList(self._gates.rows(now))
+            case ReadVehicles(longest=count):
+                return self.vehicle_pages() if count is None else self.longest_stays(count)
+            case ReadLog():
+                return self.log_pages()
+
+    def status(self, now: Now, *, synced: bool, ready: bool) -> Status:
+        """How this node sees itself and its cluster. See `Node.is_synced` and `Node.is_ready`."""
+        shared, state = self._shared, self._shared.replica.state
+        settings = shared.settings
+        rows = self._gates.rows(now)
+        warnings = list(self.warnings(rows, now))
+        return Status(
+            shared.replica_id,
+            shared.incarnation,
+            settings.cluster,
+            (now.mono_ms - self._started_ms) / 1000,
+            synced,
+            ready,
+            state.root().hex(),
+            self.lot(now) if shared.has_lot else None,
+            tuple(self.member_counts().items()),
+            state.small.gates,
+            tuple(row.gate for row in rows if row.owner == settings.name),
+            tuple(row.gate for row in rows if row.state == UNOWNED),
+            tuple(row.gate for row in rows if row.state == CONTESTED),
+            tuple(warning.text for warning in warnings),
+            tuple(sorted(shared.counters.items())),
+            shared.journal.told_seq,
+            settings.journal_ms // DAY_MS,
+            self._versions(),
+            self._majority(),
+            tuple(warning.kind.code for warning in warnings),
+        )
+
+    def _versions(self) -> tuple[VersionNodes, ...]:
+        settings = self._shared.settings
+        nodes = {settings.name: settings.version}
+        nodes |= {m.name: m.version for m in self._shared.members.all() if m.state not in GONE}
+        return tuple(
+            VersionNodes(version, tuple(sorted(name for name in nodes if nodes[name] == version)))
+            for version in sorted(set(nodes.values()))
+        )
+
+    def lot(self, now: Now) -> Lot:
+        """Spaces, cars and state. There must be a lot."""
+        shared = self._shared
+        record, stays = shared.replica.state.small, shared.replica.state.stays
+        assert shared.lot is not None
+        free, inside = shared.replica.state.free, shared.replica.state.inside
+        conflicts = tuple(sorted(stays.conflicts))
+        groups = shared.replica.state.group_spaces(shared.clock.believed_ms(now))
+        word = record.state_word(inside)
+        if groups.rows:
+            word = record.word_of(shared.replica.state.open_fullness(groups))
+        return Lot(
+            lot=shared.lot.hex(),
+            spaces=record.spaces,
+            inside=inside,
+            free=free,
+            overbooked=max(0, -free),
+            state=word,
+            admission=record.admission,
+            conflicts=conflicts,
+            warnings=self._reading_warnings(),
+            thresholds=record.thresholds,
+            gate_names=tuple(record.gate_names().items()),
+            kept=self._kept_spaces(),
+            groups=groups.rows,
+            free_for_all=groups.room() if groups.rows else None,
+            listed=stays.visible_count,
+        )
+
+    def vehicle_pages(self) -> Iterator[VehicleList]:
+        """Every stay, in pages. A car that is inside from the first page to the last is listed
+        exactly once."""
+        plates = self._shared.replica.state.stays.entry_plates()
+        warnings = self._reading_warnings()
+        for start in range(0, max(1, len(plates)), PAGE_ROWS):
+            rows, texts = self._rows_and_texts(plates[start : start + PAGE_ROWS])
+            yield VehicleList(rows, warnings, texts)
+
+    def longest_stays(self, count: int) -> Iterator[VehicleList]:
+        """The plates of the stays that began first, the oldest first, on one page. All stays of a
+        plate that is inside more than once stand together."""
+        oldest = self._shared.replica.state.stays.oldest(count)
+        rows, texts = self._rows_and_texts(list(dict.fromkeys(stay[PLATE] for stay in oldest)))
+        yield VehicleList(rows, self._reading_warnings(), texts)
+
+    def vehicle(self, text: str) -> Vehicle | Failure:
+        """The stays of one plate."""
+        plate = key_of(self._shared, text)
+        if plate is None:
+            return invalid_plate(text)
+        others = self._shared.replica.state.stays.spellings(bare(plate))
+        asked = normalise_plate(text) or plate
+        keys = dict.fromkeys((plate, bare(plate), *others))
+        rows, texts = self._rows_and_texts([key for key in keys if may_be_same_car(key, asked)])
+        return Vehicle(plate, bool(rows), rows, self._reading_warnings(), texts)
+
+    def rows(self, plates: Sequence[str]) -> tuple[VehicleRow, ...]:
+        """The stays of these plates that are inside."""
+        return self._rows_and_texts(plates)[0]
+
+    def _rows_and_texts(
+        self, plates: Sequence[str]
+    ) -> tuple[tuple[VehicleRow, ...], tuple[PlateText, ...]]:
+        """The stays of these plates that are inside, and the texts of those whose key has other
+        letters.
+
+        The name of each replica is looked up once, because there may be a hundred thousand plates.
+        """
+        state = self._shared.replica.state
+        names: dict[ReplicaId, str] = {}
+        rows: list[VehicleRow] = []
+        if packed := state.stays.seen_packed(plates):
+            names = {
+                origin: state.small.name_of(origin) for origin in {it[ORIGIN] for it in packed}
+            }
+            rows = [
+                (plate, time >> COUNTER_BITS, gate, names[origin], origin, seq, False)
+                for seq, origin, time, plate, gate, _, _ in packed
+            ]
+            return tuple(rows), ()
+        visible = state.stays.seen
+        texts: list[PlateText] = []
+        for plate in plates:
+            shown = visible(plate)
+            conflict = len(shown) > 1
+            for stay in shown:
+                seq, origin, _, plate, gate, _, extra = stay
+                text = None if extra is None else extra[EXTRA_RAW]
+                if text and _tells_more(text, plate):
+                    texts.append((len(rows), text))
+                if origin not in names:
+                    names[origin] = state.small.name_of(origin)
+                since_ms = stay_since_ms(stay)
+                rows.append((plate, since_ms, gate, names[origin], origin, seq, conflict))
+        return tuple(rows), tuple(texts)
+
+    def log_pages(self) -> Iterator[LogPage]:
+        """The events still in the log, by time, in pages."""
+        entries = list(self._shared.replica.log.entries())
+        for start in range(0, max(1, len(entries)), PAGE_ROWS):
+            page = entries[start : start + PAGE_ROWS]
+            yield LogPage(tuple(_log_row(unpack_event_untrusted(*entry)) for entry in page))
+
+    def members(self, now: Now) -> MemberList:
+        """This node first, then the other members by name."""
+        shared, settings = self._shared, self._shared.settings
+        served = (
+            Counter(row.owner for row in self._gates.rows(now)) if shared.has_lot else Counter()
+        )
+        own = MemberRow(
+            settings.name,
+            ALIVE.value,
+            shared.replica_id,
+            shared.incarnation,
+            shared.advertised,
+            0.0,
+            None,
+            served[settings.name],
+            settings.version,
+        )
+        others = (
+            MemberRow(
+                m.name,
+                m.state.value,
+                m.replica,
+                m.incarnation,
+                str(m.address),
+                max(0, now.mono_ms - m.last_heard_ms) / 1000,
+                None if m.state in GONE else m.rtt_ms,
+                served[m.name],
+                m.version,
+                self._events_behind(m),
+                None if m.synced_ms is None else max(0, now.mono_ms - m.synced_ms) / 1000,
+            )
+            for m in shared.members.all()
+        )
+        return MemberList((own, *others))
+
+    def _events_behind(self, member: Member) -> int | None:
+        state = self._shared.replica.state
+        durable = state.roster.durable.get(member.replica)
+        if durable is None:
+            return None
+        return sum(
+            max(0, upto - durable.get(origin, 0)) for origin, upto in state.context.vector.items()
+        )
+
+    def member_counts(self) -> dict[str, int]:
+        """The number of members in each state. This node counts as alive."""
+        counts = Counter(m.state.value for m in self._shared.members.all())
+        counts[ALIVE.value] += 1
+        return {state.value: counts[state.value] for state in MemberState}
+
+    def warnings(self, rows: tuple[GateRow, ...], now: Now) -> Iterator[NodeWarning]:
+        """All warnings of this node. ``rows``: what `gates` says now."""
+        shared, settings = self._shared, self._shared.settings
+        state = shared.replica.state
+        for warnings in shared.warnings.values():
+            yield from warnings
+        yield from shared.clock.warnings(now)
+        if shared.replica.failing:
+            yield WarningKind.DISK_FAILING.of()
+        for name in self._membership.unheard_here_only(now):
+            yield WarningKind.ONE_WAY_LINK.of(name=name)
+        for member in shared.members.alive():
+            if self._membership.is_flapping(member.name, now):
+                yield WarningKind.MEMBER_FLAPPING.of(
+                    name=member.name,
+                    deaths=settings.flap_deaths,
+                    window_s=settings.flap_window_ms // 1000,
+                    penalty_s=settings.flap_penalty_ms // 1000,
+                )
+        if shared.has_lot:
+            yield from self._gates.warnings(rows)
+            yield from self._lot_warnings()
+            yield from self._configured_otherwise()
+            yield from self._dropped.warnings(now)
+        if state.has_later_records:
+            for member in shared.members.alive():
+                if member.level < LEVEL_OF_ALL_RECORDS:
+                    yield WarningKind.MEMBER_OUTDATED.of(name=member.name, version=member.version)
+        if count := len(state.unknown.events):
+            word = "event" if count == 1 else "events"
+            yield WarningKind.UNKNOWN_EVENTS.of(count=count, events=word, version=settings.version)
+        if state.stays.anomalies:
+            yield WarningKind.AMBIGUOUS_ORDER.of(count=len(state.stays.anomalies))
+        yield from self._overdue_marks(now)
+
+    def _lot_warnings(self) -> Iterator[NodeWarning]:
+        shared = self._shared
+        state, record = shared.replica.state, shared.replica.state.small
+        if state.free < 0:
+            yield WarningKind.OVERBOOKED.of(cars=-state.free)
+        for name, count in self._kept_spaces():
+            words = "space is" if count == 1 else "spaces are"
+            yield WarningKind.SPACES_RESERVED.of(count=count, spaces_are=words, name=name)
+        if count := len(state.stays.conflicts):
+            words = "plate is" if count == 1 else "plates are"
+            yield WarningKind.PLATE_CONFLICT.of(count=count, plates_are=words)
+        for gate in record.gates_in(OPEN):
+            reason = record.mode_reason(gate)
+            yield WarningKind.GATE_HELD_OPEN.of(gate=gate, note=reason and f": {reason}")
+        if not shared.knows_admission:
+            version = shared.settings.version
+            yield WarningKind.UNKNOWN_ADMISSION_MODE.of(mode=record.admission, version=version)
+
+    def _configured_otherwise(self) -> Iterator[NodeWarning]:
+        """Values of the configuration that differ from the lot. They count only for the node that
+        founds the lot."""
+        shared = self._shared
+        if not shared.configured:
+            return
+        record, settings = shared.replica.state.small, shared.settings
+        pairs: list[tuple[str, Value, Value]] = [
+            ("spaces", record.spaces, settings.spaces),
+            ("gates", record.gates, settings.gates),
+            ("admission", record.admission, settings.admission),
+            *zip(Thresholds._fields, record.thresholds, settings.thresholds, strict=True),
+        ]
+        for key, value, own in pairs:
+            if key in shared.configured and value != own:
+                change = f": `parkingd-ctl set {key} {own}` changes the lot"
+                note = change if key in ("spaces", "gates") else ""
+                yield WarningKind.CONFIGURATION_DIFFERS.of(key=key, value=value, own=own, note=note)
+
+    def _overdue_marks(self, now: Now) -> Iterator[NodeWarning]:
+        """Exit marks that would be gone if a member had seen them."""
+        shared = self._shared
+        state = shared.replica.state
+        overdue_ms = shared.clock.ageing_ms(now) - MARKS_MS - OVERDUE_MS
+        if overdue_ms <= 0 or not oldest_marks(state.stays, from_ms(overdue_ms), 1):
+            return
+        roster = state.roster.members(state.context.vector, state.small.released)
+        live = {shared.replica_id, *(m.replica for m in shared.members.alive())}
+        names = sorted({state.small.name_of(replica) for replica in roster if replica not in live})
+        if names:
+            yield WarningKind.TOMBSTONES_RETAINED.of(names=", ".join(names))
+
+    def _reading_warnings(self) -> tuple[str, ...]:
+        """What a reader of the record has to know of it."""
+        warnings = (STORAGE_WARNING,) if self._shared.replica.failing else ()
+        return (*warnings, WARNING_NOT_SYNCED) if self._may_lack_news() else warnings
+
+
+def _log_row(event: Event) -> LogRow:
+    kind = KIND_NAMES[type(event.body)]
+    plate: str | None = None
+    gate: int | None = None
+    detail: str | None = None
+    match event.body:
+        case Enter(plate=plate, gate=gate) | Exit(plate=plate, gate=gate):
+            pass
+        case Removal(plate=plate):
+            pass
+        case Correction(plate=plate, gate=gate, old_plate=old):
+            detail = f"was {old}"
+        case Join(name=name):
+            detail = name
+        case Found(spaces=spaces, gates=gates):
+            detail = f"{spaces} spaces, {gates} gates"
+        case Setting(key=key) if key in HELD_KEYS:
+            what = "almost full" if key == HELD_KEYS[0] else "full"
+            detail = f"the lot is {what}" if event.body.value else f"the lot is no longer {what}"
+        case Listing(plate=plate, access=access, group=group):
+            detail = ("off the list", "on the list", "denied by the list")[access]
+            detail += f", of the group {group}" if group else ""
+        case Setting(key=key, value=value, reason=reason, old=old):
+            key, value = shown_setting(key, value)
+            detail = f"{key} = {value}" if old is None else f"{key}: {old} -> {value}"
+            detail += f" ({reason})" if reason else ""
+        case Claim(gate=gate, owner=owner, epoch=epoch, target=target):
+            to = "" if target is None else f", released to {target}"
+            detail = f"{owner}, epoch {epoch}{to}"
+        case Freeze(replica=replica) | Seal(replica=replica):
+            detail = replica_hex(replica)
+        case Unknown(kind=number):
+            detail = f"of a newer version, kind {number}"
+        case _:
+            pass
+    return (event.origin, event.seq, physical_ms(event.time), kind, plate, gate, detail)
+
+
+def _tells_more(text: str, plate: str) -> bool:
+    """Whether a plate as it was given has other letters than its key."""
+    if text.isascii():
+        return plate.startswith(UNREADABLE)
+    return any(letter.isalnum() and letter not in plate for letter in text.upper())

@@ -1,0 +1,125 @@
+"""What one machine tells another so that both are one car park."""
+
+from __future__ import annotations
+
+import subprocess
+import sys
+import time
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from parkingd.adapters.secrets.invitation import MARK, Invitation, read_invitation
+from parkingd.adapters.secrets.keys import DEFAULT_FILE, KEPT_FILE, keep_cookie, load_cookie
+from parkingd.errors import ConfigError
+from parkingd.protocol.wire.messages import Address
+
+INVITATION = Invitation(
+    "airport", (Address("10.0.0.1", 7744), Address("fd00::1", 7744)), "geheim ü", 1_800_000_000
+)
+
+
+def test_an_invitation_is_one_word_that_is_read_from_any_text_around_it() -> None:
+    word = str(INVITATION)
+    assert word.split() == [word]
+    assert read_invitation(word) == INVITATION
+    assert read_invitation(f"parkingd --name lane-2 --join {word}\r\n") == INVITATION
+    assert INVITATION.cookie not in repr(INVITATION)
+
+
+@pytest.mark.parametrize(
+    "spoilt",
+    [
+        "",
+        "lane-2",
+        MARK,
+        MARK + "A",
+        MARK + "AAAAAAAAAAAAAAAA",
+        str(INVITATION)[:-1],
+        str(INVITATION)[:-9],
+        str(INVITATION).replace("A", "B", 1),
+    ],
+)
+def test_a_word_that_is_not_whole_is_refused(spoilt: str) -> None:
+    with pytest.raises(ConfigError):
+        read_invitation(spoilt)
+
+
+def keep(cookie: str, home: Path, data: Path | None = None, **given: Any) -> str:
+    """What the node finds after it was invited."""
+    places: dict[str, Any] = {"text": None, "file": None, "home": home, "data_dir": data} | given
+    is_late = places.pop("is_late", False)
+    keep_cookie(cookie, is_late=is_late, **places)
+    return load_cookie(**places).text
+
+
+def test_the_cookie_becomes_that_of_the_machine_when_it_has_none(tmp_path: Path) -> None:
+    assert keep("new", tmp_path) == "new"
+    file = tmp_path / DEFAULT_FILE
+    assert file.read_text() == "new\n"
+    assert file.stat().st_mode & 0o777 == 0o600
+    assert keep("new", tmp_path, is_late=True) == "new"
+
+
+def test_the_cookie_of_the_machine_stays_and_the_node_has_its_own(tmp_path: Path) -> None:
+    (tmp_path / DEFAULT_FILE).touch(mode=0o600)
+    (tmp_path / DEFAULT_FILE).write_text("old")
+    data = tmp_path / "data"
+    assert keep("new", tmp_path, data) == "new"
+    assert keep("newer", tmp_path, data) == "newer"
+    assert (data / KEPT_FILE).stat().st_mode & 0o777 == 0o600
+    assert load_cookie(text=None, file=None, home=tmp_path).text == "old"
+    with pytest.raises(ConfigError, match="--ephemeral"):
+        keep("new", tmp_path)
+
+
+def test_an_invitation_whose_time_is_over_brings_nothing(tmp_path: Path) -> None:
+    with pytest.raises(ConfigError, match="time of this invitation is over"):
+        keep("new", tmp_path, is_late=True)
+    assert list(tmp_path.iterdir()) == []
+
+
+def test_a_cookie_that_was_named_is_made_or_must_be_the_same(tmp_path: Path) -> None:
+    named = tmp_path / "named"
+    assert keep("new", tmp_path, file=named) == "new"
+    assert keep("new", tmp_path, file=named) == "new"
+    with pytest.raises(ConfigError, match="another cookie"):
+        keep("other", tmp_path, file=named)
+    with pytest.raises(ConfigError, match="another cookie"):
+        keep("other", tmp_path, text="mine")
+
+
+def test_an_invitation_is_hidden_from_other_users_once_it_was_read() -> None:
+    program = (
+        "import sys; from parkingd.adapters.system.own_command_line import hide_argument;"
+        "hide_argument(sys.argv[1]); print(open('/proc/self/cmdline').read().split('\\0')[-3:])"
+    )
+    shown = subprocess.run(
+        [sys.executable, "-c", program, "secret-word", "after"],
+        capture_output=True,
+        text=True,
+        check=True,
+    )
+    assert shown.stdout.strip() == str(["*" * len("secret-word"), "after", ""])
+
+
+@pytest.mark.parametrize("way", ["text", "file", "windows", "-"])
+def test_parkingd_reads_an_invitation_in_three_ways(way: str, tmp_path: Path) -> None:
+    invitation = Invitation("airport", INVITATION.addresses, "c" * 64, int(time.time()) + 60)
+    file = tmp_path / "invitation"
+    file.write_text(f"parkingd --name lane-2 --join {invitation}\n")
+    windows = tmp_path / "windows"
+    windows.write_bytes(file.read_bytes().decode().encode("utf-16"))
+    words = {"text": str(invitation), "file": str(file), "windows": str(windows), "-": "-"}
+    shown = subprocess.run(
+        [sys.executable, "-m", "parkingd", "--print-config", "--join", words[way]],
+        input=file.read_text(),
+        capture_output=True,
+        text=True,
+        check=True,
+        env={"HOME": str(tmp_path)},
+    )
+    assert 'cluster = "airport"' in shown.stdout
+    assert 'peers = ["10.0.0.1:7744", "[fd00::1]:7744"]' in shown.stdout
+    assert str(invitation) not in shown.stdout

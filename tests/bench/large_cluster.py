@@ -1,0 +1,389 @@
+"""Many members: what an idle node costs among 200, more than one machine can run as daemons.
+
+One real `Node` runs in made-up time among members that are scripts: they greet it, and then say
+what an idle node says, as often as it does. Every message is encoded, so the bytes are exact, with
+what ZeroMQ and CURVE add to each frame. The processor time has two parts: the verbs of the node,
+measured there, and what the codec, libzmq, the loop and the kernel take for a frame, measured
+between two processes on real sockets, frame by frame. The second part is an estimate: frames that
+arrive together cost less, and a thousand connections more.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Callable
+from heapq import heappop, heappush
+from itertools import count
+from multiprocessing import get_context
+from multiprocessing.connection import Connection
+from random import Random
+from typing import Any, Final
+
+from parkingd.adapters.transport.curve import key_pair
+from parkingd.adapters.transport.dealers import IDLE_LINKS_MAX
+from parkingd.adapters.transport.transport import Transport
+from parkingd.core.events.kinds import Event, Join, Setting
+from parkingd.core.lot.levels import LEVEL, level_key
+from parkingd.core.time.hybrid import from_ms
+from parkingd.core.time.ids import Now
+from parkingd.protocol.effects import Publish, Send, StoredState
+from parkingd.protocol.facts import DiscoveryReady, Persisted
+from parkingd.protocol.node import Node
+from parkingd.protocol.settings import NodeSettings
+from parkingd.protocol.wire import codec
+from parkingd.protocol.wire.messages import (
+    Address,
+    Delta,
+    Heartbeat,
+    Hello,
+    Message,
+    Pull,
+    PullReply,
+    Route,
+    Run,
+    Sender,
+)
+from tests.bench.figures import BenchError, Figure
+
+SIZES: Final = (3, 10, 40, 200)
+
+FOUND_MS: Final = 3_000
+SETTLE_MS: Final = 10_000
+IDLE_MS: Final = 60_000
+
+START_MS: Final = 1_000_000
+WALL_MS: Final = 1_790_000_000_000
+PORT: Final = 7744
+CLUSTER: Final = "default"
+
+FRAME_OVERHEAD_BYTES: Final = 35
+"""What a frame of less than 256 bytes has around it in its TCP stream: the head of a ZMTP command,
+and the name, nonce, authenticator and flags of a CURVE message."""
+
+UPKEEP_BYTES: Final = 90
+"""What each end of an open link sends a second: a question whether the other end is there, and the
+answer to that of the other end."""
+UPKEEP_FRAMES: Final = 2
+
+FRAMES: Final = 1_000
+FRAME_EVERY_S: Final = 0.005
+
+CPU_MUST: Final = 5.0
+"""Percent of a core among 200 members."""
+TRAFFIC_MUST: Final = 20_000.0
+"""Bytes a second among 200 members, each way."""
+
+
+def measure(runs: int, *, quick: bool) -> list[Figure]:
+    """One crowd of each size; ``runs`` multiplies only the frames on real sockets."""
+    sent_us, heard_us = zip(*(_socket_us() for _ in range(runs)), strict=True)
+    figures = [
+        Figure("crowd", "one small frame heard: codec, loop, libzmq, kernel", "us", heard_us),
+        Figure("crowd", "one small frame sent: libzmq, kernel", "us", sent_us),
+    ]
+    for size in SIZES:
+        crowd = Crowd(size)
+        crowd.run(FOUND_MS)
+        crowd.meet()
+        crowd.run(SETTLE_MS)
+        figures += crowd.idle(IDLE_MS // 4 if quick else IDLE_MS, min(sent_us), min(heard_us))
+    return figures
+
+
+class Crowd:
+    """One real node and the scripts around it."""
+
+    def __init__(self, size: int) -> None:
+        self.size = size
+        self._dice = Random(size)
+        self._mono_ms = START_MS
+        self._due: list[tuple[int, int, Callable[[], None]]] = []
+        self._numbers = count()
+        self._names = [f"lane-{number:03}" for number in range(size)]
+        self._own = size // 2
+        settings = NodeSettings(
+            name=self._names[self._own], cluster=CLUSTER, gates=1, port=PORT, pub_port=PORT + 1
+        )
+        stored = StoredState(self._replica(self._own), WALL_MS, fresh=True)
+        self.node = Node(settings, stored, now=self._now, seed=size)
+        self.cpu_s = 0.0
+        self.heard = self.sent = self.heard_bytes = self.sent_bytes = 0
+        self._do(self.node.observe, DiscoveryReady(patient=False))
+
+    # --- time --------------------------------------------------------------------------------
+
+    @property
+    def _now(self) -> Now:
+        return Now(self._mono_ms, WALL_MS + self._mono_ms)
+
+    def _after(self, ms: float, act: Callable[[], None]) -> None:
+        heappush(self._due, (self._mono_ms + max(1, round(ms)), next(self._numbers), act))
+
+    def run(self, ms: int) -> None:
+        """Let this time pass."""
+        end_ms = self._mono_ms + ms
+        while True:
+            tick_ms = max(self._mono_ms + 1, self.node.next_deadline())
+            next_ms = min(tick_ms, self._due[0][0] if self._due else end_ms)
+            if next_ms >= end_ms:
+                self._mono_ms = end_ms
+                return
+            self._mono_ms = next_ms
+            while self._due and self._due[0][0] <= next_ms:
+                heappop(self._due)[2]()
+            if tick_ms <= next_ms:
+                self._do(self.node.tick)
+
+    # --- the node ----------------------------------------------------------------------------
+
+    def _do(self, verb: Callable[..., None], *values: Any) -> None:
+        """One verb and its effects, as the daemon does it; their processor time is counted."""
+        begun_s = time.thread_time()
+        verb(*values, self._now)
+        effects = None
+        if not self.node.is_calm:
+            effects = self.node.take_effects()
+            self.node.next_deadline()
+        self.cpu_s += time.thread_time() - begun_s
+        if effects is None:
+            return
+        for outgoing in effects.outgoing:
+            if isinstance(outgoing, Publish):
+                self._count_sent(outgoing.message, self.size - 1)
+            elif isinstance(outgoing, Send):
+                self._count_sent(outgoing.message, 1)
+                self._answer(outgoing)
+        for batch in effects.persist:
+            self._do(self.node.observe, Persisted(batch.token, batch.own_seq))
+
+    def _count_sent(self, message: Message, times: int) -> None:
+        self.sent += times
+        self.sent_bytes += times * self._size_of(message, self._own)
+
+    def _size_of(self, message: Message, number: int) -> int:
+        return len(self._encode(message, number)) + FRAME_OVERHEAD_BYTES
+
+    def _encode(self, message: Message, number: int) -> bytes:
+        return codec.encode(
+            message,
+            cluster=CLUSTER,
+            name=self._names[number],
+            replica=self._replica(number),
+            incarnation=WALL_MS,
+        )
+
+    # --- the scripts -------------------------------------------------------------------------
+
+    def _replica(self, number: int) -> int:
+        return 2**63 + number
+
+    def _address(self, number: int) -> Address:
+        return Address(f"10.0.{number // 250}.{1 + number % 250}", PORT)
+
+    def _say(self, number: int, message: Message, link: Address | Route | None) -> None:
+        frame = self._encode(message, number)
+        self.heard += 1
+        self.heard_bytes += len(frame) + FRAME_OVERHEAD_BYTES
+        sender = Sender(self._names[number], self._replica(number), WALL_MS, link)
+        decoded = codec.decode_untrusted(frame, cluster=CLUSTER).message
+        self._do(self.node.receive, sender, decoded)
+
+    def _route(self, number: int) -> Route:
+        return Route(number.to_bytes(4, "big"), self._address(number).host)
+
+    def meet(self) -> None:
+        """Every other member greets the node, joins its lot, and begins to speak."""
+        others = [number for number in range(self.size) if number != self._own]
+        for number in others:
+            self._say(number, self._hello(number, answer=True), self._address(number))
+            replica, moment = self._replica(number), from_ms(self._now.wall_ms)
+            bodies = (Join(self._names[number], False), Setting(level_key(replica), LEVEL, None))
+            events = (Event(replica, seq, moment, body) for seq, body in enumerate(bodies, 1))
+            run = Run(replica, 1, tuple(codec.pack_event(event) for event in events))
+            self._say(number, Delta((run,)), None)
+            self._after(self._dice.random() * 250, self._beats(number))
+        settings = self.node.settings
+        self._again(settings.sync_ms, lambda: self._pull(self._dice.choice(others)))
+        self._again(10_000, lambda: self._greet(self._dice.choice(others)))
+
+    def _again(self, every_ms: int, act: Callable[[], None]) -> None:
+        def run() -> None:
+            act()
+            self._after(every_ms * self._dice.uniform(0.8, 1.2), run)
+
+        self._after(every_ms * self._dice.random(), run)
+
+    def _beats(self, number: int) -> Callable[[], None]:
+        """What this member says four times a second, as far as the node hears it. It leaves as many
+        heartbeats out as the node does."""
+        beat = self._dice.randrange(1, 1_000)
+
+        def run() -> None:
+            nonlocal beat
+            beat += 1
+            every = self.node._membership.sparing.every
+            ring = self._names[number + 1 :] + self._names[:number]
+            watchers = tuple(ring[: self.node.settings.watchers]) if every > 1 else ()
+            wall_ms = self._now.wall_ms
+            said = Heartbeat(beat, 2, wall_ms, 0, False, (), (), (), False, every, watchers)
+            if beat % every == 0:
+                self._say(number, said, None)
+            elif self._names[self._own] in watchers:
+                self._say(number, said, self._route(number))
+            self._after(250 * self._dice.uniform(0.9, 1.1), run)
+
+        return run
+
+    def _hello(self, number: int, *, answer: bool) -> Hello:
+        shared = self.node._shared
+        peers = tuple(self._address(m) for m in range(self.size) if m != number)
+        known = peers if len(shared.members.all()) == self.size - 1 else ()
+        context, wall_ms = shared.context_wire(), self._now.wall_ms
+        return Hello(
+            answer, self.node.lot, PORT, PORT + 1, wall_ms, context, False, "0", True, known, LEVEL
+        )
+
+    def _greet(self, number: int) -> None:
+        self._say(number, self._hello(number, answer=False), self._route(number))
+
+    def _pull(self, number: int) -> None:
+        shared, lot = self.node._shared, self.node.lot
+        assert lot is not None
+        pull = Pull(1, lot, shared.context_wire(), None, shared.replica.shown_root())
+        self._say(number, pull, self._route(number))
+
+    def _answer(self, sent: Send) -> None:
+        """The member that was asked holds what the node holds."""
+        if not isinstance(sent.to, Address):
+            return
+        asked = next((n for n in range(self.size) if self._address(n) == sent.to), None)
+        if asked is None or asked == self._own:
+            return
+        message = sent.message
+        answer: Message | None = None
+        if isinstance(message, Hello):
+            answer = self._hello(asked, answer=True)
+        elif isinstance(message, Pull):
+            held = (message.context, message.durable, message.root)
+            answer = PullReply(message.nonce, message.lot, (), False, False, *held)
+        if answer is not None:
+            self._after(1, lambda: self._say(asked, answer, sent.to))
+
+    # --- what it cost ------------------------------------------------------------------------
+
+    def idle(self, idle_ms: int, sent_us: float, heard_us: float) -> list[Figure]:
+        """What the node does from here on."""
+        alive = len(self.node._shared.peers_in_lot())
+        if alive != self.size - 1 or not self.node.is_synced():
+            raise BenchError(f"{alive} members of {self.size - 1} are alive")
+        self.cpu_s, idle_s = 0.0, idle_ms / 1000
+        self.heard = self.sent = self.heard_bytes = self.sent_bytes = 0
+        self.run(idle_ms)
+        # As many links to this node as from it. Only the thread of libzmq works for their upkeep.
+        links_s = 2 * min(self.size - 1, IDLE_LINKS_MAX) * idle_s
+        self.heard_bytes += round(links_s * UPKEEP_BYTES)
+        self.sent_bytes += round(links_s * UPKEEP_BYTES)
+        upkeep_s = 2 * links_s * UPKEEP_FRAMES * sent_us / 1e6
+        sockets_s = (self.heard * heard_us + self.sent * sent_us) / 1e6 + upkeep_s
+        verbs, sockets = self.cpu_s / idle_s * 100, sockets_s / idle_s * 100
+        name = f"among {self.size} members"
+        note = f"verbs {verbs:.2f} %; {self.heard / idle_s:.0f} frames heard a second"
+        is_asked = self.size == max(SIZES)
+        cpu_must = CPU_MUST if is_asked else None
+        traffic_must = TRAFFIC_MUST if is_asked else None
+        traffic = (self.heard_bytes / idle_s, self.sent_bytes / idle_s)
+        return [
+            Figure(
+                "crowd",
+                f"idle {name}: CPU",
+                "% of a core",
+                (verbs + sockets,),
+                must=cpu_must,
+                note=note,
+            ),
+            Figure("crowd", f"idle {name}: traffic in, out", "B/s", traffic, must=traffic_must),
+        ]
+
+
+# --- frames on real sockets --------------------------------------------------------------------
+
+
+def _socket_us() -> tuple[float, float]:
+    """Processor time for a small frame that is published, and for one that is heard, when each
+    comes alone."""
+    spawn = get_context("spawn")
+    ours, theirs = spawn.Pipe()
+    process = spawn.Process(target=_publish, args=(theirs,))
+    process.start()
+    try:
+        return asyncio.run(_hear(ours))
+    finally:
+        process.join()
+
+
+def _transport(on_frame: Callable[[bytes], None]) -> Transport:
+    def heard(_: Address | Route | None, frame: bytes) -> None:
+        on_frame(frame)
+        codec.decode_untrusted(frame, cluster="bench")
+
+    return Transport(
+        asyncio.get_running_loop(),
+        keys=key_pair(bytes(range(32))),
+        cluster="bench",
+        on_message=heard,
+        on_link=lambda *_: None,
+        on_refused=lambda *_: None,
+    )
+
+
+def _publish(pipe: Connection) -> None:
+    async def run() -> None:
+        transport = _transport(lambda _: None)
+        pipe.send(transport.bind("127.0.0.1", None))
+        frame = _heartbeat()
+        while not pipe.poll():  # Until the other end has heard one.
+            transport.publish(frame)
+            await asyncio.sleep(0.05)
+        pipe.recv()
+        loop_s, all_s = time.thread_time(), time.process_time()
+        for _ in range(FRAMES):
+            transport.publish(frame)
+            await asyncio.sleep(FRAME_EVERY_S)
+        # The loop works once for all subscribers; the thread of libzmq works for each.
+        pipe.send((time.process_time() - all_s) - (time.thread_time() - loop_s))
+        pipe.recv()
+        transport.close()
+
+    asyncio.run(run())
+
+
+async def _hear(pipe: Connection) -> tuple[float, float]:
+    heard = 0
+
+    def hear(_: bytes) -> None:
+        nonlocal heard
+        heard += 1
+
+    transport = _transport(hear)
+    _, pub_port = pipe.recv()
+    transport.subscribe("127.0.0.1", pub_port)
+    while not heard:
+        await asyncio.sleep(0.01)
+    await asyncio.sleep(0.2)
+    begun_s, heard = time.process_time(), 0
+    pipe.send("go")
+    await asyncio.sleep(FRAMES * FRAME_EVERY_S / 2)
+    while not pipe.poll():
+        await asyncio.sleep(0.1)
+    took_s, sent_s = time.process_time() - begun_s, pipe.recv()
+    pipe.send("end")
+    transport.close()
+    if heard < FRAMES:
+        raise BenchError(f"{heard} of {FRAMES} frames were heard")
+    return sent_s / FRAMES * 1e6, took_s / heard * 1e6
+
+
+def _heartbeat() -> bytes:
+    beat = Heartbeat(70_000, 12, 1_790_000_000_000, 0, False, (), ((3, 9),))
+    return codec.encode(beat, cluster="bench", name="lane-07", replica=2**60, incarnation=2**40)

@@ -1,0 +1,174 @@
+"""The table of the HTTP API against the verbs of the control socket, and what clients write."""
+
+from __future__ import annotations
+
+import json
+from base64 import b64encode
+from errno import ENFILE
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from parkingd.adapters.api.answers import TRY_AGAIN, Answers
+from parkingd.adapters.api.arguments import parameters_of, wire_arguments
+from parkingd.adapters.api.openapi import STATUS_OF_CODE, openapi
+from parkingd.adapters.api.tokens import Tokens
+from parkingd.adapters.api.verbs import VERBS
+from parkingd.adapters.client import ControlClient
+from parkingd.errors import ConfigError, UsageError
+from parkingd.protocol.api.command_parsing import (
+    parse_command,
+)
+from parkingd.protocol.api.commands import OPERATOR, READ, ROLES
+from parkingd.protocol.api.outcomes import ErrorCode
+
+LANE = "lane-token-0123456789"
+
+
+def sample(schema: dict[str, Any], end: str) -> object:
+    """The least or the greatest value that fits the schema."""
+    if "enum" in schema:
+        return schema["enum"][0 if end == "least" else -1]
+    if schema.get("format") == "date-time":
+        return "2026-08-01T12:00:00Z"
+    if "prefixItems" in schema:
+        return [sample(each, end) for each in schema["prefixItems"]]
+    if schema["type"] == "object":
+        return {name: sample(each, end) for name, each in schema["properties"].items()}
+    if schema["type"] == "array":
+        return [sample(schema["items"], end)]
+    if "pattern" in schema:
+        return "0123456789abcdef"
+    if schema["type"] == "integer":
+        return schema["minimum" if end == "least" else "maximum"]
+    return "A" * (schema["minLength"] if end == "least" else schema.get("maxLength", 9))
+
+
+@pytest.mark.parametrize("end", ["least", "greatest"])
+@pytest.mark.parametrize("verb", VERBS)
+def test_the_control_socket_takes_whatever_the_description_allows(verb: str, end: str) -> None:
+    """Each alone beside those that have to be there, as some exclude each other."""
+    known = parameters_of(VERBS[verb])
+    needed = {each.name: sample(each.schema, end) for each in known if each.is_required}
+    for more in ({}, *({each.name: sample(each.schema, end)} for each in known)):
+        args = wire_arguments(needed | more, known)
+        if VERBS[verb].takes_key:
+            args["request"] = bytes(16)
+        parse_command(verb, args)
+
+
+def test_every_path_names_the_roles_that_may_use_it() -> None:
+    for path, methods in openapi()["paths"].items():
+        for method, operation in methods.items():
+            roles = {role for each in operation["security"] for (role,) in each.values()}
+            assert {OPERATOR} <= roles <= set(ROLES), (path, method)
+            assert READ not in roles or method == "get", path
+
+
+def test_every_code_of_an_error_has_a_status() -> None:
+    codes = {value for name, value in vars(ErrorCode).items() if name.isupper()}
+    assert codes <= set(STATUS_OF_CODE)
+
+
+def test_every_reference_of_the_description_leads_somewhere() -> None:
+    document = openapi()
+    text = json.dumps(document)
+    for name in ("Answer", "Error"):
+        assert f"#/components/schemas/{name}" in text
+        assert name in document["components"]["schemas"]
+    assert len(document["paths"]) == len(VERBS) + 2  # Of cameras, and of the stream of events.
+
+
+@pytest.mark.parametrize(
+    "given",
+    [
+        {"gate": 1},
+        {"plate": "A1", "gate": "one"},
+        {"plate": ["A1"], "gate": 1},
+        {"plate": "A1", "gate": True},
+        {"plate": "A1", "gate": 1, "time": "2026-08-01T12:00:00"},
+        {"plate": "A1", "gate": 1, "time": "yesterday"},
+        {"plate": "A1", "gate": 1, "colour": "red"},
+    ],
+)
+def test_what_cannot_be_meant_is_refused(given: dict[str, object]) -> None:
+    with pytest.raises(UsageError):
+        wire_arguments(given, parameters_of(VERBS["track"]))
+
+
+def test_a_token_has_the_role_of_its_line(tmp_path: Any) -> None:
+    path = tmp_path / "tokens"
+    path.write_text(f"# cameras\nlane {LANE}\n\nread {LANE}x\n", encoding="utf-8")
+    path.chmod(0o600)
+    tokens = Tokens.load(path)
+    assert tokens.warnings == ()
+    assert tokens.role(f"Bearer {LANE}") == "lane"
+    assert tokens.role(f"bearer {LANE}x") == "read"
+    for nobody in ("", LANE, f"Basic {LANE}", "Bearer ", f"Bearer {LANE}y", "Bearer lane"):
+        assert tokens.role(nobody) is None
+    for scheme in ("Bearer ", "Basic "):
+        told = b64encode(f"camera:{LANE}".encode()).decode() if scheme == "Basic " else LANE
+        assert tokens.role_of_camera(scheme + told, "") == "lane"
+    for nothing in ("", 'Digest username="camera", realm="", nonce="", response="0"'):
+        assert tokens.role_of_camera(nothing, f"a=b&token={LANE}") == "lane"
+    for authorization, query in (
+        ("", ""),
+        ("", f"token={LANE}x"),  # Not of a lane.
+        ("Basic", f"token={LANE}"),
+        ("Digest", ""),
+        ("Basic !", ""),
+        (f"Basic {LANE}", ""),
+        ("", "&" * 99),
+    ):
+        assert tokens.role_of_camera(authorization, query) is None
+    path.chmod(0o644)
+    assert "chmod 600" in Tokens.load(path).warnings[0]
+
+
+@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
+def test_tokens_that_windows_has_saved_are_read(tmp_path: Any, encoding: str) -> None:
+    path = tmp_path / "tokens"
+    path.write_bytes(f"lane {LANE}\r\n# cameras\r\n".encode(encoding))
+    assert Tokens.load(path).role(f"Bearer {LANE}") == "lane"
+
+
+@pytest.mark.parametrize(
+    "content", ["", "# nothing\n", f"boss {LANE}\n", "lane short\n", f"{LANE}\n", "lane\n",
+                f"lane {LANE}\nread {LANE}\n"]
+)  # fmt: skip
+def test_a_wrong_file_of_tokens_is_refused_without_showing_one(tmp_path: Any, content: str) -> None:
+    path = tmp_path / "tokens"
+    path.write_text(content, encoding="utf-8")
+    with pytest.raises(ConfigError) as caught:
+        Tokens.load(path)
+    assert LANE not in str(caught.value)
+    with pytest.raises(ConfigError):
+        Tokens.load(tmp_path / "missing")
+
+
+def test_while_no_descriptor_is_left_a_client_may_try_again(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
+    def exhausted(*_: object) -> None:
+        raise OSError(ENFILE, "full")
+
+    monkeypatch.setattr(ControlClient, "connect", exhausted)
+    response = Answers("gary", tmp_path / "gary.ctl").ask("lot", {})
+    assert (response.status, response.headers) == (503, TRY_AGAIN)
+
+
+def test_the_openapi_document_of_0_2_0_is_unchanged_except_for_new_paths_and_codes() -> None:
+    golden = Path(__file__).parents[2] / "golden/0.2.0/openapi.json"
+    released = json.loads(golden.read_text(encoding="utf-8"))
+    document = json.loads(json.dumps(openapi()))
+    del document["info"]["version"]
+    document["paths"] = {path: document["paths"].get(path) for path in released["paths"]}
+    codes, released_codes = (
+        each["components"]["schemas"]["Error"]["properties"]["code"].pop("enum")
+        for each in (document, released)
+    )
+    assert set(codes) >= set(released_codes)
+    warning_codes = document["components"]["schemas"]["Answer"]["properties"].pop("warning_codes")
+    assert "no_quorum" in warning_codes["items"]["examples"]
+    assert document == released

@@ -1,0 +1,91 @@
+from __future__ import annotations
+
+import io
+import zipfile
+
+import pytest
+
+from parkingd.cli.lists.car_list import CarList, Row
+from parkingd.errors import UsageError
+from tests.unit.cli.lists.test_car_list import local_ms
+
+_NS = "http://schemas.openxmlformats.org"
+_MAIN = f'xmlns="{_NS}/spreadsheetml/2006/main"'
+_OFFICE = f"{_NS}/officeDocument/2006/relationships"
+_TYPES = "application/vnd.openxmlformats-officedocument.spreadsheetml"
+_DAY_OF_2026_08_01 = 46_235
+
+
+def workbook(*sheets: list[list[str | float]]) -> io.BytesIO:
+    """The smallest .xlsx with these sheets. A number with a fraction is a date and time."""
+    numbers = range(1, len(sheets) + 1)
+    parts = "".join(
+        f'<Override PartName="/xl/worksheets/s{n}.xml" ContentType="{_TYPES}.worksheet+xml"/>'
+        for n in numbers
+    )
+    files = {
+        "[Content_Types].xml": f'<Types xmlns="{_NS}/package/2006/content-types">'
+        '<Default Extension="rels" ContentType='
+        '"application/vnd.openxmlformats-package.relationships+xml"/>'
+        f'<Override PartName="/xl/workbook.xml" ContentType="{_TYPES}.sheet.main+xml"/>'
+        f'<Override PartName="/xl/styles.xml" ContentType="{_TYPES}.styles+xml"/>{parts}</Types>',
+        "_rels/.rels": f'<Relationships xmlns="{_NS}/package/2006/relationships"><Relationship'
+        f' Id="r1" Type="{_OFFICE}/officeDocument" Target="xl/workbook.xml"/></Relationships>',
+        "xl/workbook.xml": f'<workbook {_MAIN} xmlns:r="{_OFFICE}"><sheets>'
+        + "".join(f'<sheet name="S{n}" sheetId="{n}" r:id="r{n}"/>' for n in numbers)
+        + "</sheets></workbook>",
+        "xl/_rels/workbook.xml.rels": f'<Relationships xmlns="{_NS}/package/2006/relationships">'
+        + "".join(
+            f'<Relationship Id="r{n}" Type="{_OFFICE}/worksheet" Target="worksheets/s{n}.xml"/>'
+            for n in numbers
+        )
+        + f'<Relationship Id="r0" Type="{_OFFICE}/styles" Target="styles.xml"/></Relationships>',
+        "xl/styles.xml": f'<styleSheet {_MAIN}><cellXfs count="2"><xf numFmtId="0"/>'
+        '<xf numFmtId="22" applyNumberFormat="1"/></cellXfs></styleSheet>',
+    }
+    for n, rows in zip(numbers, sheets, strict=True):
+        lines = (f"<row>{''.join(map(_cell, row))}</row>" for row in rows)
+        files[f"xl/worksheets/s{n}.xml"] = (
+            f"<worksheet {_MAIN}><sheetData>{''.join(lines)}</sheetData></worksheet>"
+        )
+    packed = io.BytesIO()
+    with zipfile.ZipFile(packed, "w") as archive:
+        for name, text in files.items():
+            archive.writestr(name, text)
+    return packed
+
+
+def _cell(value: str | float) -> str:
+    if isinstance(value, str):
+        return f'<c t="inlineStr"><is><t>{value}</t></is></c>'
+    return f'<c s="{int(value % 1 != 0)}"><v>{value}</v></c>'
+
+
+def test_the_sheet_that_names_its_columns_is_read() -> None:
+    cars = CarList(
+        workbook(
+            [["Read me first"]],
+            [
+                ["North car park"],
+                ["Kennzeichen", "Tor", "Einfahrt", "Farbe"],
+                ["KA-PI 314", 1, _DAY_OF_2026_08_01 + 0.5, "rot"],
+                [12345, 2],
+                ["Summe", 2],
+            ],
+        )
+    )
+    assert list(cars.rows()) == [
+        Row(3, "KA-PI 314", 1, local_ms("2026-08-01T12:00")),
+        Row(4, "12345", 2, None),
+    ]
+    assert cars.understood.form == "a spreadsheet, sheet 'S2' of 2"
+    assert cars.understood.unused == ("Farbe",)
+
+
+def test_without_the_extra_a_spreadsheet_is_refused_with_the_line_that_installs_it(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr("importlib.util.find_spec", lambda name: None)
+    with pytest.raises(UsageError) as refused:
+        CarList(workbook([["plate", "gate"], ["A1", 1]]))
+    assert "parkingd[xlsx]" in refused.value.hint

@@ -1,0 +1,119 @@
+"""What the dashboard calls DEGRADED: only what lasts and what somebody should look at."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+
+from parkingd.cli.top.concerns import DIFFER_S, LASTS_S
+from parkingd.cli.top.header import header
+from parkingd.cli.top.model import Compared, Message, Model, after
+from parkingd.cli.top.ui import Ui
+from tests.unit.cli.top.test_model import moment, polled
+
+
+def folded(*messages: Message) -> Model:
+    model = Model()
+    for message in messages:
+        model = after(model, message)
+    return model
+
+
+def first_line(model: Model) -> str:
+    assert model.polled is not None
+    return header(model, Ui(), 100, model.polled)[0].plain
+
+
+def compared(second: float, *roots: str) -> Compared:
+    items = [{"root": root, "nodes": [f"n{at}"]} for at, root in enumerate(roots)]
+    return Compared(moment(second), {"node": "n0", "items": items})
+
+
+def silent(second: float, silent_s: float) -> Message:
+    look = polled(second)
+    look.members["items"].append({"name": "joe", "state": "dead", "last_heard_s": silent_s})
+    return look
+
+
+def test_all_is_well() -> None:
+    line = first_line(folded(polled(1, inside=3)))
+    assert line.startswith("97 of 100 spaces free · all is well ")
+    assert " OK " in line
+
+
+def test_a_node_that_is_started_again_is_no_degradation() -> None:
+    line = first_line(folded(polled(100), silent(103, 3)))
+    assert "one moment" in line
+    assert "DEGRADED" not in line
+
+
+def test_a_node_that_stays_away_is_one_at_the_first_look_too() -> None:
+    line = first_line(folded(silent(100, LASTS_S)))
+    assert "look after joe" in line
+    assert "DEGRADED" in line
+
+
+@pytest.mark.parametrize(
+    ("more", "says"),
+    [
+        ({"warnings": ["a daemon without codes"]}, "see the next line"),
+        ({"warnings": ["any text"], "warning_codes": ["slow_disk"]}, "see the next line"),
+        ({"warnings": ["any text"], "warning_codes": ["of_a_later_version"]}, "see the next line"),
+        ({"warnings": ["any text"], "warning_codes": ["plate_conflict"]}, "ctl conflicts"),
+        ({"ready": False}, "see parkingd-ctl status"),
+        ({"synced": False}, "see parkingd-ctl members"),
+    ],
+)
+def test_what_the_node_warns_of_has_to_last_until_somebody_is_called(
+    more: dict[str, Any], says: str
+) -> None:
+    model = folded(polled(100), polled(101, **more))
+    assert "DEGRADED" not in first_line(model)
+    model = after(model, polled(101 + LASTS_S, **more))
+    assert "DEGRADED" in first_line(model)
+    assert says in first_line(model)
+    assert "all is well" in first_line(after(model, polled(102 + LASTS_S)))
+
+
+@pytest.mark.parametrize(("later", "has_lasted"), [("clock_skew", True), ("slow_disk", False)])
+def test_a_warning_lasts_as_long_as_its_code_does(later: str, has_lasted: bool) -> None:
+    model = folded(polled(100), polled(101, warnings=["one text"], warning_codes=["clock_skew"]))
+    model = after(model, polled(101 + LASTS_S, warnings=["another text"], warning_codes=[later]))
+    assert ("DEGRADED" in first_line(model)) == has_lasted
+
+
+def test_a_warning_without_a_code_lasts_although_its_text_changes() -> None:
+    model = folded(polled(100), polled(101, warnings=["clock joe +3 s"]))
+    model = after(model, polled(101 + LASTS_S, warnings=["clock joe +4 s"]))
+    assert "DEGRADED" in first_line(model)
+    assert [concern.text for concern in model.concerns()] == ["clock joe +4 s"]
+
+
+def test_critical_warnings_come_first_and_information_is_left_out() -> None:
+    codes = ["overbooked", "slow_disk", "clock_skew", "no_quorum"]
+    model = folded(polled(100, warnings=["a", "b", "c", "d"], warning_codes=codes))
+    assert [concern.text for concern in model.concerns()] == ["d", "b", "c"]
+
+
+def test_a_warning_that_was_there_before_the_dashboard_is_as_old_as_the_daemon() -> None:
+    warned = {"warnings": ["the disk is slow"]}
+    assert "DEGRADED" in first_line(folded(polled(LASTS_S, **warned)))
+    assert "DEGRADED" not in first_line(folded(polled(LASTS_S - 1, **warned)))
+
+
+def test_records_that_differ_for_a_moment_are_cars_on_their_way() -> None:
+    model = folded(polled(1), compared(1, "a", "b"), polled(DIFFER_S))
+    assert "all is well" in first_line(model)
+    assert "DEGRADED" in first_line(after(model, polled(1 + DIFFER_S)))
+    equal = after(model, compared(DIFFER_S, "a"))
+    assert "all is well" in first_line(after(equal, polled(1 + DIFFER_S)))
+
+
+@pytest.mark.parametrize(
+    "codes", [{"warning_codes": ["overbooked"]}, {}], ids=["new", "old daemon"]
+)
+def test_more_cars_than_spaces_are_counted_and_are_no_fault(codes: dict[str, Any]) -> None:
+    lot = {"spaces": 100, "inside": 103, "free": -3, "overbooked": 3, "state": "full"}
+    line = first_line(folded(polled(100, lot=lot, warnings=["overbooked by 3"], **codes)))
+    assert line.startswith("full, 3 cars more than spaces · no faults ")

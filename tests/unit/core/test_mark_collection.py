@@ -1,0 +1,193 @@
+"""Early events and the collection of marks: the shortest traces that break a weaker rule.
+
+Each trace was found by exhaustive exploration of a model; operations are numbered as they happen:
+E0@A is an entry at A, X1@B an exit at B. The simulator hardly ever meets them, as marks hide what
+goes wrong, so each is written down here.
+"""
+
+from __future__ import annotations
+
+from parkingd.core.cars.mark_collection import hidden_by
+from parkingd.core.cars.stays import FORGOTTEN_MAX, VERB_EXIT, Stays
+from parkingd.core.events.kinds import Removal
+from parkingd.core.events.records import Record
+from parkingd.core.lot.roster import Roster
+from tests.unit.sites import Site, dot, dots, sites
+
+
+def kept(site: Site) -> list[Record]:
+    return site.state.stays.records()
+
+
+# --- covers and early events -------------------------------------------------------------------
+
+
+def test_a_stay_covered_before_it_arrived_never_shows() -> None:
+    """E0, E1 covers 0 at A; B gets 1, then 0."""
+    a, b = sites(2)
+    zero, one = a.enter(), a.enter()
+    b.take(one)
+    assert b.shown() == dots(one)
+    assert set(b.state.stays.early) == dots(zero)
+    b.take(zero)
+    assert b.shown() == dots(one)
+    assert not b.state.stays.early
+    assert b.state.root() == a.state.root()
+
+
+def test_the_covers_of_an_early_event_still_count() -> None:
+    """E0, E1 covers 0, E2 covers 1 at A; B gets 0, 2, 1."""
+    a, b = sites(2)
+    zero, one, two = a.enter(), a.enter(), a.enter()
+    b.take(zero, two)
+    assert b.shown() == dots(zero, two)
+    b.take(one)
+    assert b.shown() == dots(two)
+    assert b.state.root() == a.state.root()
+
+
+def test_every_exit_leaves_a_mark_also_one_that_saw_a_stay() -> None:
+    """E0@A; E1@B; X2@A covers 0; A gets 1."""
+    a, b = sites(2)
+    a.enter()
+    one = b.enter()
+    a.exit()
+    a.take(one)
+    assert a.shown() == set()
+
+
+# --- collection --------------------------------------------------------------------------------
+
+
+def test_a_mark_that_hides_a_stay_is_kept_until_that_stay_is_closed() -> None:
+    """E0@A; X1@B; A, C get 1; A must not drop 1 before a removal of 0 has reached everybody."""
+    a, b, c = sites(3)
+    zero, one = a.enter(), b.exit()
+    a.take(one)
+    c.take(one)
+    assert a.hear(b, c).collect() == 0
+    (mark,) = a.state.stays.marks_of("P")
+    assert hidden_by(a.state.stays, mark) == {"P": [dot(zero)]}
+    removal = a.mint(Removal("P", None, (dot(zero),)))
+    assert a.collect() == 1
+    assert kept(a) == []
+    b.take(removal, zero)
+    assert b.shown() == a.shown() == set()
+
+
+def test_a_mark_also_hides_a_stay_of_a_closed_cause_on_another_plate() -> None:
+    a, b = sites(2)
+    zero = a.enter("P", cause=b"c" * 16)
+    b.take(zero)
+    corrected = a.correct("P", "Q")
+    b.exit("P")
+    a.take(*b.log.values())
+    (mark,) = a.state.stays.marks_of("P")
+    assert hidden_by(a.state.stays, mark) == {"Q": [dot(corrected)]}
+
+
+def test_an_exit_that_covers_a_mark_replaces_it_and_the_earlier_one_is_no_hindrance() -> None:
+    a, b = sites(2)
+    a.exit()
+    a.exit()
+    b.take(*a.log.values())
+    for site in (a, b):
+        assert site.state.stays.mark_count == 1
+        assert site.hear(a, b).hear(a, b).collect() == 1
+        assert site.state.stays.mark_count == 0
+
+
+def test_a_vector_that_a_disk_does_not_hold_yet_collects_nothing() -> None:
+    """What is heard must be durable vectors: memory that crashes forgets the mark."""
+    a, b, c = sites(3)
+    before = dict(c.state.context.vector)
+    one = b.exit()
+    a.take(one)
+    c.take(one)
+    b.hear(a)
+    b.state.roster.heard(c.id, before)
+    assert b.collect() == 0
+    b.hear(c)
+    assert b.collect() == 1
+
+
+# --- the roster --------------------------------------------------------------------------------
+
+
+def test_silence_never_shortens_the_roster() -> None:
+    """E0@B unsent; X1@A: whatever happens, A keeps 1 until B has told that it holds it."""
+    a, b, c = sites(3)
+    zero, one = b.enter(), a.exit()
+    c.take(one)
+    for _ in range(100):
+        a.hear(c)
+        assert a.collect() == 0
+    a.take(zero)
+    assert a.shown() == set()
+
+
+def test_a_replica_named_in_any_vector_heard_must_have_seen_the_mark() -> None:
+    """C joined at B, and A has never heard of it but by name: E0@C; X1@A; B gets 1."""
+    a, b = sites(2)
+    c = Site(3, a.clock)
+    c.take(*b.log.values())
+    joined, zero = c.join(), c.enter()
+    b.take(joined)
+    a.hear(b)
+    one = a.exit()
+    b.take(one)
+    a.hear(b)
+    assert a.collect() == 0
+    a.take(joined, zero)
+    assert a.shown() == set()
+
+
+def test_a_roster_of_which_one_has_not_spoken_covers_nothing() -> None:
+    roster = Roster()
+    roster.heard(1, {1: 5, 2: 5})
+    assert roster.members({1: 5, 2: 5}, frozenset()) == [1, 2]
+    assert roster.covered_by_all({1: 5, 2: 5}, frozenset()) == {}
+    roster.heard(2, {1: 4, 2: 5})
+    assert roster.covered_by_all({1: 5, 2: 5}, frozenset()) == {1: 4, 2: 5}
+
+
+def test_a_released_replica_is_not_waited_for() -> None:
+    roster = Roster()
+    roster.heard(1, {1: 5, 2: 3})
+    roster.name([2])
+    assert roster.covered_by_all({1: 5, 2: 3}, frozenset({2})) == {1: 5, 2: 3}
+
+
+def test_hearing_an_older_vector_late_takes_nothing_back() -> None:
+    roster = Roster()
+    roster.heard(1, {1: 5})
+    roster.heard(1, {1: 3})
+    assert roster.durable[1] == {1: 5}
+
+
+def test_what_has_arrived_once_is_not_applied_again_after_collection() -> None:
+    a, b = sites(2)
+    zero = a.enter()
+    b.take(zero)
+    b.exit()
+    a.take(*b.log.values())
+    assert a.hear(b).hear(b).collect() == 1
+    a.take(zero)
+    assert a.shown() == set()
+    assert dot(zero) in a.log
+
+
+def test_requests_are_forgotten_in_parts_from_the_oldest_on_and_not_held_up_by_the_future() -> None:
+    stays = Stays()
+    ids = [number.to_bytes(16, "big") for number in range(2 * FORGOTTEN_MAX + 2)]
+    for time, request in enumerate(ids):
+        stays.remember(request, (time, VERB_EXIT, "KA1", 1, time + 1, 1, 0, None))
+    ahead = b"ahead".ljust(16)
+    stays.requests = {ahead: (10**9, VERB_EXIT, "KA1", 1, 1, 1, 0, None)} | stays.requests
+    last = len(ids) - 1
+    stays.forget_requests(last, latest=last)
+    assert len(stays.requests) == len(ids) + 2 - FORGOTTEN_MAX
+    for _ in range(2):
+        stays.forget_requests(last, latest=last)
+    assert list(stays.requests) == [ids[-1], ahead]
+    assert stays.unsaved.expired == ids[:-1]

@@ -1,0 +1,375 @@
+"""Which settings hold where two records meet that have no event in common.
+
+Every situation is tried in several orders of meeting, and with the clock of the lighter record
+right, ten years behind and ten years ahead until shortly before the meeting.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from itertools import combinations
+from random import Random
+from typing import TypeAlias
+
+import pytest
+
+from parkingd.core.lot.metadata import value_of
+from parkingd.core.state.merge_notes import held, keys_of
+from parkingd.core.state.merge_rules import Source
+from parkingd.protocol.api.commands import SetMode, SetSpaces, SetThreshold
+from parkingd.protocol.api.node_warnings import Value
+from parkingd.protocol.requests.queries.dropped_settings import DroppedSettings
+from tests.unit.lanes import DAY_MS, Clock, Lane, exchange, greet, record, settle
+
+YEARS_MS = 10 * 365 * DAY_MS
+CLOCKS = {"right": 0, "behind": -YEARS_MS, "ahead": YEARS_MS}
+ORDERS = ("at once", 0, 1, 2)
+"""Either all have greeted each other before any event passes, or one pair meets after the other,
+beginning with another pair each time."""
+
+Lanes: TypeAlias = list[Lane]
+Situation: TypeAlias = Callable[[Clock, int], list[Lanes]]
+"""Makes the records; the number is how far the clock of the lighter one is off, in milliseconds."""
+
+LANES = ("lane-1", "lane-2", "lane-3")
+
+
+def closed(gate: int, reason: str = "") -> SetMode:
+    return SetMode(gate, "closed", None, reason)
+
+
+def in_use(clock: Clock, cars: int = 100) -> Lanes:
+    """Three lanes, configured for 400 spaces, with gate 2 closed."""
+    lanes = record(clock, LANES, 500, spaces=400)
+    lanes[0].park(cars)
+    lanes[0].type(closed(2, "barrier is broken"))
+    settle(lanes)
+    return lanes
+
+
+def tried(clock: Clock, skew_ms: int, cars: int, *typed: SetSpaces | SetMode) -> Lanes:
+    """A spare machine that somebody has tried on a desk."""
+    spare = record(clock, ["spare"], 10, skew_ms=skew_ms, spaces=100)
+    spare[0].park(cars)
+    spare[0].type(*typed)
+    return spare
+
+
+# --- the situations ------------------------------------------------------------------------------
+
+
+def spare_tried_a_month_before(clock: Clock, skew_ms: int) -> list[Lanes]:
+    spare = tried(clock, skew_ms, 4, SetSpaces(50, None), closed(1))
+    clock.ms += 30 * DAY_MS
+    return [in_use(clock), spare]
+
+
+def spare_tried_last_week(clock: Clock, skew_ms: int) -> list[Lanes]:
+    lanes = in_use(clock)
+    clock.ms += 30 * DAY_MS
+    return [lanes, tried(clock, skew_ms, 4, SetSpaces(50, None))]
+
+
+def new_machine(clock: Clock, skew_ms: int) -> list[Lanes]:
+    lanes = in_use(clock)
+    clock.ms += 30 * DAY_MS
+    return [lanes, record(clock, ["new"], 10, skew_ms=skew_ms)]
+
+
+def started_together(clock: Clock, skew_ms: int) -> list[Lanes]:
+    first = record(clock, ["a"], 10, skew_ms=skew_ms)
+    return [first, record(clock, ["b"], 20, spaces=400), record(clock, ["c"], 30)]
+
+
+def halves(clock: Clock, skew_ms: int) -> list[Lanes]:
+    one = record(clock, ["h1", "h2"], 10, skew_ms=skew_ms, spaces=400)
+    one[0].park(40)
+    one[0].type(closed(1, "snow"))
+    other = record(clock, ["k1", "k2"], 20, spaces=400)
+    other[0].park(50)
+    other[0].type(closed(3, "barrier is broken"))
+    return [one, other]
+
+
+def wiped_machine(clock: Clock, skew_ms: int) -> list[Lanes]:
+    lanes = in_use(clock)
+    clock.ms += 30 * DAY_MS
+    wiped = record(clock, ["lane-4"], 10, skew_ms=skew_ms)
+    wiped[0].park(30)
+    return [lanes, wiped]
+
+
+def opened_this_morning(clock: Clock, skew_ms: int) -> list[Lanes]:
+    spare = tried(clock, skew_ms, 10, SetSpaces(50, None), closed(1))
+    clock.ms += 30 * DAY_MS
+    lanes = record(clock, LANES[:2], 500, spaces=400)
+    lanes[0].park(15)
+    return [lanes, spare]
+
+
+def one_lane_for_a_year(clock: Clock, skew_ms: int) -> list[Lanes]:
+    lane = record(clock, LANES[:1], 500, spaces=400)
+    lane[0].park(200)
+    clock.ms += 30 * DAY_MS
+    return [lane, record(clock, ["new"], 10, skew_ms=skew_ms, spaces=100)]
+
+
+def one_lane_and_a_spare(clock: Clock, skew_ms: int) -> list[Lanes]:
+    spare = tried(clock, skew_ms, 15, SetSpaces(50, None))
+    clock.ms += 30 * DAY_MS
+    lane = record(clock, LANES[:1], 500, spaces=400)
+    lane[0].park(40)
+    lane[0].type(SetSpaces(350, None))
+    return [lane, spare]
+
+
+def changed_in_both_halves(clock: Clock, skew_ms: int) -> list[Lanes]:
+    one = record(clock, ["h1", "h2"], 10, skew_ms=skew_ms, spaces=400)
+    one[0].park(40)
+    one[0].type(SetSpaces(300, None))
+    clock.ms += DAY_MS
+    other = record(clock, ["k1", "k2"], 20, spaces=400)
+    other[0].park(40)
+    other[0].type(SetSpaces(320, None))
+    return [one, other]
+
+
+def demonstration(clock: Clock, skew_ms: int) -> list[Lanes]:
+    spare = tried(clock, skew_ms, 150, SetSpaces(50, None))
+    clock.ms += 30 * DAY_MS
+    return [in_use(clock), spare]
+
+
+def one_lane_and_two_spares(clock: Clock, skew_ms: int) -> list[Lanes]:
+    """The car park grows by two machines that were tried together."""
+    lane = record(clock, LANES[:1], 500, spaces=400)
+    lane[0].park(1_000)
+    lane[0].type(SetSpaces(350, None))
+    spares = record(clock, ["spare-1", "spare-2"], 10, skew_ms=skew_ms, spaces=100)
+    spares[0].park(3)
+    spares[0].type(SetSpaces(50, None), closed(1))
+    return [lane, spares]
+
+
+def late_switch(clock: Clock, skew_ms: int) -> list[Lanes]:
+    """Three lanes of one car park work from the first morning on and cannot reach each other."""
+    lanes = [
+        record(clock, [name], 10 * n, skew_ms=skew_ms if n == 3 else 0, spaces=400)
+        for n, name in enumerate(LANES, start=1)
+    ]
+    for (lane,), cars in zip(lanes, (30, 25, 20), strict=True):
+        lane.park(cars)
+    lanes[2][0].type(closed(2, "barrier is broken"))
+    return lanes
+
+
+def newcomer_configured_otherwise(clock: Clock, skew_ms: int) -> list[Lanes]:
+    """A car park runs on the default of 100 spaces; a new machine has another configuration."""
+    lanes = record(clock, LANES, 500)
+    lanes[0].park(100)
+    return [lanes, record(clock, ["new"], 10, skew_ms=skew_ms, spaces=250)]
+
+
+def configured_lane_was_alone(clock: Clock, skew_ms: int) -> list[Lanes]:
+    """Only one lane was configured, and on the first morning only that one was out of reach."""
+    lanes = record(clock, LANES, 500)
+    lanes[0].park(30)
+    lane = record(clock, ["lane-4"], 10, skew_ms=skew_ms, spaces=400, gates=6)
+    lane[0].park(5)
+    return [lanes, lane]
+
+
+def thresholds_in_both_halves(clock: Clock, skew_ms: int) -> list[Lanes]:
+    """Both numbers of a threshold belong together."""
+    one = record(clock, ["h1", "h2"], 10, skew_ms=skew_ms, spaces=400)
+    one[0].park(10)
+    one[0].type(SetThreshold("almostfull", 95, 90, None))
+    other = record(clock, ["k1", "k2"], 20, spaces=400)
+    other[0].park(50)
+    other[0].type(SetThreshold("almostfull", 80, 60, None))
+    return [one, other]
+
+
+EXPECTED: dict[Situation, dict[str, int | str]] = {
+    spare_tried_a_month_before: {"spaces": 400, "gate1": "auto", "gate2": "closed"},
+    spare_tried_last_week: {"spaces": 400, "gate2": "closed"},
+    new_machine: {"spaces": 400, "gate2": "closed"},
+    started_together: {"spaces": 400},
+    halves: {"spaces": 400, "gate1": "closed", "gate3": "closed"},
+    wiped_machine: {"spaces": 400, "gate2": "closed"},
+    opened_this_morning: {"spaces": 400, "gate1": "auto"},
+    one_lane_for_a_year: {"spaces": 400},
+    one_lane_and_a_spare: {"spaces": 350},
+    changed_in_both_halves: {"spaces": 320},
+    demonstration: {"spaces": 400, "gate2": "closed"},
+    one_lane_and_two_spares: {"spaces": 350, "gate1": "auto"},
+    late_switch: {"spaces": 400, "gate2": "closed"},
+    newcomer_configured_otherwise: {"spaces": 100},
+    configured_lane_was_alone: {"spaces": 400, "gates": 6},
+    thresholds_in_both_halves: {"almostfull": 80, "almostfullclear": 60},
+}
+
+
+# --- what holds ----------------------------------------------------------------------------------
+
+
+def meet(records: list[Lanes], order: int | str) -> Lanes:
+    """Every clock is right again, and the lanes find each other."""
+    for each in records:
+        settle(each)
+    lanes = [lane for each in records for lane in each]
+    for lane in lanes:
+        lane.skew_ms = 0
+    lanes[0].clock.ms += DAY_MS
+    pairs = list(combinations(lanes, 2))
+    if isinstance(order, int):
+        first = order * len(pairs) // 3
+        pairs = pairs[first:] + pairs[:first]
+    else:
+        for pair in pairs:
+            greet(*pair)
+    for pair in pairs:
+        greet(*pair)
+        exchange(*pair)
+    settle(lanes)
+    return lanes
+
+
+@pytest.mark.parametrize("order", ORDERS)
+@pytest.mark.parametrize("clock", CLOCKS)
+@pytest.mark.parametrize("situation", EXPECTED, ids=lambda it: it.__name__)
+def test_what_holds_after_a_meeting(situation: Situation, clock: str, order: int | str) -> None:
+    lanes = meet(situation(Clock(), CLOCKS[clock]), order)
+    shown = [{key: value_of(lane.small, key) for key in EXPECTED[situation]} for lane in lanes]
+    assert shown == [EXPECTED[situation]] * len(lanes)
+    assert len({lane.replica.state.root() for lane in lanes}) == 1
+
+
+@pytest.mark.parametrize("seed", range(8))
+def test_a_car_park_keeps_its_settings_when_several_machines_come_at_once(seed: int) -> None:
+    """Some meet each other before they meet the car park, in any order."""
+    dice, clock = Random(seed), Clock()
+    skews = [dice.choice(list(CLOCKS.values())) for _ in range(3)]
+    spare = tried(clock, skews[0], 4, SetSpaces(50, None), closed(1))
+    other = record(clock, ["spare-2"], 20, skew_ms=skews[1], spaces=100)
+    other[0].park(6)
+    other[0].type(SetSpaces(60, None), closed(3))
+    new = record(clock, ["new"], 30, skew_ms=skews[2], spaces=200)
+    lanes = [*in_use(clock), *spare, *other, *new]
+    for lane in lanes:
+        lane.skew_ms = 0
+    clock.ms += 30 * DAY_MS
+    pairs = list(combinations(lanes, 2))
+    dice.shuffle(pairs)
+    for pair in dice.sample(pairs, dice.randrange(len(pairs))):
+        greet(*pair)
+    for pair in pairs:
+        greet(*pair)
+        exchange(*pair)
+        clock.ms += dice.choice((0, 100, 600))
+    settle(lanes)
+    for lane in lanes:
+        assert lane.small.spaces == 400
+        assert [lane.small.mode(gate) for gate in (1, 2, 3)] == ["auto", "closed", "auto"]
+
+
+@pytest.mark.parametrize("first", range(3))
+def test_of_three_wishes_the_heaviest_holds_whichever_nodes_meet_first(first: int) -> None:
+    clock = Clock()
+    lanes = [record(clock, [name], 10 * n, spaces=400)[0] for n, name in enumerate(LANES, start=1)]
+    for lane, cars, spaces in zip(lanes, (20, 40, 30), (300, 320, 340), strict=True):
+        lane.park(cars)
+        lane.type(SetSpaces(spaces, None))
+    meet([[lane] for lane in lanes], first)
+    for lane in lanes:
+        assert lane.small.spaces == 320
+        commands = [values["command"] for values in warned(lane)]
+        assert commands.count("set spaces 300") == commands.count("set spaces 340") == 1
+
+
+# --- what people are told ------------------------------------------------------------------------
+
+
+def warned(lane: Lane) -> list[dict[str, Value]]:
+    """The values of each warning about a dropped setting."""
+    return [warning.values for warning in DroppedSettings(lane.shared).warnings(lane.now)]
+
+
+def test_all_lanes_warn_of_what_was_dropped_and_say_how_to_bring_it_back() -> None:
+    lanes = meet(spare_tried_a_month_before(Clock(), 0), "at once")
+    assert [warned(lane) for lane in lanes] == len(lanes) * [
+        [
+            {
+                "key": "spaces",
+                "value": "400",
+                "name": "spare",
+                "old": "50",
+                "command": "set spaces 50",
+            },
+            {
+                "key": "gate 1",
+                "value": "auto",
+                "name": "spare",
+                "old": "closed",
+                "command": "gate close 1",
+            },
+        ]
+    ]
+
+
+def test_a_threshold_is_brought_back_with_both_its_numbers() -> None:
+    lanes = meet(thresholds_in_both_halves(Clock(), 0), 0)
+    (values,) = warned(lanes[0])
+    assert (values["key"], values["value"]) == ("almost-full", "80, clear at 60")
+    assert values["old"] == "95, clear at 90"
+    assert values["command"] == "set almost-full 95 --clear 90"
+
+
+@pytest.mark.parametrize("clock", CLOCKS)
+@pytest.mark.parametrize("situation", EXPECTED, ids=lambda it: it.__name__)
+def test_no_wish_of_a_person_is_dropped_in_silence(situation: Situation, clock: str) -> None:
+    records = situation(Clock(), CLOCKS[clock])
+    for lanes in records:
+        settle(lanes)
+    wishes = {
+        (keys, it.values)
+        for lane, *_ in records
+        for keys in keys_of(lane.small)
+        if (it := held(lane.small, keys)).note.source is Source.TYPED
+    }
+    lanes = meet(records, "at once")
+    dropped = [(keys, was) for keys, was in wishes if held(lanes[0].small, keys).values != was]
+    for lane in lanes:
+        shown = {values["old"] for values in warned(lane)}
+        assert all(", clear at ".join(map(str, was)) in shown for _, was in dropped)
+        assert len(warned(lane)) >= len(dropped)
+
+
+def test_a_warning_ends_when_somebody_sets_the_value_again() -> None:
+    lanes = meet(spare_tried_a_month_before(Clock(), 0), 0)
+    lanes[1].type(SetSpaces(50, None), SetMode(1, "auto", None))
+    settle(lanes)
+    assert [warned(lane) for lane in lanes] == [[]] * len(lanes)
+
+
+@pytest.mark.parametrize("clock", CLOCKS)
+def test_a_warning_ends_after_a_day_also_if_a_clock_was_years_ahead(clock: str) -> None:
+    lanes = meet(spare_tried_a_month_before(Clock(), CLOCKS[clock]), 0)
+    dropped = DroppedSettings(lanes[0].shared)
+    assert len(list(dropped.warnings(lanes[0].now))) == 2
+    lanes[0].clock.ms += DAY_MS - 60_000
+    assert len(list(dropped.warnings(lanes[0].now))) == 2
+    lanes[0].clock.ms += 120_000
+    assert not list(dropped.warnings(lanes[0].now))
+
+
+def test_the_words_of_an_operator_outlast_a_meeting() -> None:
+    lanes = meet(halves(Clock(), 0), 0)
+    reasons = {gate: {lane.small.mode_reason(gate) for lane in lanes} for gate in (1, 3)}
+    assert all("snow" in each for each in reasons[1])
+    assert all("barrier is broken" in each for each in reasons[3])
+
+
+def test_a_machine_that_never_had_a_member_adopts_what_it_meets_in_silence() -> None:
+    lanes = meet(newcomer_configured_otherwise(Clock(), 0), 0)
+    assert [warned(lane) for lane in lanes] == [[]] * len(lanes)

@@ -1,0 +1,333 @@
+"""The pages say what is there: commands, flags, variables, files, modules and tests."""
+
+from __future__ import annotations
+
+import configparser
+import re
+import shutil
+import subprocess
+import tomllib
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from parkingd import __version__
+from parkingd.adapters.control.control_wire import CONTROL_VERSION
+from parkingd.adapters.storage.data_dir import IDENTITY_FORMAT
+from parkingd.adapters.storage.database_format import FORMAT
+from parkingd.cli.grammar import parsing
+from parkingd.cli.grammar.commands import COMMANDS, overview_page
+from parkingd.cli.grammar.journal_arguments import EVENT_VARIABLE, HOOK_FIELDS, variable_of
+from parkingd.cli.parkingd import help_page, main
+from parkingd.cli.text.flag_parser import as_text
+from parkingd.config import load_config
+from parkingd.config.options import OPTIONS, OTHER_VARIABLES
+from parkingd.protocol.wire.messages import WIRE_VERSION
+from tests.docs.pages import MADE
+from tests.docs.shell import calls, typed
+
+ROOT = Path(__file__).parents[3]
+README = ROOT / "README.md"
+ARCHITECTURE = ROOT / "docs/architecture.md"
+CHANGELOG = ROOT / "CHANGELOG.md"
+EVENT_PAGE = ROOT / "docs/reference-events.md"
+COMMAND_PAGE = ROOT / "docs/reference-commands.md"
+CONFIGURATION_PAGE = ROOT / "docs/reference-configuration.md"
+TESTING = ROOT / "docs/testing.md"
+MANUAL = (README, ROOT / "examples/README.md", *sorted((ROOT / "docs").glob("*.md")))
+PAGES = (*MANUAL, CHANGELOG)
+
+FENCE = re.compile(r"^```(\w*)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
+SETTINGS = {option.environment for option in OPTIONS} | set(OTHER_VARIABLES)
+OF_EVENTS = {EVENT_VARIABLE, *map(variable_of, HOOK_FIELDS)}
+"""What configures parkingd and parkingd-ctl; what a program that `watch` runs is told."""
+
+PROGRAMS = ("parkingd", "parkingd-ctl", "python")
+BLANK = re.compile(r"\s+")
+
+
+def text_of(page: Path) -> str:
+    return page.read_text(encoding="utf-8")
+
+
+def blocks(page: Path, language: str) -> list[str]:
+    return [body for found, body in FENCE.findall(text_of(page)) if found == language]
+
+
+def inline(page: Path) -> list[str]:
+    """Every piece of inline code, on one line."""
+    prose = FENCE.sub("", text_of(page))
+    return [BLANK.sub(" ", code) for code in re.findall(r"`([^`]+)`", prose)]
+
+
+def words(line: str) -> list[str]:
+    """A shell line without its prompt, and without where the program lies."""
+    found = typed(line.removeprefix("$ "))
+    if found and found[0] == "sudo":
+        found = found[3:] if found[1] == "-u" else found[1:]
+    return [found[0].removeprefix(".venv/bin/"), *found[1:]] if found else []
+
+
+def shell_lines(page: Path) -> Iterator[str]:
+    yield from (line for body in blocks(page, "sh") for line in body.splitlines())
+    for body in blocks(page, "console"):
+        yield from (line for line in body.splitlines() if line.startswith("$ "))
+
+
+def commands(*pages: Path) -> list[list[str]]:
+    """Every command of ours that a page tells people to type."""
+    found = []
+    for page in pages:
+        typed = [part for line in shell_lines(page) for part in line.split(" && ")]
+        named = [code for code in inline(page) if code.split(" ")[0] in PROGRAMS]
+        for line in (*typed, *named):
+            parts = words(line)
+            if parts and parts[0] in PROGRAMS and len(parts) > 1:
+                found.append(parts)
+    return found
+
+
+def called(program: str) -> list[list[str]]:
+    return [parts[1:] for parts in commands(*PAGES) if parts[0] == program]
+
+
+def known_flags() -> set[str]:
+    texts = [as_text(overview_page())]
+    texts += [str(parsing.parse([name, "--help"])[1].text) for name in COMMANDS]
+    flags = {flag for text in texts for flag in re.findall(r"--[a-z][a-z-]+", text)}
+    flags |= set(re.findall(r"--[a-z][a-z-]+", as_text(help_page())))
+    return flags | {option.flag for option in OPTIONS}
+
+
+# --- what people type ----------------------------------------------------------------------------
+
+
+@pytest.mark.parametrize("arguments", called("parkingd-ctl"), ids=" ".join)
+def test_a_ctl_command_that_a_page_shows_is_understood(arguments: list[str]) -> None:
+    if arguments[0] == "COMMAND":
+        arguments = ["lot", *arguments[1:]]
+    command, _ = parsing.parse(arguments)
+    assert command in COMMANDS or command == "--help"
+
+
+SCRIPTS = [(page, body) for page in MANUAL for body in blocks(page, "bash")]
+
+
+@pytest.mark.parametrize(("page", "script"), SCRIPTS, ids=lambda what: getattr(what, "name", ""))
+def test_a_script_that_a_page_shows_is_sound(page: Path, script: str) -> None:
+    subprocess.run(["bash", "-n"], input=script, text=True, check=True)
+    for arguments in calls(script, "parkingd-ctl"):
+        assert parsing.parse(arguments)[0] in COMMANDS
+
+
+@pytest.mark.parametrize("arguments", called("parkingd"), ids=" ".join)
+def test_a_daemon_command_that_a_page_shows_is_valid(
+    arguments: list[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("HOME", str(tmp_path))
+    monkeypatch.setenv("XDG_RUNTIME_DIR", "/tmp/x")
+    monkeypatch.chdir(tmp_path)
+    # Files that the page has told people to make.
+    for flag, text in (("--config", ""), ("--api-tokens", "lane 0123456789abcdef")):
+        if flag in arguments:
+            Path(arguments[arguments.index(flag) + 1]).write_text(text)
+    if "--api-cert" in arguments:
+        certificate, key = (
+            arguments[arguments.index(flag) + 1] for flag in ("--api-cert", "--api-cert-key")
+        )
+        make = f"openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=a -out {certificate}"
+        subprocess.run([*make.split(), "-keyout", key], check=True, capture_output=True)
+    assert main([*arguments, "--check-config"]) == 0
+
+
+@pytest.mark.parametrize("arguments", called("python"), ids=" ".join)
+def test_a_script_that_a_page_shows_is_there_and_knows_its_flags(arguments: list[str]) -> None:
+    if arguments[:2] == ["-m", "venv"]:
+        return
+    if arguments[0] == "-m":
+        module = arguments[1].replace(".", "/")
+        if module == "pytest":
+            assert all((ROOT / name).exists() for name in arguments[2:] if "/" in name)
+            return
+        folder = ROOT / module
+        source = folder / "__main__.py" if folder.is_dir() else folder.with_suffix(".py")
+        rest = arguments[2:]
+    else:
+        source, rest = ROOT / arguments[0], arguments[1:]
+    code = text_of(source)
+    for flag in (word for word in rest if word.startswith("--")):
+        assert f'"{flag}"' in code, f"{source} knows no {flag}"
+
+
+def test_the_pages_show_commands_at_all() -> None:
+    assert len(called("parkingd-ctl")) > 20
+    assert len(called("parkingd")) > 5
+    assert len(called("python")) > 8
+
+
+@pytest.mark.parametrize("page", MANUAL, ids=lambda page: page.name)
+def test_every_flag_that_a_page_names_alone_exists(page: Path) -> None:
+    """A bare `--flag`; those in a command are tried above."""
+    scripts = "".join(text_of(path) for path in ROOT.glob("tests/*/__main__.py"))
+    scripts += "".join(text_of(path) for path in ROOT.glob("examples/*.py"))
+    named = {code.split(" ")[0].split("=")[0] for code in inline(page) if re.match("--[a-z]", code)}
+    assert {flag for flag in named - known_flags() if f'"{flag}"' not in scripts} == set()
+
+
+@pytest.mark.parametrize("page", PAGES, ids=lambda page: page.name)
+def test_every_variable_that_a_page_names_exists(page: Path) -> None:
+    variables = SETTINGS | OF_EVENTS
+    assert set(re.findall(r"PARKINGD_[A-Z_]+", text_of(page))) <= variables
+
+
+def test_a_program_that_watch_runs_finds_what_the_reference_says_and_no_setting() -> None:
+    told = set(re.findall(r"`(PARKINGD_[A-Z]+)`", text_of(EVENT_PAGE)))
+    assert told == OF_EVENTS | {"PARKINGD_CONTROL"}
+    assert not OF_EVENTS & SETTINGS
+
+
+def test_the_table_of_commands_has_every_command_and_no_other() -> None:
+    table = text_of(COMMAND_PAGE).split("\n## ")[0]
+    rows = re.findall(r"^\| `([a-z-]+)", table, re.MULTILINE)
+    assert set(rows) == set(COMMANDS)
+
+
+def test_the_configuration_that_the_reference_shows_can_be_loaded(tmp_path: Path) -> None:
+    (shown,) = blocks(CONFIGURATION_PAGE, "toml")
+    assert tomllib.loads(shown)
+    file = tmp_path / "parkingd.toml"
+    file.write_text(shown)
+    environ = {"HOME": str(tmp_path), "XDG_RUNTIME_DIR": "/tmp/x"}
+    config = load_config({}, environ, config_file=str(file))
+    assert (config.name, config.spaces, len(config.peers)) == ("north", 400, 2)
+
+
+# --- what is made from the program ---------------------------------------------------------------
+
+
+@pytest.mark.parametrize("path", MADE)
+def test_what_is_made_from_the_program_is_current(path: str) -> None:
+    """If not: `python -m tests.docs` writes it anew."""
+    assert text_of(ROOT / path) == MADE[path](), "not current: run python -m tests.docs"
+
+
+def test_the_index_links_every_page() -> None:
+    linked = set(
+        re.findall(r"^- \[.*?\]\(([\w-]+\.md)\): ", text_of(ROOT / "docs/README.md"), re.M)
+    )
+    assert linked == {path.name for path in (ROOT / "docs").glob("*.md")} - {"README.md"}
+
+
+@pytest.mark.parametrize("page", [path for path in MADE if path.endswith(".1")])
+def test_a_manual_page_is_sound(page: str) -> None:
+    mandoc = shutil.which("mandoc")
+    if mandoc is None:
+        pytest.skip("mandoc is not installed here")
+    done = subprocess.run(
+        [mandoc, "-Tlint", "-Wwarning", str(ROOT / page)], capture_output=True, text=True
+    )
+    assert (done.returncode, done.stdout, done.stderr) == (0, "", "")
+
+
+# --- the two commands of the first screen --------------------------------------------------------
+
+
+def first_screen() -> str:
+    return text_of(README).split("\n## ")[0]
+
+
+def test_the_install_commands_of_the_readme_provide_the_programs_that_they_run() -> None:
+    declared = configparser.ConfigParser()
+    declared.read(ROOT / "setup.cfg", encoding="utf-8")
+    scripts = declared["options.entry_points"]["console_scripts"].split()
+    installs = re.findall(r"pip install .*'\.\[(\w+)\]' && (.*)", first_screen())
+    programs = set()
+    for extra, command in installs:
+        packages = declared["options.extras_require"][extra].split()
+        program, *arguments = words(command)
+        if arguments[:1] == ["-m"]:
+            program = arguments[1]
+        assert program in (*scripts, *packages), command
+        programs.add(program)
+    assert programs == {"parkingd", "pytest"}
+
+
+# --- files, modules and tests --------------------------------------------------------------------
+
+
+@pytest.mark.parametrize("page", PAGES, ids=lambda page: page.name)
+def test_every_file_that_a_page_links_or_names_exists(page: Path) -> None:
+    prose = FENCE.sub("", text_of(page))
+    linked = re.findall(r"\]\(([^)#]+)", prose)
+    targets = [page.parent / link for link in linked if "://" not in link]
+    named = [
+        c for c in inline(page) if re.match(r"(tests|docs|examples|parkingd|k8s)/[\w./-]+$", c)
+    ]
+    missing = [
+        str(path) for path in (*targets, *(ROOT / name for name in named)) if not path.exists()
+    ]
+    assert missing == []
+
+
+def anchors(page: Path) -> set[str]:
+    """What GitHub calls the headings of a page in links."""
+    headings = re.findall(r"^#+ (.*)$", FENCE.sub("", text_of(page)), re.MULTILINE)
+    return {re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-") for heading in headings}
+
+
+@pytest.mark.parametrize("page", PAGES, ids=lambda page: page.name)
+def test_every_heading_that_a_page_links_exists(page: Path) -> None:
+    links = re.findall(r"\]\(([^)#:]*)#([^)]+)\)", text_of(page))
+    targets = [(page.parent / file if file else page, anchor) for file, anchor in links]
+    assert [(str(file), anchor) for file, anchor in targets if anchor not in anchors(file)] == []
+
+
+def test_every_rule_that_the_source_links_exists() -> None:
+    sources = [path for top in ("parkingd", "tests") for path in (ROOT / top).rglob("*.py")]
+    linked = {
+        (ROOT / "docs" / page, anchor)
+        for path in sources
+        for page, anchor in re.findall(r"docs/([\w-]+\.md)#([\w-]+)", text_of(path))
+    }
+    assert linked
+    assert [link for link in linked if link[1] not in anchors(link[0])] == []
+
+
+def described_packages() -> list[str]:
+    """The path of each package in the tree of architecture.md, from its indentation."""
+    (drawn,) = (body for body in blocks(ARCHITECTURE, "") if body.startswith("parkingd/ "))
+    found = []
+    folders: list[str] = []
+    for indent, name in re.findall(r"^( *)(\w+)/ +\S", drawn, re.MULTILINE):
+        folders[len(indent) // 2 :] = [name]
+        found.append("/".join(folders))
+    return found
+
+
+def test_the_architecture_has_one_line_for_each_package() -> None:
+    packages = (path.parent for path in (ROOT / "parkingd").rglob("__init__.py"))
+    assert sorted(described_packages()) == sorted(str(path.relative_to(ROOT)) for path in packages)
+
+
+def test_every_folder_of_tests_is_explained() -> None:
+    folders = {path.parent.name for path in (ROOT / "tests").glob("*/__init__.py")}
+    assert folders <= set(re.findall(r"^\| `tests/(\w+)`", text_of(TESTING), re.MULTILINE))
+
+
+def test_the_changelog_names_this_version_and_the_formats_of_today() -> None:
+    """A part that changes a format names all four again."""
+    text = text_of(CHANGELOG)
+    heading = "Unreleased" if ".dev" in __version__ else __version__
+    assert f"\n## [{heading}]" in text
+    newest = BLANK.sub(" ", text[text.index("Wire protocol") :])
+    assert newest.startswith(
+        f"Wire protocol {WIRE_VERSION}, control protocol {CONTROL_VERSION}, "
+        f"database format {FORMAT}, identity format {IDENTITY_FORMAT}."
+    )
+
+
+@pytest.mark.parametrize("page", PAGES, ids=lambda page: page.name)
+def test_no_line_of_a_page_is_trailed_by_spaces_or_holds_a_tab(page: Path) -> None:
+    lines = text_of(page).splitlines()
+    assert [line for line in lines if line != line.rstrip() or "\t" in line] == []

@@ -1,0 +1,398 @@
+from __future__ import annotations
+
+from contextlib import suppress
+
+import pytest
+from hypothesis import given, settings
+from hypothesis import strategies as st
+
+from parkingd.core.lot.gates import FencingToken
+from parkingd.core.plates.normalization import normalise_plate
+from parkingd.errors import UsageError
+from parkingd.protocol.api.arguments import Argument, Choice, Number, Text
+from parkingd.protocol.api.command_parsing import (
+    parse_command,
+)
+from parkingd.protocol.api.commands import (
+    LINES_MAX,
+    VERBS,
+    AskToEnter,
+    Backup,
+    Correct,
+    CorrectToExit,
+    Direct,
+    ForgetMember,
+    ForgetPlate,
+    ImportRows,
+    Invite,
+    Join,
+    Leave,
+    LineFilter,
+    ListPlate,
+    ListPlates,
+    NameGate,
+    ReadCandidates,
+    ReadConflicts,
+    ReadDigest,
+    ReadGates,
+    ReadJournal,
+    ReadList,
+    ReadLog,
+    ReadLot,
+    ReadMembers,
+    ReadSettings,
+    ReadStatus,
+    ReadUnmatched,
+    ReadVehicles,
+    RecordExit,
+    Remove,
+    SetGates,
+    SetGroupSpaces,
+    SetMode,
+    SetRule,
+    SetSpaces,
+    SetThreshold,
+    Track,
+    UnlistPlate,
+    Version,
+    WaitFor,
+    Where,
+)
+from parkingd.protocol.api.list_arguments import Condition, ImportRow, ListRow
+from parkingd.protocol.limits import RAW_LENGTH_MAX
+
+ID = bytes(range(16))
+
+GOOD: list[tuple[str, dict[object, object], object]] = [
+    ("track", {"plate": "abc 123", "gate": 1, "request": ID}, Track("abc 123", 1, ID)),
+    ("track", {"plate": "", "gate": 5_000}, Track("", 5_000, None)),
+    ("enter", {"plate": "abc 123", "gate": 1, "request": ID}, AskToEnter("abc 123", 1, ID)),
+    ("enter", {"plate": "", "gate": 2**31 - 1}, AskToEnter("", 2**31 - 1, None)),
+    (
+        "enter",
+        {"plate": "A", "gate": 1, "seen": [2**48, 2**64 - 1, "gary"]},
+        AskToEnter("A", 1, None, FencingToken(2**48, 2**64 - 1, "gary")),
+    ),
+    ("exit", {"plate": "A", "gate": 1_000, "request": None}, RecordExit("A", 1_000, None)),
+    ("lot", {}, ReadLot()),
+    ("vehicles", {}, ReadVehicles()),
+    ("vehicles", {"longest": 50}, ReadVehicles(50)),
+    ("where", {"plate": "A"}, Where("A")),
+    ("conflicts", {}, ReadConflicts()),
+    ("unmatched", {}, ReadUnmatched(None)),
+    ("unmatched", {"dot": [3, 7]}, ReadUnmatched((3, 7))),
+    ("gates", {}, ReadGates()),
+    ("members", {}, ReadMembers()),
+    ("status", {}, ReadStatus()),
+    ("digest", {}, ReadDigest()),
+    ("discover", {}, ReadCandidates()),
+    ("set_spaces", {"spaces": 120, "request": ID}, SetSpaces(120, ID)),
+    ("set_gates", {"gates": 1_000, "request": ID}, SetGates(1_000, ID)),
+    (
+        "set_spaces",
+        {"spaces": 1, "request": ID, "current": 0, "reason": " why "},
+        SetSpaces(1, ID, 0, "why"),
+    ),
+    ("set_almost_full", {"percent": 85}, SetThreshold("almostfull", 85, None, None)),
+    ("set_full", {"percent": 99, "clear": 98}, SetThreshold("full", 99, 98, None)),
+    (
+        "set_mode",
+        {"gate": 3, "mode": "closed", "request": ID, "reason": None},
+        SetMode(3, "closed", ID),
+    ),
+    (
+        "set_mode",
+        {"gate": 3, "mode": "open", "current": "closed"},
+        SetMode(3, "open", None, "", "closed"),
+    ),
+    ("name_gate", {"gate": 3, "name": " Nord  1 ", "request": ID}, NameGate(3, "Nord 1", ID)),
+    ("name_gate", {"gate": 3, "name": "", "reason": "why"}, NameGate(3, "", None, "why")),
+    ("set_reread_seconds", {"reread_seconds": 20}, SetRule("reread", 20, None)),
+    (
+        "set_policy",
+        {"policy": "strict", "request": ID, "current": "soft", "reason": "why"},
+        SetRule("policy", "strict", ID, "soft", "why"),
+    ),
+    (
+        "set_count",
+        {"count": "likely", "current": "listed"},
+        SetRule("count", "likely", None, "listed"),
+    ),
+    ("set_apart", {"apart": "share", "current": "admit"}, SetRule("apart", "share", None, "admit")),
+    ("track", {"plate": "A", "gate": 1, "time_ms": 5}, Track("A", 1, None, 5)),
+    ("exit", {"plate": "A", "gate": 1, "time_ms": 5}, RecordExit("A", 1, None, 5)),
+    ("settings", {}, ReadSettings()),
+    ("correct", {"old": "A", "new": "B", "request": ID}, Correct("A", "B", ID)),
+    ("remove", {"plate": "A"}, Remove("A", None, None)),
+    ("remove", {"plate": "A", "dot": [2**64 - 1, 3]}, Remove("A", (2**64 - 1, 3), None)),
+    ("remove", {"plate": "A", "exit": [2, 3]}, Remove("A", None, None, (2, 3))),
+    ("remove", {"plate": "A", "reason": "why"}, Remove("A", None, None, None, "why")),
+    ("correct_to_exit", {"plate": "A", "request": ID}, CorrectToExit("A", ID)),
+    ("list", {}, ReadList("")),
+    ("list", {"group": " Level  2 "}, ReadList("Level 2")),
+    ("list_add", {"plate": "ka 314"}, ListPlate(ListRow(1, "ka 314"))),
+    (
+        "list_add",
+        {"plate": "A", "access": "deny", "until_ms": 9, "group": "season", "reason": " why "},
+        ListPlate(ListRow(1, "A", True, 9, "season", "why")),
+    ),
+    ("list_remove", {"plate": "ka 314"}, UnlistPlate("ka 314")),
+    (
+        "list_rows",
+        {"rows": [[7, "A", True, None, "season", ""], [8, "", False, 9, "", "why"]]},
+        ListPlates((ListRow(7, "A", True, None, "season"), ListRow(8, "", False, 9, "", "why"))),
+    ),
+    (
+        "set_group_spaces",
+        {"group": "season", "spaces": 0, "current": 80, "reason": "why"},
+        SetGroupSpaces("season", 0, None, 80, "why"),
+    ),
+    ("forget_plate", {"plate": "ka 314"}, ForgetPlate("ka 314")),
+    ("forget_member", {"name": "joe"}, ForgetMember("joe")),
+    (
+        "wait",
+        {"conditions": [["members", 3, True], ["gates", 4, False], ["synced", 1, False]]},
+        WaitFor(
+            (
+                Condition("members", 3, True),
+                Condition("gates", 4, False),
+                Condition("synced", 1, False),
+            )
+        ),
+    ),
+    (
+        "import_rows",
+        {"rows": [[1, "A", 2, None, ID], [2, "B", 3, 10**12, ID, 10**13]]},
+        ImportRows((ImportRow(1, "A", 2, None, ID), ImportRow(2, "B", 3, 10**12, ID, 10**13))),
+    ),
+    ("log", {}, ReadLog()),
+    ("leave", {}, Leave()),
+]
+
+BAD: list[tuple[str, dict[object, object]]] = [
+    ("watch", {}),
+    ("", {}),
+    ("lot", {"plate": "A"}),
+    ("vehicles", {"longest": 0}),
+    ("track", {"gate": 1}),
+    ("track", {"plate": "A"}),
+    ("track", {"plate": b"A", "gate": 1}),
+    ("track", {"plate": "A", "gate": 0}),
+    ("track", {"plate": "A", "gate": True}),
+    ("track", {"plate": "A", "gate": 1.0}),
+    ("track", {"plate": "A", "gate": 2**31}),
+    ("track", {"plate": "A", "gate": 1, "request": b"short"}),
+    ("track", {"plate": "A", "gate": 1, "request": "0" * 16}),
+    ("track", {"plate": "A", "gate": 1, "spaces": 1}),
+    ("enter", {"plate": "A", "gate": 0}),
+    ("enter", {"plate": "A", "gate": 2**31}),
+    ("enter", {"plate": "A", "gate": 1, "request": "0" * 32}),
+    ("enter", {"gate": 1}),
+    ("enter", {"plate": "A", "gate": 1, "seen": 7}),
+    ("enter", {"plate": "A", "gate": 1, "seen": [7, 1]}),
+    ("enter", {"plate": "A", "gate": 1, "seen": [2**48 + 1, 1, "gary"]}),
+    ("enter", {"plate": "A", "gate": 1, "seen": [7, 2**64, "gary"]}),
+    ("enter", {"plate": "A", "gate": 1, "seen": [7, 1, "-gary"]}),
+    ("gates", {"gate": 1}),
+    ("exit", {"plate": "A", "gate": 2**31}),
+    ("set_spaces", {"spaces": 0}),
+    ("set_spaces", {"spaces": 10_000_001}),
+    ("set_gates", {"gates": 0}),
+    ("set_gates", {"gates": 1_001}),
+    ("set_gates", {"gates": 4.0}),
+    ("set_gates", {"gates": 4, "spaces": 1}),
+    ("set_spaces", {"spaces": 4, "current": "4"}),
+    ("set_spaces", {"spaces": 4, "reason": "r" * 201}),
+    ("set_full", {"percent": 0}),
+    ("set_full", {"percent": 101}),
+    ("set_full", {"percent": 90, "clear": 0}),
+    ("name_gate", {"gate": 1}),
+    ("name_gate", {"gate": 1, "name": "12"}),
+    ("name_gate", {"gate": 1, "name": "x" * 41}),
+    ("name_gate", {"gate": 1, "name": "a\x1bb"}),
+    ("set_mode", {"gate": 1, "mode": "ajar"}),
+    ("set_mode", {"gate": 0, "mode": "open"}),
+    ("set_mode", {"gate": 1}),
+    ("set_mode", {"gate": 1, "mode": "open", "current": "close"}),
+    ("set_group_spaces", {"spaces": 4}),
+    ("set_group_spaces", {"group": " ", "spaces": 4}),
+    ("set_group_spaces", {"group": "season", "spaces": -1}),
+    ("list", {"group": "x" * 41}),
+    ("list_add", {"plate": "A", "group": "a\x1bb"}),
+    ("list_add", {"plate": "A", "access": "maybe"}),
+    ("list_add", {"plate": "A", "until_ms": 2**48}),
+    ("list_add", {"plate": "A", "reason": "r" * 201}),
+    ("list_remove", {}),
+    ("list_rows", {"rows": [[1, "A", True, None, "season"]]}),
+    ("list_rows", {"rows": [[1, "A", 1, None, "season", ""]]}),
+    ("list_rows", {"rows": [[1, "A", True, None, "season", "r" * 201]]}),
+    ("list_rows", {"rows": [[1, "A", True, None, "x" * 41, ""]]}),
+    ("list_rows", {"rows": [[1, "A", True, None, "season", ""]] * 501}),
+    ("correct", {"old": "A"}),
+    ("remove", {"plate": "A", "dot": [1]}),
+    ("remove", {"plate": "A", "dot": [1, 0]}),
+    ("remove", {"plate": "A", "dot": [2**64, 1]}),
+    ("remove", {"plate": "A", "dot": "1:1"}),
+    ("remove", {"plate": "A", "exit": [1]}),
+    ("remove", {"plate": "A", "dot": [1, 1], "exit": [1, 2]}),
+    ("unmatched", {"dot": 1}),
+    ("conflicts", {"plate": "A"}),
+    ("forget_member", {"name": ""}),
+    ("forget_member", {"name": "a" * 64}),
+    ("wait", {"conditions": []}),
+    ("wait", {"conditions": [["gates", "4", False]]}),
+    ("wait", {"conditions": [["free", 4, False]]}),
+    ("wait", {"conditions": [["members", -1, False]]}),
+    ("wait", {"conditions": [["members", 1, 1]]}),
+    ("wait", {"conditions": [["synced", 1, True]] * 17}),
+    ("import_rows", {}),
+    ("import_rows", {"rows": [[1, "A", 1, None, ID]] * 501}),
+    ("import_rows", {"rows": [[0, "A", 1, None, ID]]}),
+    ("import_rows", {"rows": [[1, "A", 1, -1, ID]]}),
+    ("import_rows", {"rows": [[1, "A", 1, None, None]]}),
+    ("import_rows", {"rows": [[1, "A", 1, None]]}),
+]
+
+
+@pytest.mark.parametrize(("verb", "args", "command"), GOOD)
+def test_every_verb_becomes_its_command(
+    verb: str, args: dict[object, object], command: object
+) -> None:
+    assert parse_command(verb, args) == command
+
+
+def test_every_command_of_the_node_is_tried_above() -> None:
+    commands = {verb.command for verb in VERBS.values() if not issubclass(verb.command, Direct)}
+    assert {type(command) for _, _, command in GOOD} == commands
+
+
+@pytest.mark.parametrize(("verb", "args"), BAD)
+def test_what_is_out_of_type_or_range_is_a_usage_error(
+    verb: str, args: dict[object, object]
+) -> None:
+    with pytest.raises(UsageError):
+        parse_command(verb, args)
+
+
+@pytest.mark.parametrize("text", ["A" * 65, "A" + "-" * 64, "\u2026" * 60_000])
+def test_a_text_too_long_for_a_plate_goes_on_as_one_that_is_none(text: str) -> None:
+    command = parse_command("enter", {"plate": text, "gate": 1})
+    assert isinstance(command, AskToEnter)
+    assert len(command.plate) <= RAW_LENGTH_MAX
+    assert normalise_plate(command.plate) is None
+    assert f"({len(text)} characters)" in command.plate
+
+
+def test_the_callers_map_is_left_alone() -> None:
+    args: dict[object, object] = {"plate": "A"}
+    parse_command("where", args)
+    assert args == {"plate": "A"}
+
+
+def test_direct_verbs_are_parsed_too() -> None:
+    assert parse_command("version", {}) == Version()
+    assert parse_command("backup", {"path": "/b"}) == Backup("/b")
+    for path in ("b", "", "/a\0b", "/" + "a" * 4_096, 7):
+        with pytest.raises(UsageError):
+            parse_command("backup", {"path": path})
+    with pytest.raises(UsageError):
+        parse_command("version", {"x": 1})
+
+
+def test_the_verbs_that_add_a_machine_are_parsed() -> None:
+    assert parse_command("invite", {"valid_s": 60}) == Invite(60)
+    assert parse_command("join", {"host": "gate-2.lan", "port": 7744}) == Join("gate-2.lan", 7744)
+    for verb, args in (
+        ("invite", {}),
+        ("invite", {"valid_s": 0}),
+        ("invite", {"valid_s": 31 * 86_400}),
+        ("join", {"host": "a"}),
+        ("join", {"host": "a" * 254, "port": 1}),
+        ("join", {"host": "a", "port": 65_536}),
+    ):
+        with pytest.raises(UsageError):
+            parse_command(verb, args)
+
+
+def test_a_question_to_the_journal_is_parsed() -> None:
+    nothing = ReadJournal(None, LINES_MAX, 0, LineFilter())
+    assert parse_command("journal", {}) == nothing
+    whole = {
+        "after": 0,
+        "limit": 1,
+        "wait": 30,
+        "since_ms": 5,
+        "until_ms": 6,
+        "types": ["denied", "exited"],
+        "plate": "ka 1",
+    }
+    wanted = LineFilter(5, 6, ("denied", "exited"), "KA1")
+    assert parse_command("journal", {**whole}) == ReadJournal(0, 1, 30, wanted)
+
+
+@pytest.mark.parametrize(
+    ("args", "said"),
+    [
+        ({"after": -1}, "after is not an integer"),
+        ({"after": "7"}, "after is not an integer"),
+        ({"limit": 0}, "limit is not an integer of 1 to 1000"),
+        ({"wait": 31}, "wait is not an integer of 0 to 30"),
+        ({"wait": True}, "wait is not"),
+        ({"since_ms": 6, "until_ms": 6}, "until_ms is not after since_ms"),
+        ({"types": "denied"}, "types is not a list"),
+        ({"types": ["denied"] * 100}, "types is not a list of at most"),
+        ({"types": [b"denied"]}, "no event is of type"),
+        ({"plate": "!!"}, "plate is not a plate"),
+        ({"plate": 7}, "plate is not a text"),
+        ({"from": 7}, "unknown argument 'from'"),
+    ],
+)
+def test_a_question_to_the_journal_that_makes_no_sense_is_refused_in_one_line(
+    args: dict[object, object], said: str
+) -> None:
+    with pytest.raises(UsageError, match="^journal: .*" + said) as refusal:
+        parse_command("journal", args)
+    assert "\n" not in str(refusal.value)
+
+
+_scalars = (
+    st.none()
+    | st.booleans()
+    | st.integers(-(2**63), 2**64 - 1)
+    | st.floats()
+    | st.text(max_size=70)
+    | st.binary(max_size=20)
+)
+_values = st.recursive(
+    _scalars,
+    lambda inner: st.lists(inner, max_size=6) | st.dictionaries(st.text(max_size=5), inner),
+    max_leaves=12,
+)
+
+
+def _plausible(argument: Argument) -> st.SearchStrategy[object]:
+    """Mostly valid values, so that the checks of later arguments are reached too."""
+    match argument.type:
+        case Number(low, high):
+            return st.integers(low - 1, high + 1)
+        case Choice(words):
+            return st.sampled_from(words)
+        case Text():
+            return st.sampled_from(["A1", "/a", "", "7"])
+        case _:
+            return st.sampled_from([ID, 5, [1, 1], [1, 1, "a"], [], [[1, "A1", 1, None, ID]]])
+
+
+@settings(max_examples=500)
+@given(st.sampled_from(list(VERBS)), st.data())
+def test_any_map_gives_a_command_or_a_usage_error(verb: str, data: st.DataObject) -> None:
+    arguments = VERBS[verb].arguments
+    keys = st.sampled_from([*(argument.name for argument in arguments), "other"])
+    args: dict[object, object] = {
+        argument.name: data.draw(_plausible(argument))
+        for argument in arguments
+        if argument.is_required
+    }
+    args.update(data.draw(st.dictionaries(keys | st.text(), _values, max_size=3)))
+    with suppress(UsageError):
+        assert isinstance(parse_command(verb, args), VERBS[verb].command)

@@ -1,0 +1,113 @@
+"""The node does what the tables of verbs and of settings declare."""
+
+from __future__ import annotations
+
+import pytest
+
+from parkingd.core.lot.levels import FIRST_LEVEL, LEVEL
+from parkingd.core.lot.metadata import FOUNDING_KEYS, KNOWN_KEYS
+from parkingd.core.lot.registers import HELD_KEYS, RULES, THRESHOLD_KEYS, Rule, is_key
+from parkingd.errors import UsageError
+from parkingd.protocol.api.command_parsing import parse_command
+from parkingd.protocol.api.commands import (
+    VERB_OF_COMMAND,
+    VERBS,
+    Command,
+    ReadSettings,
+    RecordExit,
+    Write,
+)
+from parkingd.protocol.api.outcomes import Change, Decision, ErrorCode, Failure, SettingList
+from tests.unit.protocol.api.test_command_parsing import GOOD
+from tests.unit.protocol.consensus.test_rounds import silence
+from tests.unit.scripted import Stage
+
+EXAMPLES = {verb: command for verb, _, command in reversed(GOOD)}
+"""One command for each verb of the node."""
+
+
+def test_only_verbs_about_nodes_and_their_files_run_without_a_quorum() -> None:
+    assert {name for name, verb in VERBS.items() if not verb.needs_quorum} == {
+        *("status", "version", "members", "discover", "digest", "gates", "wait"),
+        *("invite", "join", "forget_member", "leave"),
+        *("backup", "counts", "journal"),
+    }
+
+
+@pytest.mark.parametrize("name", EXAMPLES)
+def test_without_a_majority_a_verb_is_refused_exactly_if_it_needs_a_quorum(name: str) -> None:
+    stage = Stage()
+    a, _ = stage.found("a", "b", admission="strong")
+    silence(stage, a)
+    handle = a.submit(EXAMPLES[name], 1_000)
+    silence(stage, a, ms=1_500)
+    answer = a.answer(handle)
+    if isinstance(EXAMPLES[name], RecordExit):  # An exit is queued until a majority answers.
+        assert a.node._intake.late_exits.count == 1
+        return
+    is_refused = (isinstance(answer, Failure) and answer.code == ErrorCode.NO_MAJORITY) or (
+        isinstance(answer, Decision) and answer.reason == "no_majority"
+    )
+    assert is_refused == VERBS[name].needs_quorum, answer
+
+
+@pytest.mark.parametrize("name", [name for name in EXAMPLES if isinstance(EXAMPLES[name], Write)])
+def test_beside_an_old_member_a_write_is_refused_exactly_if_it_needs_a_level(
+    name: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    for module in ("lifecycle.own_level", "membership.peering"):
+        monkeypatch.setattr(f"parkingd.protocol.{module}.LEVEL", FIRST_LEVEL)
+    a, _ = Stage().found("a", "b")
+    answer = a.answer(a.submit(EXAMPLES[name]))
+    assert answer is not None
+    is_refused = isinstance(answer, Failure) and answer.code == ErrorCode.OLD_MEMBER
+    assert is_refused == (VERBS[name].level is not None)
+
+
+@pytest.mark.parametrize("name", VERBS)
+def test_the_columns_of_a_verb_agree(name: str) -> None:
+    verb = VERBS[name]
+    same_command = VERB_OF_COMMAND[verb.command]
+    assert (verb.needs_quorum, verb.level) == (same_command.needs_quorum, same_command.level)
+    if issubclass(verb.command, Write):
+        assert verb.changes
+    if verb.level is not None:
+        assert issubclass(verb.command, Write), "only writes are checked for their level"
+        assert FIRST_LEVEL < verb.level.number <= LEVEL
+
+
+def test_every_setting_has_a_register_of_its_own() -> None:
+    assert all(map(is_key, RULES))
+    assert len(KNOWN_KEYS) == len((*FOUNDING_KEYS, *THRESHOLD_KEYS, *HELD_KEYS, *RULES))
+
+
+def _set(rule: Rule, value: object) -> Command:
+    name = rule.name.replace("-", "_")
+    command = parse_command(f"set_{name}", {name: value, "current": rule.default})
+    assert isinstance(command, Command)
+    return command
+
+
+@pytest.mark.parametrize("rule", RULES.values(), ids=lambda rule: rule.name)
+def test_a_setting_has_its_default_until_it_is_set_and_then_replicates(rule: Rule) -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b")
+
+    def value_at_b() -> int | str:
+        rows = b.ask(ReadSettings(), SettingList).items
+        return next(row.value for row in rows if row.key == rule.name)
+
+    assert rule.default in rule.values
+    assert value_at_b() == rule.default
+    other = next(value for value in rule.values if value != rule.default)
+    a.ask(_set(rule, other), Change)
+    stage.pass_ms(1_000)
+    assert value_at_b() == other
+
+
+@pytest.mark.parametrize("rule", RULES.values(), ids=lambda rule: rule.name)
+def test_an_invalid_value_of_a_setting_is_refused_and_never_takes_effect(rule: Rule) -> None:
+    for value in ("unheard-of", 2**40, True, None):
+        with pytest.raises(UsageError):
+            _set(rule, value)
+        assert rule.effective(value) in rule.values

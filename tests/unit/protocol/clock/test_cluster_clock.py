@@ -1,0 +1,341 @@
+"""Time: a wall clock that deviates is not minted with, and everybody is told whose it is."""
+
+from __future__ import annotations
+
+import pytest
+
+from parkingd.core.events.records import CAUSES, TIME, dot_of
+from parkingd.core.time.hybrid import physical_ms
+from parkingd.core.time.ids import DOT_SEQ
+from parkingd.protocol.api.commands import ImportRows, RecordExit, Track
+from parkingd.protocol.api.list_arguments import ImportRow
+from parkingd.protocol.api.node_warnings import Value, WarningKind
+from parkingd.protocol.api.outcomes import Entry, Exit, ImportResult
+from parkingd.protocol.clock.source.cluster_clock import STEADY_MS
+from parkingd.protocol.members import CLOCK_LOWER_AFTER_MS
+from parkingd.protocol.wire.messages import Heartbeat
+from tests.unit.scripted import WALL_MS, Box, Stage
+from tests.unit.watching import warnings
+
+HOUR_MS = 3_600_000
+
+
+def wall_ms(stage: Stage) -> int:
+    """What the machines with sound clocks think."""
+    return WALL_MS + stage.mono_ms
+
+
+def minted_ms(box: Box, plate: str) -> int:
+    """The time of an entry recorded here and now, in wall milliseconds."""
+    return box.ask(Track(plate, 1, None), Entry).time
+
+
+def clock_warnings(box: Box) -> dict[Value, Value]:
+    """The offset of each clock that the box warns of, in seconds, by node."""
+    return {each["name"]: each["offset_s"] for each in warnings(box, WarningKind.CLOCK_SKEW)}
+
+
+def test_a_deviating_clock_is_not_minted_with_and_named_on_all() -> None:
+    stage = Stage()
+    boxes = stage.found("a", "b", "c")
+    c = boxes[2]
+    c.skew_ms = HOUR_MS
+    stage.pass_ms(2_000)
+    assert abs(minted_ms(c, "KC1") - wall_ms(stage)) < 1_000
+    for box in boxes:
+        assert clock_warnings(box) == {"c": 3600}
+    c.skew_ms = -HOUR_MS
+    stage.pass_ms(CLOCK_LOWER_AFTER_MS + 2_000)
+    assert abs(minted_ms(c, "KC2") - wall_ms(stage)) < 1_000
+    for box in boxes:
+        assert clock_warnings(box) == {"c": -3600}
+    c.skew_ms = 0
+    stage.pass_ms(2_000)
+    assert [clock_warnings(box) for box in boxes] == [{}, {}, {}]
+
+
+def test_a_clock_within_five_seconds_is_believed() -> None:
+    stage = Stage()
+    boxes = stage.found("a", "b", "c")
+    boxes[2].skew_ms = 4_000
+    stage.pass_ms(2_000)
+    assert abs(minted_ms(boxes[2], "KC1") - wall_ms(stage) - 4_000) < 100
+    assert [clock_warnings(box) for box in boxes] == [{}, {}, {}]
+
+
+def test_of_two_clocks_the_earlier_is_believed() -> None:
+    """One clock that runs ahead must not pull the only other one along."""
+    stage = Stage()
+    a, b = stage.found("a", "b")
+    b.skew_ms = HOUR_MS
+    stage.pass_ms(2_000)
+    for box, plate in ((a, "KA1"), (b, "KB1")):
+        assert abs(minted_ms(box, plate) - wall_ms(stage)) < 1_000
+        assert clock_warnings(box) == {"b": 3600}
+
+
+def test_alone_the_own_clock_is_all_there_is() -> None:
+    stage = Stage()
+    (a,) = stage.found("a")
+    a.skew_ms = HOUR_MS
+    assert minted_ms(a, "KA1") == wall_ms(stage) + HOUR_MS
+    assert clock_warnings(a) == {}
+
+
+def test_a_substituted_clock_goes_on_with_the_own_monotonic_time() -> None:
+    stage = Stage()
+    a, b, c = stage.found("a", "b", "c")
+    c.skew_ms = HOUR_MS
+    stage.pass_ms(2_000)
+    first = minted_ms(c, "KC1")
+    stage.pass_ms(60_000)
+    assert minted_ms(c, "KC2") - first == 60_000
+    assert a.shown("KC2") == b.shown("KC2")
+
+
+def test_a_cut_off_node_goes_on_from_the_time_about_which_clocks_agreed() -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b")
+    stage.cut("b")
+    stage.pass_ms(3_000)
+    b.skew_ms = HOUR_MS
+    assert minted_ms(b, "KB1") == wall_ms(stage)
+    assert clock_warnings(b) == {"b": 3600}
+    stage.heal()
+    stage.pass_ms(8_000)
+    assert clock_warnings(a) == clock_warnings(b) == {"b": 3600}
+    b.skew_ms = 0
+    stage.pass_ms(CLOCK_LOWER_AFTER_MS + 1_000)
+    assert clock_warnings(a) == clock_warnings(b) == {}
+
+
+@pytest.mark.parametrize("skew_ms", [-WALL_MS + HOUR_MS, HOUR_MS])
+def test_alone_a_node_goes_on_by_the_clock_that_it_believed_beside_a_member(skew_ms: int) -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b")
+    b.stop()
+    b.skew_ms = skew_ms
+    b.start(knows=["a"])
+    stage.pass_ms(8_000)
+    assert abs(minted_ms(b, "KB1") - wall_ms(stage)) < 1_000
+    a.stop()
+    stage.pass_ms(10_000)
+    assert abs(minted_ms(b, "KB2") - wall_ms(stage)) < 1_000
+    b.skew_ms = -HOUR_MS // 2  # A person has set it.
+    stage.pass_ms(1_000)
+    assert minted_ms(b, "KB3") == wall_ms(stage) - HOUR_MS // 2
+
+
+def test_a_new_node_that_is_alone_forgets_no_exit_by_its_own_clock() -> None:
+    stage = Stage()
+    a = stage.box("a", 1)
+    a.skew_ms = 10 * 365 * 24 * HOUR_MS
+    a.start()
+    stage.pass_ms(5_000)
+    came_ms = wall_ms(stage) - 24 * HOUR_MS
+    left = ImportRow(1, "KA1", 1, came_ms, b"l" * 16, came_ms + HOUR_MS)
+    a.ask(ImportRows((left,)), ImportResult)
+    stage.pass_ms(60_000)
+    assert a.node.state.stays.marks_of("KA1")
+    a.ask(ImportRows((ImportRow(1, "KA1", 1, came_ms, b"m" * 16),)), ImportResult)
+    assert a.shown("KA1") == set()
+
+
+def test_two_machines_that_start_with_the_same_wrong_date_forget_no_exit_at_once() -> None:
+    stage = Stage()
+    a, b, c = stage.found("a", "b", "c")
+    c.exit("KB1")
+    stage.pass_ms(20_000)
+    c.stop()
+    for box in (a, b):
+        box.skew_ms = 10 * 365 * 24 * HOUR_MS
+    stage.pass_ms(60_000)
+    assert minted_ms(a, "KA1") > wall_ms(stage) + HOUR_MS
+    assert a.node.state.stays.marks_of("KB1")
+
+
+def test_after_a_day_without_a_jump_a_node_that_is_alone_believes_its_clock() -> None:
+    stage = Stage()
+    _, b = stage.found("a", "b")
+    stage.boxes["a"].stop()
+    stage.pass_ms(3_000)
+    b.skew_ms = HOUR_MS
+    stage.pass_ms(2_000)
+    assert minted_ms(b, "KB1") == wall_ms(stage)
+    b.node._shared.clock._steady_since_ms = stage.mono_ms - STEADY_MS
+    stage.pass_ms(2_000)
+    assert minted_ms(b, "KB2") == wall_ms(stage) + HOUR_MS
+
+
+def test_a_clock_behind_its_own_record_is_not_believed() -> None:
+    """As that of a computer whose clock has no battery."""
+    stage = Stage()
+    (a,) = stage.found("a")
+    last_ms = minted_ms(a, "KA1")
+    a.stop()
+    stage.pass_ms(HOUR_MS)
+    a.skew_ms = -21 * 24 * HOUR_MS
+    a.start()
+    stage.pass_ms(3_000)
+    assert last_ms <= minted_ms(a, "KA2") <= last_ms + 10_000
+    assert clock_warnings(a) == {"a": 3600 - 21 * 24 * 3600}
+    a.skew_ms = 0
+    stage.pass_ms(1_000)
+    assert minted_ms(a, "KA3") == wall_ms(stage)
+    assert clock_warnings(a) == {}
+
+
+def test_of_two_clocks_that_differ_neither_is_reason_to_forget_an_exit() -> None:
+    """The machine with the wrong date has been running for longer, so that date is believed."""
+    stage = Stage()
+    a, b = stage.found("a", "b")
+    a.exit("KA1")
+    stage.pass_ms(3_000)
+    a.stop()
+    b.stop()
+    a.skew_ms = 3_650 * 24 * HOUR_MS
+    a.start()
+    stage.pass_ms(60_000)
+    b.start(knows=["a"])
+    stage.pass_ms(5_000)
+    assert clock_warnings(b) == {"b": -a.skew_ms // 1000}
+    for box in (a, b):
+        assert box.node.state.stays.marks_of("KA1")
+
+
+def test_a_new_node_with_a_wrong_date_forgets_no_exit_of_the_record_that_it_meets() -> None:
+    """No clock has ever agreed with its own, and its own disk was empty."""
+    stage = Stage()
+    (a,) = stage.found("a")
+    a.exit("KA1")
+    stage.pass_ms(3_000)
+    a.stop()
+    b = stage.box("b", 0xB)
+    b.skew_ms = 3_650 * 24 * HOUR_MS
+    b.start()
+    stage.pass_ms(60_000)
+    a.start(knows=["b"])
+    stage.pass_ms(5_000)
+    assert clock_warnings(a) == {"a": -b.skew_ms // 1000}
+    stage.cut("b")
+    stage.pass_ms(30_000)
+    for box in (a, b):
+        assert box.node.state.stays.marks_of("KA1")
+
+
+def test_an_exit_of_just_now_is_not_old_when_a_slow_clock_is_put_right() -> None:
+    """Its mark still ends what another node may record of the same request."""
+    stage = Stage()
+    boxes = [stage.box("a", 0xA), stage.box("b", 0xB)]
+    for box in boxes:
+        box.skew_ms = -21 * 24 * HOUR_MS
+        box.start(knows=[other.name for other in boxes if other is not box])
+    stage.pass_ms(6_000)
+    a, _ = boxes
+    a.track("KA1", b"r" * 16)
+    a.exit("KA1")
+    for box in boxes:
+        box.skew_ms = 0
+    stage.pass_ms(30_000)
+    (mark,) = a.node.state.stays.marks_of("KA1")
+    assert abs(physical_ms(mark[TIME]) - wall_ms(stage)) < 60_000
+    assert mark[CAUSES] == (b"r" * 16,)
+
+
+def test_a_time_from_the_future_moves_no_clock() -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=1)
+    b.stop()
+    wrong = stage.box("c", 3, gates=1)
+    wrong.skew_ms = HOUR_MS
+    wrong.start()
+    stage.pass_ms(6_000)
+    entry = wrong.ask(Track("KC1", 1, None), Entry)
+    assert entry.time == wall_ms(stage) + HOUR_MS, "alone it cannot know"
+    wrong.stop()
+    a.receive(wrong.sender(None), a.has_sent(Heartbeat)[-1])
+    a.give(b, *[dot for dot in wrong.minted if dot[DOT_SEQ] <= entry.dot[DOT_SEQ]])
+    assert a.shown("KC1") == {entry.dot}, "it is applied as it is"
+    assert minted_ms(a, "KA1") == wall_ms(stage)
+    left = a.ask(RecordExit("KC1", 1, None), Exit)
+    assert left.matched == "exact"
+    back = a.ask(Track("KC1", 1, None), Entry)
+    assert back.time == wall_ms(stage)
+    assert a.shown("KC1") == {back.dot}
+
+
+def test_heartbeats_that_come_a_minute_late_do_not_make_a_clock_look_slow() -> None:
+    """As a node that was paused finds them in its sockets."""
+    stage = Stage()
+    a, b, c = stage.found("a", "b", "c")
+    stage.flows = False
+    for late in range(1, 60):
+        for box in (b, c):
+            beat = Heartbeat(10_000 + late, 0, wall_ms(stage) - 60_000 + 1_000 * late)
+            a.receive(box.sender(None), beat)
+        assert clock_warnings(a) == {}, "the next ones are less late"
+        assert abs(minted_ms(a, f"KA{late}") - wall_ms(stage)) < 1_000
+
+
+@pytest.fixture
+def behind() -> Box:
+    """A node that is alone, with a clock that has lost a year. A list tells of yesterday."""
+    stage = Stage()
+    box = stage.found("a")[0]
+    box.skew_ms = -365 * 24 * HOUR_MS
+    stage.pass_ms(1_000)
+    return box
+
+
+def listed(box: Box, *, left: bool) -> None:
+    came_ms = wall_ms(box.stage) - 24 * HOUR_MS
+    row = ImportRow(1, "KA1", 1, came_ms, b"l" * 16, came_ms + HOUR_MS if left else None)
+    box.ask(ImportRows((row,)), ImportResult)
+
+
+def test_an_old_exit_of_a_list_ends_no_stay_that_a_slow_clock_has_dated(behind: Box) -> None:
+    entered = behind.track("KA1")
+    listed(behind, left=True)
+    assert behind.shown("KA1") == {entered}
+
+
+@pytest.mark.parametrize("left", [False, True])
+def test_a_list_brings_no_car_back_whose_exit_a_slow_clock_has_dated(
+    behind: Box, left: bool
+) -> None:
+    behind.track("KA1")
+    exited = behind.exit("KA1")
+    listed(behind, left=left)
+    assert behind.shown("KA1") == set()
+    assert [dot_of(mark) for mark in behind.node.state.stays.marks_of("KA1")] == [exited]
+
+
+def test_an_exit_of_a_list_from_before_the_last_one_is_known_already(behind: Box) -> None:
+    behind.skew_ms = 0
+    behind.stage.pass_ms(3_000)
+    behind.track("KA1")
+    exited = behind.exit("KA1")
+    behind.skew_ms = -365 * 24 * HOUR_MS
+    behind.stage.pass_ms(1_000)
+    listed(behind, left=True)
+    assert [dot_of(mark) for mark in behind.node.state.stays.marks_of("KA1")] == [exited]
+
+
+@pytest.mark.parametrize("left", [False, True])
+def test_what_a_list_tells_has_its_own_time_when_a_slow_clock_is_put_right(
+    behind: Box, left: bool
+) -> None:
+    listed(behind, left=left)
+    told_ms = wall_ms(behind.stage) - 24 * HOUR_MS
+    behind.stage.pass_ms(3_000)
+    behind.skew_ms = 0
+    behind.stage.pass_ms(5_000)
+    stays = behind.node.state.stays
+    (record,) = stays.marks_of("KA1") if left else stays.visible("KA1")
+    assert abs(physical_ms(record[TIME]) - told_ms - left * HOUR_MS) < 10_000
+
+
+def test_a_car_of_a_list_that_a_slow_clock_has_dated_is_read_as_a_new_one(behind: Box) -> None:
+    listed(behind, left=False)
+    behind.stage.pass_ms(500)
+    assert behind.ask(Track("KA1", 1, None), Entry).warnings == ("missed_exit",)

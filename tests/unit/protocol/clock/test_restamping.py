@@ -1,0 +1,515 @@
+"""Entries and exits with the time of a wrong clock get the right one, and stay what they are."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from parkingd.core.cars.restamping import restamped_entry
+from parkingd.core.cars.stays import stay_since_ms
+from parkingd.core.events.records import CAUSES, SINCE, TIME, marked_at
+from parkingd.core.lot.levels import FIRST_LEVEL
+from parkingd.core.time.hybrid import from_ms, physical_ms
+from parkingd.protocol.api.commands import (
+    Correct,
+    ImportRows,
+    ReadUnmatched,
+    RecordExit,
+    Remove,
+    SetSpaces,
+    Track,
+)
+from parkingd.protocol.api.list_arguments import ImportRow
+from parkingd.protocol.api.outcomes import Change, Entry, Exit, ImportResult, UnmatchedList
+from parkingd.protocol.node_context import NodeContext
+from parkingd.protocol.requests.changes.recording import LATE_MS
+from tests.rows import ROW_DOT, ROW_PLATE, ROW_TIME
+from tests.unit.scripted import WALL_MS, Box, Stage
+
+HOUR_MS = 3_600_000
+TEN_YEARS_MS = 3_650 * 24 * HOUR_MS
+REQUEST = b"r" * 16
+
+
+def wall_ms(stage: Stage) -> int:
+    """What a right clock shows."""
+    return WALL_MS + stage.mono_ms
+
+
+def since_ms(box: Box, plate: str) -> int:
+    """When the car came, as this node shows it."""
+    (stay,) = box.node.state.stays.visible(plate)
+    return stay_since_ms(stay)
+
+
+def wrong_from_boot(
+    stage: Stage, skew_ms: int, *, running_ms: int = 0, **settings: object
+) -> tuple[Box, Box]:
+    """A node that has run for a while, and a new machine out of its reach whose clock is wrong."""
+    (a,) = stage.found("a", gates=1)
+    stage.pass_ms(running_ms)
+    b = stage.box("b", 2, gates=1, **settings)
+    stage.cut("b")
+    b.skew_ms = skew_ms
+    b.start(knows=["a"])
+    stage.pass_ms(6_000)
+    return a, b
+
+
+def meet(stage: Stage) -> None:
+    stage.heal()
+    stage.pass_ms(10_000)
+
+
+def test_a_car_whose_client_asked_before_the_daemon_was_there_gets_its_right_time() -> None:
+    """It came eight seconds before, and the daemon recorded it by a wrong clock."""
+    stage = Stage()
+    (a,) = stage.found("a", gates=1)
+    came_ms, asked_ms = wall_ms(stage), stage.mono_ms
+    stage.pass_ms(8_000)
+    b = stage.box("b", 2, gates=1)
+    stage.cut("b")
+    b.skew_ms = -HOUR_MS
+    b.start(knows=["a"])
+    b.submit(Track("KB1", 1, REQUEST, asked_ms=asked_ms))
+    stage.pass_ms(6_000)
+    assert since_ms(b, "KB1") < came_ms - HOUR_MS // 2
+    b.skew_ms = 0
+    meet(stage)
+    assert 0 <= since_ms(b, "KB1") - came_ms <= LATE_MS
+    assert since_ms(a, "KB1") == since_ms(b, "KB1")
+
+
+def test_a_clock_that_is_put_right_takes_its_entries_and_exits_along() -> None:
+    for skew_ms in (TEN_YEARS_MS, HOUR_MS, -HOUR_MS, -21 * 24 * HOUR_MS):
+        stage = Stage()
+        a, b = wrong_from_boot(stage, skew_ms)
+        came_ms = wall_ms(stage)
+        first = b.ask(Track("KB1", 1, REQUEST), Entry)
+        b.track("KB2")
+        stage.pass_ms(20_000)
+        b.exit("KB2")
+        b.skew_ms = 0
+        stage.pass_ms(5_000)
+        assert since_ms(b, "KB1") == came_ms
+        assert b.shown("KB2") == set()
+        again = b.ask(Track("KB1", 1, REQUEST), Entry)
+        assert (again.dot, again.time) == (first.dot, came_ms)
+        meet(stage)
+        assert since_ms(a, "KB1") == came_ms
+        assert a.shown("KB2") == set()
+        left = a.ask(RecordExit("KB1", 1, None), Exit)
+        assert left.stay_s == (wall_ms(stage) - came_ms) / 1_000
+        assert a.node.state.root() == b.node.state.root()
+        told = [(line.plate, dict(line.detail)["what"]) for line in b.lines("redated")]
+        assert sorted(told) == [("KB1", "entry"), ("KB2", "exit")]
+
+
+def test_a_daemon_that_was_restarted_mends_what_it_recorded_before() -> None:
+    """Only the clock was wrong, and the machine has not been started again."""
+    for skew_ms in (TEN_YEARS_MS, HOUR_MS, -HOUR_MS, -21 * 24 * HOUR_MS):
+        stage = Stage()
+        a, b = wrong_from_boot(stage, skew_ms, boot="first")
+        came_ms = wall_ms(stage)
+        b.track("KB1")
+        b.track("KB2")
+        stage.pass_ms(20_000)
+        b.exit("KB2")
+        b.start(knows=["a"])
+        stage.pass_ms(20_000)
+        later_ms = wall_ms(stage)
+        b.track("KB3")
+        b.skew_ms = 0
+        stage.pass_ms(5_000)
+        b.start(knows=["a"])
+        stage.pass_ms(5_000)
+        assert (since_ms(b, "KB1"), since_ms(b, "KB3")) == (came_ms, later_ms)
+        assert b.shown("KB2") == set()
+        moved = [lines for batch in b.batches for lines in batch.journal_moved]
+        assert len(moved) == len({lines.first for lines in moved})
+        meet(stage)
+        assert since_ms(a, "KB1") == came_ms
+        assert a.node.state.root() == b.node.state.root()
+
+
+def test_what_was_recorded_before_the_machine_was_started_again_keeps_its_time() -> None:
+    """Its monotonic clock has begun anew, and says nothing of that time."""
+    stage = Stage()
+    _, b = wrong_from_boot(stage, HOUR_MS, boot="first")
+    b.track("KB1")
+    shown_ms = since_ms(b, "KB1")
+    b.stop()
+    b.settings = replace(b.settings, boot="second")
+    b.start()
+    stage.pass_ms(20_000)
+    b.skew_ms = 0
+    stage.pass_ms(5_000)
+    assert since_ms(b, "KB1") == shown_ms
+
+
+def heard_from_the_future(stage: Stage) -> tuple[Box, Box]:
+    """The clock of a runs an hour behind. For a moment it hears b, which a car has left."""
+    a = stage.box("a", 1, gates=1)
+    a.skew_ms = -HOUR_MS
+    a.start()
+    stage.pass_ms(60_000)
+    b = stage.box("b", 2, gates=1)
+    stage.cut("b")
+    b.start(knows=["a"])
+    stage.pass_ms(6_000)
+    b.track("KB1")
+    stage.pass_ms(20_000)
+    b.exit("KB1")
+    stage.heal()
+    while not a.node.state.stays.marks_of("KB1"):
+        stage.pass_ms(100)
+    stage.cut("b")
+    stage.pass_ms(20_000)
+    return a, b
+
+
+def test_a_list_brings_a_car_back_whose_exit_lies_ahead_of_the_wrong_clock() -> None:
+    stage = Stage()
+    a, b = heard_from_the_future(stage)
+    came_ms = wall_ms(stage) - 10_000
+    a.ask(ImportRows((ImportRow(1, "KB1", 1, came_ms, REQUEST, None),)), ImportResult)
+    stage.pass_ms(20_000)
+    a.skew_ms = 0
+    stage.pass_ms(5_000)
+    assert since_ms(a, "KB1") == came_ms
+    meet(stage)
+    assert since_ms(b, "KB1") == came_ms
+
+
+def test_an_exit_that_is_told_some_seconds_ahead_of_a_wrong_clock_gets_its_own_time() -> None:
+    """The car has come back at another node meanwhile."""
+    stage = Stage()
+    a, b = wrong_from_boot(stage, -30_000)
+    left_ms = wall_ms(stage) - 10_000
+    came = a.track("KB1")
+    stage.pass_ms(5_000)
+    b.ask(RecordExit("KB1", 1, REQUEST, left_ms), Exit)
+    stage.pass_ms(20_000)
+    b.skew_ms = 0
+    stage.pass_ms(5_000)
+    meet(stage)
+    assert a.shown("KB1") == b.shown("KB1") == {came}
+
+
+def test_an_exit_with_a_given_time_is_repaired_after_a_second_wrong_clock() -> None:
+    """Seed 760292. The given time is in the future, so the exit hides the car until its repair."""
+    stage = Stage()
+    a, b = wrong_from_boot(stage, HOUR_MS)
+    b.ask(RecordExit("KB1", 1, REQUEST, b.now.wall_ms + 20_000), Exit)
+    b.skew_ms = TEN_YEARS_MS
+    stage.pass_ms(20_000)
+    came = a.track("KB1")
+    b.skew_ms = 0
+    stage.pass_ms(20_000)
+    meet(stage)
+    assert a.shown("KB1") == b.shown("KB1") == {came}
+
+
+def test_a_time_that_a_person_has_told_is_not_that_of_the_wrong_clock() -> None:
+    stage = Stage()
+    _, b = wrong_from_boot(stage, HOUR_MS)
+    told_ms = wall_ms(stage) - 2 * HOUR_MS
+    b.ask(Track("KB1", 1, None, told_ms), Entry)
+    b.track("KB2")
+    came_ms = wall_ms(stage)
+    b.skew_ms = 0
+    stage.pass_ms(5_000)
+    assert since_ms(b, "KB1") == told_ms
+    assert since_ms(b, "KB2") == came_ms
+
+
+def test_a_new_machine_believes_the_others_and_mends_its_record_at_once() -> None:
+    """Its own clock is still wrong."""
+    stage = Stage()
+    a, b = wrong_from_boot(stage, TEN_YEARS_MS)
+    stage.pass_ms(20_000)
+    came_ms = wall_ms(stage)
+    b.track("KB1")
+    a.track("KA1")
+    meet(stage)
+    assert since_ms(a, "KB1") == since_ms(b, "KB1") == came_ms
+
+
+def test_a_car_comes_back_although_its_exit_lies_in_the_future() -> None:
+    stage = Stage()
+    a, b = wrong_from_boot(stage, TEN_YEARS_MS)
+    b.track("KB1")
+    b.exit("KB1")
+    stage.heal()
+    while not a.node.state.stays.marks_of("KB1"):
+        stage.pass_ms(100)
+    b.stop()  # For good: no node will ever mend what it made.
+    assert not b.lines("redated")
+    assert a.node.state.stays.marks_of("KB1")
+    back = a.ask(Track("KB1", 1, None), Entry)
+    assert back.time == wall_ms(stage)
+    assert a.shown("KB1") == {back.dot}
+    (line,) = a.lines("redated")
+    assert (line.plate, dict(line.detail)["what"]) == ("KB1", "exit")
+    a.track("KA1")
+    a.ask(Correct("KA1", "KB9", None), Change)
+    assert a.shown("KB9")
+
+
+def test_a_plate_that_is_corrected_just_after_the_clock_keeps_the_time_of_its_car() -> None:
+    stage = Stage()
+    _, b = wrong_from_boot(stage, 24 * HOUR_MS)
+    came_ms = wall_ms(stage)
+    b.track("KB1")
+    stage.pass_ms(3_000)
+    b.skew_ms = 0
+    stage.pass_ms(500)
+    b.track("KB2")
+    b.ask(Correct("KB1", "KB9", None), Change)
+    stage.pass_ms(10_000)
+    assert abs(since_ms(b, "KB9") - came_ms) < 1_000
+
+
+def test_what_was_recorded_anew_by_a_wrong_clock_gets_its_own_time_back() -> None:
+    stage = Stage()
+    (a,) = stage.found("a")
+    came_ms = wall_ms(stage)
+    a.track("KA1")
+    a.track("KA2")
+    stage.pass_ms(10_000)
+    a.exit("KA2")
+    left_ms = wall_ms(stage)
+    for skew_ms in (24 * HOUR_MS, 0):
+        a.skew_ms = skew_ms
+        stage.pass_ms(8_000)
+        assert since_ms(a, "KA1") == came_ms + skew_ms
+        (mark,) = a.node.state.stays.marks_of("KA2")
+        assert (physical_ms(mark[TIME]), mark[SINCE]) == (left_ms + skew_ms, came_ms + skew_ms)
+
+
+@pytest.mark.parametrize("is_late", [False, True])
+def test_a_plate_that_another_node_corrects_gets_the_right_time_with_its_entry(
+    is_late: bool,
+) -> None:
+    stage = Stage()
+    a, b = wrong_from_boot(stage, -21 * 24 * HOUR_MS, running_ms=60_000)
+    a.exit("KA9")  # A stay with a wrong time would hide behind this exit.
+    stage.pass_ms(1_000)
+    came_ms = wall_ms(stage)
+    b.track("KB1")
+    stage.heal()
+    while not a.shown("KB1"):
+        stage.pass_ms(10)
+    if is_late:
+        stage.cut("a")
+    a.ask(Correct("KB1", "KA9", None), Change)
+    stage.pass_ms(10_000)
+    stage.heal()
+    stage.pass_ms(20_000)
+    for box in (a, b):
+        assert abs(since_ms(box, "KA9") - came_ms) < 1_000
+
+
+def test_what_a_disk_that_was_set_back_gets_from_members_keeps_its_time() -> None:
+    """The machine starts in 1970. The exit has the old id of its node, but is of an earlier run."""
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=1)
+    b.track("KB1")
+    older = b.disk.snapshot()
+    stage.pass_ms(2_000)
+    b.exit("KB1")
+    stage.pass_ms(20_000)
+    came = a.track("KB1")
+    stage.pass_ms(20_000)
+    b.stop()
+    b.disk.restore(older, noticed=False)
+    stage.cut("b")
+    b.skew_ms = HOUR_MS - WALL_MS
+    b.start(knows=["a"])
+    stage.pass_ms(5_000)
+    meet(stage)
+    assert a.shown("KB1") == b.shown("KB1") == {came}
+
+
+@pytest.mark.parametrize("skew_ms", [TEN_YEARS_MS, -HOUR_MS])
+def test_a_plate_that_is_corrected_beside_an_old_member_keeps_the_time_of_its_car(
+    skew_ms: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """The clock has just been put right, and the entry has not been recorded anew yet."""
+    monkeypatch.setattr(NodeContext, "common_level", lambda _: FIRST_LEVEL)
+    stage = Stage()
+    _, b = wrong_from_boot(stage, skew_ms)
+    came_ms = wall_ms(stage)
+    b.track("KB1")
+    b.skew_ms = 0
+    stage.pass_ms(1_000)
+    b.ask(Correct("KB1", "KA9", None), Change)
+    stage.pass_ms(10_000)
+    assert abs(since_ms(b, "KA9") - came_ms) < 1_000
+
+
+def test_a_removal_by_a_clock_that_was_behind_is_remembered_as_of_its_right_time() -> None:
+    """Else its mark goes at once, and no longer hides the same request in another record."""
+    stage = Stage()
+    _, b = wrong_from_boot(stage, -TEN_YEARS_MS)
+    b.track("KB1", REQUEST)
+    b.ask(Remove("KB1", None, None), Change)
+    b.skew_ms = 0
+    stage.pass_ms(5_000)
+    marks = [mark for mark in b.node.state.stays.marks_of("KB1") if REQUEST in mark[CAUSES]]
+    assert abs(physical_ms(max(map(marked_at, marks))) - wall_ms(stage)) <= 5_000
+
+
+def corrected_out_of_reach(skew_ms: int, **settings: object) -> tuple[Stage, Box, Box, int]:
+    """A car came in at b by a wrong clock. Then a was cut off, and has corrected the plate. Returns
+    the stage, both nodes, and the right time of the entry."""
+    stage = Stage()
+    a, b = wrong_from_boot(stage, skew_ms, running_ms=60_000, **settings)
+    came_ms = wall_ms(stage)
+    b.track("KB1", REQUEST)
+    stage.heal()
+    while not a.shown("KB1"):
+        stage.pass_ms(10)
+    stage.cut("a")
+    a.ask(Correct("KB1", "KA9", None), Change)
+    b.skew_ms = 0
+    stage.pass_ms(10_000)
+    assert abs(since_ms(b, "KB1") - came_ms) < 1_000 < abs(since_ms(a, "KA9") - came_ms)
+    return stage, a, b, came_ms
+
+
+@pytest.mark.parametrize("skew_ms", [HOUR_MS, -HOUR_MS])
+@pytest.mark.parametrize("is_corrected_twice", [False, True])
+@pytest.mark.parametrize("way", ["snapshot", "new id", "restart"])
+def test_a_corrected_plate_gets_the_right_time_however_its_node_hears_of_it(
+    skew_ms: int, is_corrected_twice: bool, way: str
+) -> None:
+    stage, a, b, came_ms = corrected_out_of_reach(skew_ms, log_events_max=20)
+    if is_corrected_twice:
+        b.ask(Correct("KB1", "KA9", None), Change)
+    if way == "snapshot":
+        for number in range(50):
+            b.track(f"OTHER{number}")
+        stage.pass_ms(2_000)
+    elif way == "new id":
+        a.start()
+        stage.pass_ms(5_000)
+    else:  # The node has the right entry on its disk, and ends before it has looked at it.
+        a.give(b, *sorted(b.minted))
+        a.start()
+    meet(stage)
+    assert a.heard("snapshot_joined") or way != "snapshot"
+    for box in (a, b):
+        assert abs(since_ms(box, "KA9") - came_ms) < 1_000
+
+
+def test_a_corrected_plate_follows_the_last_of_two_times_that_arrive_together() -> None:
+    """The node of the entry has believed a wrong clock for some seconds."""
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=1)
+    came_ms = wall_ms(stage)
+    b.track("KB1", REQUEST)
+    stage.cut("a")
+    a.ask(Correct("KB1", "KA9", None), Change)
+    for skew_ms in (HOUR_MS, 0):
+        replica = b.node._shared.replica
+        (stay,) = replica.state.stays.visible("KB1")
+        replica.mint_at(restamped_entry(stay), from_ms(came_ms - skew_ms))
+        b.tick()
+    meet(stage)
+    for box in (a, b):
+        assert abs(since_ms(box, "KA9") - came_ms) < 1_000
+
+
+def test_an_unmatched_exit_is_listed_once_and_at_the_right_time() -> None:
+    stage = Stage()
+    _, b = wrong_from_boot(stage, HOUR_MS)
+    left_ms = wall_ms(stage)
+    dot = b.exit("KB1")
+    b.skew_ms = 0
+    stage.pass_ms(5_000)
+    b.submit(ReadUnmatched(None))
+    stage.pass_ms(1_000)
+    rows = [
+        row
+        for replies in b.replies.values()
+        for outcome in replies
+        if isinstance(outcome, UnmatchedList)
+        for row in outcome.rows
+    ]
+    assert [(row[ROW_PLATE], row[ROW_TIME], row[ROW_DOT]) for row in rows] == [
+        ("KB1", left_ms, dot)
+    ]
+
+
+def test_a_setting_from_the_future_gives_way_to_the_next() -> None:
+    stage = Stage()
+    a, b = wrong_from_boot(stage, TEN_YEARS_MS)
+    b.ask(SetSpaces(50, None), Change)
+    meet(stage)
+    a.ask(SetSpaces(70, None), Change)
+    stage.pass_ms(1_000)
+    assert a.node.state.small.spaces == b.node.state.small.spaces == 70
+    assert a.ask(Track("KA1", 1, None), Entry).time == wall_ms(stage)
+
+
+def test_lines_of_the_journal_from_1970_get_their_right_times_before_old_lines_go() -> None:
+    stage = Stage()
+    (a,) = stage.found("a")
+    a.stop(keep=False)
+    a.skew_ms = -WALL_MS
+    a.start()
+    stage.pass_ms(6_000)
+    a.track("KA1")
+    (line,) = a.lines("entered")
+    assert line.at_ms == a.now.wall_ms, "an empty machine has nothing but its clock"
+    a.skew_ms = 0
+    a.batches.clear()
+    stage.pass_ms(70_000)
+    moves = [batch.journal_moved for batch in a.batches]
+    ((moved,),) = filter(None, moves)
+    assert moved.has(line)
+    assert line.at_ms + moved.by_ms == wall_ms(stage) - 70_000
+    forgets = [batch.journal_before is not None for batch in a.batches]
+    assert forgets.index(True) > [bool(move) for move in moves].index(True)
+
+
+def test_what_a_second_wrong_clock_has_dated_anew_is_mended_after_a_restart() -> None:
+    stage = Stage()
+    _, b = wrong_from_boot(stage, HOUR_MS, boot="first")
+    came_ms = wall_ms(stage)
+    b.track("KB1")
+    stage.pass_ms(20_000)
+    b.skew_ms = TEN_YEARS_MS
+    stage.pass_ms(20_000)
+    assert since_ms(b, "KB1") == came_ms + TEN_YEARS_MS
+    b.skew_ms = 0
+    b.start(knows=["a"])
+    stage.pass_ms(10_000)
+    assert since_ms(b, "KB1") == came_ms
+
+
+def test_a_late_entry_of_a_wrong_clock_gets_its_right_time_under_its_corrected_plate() -> None:
+    stage = Stage()
+    _, b = wrong_from_boot(stage, HOUR_MS)
+    b.submit(Track("KB1", 1, b"r" * 16, None, b.now.mono_ms - 300_000))
+    came_ms = since_ms(b, "KB1") - HOUR_MS
+    b.submit(Correct("KB1", "KB7", None))
+    b.skew_ms = 0
+    stage.pass_ms(10_000)
+    assert since_ms(b, "KB7") == came_ms
+
+
+def test_nothing_is_recorded_anew_when_members_agree_with_a_clock_before_and_after_a_step() -> None:
+    """The clock is 3 s ahead, and then 3 s behind: the entry would move before the exit."""
+    stage = Stage()
+    a, _, c = stage.found("a", "b", "c", gates=1)
+    c.skew_ms = 3_000
+    stage.pass_ms(5_000)
+    a.exit("KB1")
+    stage.pass_ms(2_500)
+    entry = c.track("KB1")
+    c.skew_ms = -3_000
+    stage.pass_ms(10_000)
+    assert a.shown("KB1") == {entry}

@@ -1,0 +1,468 @@
+"""The mode `strong`: nothing about cars is told or recorded before a majority has agreed."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from parkingd.protocol.api.commands import (
+    AskToEnter,
+    Command,
+    ForgetPlate,
+    ImportRows,
+    ListPlate,
+    ReadList,
+    ReadLot,
+    ReadVehicles,
+    RecordExit,
+    SetGroupSpaces,
+    SetRule,
+    SetSpaces,
+    Track,
+    Where,
+)
+from parkingd.protocol.api.list_arguments import ImportRow, ListRow
+from parkingd.protocol.api.node_warnings import WarningKind
+from parkingd.protocol.api.outcomes import (
+    Change,
+    Decision,
+    Entry,
+    Exit,
+    Failure,
+    ImportResult,
+    Lot,
+    PlateList,
+    Vehicle,
+)
+from parkingd.protocol.facts import ConnectionFailed, LinkFailure, Unanswered
+from parkingd.protocol.wire.messages import Address
+from tests.rows import ROW_PLATE
+from tests.unit.scripted import Box, Stage
+from tests.unit.watching import REQUEST, owners, status, warns
+
+
+def found(spaces: int = 3, *names: str) -> tuple[Stage, list[Box]]:
+    stage = Stage()
+    return stage, stage.found(*(names or ("a", "b", "c")), admission="strong", spaces=spaces)
+
+
+def enter(box: Box, plate: str, gate: int = 1, request: bytes | None = None) -> Decision:
+    return box.ask(AskToEnter(plate, gate, request), Decision)
+
+
+def inside(box: Box) -> int:
+    return box.ask(ReadLot(), Lot).inside
+
+
+def silence(stage: Stage, *boxes: Box, ms: int = 5_500) -> None:
+    """These nodes hear no engine for so long."""
+    for box in boxes:
+        box.hears_engine = False
+    for _ in range(ms // 100):
+        stage.pass_ms(100)
+        for box in boxes:
+            while box.consults:
+                box.observe(Unanswered(box.consults.pop(0).number, "no answer in time"))
+
+
+def test_what_one_node_records_every_other_node_shows_at_once() -> None:
+    stage, (a, b, c) = found()
+    stage.cut("a", "b")  # The nodes need not hear each other for that.
+    stage.cut("a")
+    assert a.track("KA1")
+    assert b.ask(Where("KA1"), Vehicle).inside
+    assert c.ask(RecordExit("KA1", 2, None), Exit).matched == "exact"
+    assert not a.ask(Where("KA1"), Vehicle).inside
+
+
+def test_no_node_lets_a_car_into_a_space_that_another_gave_away() -> None:
+    stage, boxes = found(spaces=4)
+    for box in boxes:
+        box.hears_engine = False  # All decide before any of them is answered.
+    handles = [
+        (box, box.submit(AskToEnter(f"{box.name}{n}", 1, None))) for box in boxes for n in range(5)
+    ]
+    for box in boxes:
+        box.hears_engine = True
+        box.ask_engine()
+    stage.pass_ms(100)
+    told = [box.answer(handle) for box, handle in handles]
+    assert [isinstance(each, Decision) for each in told] == [True] * 15
+    assert sum(each.decision == "admitted" for each in told if isinstance(each, Decision)) == 4
+    assert {each.reason for each in told if isinstance(each, Decision)} == {"ok", "full"}
+
+
+@pytest.mark.parametrize(
+    "command",
+    [
+        Where("KA1"),
+        ReadLot(),
+        ReadVehicles(),
+        Track("KA1", 1, None),
+        AskToEnter("KA1", 1, None),
+        SetSpaces(9, None),
+    ],
+)
+def test_without_a_majority_nothing_is_told_of_cars(command: Command) -> None:
+    stage, (a, b, _) = found()
+    silence(stage, a)
+    failure = a.ask(command, Failure)
+    assert failure.code == "no_majority"
+    assert status(a).majority is not None
+    assert not status(a).majority.heard  # type: ignore[union-attr]
+    assert warns(a, WarningKind.NO_QUORUM, reason="no answer in time")
+    assert inside(b) == 0
+    a.hears_engine = True
+    stage.pass_ms(1_500)
+    assert not isinstance(a.answer(a.submit(command)), Failure)
+    assert not warns(a, WarningKind.NO_QUORUM)
+
+
+def test_a_node_that_is_always_late_is_let_go_first() -> None:
+    """Its questions take 60 ms. Two others record a car every 10 ms."""
+    stage, (a, b, c) = found(900)
+    a.hears_engine = False
+    handle, passed_ms = a.submit(Track("KA1", 1, None)), 0
+    while a.answer(handle) is None:
+        for box in (b, c):
+            box.submit(Track(f"{box.name}{passed_ms}", 1, None))
+        stage.pass_ms(10)
+        passed_ms += 10
+        if passed_ms % 60 == 0:
+            a.ask_engine_once()
+        assert passed_ms < 1_000
+    assert passed_ms > 120
+
+
+def test_a_plate_that_is_forgotten_changes_no_end_of_the_log() -> None:
+    """A newcomer gets the events without the plate from a member, and goes on behind them."""
+    stage, (a, b, _) = found()
+    a.track("KA1")
+    b.exit("KA1")
+    stage.pass_ms(3_000)
+    assert a.ask(ForgetPlate("KA1"), Change).created
+    stage.pass_ms(5_000)
+    stage.engine.kept = 1
+    a.track("KA2")
+    d = stage.box("d", 4, admission="strong").start(knows=["a", "b"])
+    stage.pass_ms(9_000)
+    assert d.track("KA3")
+    assert inside(a) == inside(d) == 2
+    heads = {box.node._shared.replica.agreed_head for box in (a, b, d)}
+    assert len(heads) == 1
+    assert all("KA1" not in str(box.node.state.stays.marks_of("KA1")) for box in (a, b, d))
+
+
+def test_a_short_silence_refuses_nobody() -> None:
+    stage, (a, _, _) = found()
+    a.hears_engine = False
+    handle = a.submit(AskToEnter("KA1", 1, REQUEST))
+    silence(stage, a, ms=2_000)
+    assert a.answer(handle) is None
+    a.hears_engine = True
+    stage.pass_ms(300)
+    assert isinstance(a.answer(handle), Decision)
+
+
+def test_a_run_whose_answer_was_lost_has_one_effect() -> None:
+    stage, (a, b, _) = found()
+    a.hears_engine = False
+    handle = a.submit(AskToEnter("KA1", 1, REQUEST))
+    (asked,) = a.consults
+    a.consults.clear()
+    assert stage.engine.answer(asked).is_agreed
+    assert enter(b, "KA1", request=REQUEST).warnings == ("repeated",)
+    a.hears_engine = True
+    a.observe(Unanswered(asked.number, "no answer in time"))
+    stage.pass_ms(100)
+    told = a.answer(handle)
+    assert isinstance(told, Decision)
+    assert told.decision == "admitted"
+    assert inside(a) == inside(b) == 1
+
+
+def test_a_car_that_leaves_without_a_majority_is_recorded_later() -> None:
+    stage, (a, b, _) = found()
+    enter(a, "KA1")
+    enter(a, "KA2")
+    stage.pass_ms(20_000)
+    silence(stage, a)
+    for plate in ("KA1", "KA2"):
+        said = a.ask(RecordExit(plate, 2, None), Exit)
+        assert (said.matched, said.warnings) == ("later", ("recorded_later",))
+    stage.pass_ms(1_000)
+    b.exit("KA2", gate=3)
+    assert enter(b, "KA2").decision == "admitted"  # It has come back past another node.
+    a.stop()
+    a.hears_engine = True
+    a.consults.clear()
+    a.start(knows=["b", "c"])  # The exits were on its disk.
+    stage.pass_ms(9_000)
+    assert not b.ask(Where("KA1"), Vehicle).inside
+    assert b.ask(Where("KA2"), Vehicle).inside
+    assert inside(a) == 1
+
+
+@pytest.mark.parametrize("skew_ms", [3_600_000, -3_600_000])
+@pytest.mark.parametrize("restarts", [False, True])
+def test_a_wrong_clock_does_not_date_an_exit_that_is_recorded_later(skew_ms, restarts) -> None:
+    """The machine starts without its cable, so nothing tells it that its clock is wrong."""
+    stage, (a, b, _) = found()
+    enter(a, "KA2")
+    stage.cut("a")
+    a.stop()
+    stage.pass_ms(60_000)
+    enter(b, "KA1")
+    a.skew_ms, a.hears_engine = skew_ms, False
+    a.settings = replace(a.settings, boot="second")
+    a.start(knows=["b", "c"])
+    silence(stage, a, ms=12_000)
+    for plate in ("KA1", "KA2"):
+        assert a.ask(RecordExit(plate, 2, None), Exit).matched == "later"
+    silence(stage, a)
+    b.exit("KA2", gate=3)
+    assert enter(b, "KA2").decision == "admitted"  # It has come back past another node.
+    if restarts:
+        a.start(knows=["b", "c"])
+    a.hears_engine = True  # Before any member is heard.
+    stage.pass_ms(2_500)
+    stage.heal()
+    stage.pass_ms(20_000)
+    assert [b.ask(Where(plate), Vehicle).inside for plate in ("KA1", "KA2")] == [False, True]
+
+
+def test_a_car_is_answered_when_a_majority_has_it_and_not_the_disk_of_the_node() -> None:
+    """The machine dies before its disk has the entry, and no other node has heard of it."""
+    stage, (a, b, _) = found()
+    stage.cut("a")
+    a.commits = False
+    assert enter(a, "KA1", request=REQUEST).decision == "admitted"
+    a.stop()
+    a.commits = True
+    stage.heal()
+    a.start(knows=["b", "c"])
+    stage.pass_ms(3_000)
+    assert inside(a) == inside(b) == 1
+    again = enter(a, "KA1", request=REQUEST)
+    assert (again.decision, again.warnings) == ("admitted", ("repeated",))
+
+
+def test_an_exit_that_no_majority_has_waits_for_the_disk_of_its_node() -> None:
+    stage, (a, _, _) = found()
+    enter(a, "KA1")
+    silence(stage, a)
+    a.commits = False
+    handle = a.submit(RecordExit("KA1", 1, None))
+    assert a.answer(handle) is None
+    a.persist()
+    assert isinstance(a.answer(handle), Exit)
+
+
+def test_an_engine_that_forgot_what_was_agreed_is_used_no_more() -> None:
+    stage, (a, b, _) = found()
+    engine = stage.engine
+    backup = engine.end, list(engine.runs)
+    a.track("KA1")
+    lost = engine.end, engine.runs
+    engine.end, engine.runs = backup
+    failure = b.ask(ReadLot(), Failure)
+    assert failure.code == "engine_lost"
+    assert lost[0] in failure.reason
+    assert a.ask(Track("KA2", 1, None), Failure).code == "engine_lost"
+    engine.end = lost[0]  # As the manual says; the events themselves come from other nodes.
+    stage.pass_ms(1_500)
+    assert inside(a) == inside(b) == 1
+
+
+def test_an_engine_that_is_full_goes_on_answering_what_is_read() -> None:
+    stage, (a, _, _) = found()
+    a.hears_engine = False
+    handle = a.submit(Track("KA1", 1, None))
+    a.observe(Unanswered(a.consults.pop().number, "no space", is_full=True))
+    told = a.answer(handle)
+    assert isinstance(told, Failure)
+    assert told.code == "engine_full"
+    a.hears_engine = True
+    stage.pass_ms(300)
+    assert inside(a) == 0
+    assert warns(a, WarningKind.ENGINE_FULL)
+    a.track("KA1")
+    assert not warns(a, WarningKind.ENGINE_FULL)
+
+
+def test_a_newcomer_gets_from_the_others_what_the_engine_has_deleted() -> None:
+    stage, (a, _, _) = found()
+    stage.engine.kept = 2
+    for number in range(9):
+        a.track(f"KA{number}")
+    d = stage.box("d", 4, admission="strong").start(knows=["a", "b"])
+    stage.pass_ms(9_000)
+    assert inside(d) == 9
+
+
+def test_a_node_that_lost_its_disk_and_hears_no_engine_takes_up_the_record_of_the_others() -> None:
+    stage, (a, b, c) = found()
+    a.track("KA1")
+    c.stop(keep=False)
+    c.hears_engine = False
+    c.consults.clear()
+    c.start(knows=["a", "b"])
+    silence(stage, c)
+    assert c.ask(ReadLot(), Failure).code == "no_majority"
+    c.hears_engine = True
+    stage.pass_ms(3_000)
+    assert c.track("KA2")
+    assert inside(a) == inside(b) == inside(c) == 2
+
+
+def test_a_list_with_several_rows_of_a_car_is_recorded_row_by_row() -> None:
+    _, (a, b, _) = found(spaces=600)
+    rows = [ImportRow(n, f"KA{n}", 1, None, n.to_bytes(16, "big")) for n in range(300)]
+    done = a.ask(ImportRows((*rows, ImportRow(300, "KA7", 2, None, b"?" * 16))), ImportResult)
+    assert done.accepted + done.skipped == 301
+    assert inside(b) == 300
+
+
+def test_cars_that_are_agreed_in_bulk_leave_the_head_that_they_leave_one_by_one(monkeypatch):
+    stage, (a, b, c) = found(spaces=600)
+    stage.cut("c")
+    rows = [ImportRow(n, f"ka-{n}", 1, None, n.to_bytes(16, "big")) for n in range(50)]
+    a.ask(ImportRows(tuple(rows)), ImportResult)
+    assert b.node.state.inside == 50
+    monkeypatch.setattr("parkingd.protocol.replica.replica.MANY_EVENTS", 1_000)
+    assert (c.node.state.inside, inside(c)) == (0, 50)
+    (head,) = {box.node._shared.replica.agreed_head for box in (a, b, c)}
+    assert head is not None
+
+
+def test_settings_are_agreed_too() -> None:
+    _, (a, b, _) = found()
+    a.track("KA1")
+    a.track("KA2")
+    assert a.ask(SetSpaces(1, None), Change).warnings == ("overbooked by 1",)
+    assert b.ask(ReadLot(), Lot).spaces == 1
+    assert enter(b, "KA3").reason == "full"
+
+
+def test_the_list_of_known_plates_holds_on_every_node_at_once() -> None:
+    stage, (a, b, c) = found(spaces=2)
+    stage.cut("a", "b")
+    a.ask(ListPlate(ListRow(1, "DENIED1", is_denied=True, reason="left in May")), Change)
+    a.ask(ListPlate(ListRow(1, "SEASON1", group="season")), Change)
+    b.ask(SetGroupSpaces("season", 1, None), Change)
+    denied = enter(b, "DENIED1")
+    assert (denied.reason, denied.hint) == ("plate_denied", "left in May")
+    assert enter(c, "KA1").decision == "admitted"
+    full = enter(a, "KA2")
+    assert (full.reason, full.hint) == ("full", "1 free space is kept for season")
+    known = enter(b, "SEASON1")
+    assert (known.decision, known.group) == ("admitted", "season")
+    handle = c.submit(ReadList(""))
+    stage.pass_ms(100)
+    rows = [row for page in c.replies[handle] if isinstance(page, PlateList) for row in page.rows]
+    assert [row[ROW_PLATE] for row in rows] == ["DENIED1", "SEASON1"]
+
+
+def test_cars_of_one_moment_leave_the_spaces_of_a_group_to_it() -> None:
+    _, boxes = found(spaces=3)
+    boxes[0].ask(SetGroupSpaces("season", 2, None), Change)
+    told = [enter(box, f"{box.name}{n}") for n in range(2) for box in boxes]
+    assert [each.decision for each in told].count("admitted") == 1
+
+
+def test_no_spaces_are_kept_for_others_where_a_majority_decides() -> None:
+    _, (a, _, _) = found()
+    assert "a majority decides" in a.ask(SetRule("apart", "share", None), Failure).reason
+
+
+def test_a_node_that_hears_no_majority_leaves_its_gates_to_the_others() -> None:
+    stage, (a, b, c) = found()
+    stage.pass_ms(8_000)
+    assert a.name in owners(b).values()
+    silence(stage, a, ms=7_000)
+    assert set(owners(b).values()) == {"b", "c"}
+    assert enter(b, "KA1", gate=1).decision == "admitted"
+    a.hears_engine = True
+    stage.pass_ms(9_000)
+    assert set(owners(c).values()) == {"a", "b", "c"}
+
+
+def test_a_machine_that_is_cut_off_takes_no_gate_of_the_others() -> None:
+    """It hears neither its members nor a majority, and both come back one after the other."""
+    stage, boxes = found()
+    a, b, _ = boxes
+    stage.pass_ms(8_000)
+    before = {gate: name for gate, name in owners(b).items() if name != "a"}
+    stage.cut("a")
+    silence(stage, a, ms=9_000)
+    assert set(owners(a).values()) == {None}
+    stage.heal()
+    silence(stage, a, ms=1_000)
+    assert owners(b).items() >= before.items()
+    a.hears_engine = True
+    a.ask_engine()
+    stage.pass_ms(9_000)
+    assert set(owners(a).values()) == {"a", "b", "c"}
+    for box in boxes:
+        assert not box.lines("gate_contested")
+        assert not status(box).warnings
+
+
+def test_nodes_keep_their_gates_when_all_of_them_hear_no_majority_for_a_while() -> None:
+    stage, boxes = found()
+    stage.pass_ms(8_000)
+    before = owners(boxes[0])
+    silence(stage, *boxes, ms=9_000)
+    assert set(owners(boxes[0]).values()) == {None}
+    for box in boxes:  # One after the other.
+        box.hears_engine = True
+        box.ask_engine()
+        stage.pass_ms(90)
+    stage.pass_ms(3_000)
+    for box in boxes:
+        assert owners(box) == before
+        assert not box.lines("gate_contested")
+        assert not status(box).warnings
+
+
+def test_a_car_that_is_read_again_is_recorded_once_while_a_member_is_away() -> None:
+    stage, (a, _, _) = found()
+    stage.pass_ms(3_000)
+    stage.cut("a")
+    a.track("KA1")
+    position = a.node._shared.replica.agreed_position
+    stage.pass_ms(3_000)
+    said = a.ask(Track("KA1", 1, None), Entry)
+    assert said.warnings == ("read_again",)
+    assert a.node._shared.replica.agreed_position == position + 1  # Its request id.
+
+
+def test_a_node_of_another_admission_mode_does_not_begin_a_record_of_its_own() -> None:
+    stage = Stage()
+    a = stage.box("a", 1).start()
+    a.observe(ConnectionFailed(Address("10.0.0.9", 7744), LinkFailure.OTHER_ADMISSION))
+    assert a.end is not None
+    assert "another --admission than this one, which is local" in str(a.end.error)
+    (b,) = Stage().found("b")
+    b.observe(ConnectionFailed(Address("10.0.0.9", 7744), LinkFailure.OTHER_ADMISSION))
+    assert b.end is None
+    assert warns(b, WarningKind.ADMISSION_MISMATCH)
+
+
+def test_a_founding_whose_answer_was_lost_stands() -> None:
+    stage = Stage()
+    a = stage.box("a", 1, admission="strong")
+    a.hears_engine = False
+    a.start()
+    stage.pass_ms(100)
+    (asked,) = a.consults
+    a.consults.clear()
+    assert stage.engine.answer(asked).is_agreed
+    a.observe(Unanswered(asked.number, "no answer in time"))
+    a.hears_engine = True
+    stage.pass_ms(3_000)
+    assert status(a).ready
+    assert enter(a, "KA1").decision == "admitted"
+    assert a.node.lot is not None
+    assert a.node.lot.hex() in asked.new_end

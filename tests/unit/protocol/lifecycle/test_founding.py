@@ -1,0 +1,296 @@
+"""Founding a lot, joining one, and the meeting of two."""
+
+from __future__ import annotations
+
+import pytest
+
+from parkingd.core.events.records import PLATE
+from parkingd.protocol.api.commands import ReadLot, ReadStatus, Track
+from parkingd.protocol.api.node_warnings import WarningKind
+from parkingd.protocol.api.outcomes import Entry, ErrorCode, Failure, Lot, Status
+from parkingd.protocol.facts import Candidate, ConnectionFailed, LinkFailure
+from parkingd.protocol.members import DEAD
+from parkingd.protocol.wire.messages import Hello, PullReply, SnapshotHeader
+from tests.unit.scripted import Box, Stage
+from tests.unit.watching import warns
+
+# --- founding ----------------------------------------------------------------------------------
+
+
+@pytest.mark.parametrize(("patient", "window_ms"), [(False, 1_500), (True, 5_000)])
+def test_a_node_that_finds_nobody_founds_a_lot_when_the_window_has_passed(
+    patient: bool, window_ms: int
+) -> None:
+    stage = Stage()
+    a = stage.box("a", 1, spaces=7, gates=3).start(patient=patient)
+    stage.pass_ms(window_ms - 10)
+    assert a.node.lot is None
+    stage.pass_ms(110)
+    lot = a.ask(ReadLot(), Lot)
+    assert (lot.spaces, lot.inside, lot.admission) == (7, 0, "local")
+    assert a.node.state.small.gates == 3
+    assert a.node.is_ready()
+
+
+def test_the_window_starts_when_discovery_has_ended_its_first_round() -> None:
+    stage = Stage()
+    a = stage.box("a", 1)
+    original, a.observe = a.observe, lambda _: None  # type: ignore[method-assign]
+    a.start()
+    stage.pass_ms(60_000)
+    assert a.node.lot is None
+    a.observe = original  # type: ignore[method-assign]
+    a.start()
+    stage.pass_ms(1_600)
+    assert a.node.lot is not None
+
+
+def test_of_nodes_that_start_together_the_lowest_replica_founds() -> None:
+    stage = Stage()
+    boxes = [stage.box(name, replica) for name, replica in (("a", 30), ("b", 10), ("c", 20))]
+    for box in boxes:
+        box.start(knows=[other.name for other in boxes if other is not box])
+    stage.pass_ms(4_500)
+    assert len({box.node.lot for box in boxes}) == 1
+    assert [box.heard("lot_founded") for box in boxes] == [False, True, False]
+    assert all(box.node.is_synced() for box in boxes)
+
+
+def test_a_node_that_starts_later_joins_instead_of_founding() -> None:
+    stage = Stage()
+    a = stage.box("a", 20).start()
+    stage.pass_ms(2_000)
+    b = stage.box("b", 10).start(knows=["a"])
+    stage.pass_ms(300)
+    assert b.node.lot == a.node.lot
+    assert b.heard("lot_joined")
+    stage.pass_ms(3_000)
+    assert b.node.is_synced()
+    entry = b.track("KB1")
+    assert a.shown("KB1") == {entry}
+
+
+def test_a_candidate_in_handshake_delays_the_founding_by_at_most_another_window() -> None:
+    stage = Stage()
+    z = stage.box("z", 99)  # There, but it never answers.
+    a = stage.box("a", 1).start()
+    stage.pass_ms(1_200)
+    a.observe(Candidate(z.address, "static"))
+    stage.pass_ms(1_300)
+    assert a.node.lot is None
+    stage.pass_ms(700)
+    assert a.node.lot is not None
+
+
+def test_a_lotless_node_with_a_lower_id_that_dies_is_not_waited_for() -> None:
+    stage = Stage()
+    a, b = stage.box("a", 1), stage.box("b", 2)
+    a.start(knows=["b"])
+    b.start(knows=["a"])
+    stage.pass_ms(500)
+    a.stop()
+    stage.pass_ms(4_000)
+    assert b.heard("lot_founded")
+
+
+def test_a_lot_is_told_to_nobody_before_it_is_on_disk() -> None:
+    stage = Stage()
+    a, b = stage.box("a", 1), stage.box("b", 2)
+    a.commits = False
+    a.start(knows=["b"])
+    b.start(knows=["a"])
+    stage.pass_ms(4_000)
+    assert a.heard("lot_founded")
+    assert a.node.durable_seq == 0
+    assert b.node.lot is None
+    assert not any(message.founded for message in a.has_sent(Hello))
+    a.commits = True
+    a.persist()
+    stage.pass_ms(6_000)
+    assert b.node.lot == a.node.lot
+
+
+# --- writes meanwhile --------------------------------------------------------------------------
+
+
+def test_a_write_waits_for_the_lot_within_its_deadline() -> None:
+    stage = Stage()
+    a = stage.box("a", 1).start()
+    early, patient = a.submit(Track("KA1", 1, None), 1_000), a.submit(Track("KA2", 1, None), 5_000)
+    reading = a.submit(ReadLot(), 5_000)
+    stage.pass_ms(990)
+    assert [a.answer(each) for each in (early, patient, reading)] == [None] * 3
+    stage.pass_ms(1_200)
+    failure, entry, lot = (a.answer(each) for each in (early, patient, reading))
+    assert isinstance(failure, Failure)
+    assert failure.code == ErrorCode.NOT_READY
+    assert "nothing was recorded" in failure.hint
+    assert isinstance(entry, Entry)
+    assert isinstance(lot, Lot)
+    assert a.node.state.stays.visible_count == 1
+
+
+@pytest.mark.parametrize("sockets_first", [False, True])
+def test_a_write_whose_deadline_has_passed_in_a_pause_is_not_recorded(sockets_first: bool) -> None:
+    """The lot can be founded when the node goes on, and nobody waits for the answer any more."""
+    stage = Stage()
+    a = stage.box("a", 1).start()
+    late = a.submit(Track("KA1", 1, None), 1_000)
+    a.pause()
+    stage.pass_ms(40_000)
+    a.wake(sockets_first=sockets_first)
+    stage.pass_ms(10_000)
+    assert a.node.lot is not None
+    failure = a.answer(late)
+    assert isinstance(failure, Failure)
+    assert failure.code == ErrorCode.NOT_READY
+    assert not a.shown("KA1")
+
+
+def test_a_joiner_mints_nothing_but_its_join_before_a_member_has_that() -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b")
+    a.track("KA1")
+    stage.pass_ms(6_000)
+    c = stage.box("c", 3)
+    stage.holds = (SnapshotHeader, PullReply)
+    c.start(knows=["a"])
+    handle = c.submit(Track("KC1", 1, None), 60_000)
+    stage.pass_ms(3_000)
+    assert c.node.own_seq == 1
+    assert c.answer(handle) is None
+    stage.release()
+    stage.pass_ms(6_000)
+    answer = c.answer(handle)
+    assert isinstance(answer, Entry)
+    stage.pass_ms(3_000)
+    assert a.shown("KC1") == b.shown("KC1") == {answer.dot}
+
+
+def test_a_joiner_that_never_gets_the_record_founds_a_lot_itself() -> None:
+    """The only disk that had it may be lost."""
+    stage = Stage()
+    a = stage.box("a", 20).start()
+    stage.pass_ms(2_000)
+    stage.holds = (PullReply,)
+    b = stage.box("b", 10).start(knows=["a"])
+    stage.pass_ms(500)
+    assert b.node.lot == a.node.lot
+    a.stop(keep=False)
+    stage.pass_ms(9_000)
+    assert not b.heard("lot_founded")
+    stage.pass_ms(3_000)
+    assert b.heard("lot_founded")
+    b.track("KB1")
+
+
+# --- two lots ----------------------------------------------------------------------------------
+
+REQUEST = b"r" * 16
+
+
+def two_lots() -> tuple[Stage, Box, Box]:
+    """A founded first, B two seconds later; neither knows of the other."""
+    stage = Stage()
+    a = stage.box("a", 50).start()
+    stage.pass_ms(2_000)
+    b = stage.box("b", 10).start()
+    stage.pass_ms(2_000)
+    assert a.node.lot is not None
+    assert b.node.lot is not None
+    assert a.node.lot < b.node.lot
+    return stage, a, b
+
+
+def meet(stage: Stage, box: Box, other: Box) -> None:
+    """They find each other, and exchange until nothing is missing."""
+    box.start(knows=[other.name])
+    stage.pass_ms(8_000)
+    assert box.node.state.root() == other.node.state.root()
+
+
+def test_two_records_that_meet_are_joined_and_no_id_changes() -> None:
+    stage, a, b = two_lots()
+    ids = a.replica, b.replica
+    a.track("KA1")
+    b.track("KB1", REQUEST)
+    stage.pass_ms(60_000)
+    lot = a.node.lot
+    meet(stage, b, a)
+    assert a.node.lot == b.node.lot == lot, "both go on under the lot that was founded first"
+    assert (a.replica, b.replica) == ids
+    for box in (a, b):
+        assert sorted(stay[PLATE] for stay in box.node.state.stays.all_visible()) == ["KA1", "KB1"]
+        assert box.ask(Track("KB1", 1, REQUEST), Entry).warnings == ("repeated",)
+
+
+@pytest.mark.parametrize("left_at", ["a", "b"])
+def test_a_car_that_entered_in_one_record_and_left_in_the_other_is_outside(left_at: str) -> None:
+    stage, a, b = two_lots()
+    inside, outside = (b, a) if left_at == "a" else (a, b)
+    inside.track("KX1")
+    stage.pass_ms(10_000)
+    outside.exit("KX1")
+    stage.pass_ms(60_000)
+    meet(stage, b, a)
+    assert a.shown("KX1") == b.shown("KX1") == set()
+
+
+def test_a_car_inside_in_both_records_is_a_conflict_unless_its_cause_is_the_same() -> None:
+    stage, a, b = two_lots()
+    for gate, box in enumerate((a, b), 1):
+        box.track("KS1", REQUEST)
+        box.track("KD1", gate=gate)
+    meet(stage, b, a)
+    for box in (a, b):
+        lot = box.ask(ReadLot(), Lot)
+        assert (lot.inside, lot.conflicts) == (2 + 1, ("KD1",))
+        assert len(box.shown("KS1")) == 1
+    assert a.shown("KS1") == b.shown("KS1")
+
+
+def test_messages_of_another_lot_are_refused_and_counted() -> None:
+    stage, a, b = two_lots()
+    mine = b.track("KB1")
+    stage.flows = False
+    b.node._peering.greet(a.address, b.now)
+    b.tick()
+    (letter,) = stage.waiting(Hello, a)
+    stage.deliver(letter)
+    a.give(b, mine)
+    assert a.shown("KB1") == set()
+    assert b.replica not in a.node.state.context.vector
+    assert a.node.counters["refused_other_lot"] == 1
+
+
+def test_a_configuration_that_differs_from_the_lot_is_a_warning() -> None:
+    stage = Stage()
+    a = stage.box("a", 1, spaces=100).start()
+    stage.pass_ms(2_000)
+    b = stage.box("b", 2, spaces=50)
+    b.start(knows=["a"])
+    b.node._shared.configured = frozenset({"spaces"})
+    stage.pass_ms(3_000)
+    assert a.node.state.small.spaces == b.node.state.small.spaces == 100
+    note = ": `parkingd-ctl set spaces 50` changes the lot"
+    assert warns(b, WarningKind.CONFIGURATION_DIFFERS, key="spaces", value=100, own=50, note=note)
+    assert a.ask(ReadStatus(), Status).warnings == ()
+
+
+def test_hellos_end_with_a_member_that_has_no_lot_and_still_counts_as_dead() -> None:
+    """Seed 940022. The member's machine has just refused a connection, and its disk is slow."""
+    stage = Stage()
+    (a,) = stage.found("a")
+    b = stage.box("b", 2)
+    b.commits = False
+    b.start(knows=["a"])
+    stage.pass_ms(100)
+    a.observe(ConnectionFailed(b.address, LinkFailure.REFUSED))
+    stage.pass_ms(10)
+    assert [(member.state, member.lot) for member in a.node.members] == [(DEAD, None)]
+    stage.holds = (Hello,)
+    a.receive(b.sender(b.route), b.has_sent(Hello)[0])
+    for _ in range(10):
+        for letter in stage.waiting(Hello):
+            stage.deliver(letter)
+    assert not stage.waiting(Hello)

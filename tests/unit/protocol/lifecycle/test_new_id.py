@@ -1,0 +1,205 @@
+"""A running node takes a new replica id: no number of its old id counts for the new id."""
+
+from __future__ import annotations
+
+import pytest
+
+from parkingd.core.lot.levels import LEVEL, level_of
+from parkingd.protocol.api.commands import ReadStatus, Track
+from parkingd.protocol.api.outcomes import Entry, Status
+from parkingd.protocol.facts import Candidate
+from parkingd.protocol.wire.messages import (
+    Delta,
+    Heartbeat,
+    Hello,
+    Message,
+    Pull,
+    PullReply,
+    let_go,
+)
+from tests.unit.protocol.admission.test_admission import ask_in, decision, enter, fill, gate_of
+from tests.unit.protocol.gates.test_serving import mend_disk, serves
+from tests.unit.protocol.lifecycle.test_identity import candidates
+from tests.unit.scripted import Box, Stage
+
+
+def renew(box: Box, by: Box) -> None:
+    before = box.replica
+    box.receive(by.sender(by.address), let_go(before, ()))
+    box.stage.pass_ms(100)
+    assert box.replica != before
+
+
+def test_heartbeats_name_the_gates_that_were_claimed_under_the_old_id() -> None:
+    """Seed 711185."""
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=8)
+    named = a.has_sent(Heartbeat)[-1].gates
+    renew(a, b)
+    stage.pass_ms(1_000)
+    assert len(named) == 4
+    assert a.has_sent(Heartbeat)[-1].gates == named
+
+
+def as_released(box: Box, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Like versions 0.1.0 and 0.2.0, the node shows no lot until its disk has its new id."""
+    encode = box.encode
+
+    def without_lot(message: Message) -> bytes:
+        is_hidden = isinstance(message, Hello) and not box.node.durable_seq
+        return encode(message._replace(lot=None) if is_hidden else message)
+
+    monkeypatch.setattr(box, "encode", without_lot)
+
+
+def test_a_node_shows_its_lot_before_its_disk_has_the_new_id() -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b")
+    b.commits = False
+    b.sent.clear()
+    renew(b, a)
+    assert {hello.lot for hello in b.has_sent(Hello)} == {a.node.lot}
+
+
+@pytest.mark.parametrize("is_released", [False, True])
+def test_a_member_that_takes_a_new_id_keeps_a_gate_whose_claim_has_not_arrived(
+    is_released, monkeypatch
+) -> None:
+    """Seed 914068 of the worlds late-requests, disks, addresses and readings."""
+    stage = Stage()
+    a, b, c = stage.found("a", "b", "c", gates=6)
+    if is_released:
+        as_released(b, monkeypatch)
+    stage.holds = (Delta, Pull, PullReply)
+    c.kill()
+    stage.pass_ms(3_000)
+    before = a.node._gates.served(), b.node._gates.served()
+    assert [len(gates) for gates in before] == [3, 3]
+    b.commits = False
+    renew(b, a)
+    stage.pass_ms(1_000)
+    assert (a.node._gates.served(), b.node._gates.served()) == before
+
+
+def test_a_starting_node_is_not_alone_beside_a_member_that_shows_no_lot(monkeypatch) -> None:
+    """Seed 261226525."""
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=2)
+    as_released(b, monkeypatch)
+    a.kill()
+    stage.pass_ms(3_000)
+    b.commits = False
+    renew(b, a)
+    a.start(knows=["b"])
+    stage.pass_ms(3_500)
+    assert [member.lot for member in a.node.members] == [None]
+    assert (a.node._gates.served(), b.node._gates.served()) == ([], [1, 2])
+    b.kill()
+    stage.pass_ms(3_000)
+    assert len(serves(a)) == 2
+
+
+@pytest.mark.parametrize("is_answer", [False, True])
+def test_a_late_hello_of_the_node_itself_under_its_old_id_is_no_name_conflict(is_answer) -> None:
+    """Seed 40735438."""
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=2)
+    stage.holds = (Hello,)
+    a.observe(Candidate(a.address, "static"))
+    stage.pass_ms(10)
+    if is_answer:
+        stage.deliver(*stage.waiting(Hello, a))
+    (late,) = stage.waiting(Hello, a)
+    stage.letters.remove(late)
+    renew(a, b)
+    stage.letters.insert(0, late)
+    stage.release()
+    assert len(a.node._gates.served()) == 1
+    assert a.ask(ReadStatus(), Status).warnings == ()
+    assert candidates(a)[str(a.address)] == "self"
+
+
+def test_a_node_whose_disk_fails_before_it_has_the_new_id_gives_its_gates_up() -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=4)
+    a.disk.fail("disk full")
+    renew(a, b)
+    stage.pass_ms(4_000)
+    assert len(serves(b)) == 4
+    mend_disk(a)
+    stage.pass_ms(10_000)
+    assert len(serves(a)) == len(serves(b)) == 2
+
+
+def test_a_member_that_has_never_shown_a_lot_gives_its_gates_up_when_its_disk_fails(
+    monkeypatch,
+) -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=4)
+    as_released(a, monkeypatch)
+    a.disk.fail("disk full")
+    renew(a, b)
+    b.start(knows=["a"])
+    stage.pass_ms(6_000)
+    assert [member.lot for member in b.node.members] == [None]
+    assert len(serves(b)) == 4
+
+
+@pytest.mark.parametrize("kind", [Heartbeat, Pull])
+def test_the_head_in_a_late_message_is_not_taken_for_a_head_of_the_new_id(kind) -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=1)
+    fill(a, 20)
+    stage.holds = (kind,)
+    while not stage.waiting(kind, b):
+        stage.pass_ms(10)
+    late = stage.waiting(kind, b)[0]
+    renew(a, b)
+    stage.deliver(late)
+    (member,) = b.node.members
+    assert member.replica == a.replica
+    assert member.last_told <= (a.replica, a.node.own_seq)
+
+
+def test_what_a_member_confirmed_of_the_old_id_confirms_no_new_admission() -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b", spaces=30)
+    fill(a, 27)
+    stage.pass_ms(5_000)
+    gate = gate_of(a)
+    assert enter(a, "K0", gate).reason == "ok"
+    renew(a, b)
+    stage.pass_ms(1_000)
+    stage.holds = (Delta, Pull, PullReply)
+    assert enter(b, "K1", gate_of(b)).reason == "ok"
+    assert enter(a, "K2", gate).reason == "ok"
+    handle = ask_in(a, "K3", gate)
+    stage.pass_ms(100)
+    stage.release()
+    stage.pass_ms(30)
+    assert decision(a, handle).reason == "full"
+
+
+def test_a_node_that_is_alone_records_its_level_before_its_first_car() -> None:
+    """Else members take the new id for one of version 0.1.0, if the disk fails after that car."""
+    stage = Stage()
+    a, _ = stage.found("a", "b", gates=1)
+    stage.cut("a")
+    a.start()
+    stage.pass_ms(2_600)
+    a.receive(a.sender(None), let_go(a.replica, ()))
+    handle = a.submit(Track("KB1", 1, None))
+    stage.pass_ms(10)
+    assert isinstance(a.answer(handle), Entry)
+    assert level_of(a.node.state.small, a.replica) == LEVEL
+
+
+def test_no_node_waits_for_an_id_that_its_node_has_replaced() -> None:
+    """Seed 64505178."""
+    stage = Stage()
+    a, b = stage.found("a", "b")
+    renew(a, b)
+    stage.pass_ms(3_000)
+    for state in (a.node.state, b.node.state):
+        waited_for = state.roster.members(state.context.vector, state.small.released)
+        assert set(waited_for) == {a.replica, b.replica}

@@ -1,0 +1,313 @@
+"""`forget PLATE`: what is left of a plate, and that nothing else changes."""
+
+from __future__ import annotations
+
+import pytest
+
+from parkingd.core.events import kinds as ev
+from parkingd.core.events.erased import erased_key, erasure_register
+from parkingd.core.lot.levels import FIRST_LEVEL
+from parkingd.core.plates.normalization import REGION_MARK
+from parkingd.core.state.lot_state import LotState
+from parkingd.core.time.hybrid import from_ms
+from parkingd.core.time.ids import DOT_SEQ
+from parkingd.protocol.api.commands import (
+    Correct,
+    ForgetPlate,
+    ImportRows,
+    ReadConflicts,
+    ReadUnmatched,
+    ReadVehicles,
+    RecordExit,
+    Remove,
+    Track,
+)
+from parkingd.protocol.api.list_arguments import ImportRow
+from parkingd.protocol.api.node_warnings import WarningKind
+from parkingd.protocol.api.outcomes import (
+    Change,
+    Entry,
+    ErrorCode,
+    Exit,
+    Failure,
+    ImportResult,
+)
+from parkingd.protocol.wire.messages import Delta
+from tests.rows import ROW_PLATE
+from tests.unit.scripted import WALL_MS, Box, Stage
+from tests.unit.watching import warns
+
+CAME, LEFT, AGAIN = b"c" * 16, b"l" * 16, b"a" * 16
+
+
+def forget(box: Box, plate: str = "KA314") -> Change:
+    return box.ask(ForgetPlate(plate), Change)
+
+
+def traces(box: Box, plate: str = "KA314") -> list[str]:
+    """Where this plate still stands: in memory, and on the disk."""
+    image, state = box.disk.snapshot(), box.node.state
+    log = box.node._shared.replica.log
+    places = {
+        "records": repr(state.records()),
+        "requests": repr(state.stays.requests),
+        "order": repr(state.stays.mark_order),
+        "rest": repr((state.stays.anomalies, state.stays.conflicts, state.stays._spellings)),
+        "log": repr([packed for *_, packed in log.entries()]),
+        "disk: records": repr(image.records),
+        "disk: requests": repr(image.requests),
+        "disk: log": repr(image.runs),
+    }
+    return [place for place, content in places.items() if plate in content]
+
+
+def listed(box: Box, command: ReadVehicles | ReadConflicts | ReadUnmatched) -> list[str]:
+    """The plates in all pages of an answer."""
+    handle = box.submit(command)
+    box.stage.pass_ms(50)
+    return [row[ROW_PLATE] for page in box.replies[handle] for row in page.rows]  # type: ignore[union-attr]
+
+
+def roots(*boxes: Box) -> set[bytes]:
+    return {box.node.state.root() for box in boxes}
+
+
+def test_a_plate_leaves_the_record_of_every_node() -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b")
+    stage.pass_ms(2_000)
+    a.track("KA314", CAME)
+    b.exit("KA314", LEFT)
+    assert traces(a)
+    assert traces(b)
+    answer = forget(a)
+    assert not answer.warnings
+    stage.pass_ms(3_000)
+    assert not traces(a)
+    assert not traces(b)
+    assert len(roots(a, b)) == 1
+
+
+def test_a_member_that_is_away_forgets_the_plate_when_it_is_back() -> None:
+    stage = Stage()
+    a, b, c = stage.found("a", "b", "c")
+    stage.pass_ms(2_000)
+    c.track("KA314", CAME)
+    c.stop()
+    stage.pass_ms(5_000)
+    a.exit("KA314", LEFT)
+    answer = forget(b)
+    assert answer.warnings == ("members_away",)
+    assert "c will forget it when back" in answer.what
+    stage.pass_ms(3_000)
+    assert not traces(a), "though c still lacks the exit"
+    assert not traces(b)
+    c.start(knows=["a"])
+    stage.pass_ms(6_000)
+    for box in (a, b, c):
+        assert not traces(box)
+        assert not box.shown("KA314")
+    assert len(roots(a, b, c)) == 1
+
+
+def test_an_erased_stay_that_arrives_ahead_of_its_register_is_no_damage() -> None:
+    """The node that forgot the plate passes on an old entry, and is cut off before its own events
+    follow."""
+    stage = Stage()
+    a, b, c = stage.found("a", "b", "c", gates=1)
+    stage.cut("a")
+    stage.cut("c")
+    dot = a.track("KA314", CAME)
+    stage.pass_ms(1_000)
+    forget(c)
+    c.give(a, dot)
+    delta = Delta(tuple(c.node._shared.replica.runs_of(*dot, dot[DOT_SEQ])))
+    b.receive(c.sender(None), delta)
+    c.stop()
+    stage.heal()
+    stage.pass_ms(30_000)
+    assert a.node.state.context == b.node.state.context
+    assert len(roots(a, b)) == 2
+    assert not warns(a, WarningKind.REPLICAS_DIFFER)
+    assert not warns(a, WarningKind.REPAIR_IMPOSSIBLE)
+    assert not warns(b, WarningKind.REPLICAS_DIFFER)
+    assert not warns(b, WarningKind.REPAIR_IMPOSSIBLE)
+    c.start(knows=["a"])
+    stage.pass_ms(6_000)
+    assert len(roots(a, b, c)) == 1
+    assert b.node._shared.replica.shown_root() is not None
+
+
+def test_a_clock_that_was_behind_when_the_plate_was_forgotten_makes_up_for_it() -> None:
+    state = LotState()
+    state.clock.limit(WALL_MS)
+    came, forgotten = from_ms(WALL_MS + 60_000), from_ms(WALL_MS + 70_000)
+    state.apply(ev.Event(1, 1, came, ev.Enter("KA314", 1, CAME)))
+    state.apply(ev.Event(1, 2, came + 1, ev.Exit("KA314", 1, LEFT, ((1, 1),), (CAME,))))
+    state.apply(
+        ev.Event(1, 3, forgotten, ev.Setting(erasure_register(erased_key("KA314")), 1, None))
+    )
+    state.erase_up_to_now()
+    assert "KA314" in repr(state.records()), "for this node it lies in the future"
+    state.clock.mint(WALL_MS + 80_000)
+    state.erase_up_to_now()
+    assert "KA314" not in repr(state.records())
+
+
+@pytest.mark.parametrize("exit_first", [True, False])
+def test_an_entry_that_arrives_late_is_judged_by_the_exit_that_was_erased(exit_first: bool) -> None:
+    """A member recorded the car before it left, and could not say so until it was forgotten."""
+    stage = Stage()
+    a, b = stage.found("a", "b")
+    stage.pass_ms(2_000)
+    stage.cut("b")
+    if exit_first:
+        a.exit("KA314", LEFT)
+        stage.pass_ms(1_000)
+    b.track("KA314", CAME)
+    stage.pass_ms(1_000)
+    if not exit_first:
+        a.exit("KA314", LEFT)
+    forget(a)
+    stage.heal()
+    stage.pass_ms(6_000)
+    for box in (a, b):
+        assert bool(box.shown("KA314")) is exit_first
+        assert not traces(box)
+    assert len(roots(a, b)) == 1
+    if exit_first:
+        assert listed(b, ReadVehicles()) == [erased_key("KA314")]
+        assert b.ask(RecordExit("KA314", 1, AGAIN), Exit).matched == "exact"
+        stage.pass_ms(1_000)
+        assert not a.shown("KA314")
+
+
+def test_a_car_that_comes_again_has_its_plate() -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b")
+    stage.pass_ms(2_000)
+    a.exit("KA314", LEFT)
+    forget(a)
+    stage.pass_ms(2_000)
+    b.track("KA314", AGAIN)
+    stage.pass_ms(2_000)
+    for box in (a, b):
+        assert listed(box, ReadVehicles()) == ["KA314"]
+    assert len(roots(a, b)) == 1
+    assert b.ask(ForgetPlate("KA314"), Failure).code == ErrorCode.STILL_INSIDE
+    stage.pass_ms(10_000)
+    stage.cut("b")
+    a.ask(Remove("KA314", None, None), Change)
+    a.track("KA314")
+    stage.pass_ms(11_000)
+    b.track("KA314")
+    stage.pass_ms(11_000)
+    stage.heal()
+    stage.pass_ms(4_000)
+    assert listed(a, ReadConflicts()) == ["KA314", "KA314"]
+    a.exit("KA314")
+    forget(b)
+    stage.pass_ms(4_000)
+    assert not traces(a)
+    assert not traces(b)
+
+
+def test_a_request_that_is_repeated_has_no_second_effect() -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b")
+    stage.pass_ms(2_000)
+    dot = a.track("KA314", CAME)
+    a.exit("KA314", LEFT)
+    forget(a)
+    stage.pass_ms(2_000)
+    assert b.ask(Track("KA314", 1, CAME), Entry).dot == dot
+    assert b.exit("KA314", LEFT)
+    assert not a.shown("KA314")
+    assert not traces(b)
+
+
+def test_what_is_on_the_disk_is_read_back_without_the_plate() -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b")
+    stage.pass_ms(2_000)
+    b.stop()
+    a.track("KA314", CAME)
+    a.ask(Correct("KA314", "KA315", AGAIN), Change)
+    a.exit("KA314", LEFT)
+    forget(a)
+    stage.pass_ms(2_000)
+    a.kill()
+    a.start()
+    stage.pass_ms(2_000)
+    assert not traces(a)
+    assert a.shown("KA315")
+    b.start(knows=["a"])
+    stage.pass_ms(6_000)
+    assert not traces(b)
+    assert len(roots(a, b)) == 1
+    assert not listed(a, ReadUnmatched(None))
+
+
+def test_a_member_that_joins_later_gets_no_plate() -> None:
+    stage = Stage()
+    a, _ = stage.found("a", "b")
+    stage.pass_ms(2_000)
+    a.exit("KA314", LEFT)
+    forget(a)
+    stage.pass_ms(5_000)
+    c = stage.box("c", 9).start(knows=["a"])
+    stage.pass_ms(6_000)
+    assert not traces(c)
+    assert len(roots(a, c)) == 1
+    c.ask(Track("KA314", 1, CAME, a.now.wall_ms - 60_000), Entry)
+    assert not c.shown("KA314")
+
+
+def test_each_region_of_a_plate_is_forgotten() -> None:
+    stage = Stage()
+    (a,) = stage.found("a")
+    a.exit(f"KA314{REGION_MARK}D", LEFT)
+    a.exit("KA314", CAME)
+    a.exit("KA3141")
+    forget(a)
+    stage.pass_ms(2_000)
+    assert traces(a) == traces(a, "KA3141")
+
+
+def test_lines_of_the_journal_lose_the_plate_and_stay() -> None:
+    stage = Stage()
+    (a,) = stage.found("a")
+    a.track("KA315", CAME)
+    a.ask(Correct("KA315", "KA314", AGAIN), Change)
+    a.exit("KA314", LEFT)
+    forget(a)
+    forget(a, "KA315")
+    erased = [each for batch in a.batches for each in batch.journal_erased]
+    lines = a.told
+    for each in erased:
+        lines = [each.without(line) for line in lines]
+    assert [line.type for line in lines] == [line.type for line in a.told]
+    assert not any("KA31" in repr(line) for line in lines)
+
+
+def test_a_member_of_version_0_1_0_has_to_be_upgraded_first(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    for module in ("lifecycle.own_level", "membership.peering"):
+        monkeypatch.setattr(f"parkingd.protocol.{module}.LEVEL", FIRST_LEVEL)
+    stage = Stage()
+    a, _ = stage.found("a", "b")
+    a.exit("KA314", LEFT)
+    assert a.ask(ForgetPlate("KA314"), Failure).code == ErrorCode.OLD_MEMBER
+    assert a.ask(ForgetPlate("?"), Failure).code == ErrorCode.INVALID_PLATE
+
+
+def test_a_list_does_not_take_a_plate_that_was_once_forgotten_for_a_new_car(stage, pair):
+    a, _ = pair
+    a.track("KA314", CAME)
+    a.exit("KA314", LEFT)
+    forget(a)
+    stage.pass_ms(20_000)
+    stay = a.track("KA314", AGAIN)
+    result = a.ask(ImportRows((ImportRow(1, "KA314", 1, None, b"i" * 16),)), ImportResult)
+    assert (result.skipped, a.shown("KA314")) == (1, {stay})

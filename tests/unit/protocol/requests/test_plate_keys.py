@@ -1,0 +1,139 @@
+"""One plate in several spellings: scripts, regions, keys of version 0.1.0, and no plate at all."""
+
+from __future__ import annotations
+
+import pytest
+
+from parkingd.core.cars.unmatched import unmatched_exits
+from parkingd.core.events.records import EXTRA, EXTRA_RAW, PLATE
+from parkingd.core.lot.levels import FIRST_LEVEL
+from parkingd.core.plates.normalization import REGION_MARK
+from parkingd.protocol.api.commands import (
+    AskToEnter,
+    RecordExit,
+    Remove,
+    Track,
+    Where,
+)
+from parkingd.protocol.api.outcomes import (
+    Change,
+    Decision,
+    Entry,
+    Exit,
+    Vehicle,
+)
+from tests.rows import ROW_PLATE
+from tests.unit.scripted import Box, Stage
+
+CYRILLIC, LATIN = "А 123 ВС 77", "A123BC77"
+FIRST_KEY = "А123ВС77"
+REQUEST = b"r" * 16
+
+
+def inside(box: Box) -> list[str]:
+    return sorted(stay[PLATE] for stay in box.node.state.stays.all_visible())
+
+
+def of(plate: str, region: str) -> str:
+    return f"{plate}{REGION_MARK}{region}"
+
+
+@pytest.fixture
+def old_members(monkeypatch: pytest.MonkeyPatch) -> None:
+    """All members say that they are of version 0.1.0."""
+    monkeypatch.setattr("parkingd.protocol.lifecycle.own_level.LEVEL", FIRST_LEVEL)
+
+
+def test_a_plate_in_two_scripts_is_one_car() -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b")
+    stage.pass_ms(5_000)
+    assert a.ask(Track(CYRILLIC, 1, None), Entry).plate == LATIN
+    assert b.ask(AskToEnter(LATIN, 1, REQUEST), Decision).reason == "already_inside"
+    found = b.ask(Where(CYRILLIC), Vehicle)
+    assert (found.inside, found.texts) == (True, ((0, CYRILLIC),))
+    assert b.ask(RecordExit(LATIN, 1, None), Exit).matched == "exact"
+    assert inside(a) == inside(b) == []
+
+
+def test_while_members_of_010_are_there_a_car_gets_the_key_that_they_make(
+    old_members: None,
+) -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b")
+    stage.pass_ms(5_000)
+    assert a.ask(Track(CYRILLIC, 1, REQUEST), Entry).plate == FIRST_KEY
+    assert a.ask(Track(CYRILLIC, 1, REQUEST), Entry).warnings == ("repeated",)
+    assert b.ask(Track(of("ABC1", "CA"), 1, None), Entry).plate == "ABC1"
+    assert inside(a) == ["ABC1", FIRST_KEY]
+
+
+def test_what_010_has_recorded_is_found_and_keeps_its_key(monkeypatch: pytest.MonkeyPatch) -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b")
+    stage.pass_ms(5_000)
+    with monkeypatch.context() as old:
+        old.setattr("parkingd.protocol.car_events.plate_keys.LEVEL_OF_KEYS", 99)
+        a.ask(Track(CYRILLIC, 1, REQUEST), Entry)
+        a.ask(Track("ابح ١٢٣٤", 1, None), Entry)
+    assert a.ask(Track(CYRILLIC, 1, REQUEST), Entry).warnings == ("repeated",)
+    assert b.ask(Where(LATIN), Vehicle).rows[0][ROW_PLATE] == FIRST_KEY
+    assert b.ask(Track(LATIN, 2, None), Entry).warnings == ("missed_exit",)
+    assert len(inside(b)) == 2
+    assert b.ask(RecordExit(LATIN, 1, None), Exit).matched == "exact"
+    assert b.ask(Remove("ابح 1234", None, None), Change).closed
+    assert inside(a) == inside(b) == []
+    assert a.node.state.root() == b.node.state.root()
+
+
+def test_a_car_that_two_versions_have_recorded_leaves_once(monkeypatch: pytest.MonkeyPatch) -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b")
+    stage.pass_ms(5_000)
+    stage.flows = False
+    a.ask(Track(LATIN, 1, None), Entry)
+    with monkeypatch.context() as old:
+        old.setattr("parkingd.protocol.car_events.plate_keys.LEVEL_OF_KEYS", 99)
+        b.ask(Track(CYRILLIC, 2, None), Entry)
+    stage.flows = True
+    stage.pass_ms(5_000)
+    assert len(inside(a)) == 2
+    a.ask(RecordExit(CYRILLIC, 1, None), Exit)
+    stage.pass_ms(1_000)
+    assert inside(a) == inside(b) == []
+    assert a.node.state.root() == b.node.state.root()
+
+
+def test_a_region_keeps_equal_plates_apart_and_matches_where_it_is_missing() -> None:
+    stage = Stage()
+    (a,) = stage.found("a")
+    stage.pass_ms(5_000)
+    a.ask(Track(of("ABC 123", "CA"), 1, None), Entry)
+    assert a.ask(AskToEnter(of("ABC123", "NV"), 1, REQUEST), Decision).decision == "admitted"
+    assert inside(a) == [of("ABC123", "CA"), of("ABC123", "NV")]
+    assert len(a.ask(Where("ABC123"), Vehicle).rows) == 2
+    assert len(a.ask(Where(of("ABC123", "NV")), Vehicle).rows) == 1
+    assert a.ask(RecordExit(of("ABC123", "NV"), 1, None), Exit).matched == "exact"
+    assert a.ask(RecordExit("ABC-123", 1, None), Exit).matched == "exact"
+    assert inside(a) == []
+    a.ask(Track("ABC123", 1, None), Entry)
+    assert a.ask(RecordExit(of("ABC123", "CA"), 1, None), Exit).matched == "exact"
+    assert inside(a) == []
+
+
+@pytest.mark.parametrize("text", ["", "???", "AB?123", "-", "A" * 40, "\ufffd\ufffd"])
+def test_what_is_no_plate_is_a_car_of_its_own_with_its_text(text: str) -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b")
+    first, second = (a.ask(Track(text, 1, None), Entry) for _ in range(2))
+    assert first.warnings == second.warnings == ("unreadable",)
+    assert inside(b) == sorted((first.plate, second.plate))
+    assert [
+        a.node.state.stays.visible(it.plate)[0][EXTRA][EXTRA_RAW] for it in (first, second)
+    ] == [text] * 2  # type: ignore[index]
+    left = b.ask(RecordExit(text, 1, REQUEST), Exit)
+    assert (left.matched, left.warnings) == ("exact", ("unreadable",))
+    assert left.plate == first.plate, "it has been inside for longest"
+    assert a.ask(RecordExit(text, 1, REQUEST), Exit).warnings == ("repeated",)
+    assert not unmatched_exits(a.node.state.stays.requests, 0)
+    assert a.ask(RecordExit(second.plate, 1, None), Exit).matched == "exact"

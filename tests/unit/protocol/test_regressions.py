@@ -1,0 +1,186 @@
+"""Faults that the simulator found, each told again by hand. `tests.sim.corpus` has the seeds."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from parkingd.core.time.ids import DOT_ORIGIN
+from parkingd.protocol.api.commands import Remove
+from parkingd.protocol.api.outcomes import Change
+from parkingd.protocol.node_context import from_wire, to_wire
+from parkingd.protocol.replication import exit_marks
+from parkingd.protocol.wire.messages import (
+    Heartbeat,
+    Hello,
+    SnapshotHeader,
+    SnapshotRequest,
+    let_go,
+)
+from tests.properties.strategies import pack_record
+from tests.sim.disk import Image
+from tests.unit.protocol.clock.test_cluster_clock import clock_warnings, minted_ms
+from tests.unit.protocol.replication.test_snapshots import a_joiner, header
+from tests.unit.scripted import WALL_MS, Box, Stage
+
+# --- stays that were taken along -----------------------------------------------------------------
+
+
+def orphan(stage: Stage, *records: bytes) -> Box:
+    """A node of version 0.1.0 gave up its lot, took along what it had seen, and was upgraded."""
+    box = stage.box("c", 3)
+    box.disk.restore(Image(pending=dict(enumerate(records, start=1))), noticed=False)
+    return box.start(knows=["a", "b"])
+
+
+@pytest.mark.parametrize("how", ["exit", "removal"])
+def test_a_stay_that_this_very_lot_has_closed_is_not_recorded_anew(
+    how: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """Seed 40102: its mark was collected long ago, so nothing but its dot tells that it is known.
+
+    It had no request id, so no effect of one is remembered either.
+    """
+    monkeypatch.setattr(exit_marks, "MARKS_MS", 1_000)
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=1)
+    a.track("KA1")
+    (stay,) = a.node.state.stays.visible("KA1")
+    if how == "exit":
+        a.exit("KA1")
+    else:
+        a.ask(Remove("KA1", None, None), Change)
+    stage.pass_ms(8_000)
+    assert a.node.state.stays.mark_count == 0
+    c = orphan(stage, pack_record(stay))
+    stage.pass_ms(8_000)
+    assert c.node.is_synced(), "nothing is pending"
+    for box in (a, b, c):
+        assert box.shown("KA1") == set()
+
+
+def test_a_stay_that_this_very_lot_shows_is_not_recorded_anew() -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=1)
+    entry = a.track("KA1")
+    (stay,) = a.node.state.stays.visible("KA1")
+    c = orphan(stage, pack_record(stay))
+    stage.pass_ms(8_000)
+    assert c.node.is_synced()
+    for box in (a, b, c):
+        assert box.shown("KA1") == {entry}
+
+
+# --- clocks --------------------------------------------------------------------------------------
+
+
+def test_a_restarted_members_hello_that_comes_late_does_not_make_its_clock_look_slow() -> None:
+    """Seed 40338: all others restarted while this node stood still, and their first hellos had
+    waited in its sockets for a minute: it took itself for the one whose clock is wrong."""
+    stage = Stage()
+    a, b, c = stage.found("a", "b", "c", gates=1)
+    stage.flows = False
+    for box in (b, c):
+        box.start(knows=["a"])
+        box.tick()
+    hellos = [stage.waiting(Hello, a)[0], stage.waiting(Hello, a)[-1]]
+    assert {letter.source for letter in hellos} == {"b", "c"}
+    stage.mono_ms += 60_000
+    for letter in hellos:
+        stage.deliver(letter)
+    assert {box.name: box.incarnation for box in (b, c)} == {
+        member.name: member.incarnation for member in a.node.members
+    }
+    assert clock_warnings(a) == {}
+    assert abs(minted_ms(a, "KA1") - (WALL_MS + stage.mono_ms)) < 1_000
+
+
+def test_a_minute_of_old_heartbeats_makes_no_clock_look_slow_while_they_come() -> None:
+    """Seed 867: as a node that stood still finds them in its sockets, before the newest."""
+    stage = Stage()
+    a, b, c = stage.found("a", "b", "c", gates=1)
+    stage.flows = False
+    for late in range(30):
+        for box in (b, c):
+            sent_ms = WALL_MS + stage.mono_ms - 60_000 + 1_000 * late
+            a.receive(box.sender(None), Heartbeat(10_000 + late, 0, sent_ms))
+        assert clock_warnings(a) == {}
+        assert abs(minted_ms(a, f"KA{late}") - (WALL_MS + stage.mono_ms)) < 1_000
+
+
+# --- one freeze to one transfer ------------------------------------------------------------------
+
+
+def test_a_snapshot_request_that_comes_twice_is_served_once() -> None:
+    """Seed 3303: the second freeze went on where the first had been, under the same nonce."""
+    stage, a, c = a_joiner()
+    (request,) = c.has_sent(SnapshotRequest)
+    late = a.track("KB1")
+    a.receive(c.sender(c.route), request)
+    assert len(a.has_sent(SnapshotHeader)) == 1
+    stage.release()
+    stage.pass_ms(3_000)
+    assert c.node.counters["snapshots_joined"] == 1
+    a.receive(c.sender(c.route), request)
+    assert len(a.has_sent(SnapshotHeader)) == 1, "also when the transfer is over"
+    assert c.shown("KB1") == {late}
+    assert c.node.state.root() == a.node.state.root()
+
+
+def test_another_process_may_use_a_nonce_again() -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=1)
+    assert a.node.lot is not None
+    a.receive(b.sender(b.route), SnapshotRequest(7, a.node.lot, 0))
+    stage.mono_ms += 1
+    b.start(knows=["a"])
+    stage.pass_ms(2_000)
+    a.receive(b.sender(b.route), SnapshotRequest(7, a.node.lot, 0))
+    assert len(a.has_sent(SnapshotHeader)) == 2
+
+
+def test_a_copy_of_the_header_is_ignored_and_another_header_ends_the_transfer() -> None:
+    """Seed 3303: chunks of the second freeze were joined under the context of the first."""
+    stage, a, c = a_joiner()
+    letter = header(stage)
+    stage.deliver(letter, keep=True)
+    stage.deliver(letter, keep=True)
+    assert c.node.counters["snapshots_dropped"] == 0
+    first = letter.message
+    assert isinstance(first, SnapshotHeader)
+    c.receive(a.sender(a.address), replace(first, records=first.records - 1))
+    assert c.node.counters["snapshots_dropped"] == 1
+    assert c.node.state.stays.records() == []
+    stage.release()
+    stage.pass_ms(5_000)
+    assert c.node.counters["snapshots_joined"] == 1
+    assert c.node.state.root() == a.node.state.root()
+
+
+def test_a_snapshot_with_own_events_that_this_disk_lacks_is_not_joined() -> None:
+    """The original of a cloned disk has recorded a car since the last exchange."""
+    stage, a, c = a_joiner()
+    first = header(stage).message
+    context = from_wire(first.context)
+    context.add_span(c.replica, 1, c.node.own_seq + 1)
+    c.receive(a.sender(a.address), replace(first, context=to_wire(context)))
+    assert c.node.counters["snapshots_dropped"] == 1
+
+
+# --- version 0.1.0 -------------------------------------------------------------------------------
+
+
+def test_a_node_that_version_0_1_0_has_let_go_takes_another_id_and_keeps_its_cars() -> None:
+    """A refusal that was meant for an earlier id is ignored."""
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=1)
+    entry, before = b.track("KB1"), b.replica
+    b.receive(a.sender(a.address), let_go(b.replica + 1, ()))
+    stage.pass_ms(1_000)
+    assert b.replica == before
+    b.receive(a.sender(a.address), let_go(before, ()))
+    stage.pass_ms(3_000)
+    assert b.replica != before
+    assert a.shown("KB1") == b.shown("KB1") == {entry}
+    assert b.track("KB2")[DOT_ORIGIN] == b.replica
