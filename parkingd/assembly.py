@@ -13,7 +13,7 @@ from parkingd.adapters.discovery.addresses import LOOPBACK, OwnNetwork
 from parkingd.adapters.discovery.local import AddressFile, LocalSource
 from parkingd.adapters.discovery.search import Source
 from parkingd.adapters.discovery.static import StaticSource
-from parkingd.adapters.etcd.access import EngineAccess
+from parkingd.adapters.etcd.access import EtcdAccess
 from parkingd.adapters.secrets.keys import Cookie, keep_cookie, load_cookie
 from parkingd.adapters.system.clock import boot_id
 from parkingd.adapters.system.text_files import decoded
@@ -102,7 +102,7 @@ def find_cookie(config: Config) -> Cookie:
     return load_cookie(text=text, file=file, home=home, data_dir=data_dir)
 
 
-def engine_access(config: Config) -> EngineAccess | None:
+def etcd_access(config: Config) -> EtcdAccess | None:
     """Where a majority is asked, and with which password; None: nowhere. Raises ConfigError."""
     if config.admission != STRONG:
         return None
@@ -114,7 +114,7 @@ def engine_access(config: Config) -> EngineAccess | None:
             raise ConfigError(
                 f"cannot read the password of etcd in {file}: {error}", "see --etcd-password-file"
             ) from error
-    return EngineAccess(
+    return EtcdAccess(
         addresses=config.etcd,
         ca=config.etcd_ca,
         cert=config.etcd_cert,

@@ -22,7 +22,7 @@ import time
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Final
 
-from parkingd.adapters.control.daemon_verbs import DirectAnswers
+from parkingd.adapters.control.daemon_verbs import DaemonVerbs
 from parkingd.adapters.control.server import ControlServer
 from parkingd.adapters.discovery.addresses import own_network
 from parkingd.adapters.discovery.search import Search
@@ -46,7 +46,7 @@ from parkingd.assembly import (
     Started,
     chosen_founding_keys,
     describe_start,
-    engine_access,
+    etcd_access,
     find_cookie,
     is_other_admission,
     is_patient,
@@ -263,13 +263,13 @@ class Daemon:
             stored.journal_seq,
         )
         undo.callback(self._journal.close)
-        self._direct = DirectAnswers(
+        self._direct = DaemonVerbs(
             self._loop, self._control, self._journal, self._store, self._invite, self._search
         )
 
     def _open_engine(self, undo: contextlib.AsyncExitStack) -> None:
         """Make the client of etcd if a majority has to agree."""
-        access = engine_access(self._config)
+        access = etcd_access(self._config)
         if access is None:
             return
         from parkingd.adapters.etcd.client import Etcd

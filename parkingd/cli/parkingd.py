@@ -23,7 +23,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from parkingd import __version__
-from parkingd.adapters.etcd.access import EngineAddress
+from parkingd.adapters.etcd.access import EtcdAddress
 from parkingd.adapters.ops.extra import require_extra
 from parkingd.adapters.secrets.invitation import MARK
 from parkingd.adapters.system.own_command_line import hide_argument
@@ -154,9 +154,9 @@ def _check_engine(config: Config) -> None:
     if not config.etcd:
         return
     from parkingd.adapters.etcd.client import tls_context
-    from parkingd.assembly import engine_access
+    from parkingd.assembly import etcd_access
 
-    access = engine_access(config)
+    access = etcd_access(config)
     if access is not None:
         tls_context(access)
 
@@ -303,7 +303,7 @@ def _toml(value: object) -> str:
             return f"{{ {', '.join(inner)} }}"
         case tuple() | list():
             return f"[{', '.join(_toml(item) for item in value)}]"
-        case str() | Path() | Address() | EngineAddress():
+        case str() | Path() | Address() | EtcdAddress():
             return _toml_text(str(value))
         case _:
             raise AssertionError(f"no setting is a {type(value).__name__}")

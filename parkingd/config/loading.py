@@ -18,7 +18,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
 from parkingd.adapters.discovery.addresses import valid_name
-from parkingd.adapters.etcd.access import EngineAddress
+from parkingd.adapters.etcd.access import EtcdAddress
 from parkingd.adapters.secrets.invitation import Invitation
 from parkingd.adapters.storage.data_dir import names_beside, stored_name
 from parkingd.adapters.system.rundir import control_socket_path, default_runtime_dir
@@ -90,7 +90,7 @@ class Config:
     """Full DNS name without the last dot."""
     dns: Address | None
     """The name server for ``srv``; None: the system's."""
-    etcd: tuple[EngineAddress, ...] = ()
+    etcd: tuple[EtcdAddress, ...] = ()
     """Where a majority is asked. Never empty if ``admission`` is ``strong``, else empty."""
     etcd_ca: Path | None = None
     etcd_cert: Path | None = None
@@ -233,7 +233,7 @@ def _checked(settings: Settings, host_name: str | None, warnings: tuple[str, ...
     )
 
 
-def _etcd(settings: Settings, admission: str) -> tuple[EngineAddress, ...]:
+def _etcd(settings: Settings, admission: str) -> tuple[EtcdAddress, ...]:
     """Where a majority is asked. ConfigError if something is missing, or would do nothing."""
     addresses = settings.engine()
     if admission == STRONG and not addresses:

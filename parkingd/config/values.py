@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Final
 
 from parkingd.adapters.discovery.addresses import LOOPBACK, dialable, is_ip_address, valid_name
-from parkingd.adapters.etcd.access import EngineAddress
+from parkingd.adapters.etcd.access import EtcdAddress
 from parkingd.adapters.secrets.invitation import MARK, TEXT_BYTES_MAX, Invitation, read_invitation
 from parkingd.adapters.system.text_files import encoding_of
 from parkingd.config.options import DEFAULT, OPTIONS, suggestion
@@ -185,7 +185,7 @@ class Settings:
         items = self._items(value, "host:port")
         return tuple(dict.fromkeys(_peer(value, item) for item in items))
 
-    def engine(self) -> tuple[EngineAddress, ...]:
+    def engine(self) -> tuple[EtcdAddress, ...]:
         """The addresses of etcd, each once."""
         value = self.get("etcd")
         if value is None:
@@ -265,14 +265,14 @@ def _peer(value: Value, item: object) -> Address:
     )
 
 
-def _engine_address(value: Value, item: object) -> EngineAddress:
+def _engine_address(value: Value, item: object) -> EtcdAddress:
     """``http://host:port`` or ``https://host:port``."""
     if isinstance(item, str):
         scheme, mark, rest = item.strip().removesuffix("/").partition("://")
         host, port = host_and_port(rest)
         is_host = dialable(host) if is_ip_address(host) else _HOST_NAME.fullmatch(host)
         if mark and scheme in ("http", "https") and port and is_host:
-            return EngineAddress(host, port, scheme == "https")
+            return EtcdAddress(host, port, scheme == "https")
     raise ConfigError(
         f"etcd (from {value.origin}): {quoted(item)} is not the address of etcd",
         "write http://127.0.0.1:2379, https://etcd-1.lan:2379 or http://[fd00::2]:2379",

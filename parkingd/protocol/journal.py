@@ -148,7 +148,7 @@ class Journal:
         self._is_overbooked = self._excess() > 0
         self._settings: dict[str, tuple[HybridTime, ReplicaId, int | str]] = {}
         self._look_at_settings()
-        self.told_seq = last_seq
+        self.published_seq = last_seq
         """The greatest number that is on disk."""
 
     # --- what happens --------------------------------------------------------------------
@@ -214,7 +214,7 @@ class Journal:
     def _entries(self, stays: Sequence[Stay], wall_ms: int) -> int:
         """Add the lines of plain entries of one origin, each as `_event` does."""
         origin, latest_ms = stays[0][ORIGIN], wall_ms + AHEAD_MS_MAX
-        name = self._replica.state.small.name_of(origin)
+        name = self._replica.state.metadata.name_of(origin)
         add, new, number = self._new.append, tuple.__new__, self.used_seq
         has_erased = bool(self._replica.state.stays.erased)
         for seq, _, time, key, gate, request, extra in stays:
@@ -257,7 +257,7 @@ class Journal:
             plate = _known(plate)
             detail = detail and tuple(it for it in detail if _known(it[1]) == it[1])
         self.used_seq = number = self.used_seq + 1
-        name = state.small.name_of(origin)
+        name = state.metadata.name_of(origin)
         what = (number, at_ms, type_, plate, gate, name, origin, seq, reason, request, detail)
         self._new.append(tuple.__new__(Occurrence, what))
         return more
@@ -303,7 +303,7 @@ class Journal:
     def _look_at_settings(self, *, is_early: bool = False) -> None:
         """Remember the values that hold now. ``is_early``: only those of the founding, as each
         later change is told by its own line."""
-        record = self._replica.state.small
+        record = self._replica.state.metadata
         found = record.founding()
         if found is not None:
             values: tuple[int | str, ...] = (found.spaces, found.gates, found.admission)
@@ -316,7 +316,7 @@ class Journal:
     def _excess(self) -> int:
         """How many more cars than spaces there are."""
         state = self._replica.state
-        if state.small.founding() is None:
+        if state.metadata.founding() is None:
             return 0
         return -state.free
 
@@ -334,7 +334,7 @@ class Journal:
         excess = self._excess()
         if self._is_overbooked != (excess > 0):
             self._is_overbooked = excess > 0
-            spaces = self._replica.state.small.spaces
+            spaces = self._replica.state.metadata.spaces
             detail = (("inside", self._replica.state.inside), ("spaces", spaces))
             self.note("overbooked" if excess > 0 else "overbooking_ended", now, detail=detail)
 
@@ -388,7 +388,7 @@ class Journal:
         while self._in_flight and self._in_flight[0][0] <= token:
             told += self._in_flight.popleft()[1]
         if told:
-            self.told_seq = told[-1].seq
+            self.published_seq = told[-1].seq
         return told
 
 

@@ -1,7 +1,7 @@
 """The membership table: peers with whom a hello succeeded, and what is known of each.
 
-Identity is (name, incarnation), never an address. The table only keeps the members; `membership`
-judges them.
+Identity is (name, incarnation), never an address. The table only keeps the members;
+`failure_detector` judges them.
 """
 
 from __future__ import annotations
@@ -96,7 +96,7 @@ class Member:
     """When the heartbeat `lost_beat` arrived."""
     called_ms: int = 0
     """When the member had to speak, by the first roll call after it was last heard: see
-    `membership`."""
+    `failure_detector`."""
     calls: int = 0
     """The number of the last roll call that the member has heard of, as its last heartbeat says."""
     accuses: dict[tuple[str, int], Suspicion] = field(default_factory=dict)
@@ -116,7 +116,7 @@ class Member:
             self.says_held = (self.says_held[0], 0)
 
     @property
-    def last_told(self) -> Dot:
+    def last_announced(self) -> Dot:
         """The last event of its own of which this member has ever told here."""
         return self.replica, max(self.head, self.told, self.says_held[1])
 

@@ -110,18 +110,22 @@ class Node:
         for warning in stored.warnings:
             shared.warn(warning)
         parts, self._reactions, self._readiness = wire(shared, now)
-        self._founding, self._membership = parts.founding, parts.membership
+        self._founding, self._failure_detector = parts.founding, parts.failure_detector
         self._claims, self._gates = parts.claims, parts.gates
         self._peering, self._replication = parts.peering, parts.replication
         self._snapshots, self._roots = parts.snapshots, parts.roots
-        self._own_id, self._forgetting = parts.own_id, parts.forgetting
-        self._exit_marks, self._redating = parts.exit_marks, parts.redating
+        self._own_id, self._decommissioning = parts.own_id, parts.decommissioning
+        self._exit_marks, self._restamping = parts.exit_marks, parts.restamping
         self._own_level = parts.own_level
         self._recounting, self._open_spaces = parts.recounting, parts.open_spaces
-        self._pausing, self._leaving, self._pulse = parts.pausing, parts.leaving, parts.pulse
-        self._entering, self._kept_spaces = parts.entering, parts.kept_spaces
-        self._agreement = parts.agreement
-        self._reports, self._lookout = parts.reports, parts.lookout
+        self._pausing, self._leaving, self._heartbeat_sender = (
+            parts.pausing,
+            parts.leaving,
+            parts.heartbeat_sender,
+        )
+        self._entering, self._kept_spaces = parts.entering, parts.fair_shares
+        self._consensus = parts.consensus
+        self._reports, self._warning_monitor = parts.reports, parts.warning_monitor
         self._intake, self._waits = parts.intake, parts.waits
         self._schedule = Schedule(parts, now)
         self._next_housekeeping_ms = now.mono_ms + HOUSEKEEPING_MS
@@ -142,14 +146,14 @@ class Node:
     @property
     def admission(self) -> str | None:
         """The admission mode in which the lot was founded; None: its founding is not here yet."""
-        small = self._shared.replica.state.small
-        return None if small.founding() is None else small.admission
+        metadata = self._shared.replica.state.metadata
+        return None if metadata.founding() is None else metadata.admission
 
     @property
     def size(self) -> tuple[int, int] | None:
         """Spaces and gates of the lot; None: its founding is not here yet."""
-        small = self._shared.replica.state.small
-        return None if small.founding() is None else (small.spaces, small.gates)
+        metadata = self._shared.replica.state.metadata
+        return None if metadata.founding() is None else (metadata.spaces, metadata.gates)
 
     @property
     def replica_id(self) -> ReplicaId:
@@ -202,9 +206,9 @@ class Node:
         return self._readiness.is_ready()
 
     @property
-    def awaits_first_meeting(self) -> bool:
-        """See `FirstMeeting.is_awaited`."""
-        return self._peering.first_meeting.is_awaited
+    def awaits_first_contact(self) -> bool:
+        """See `FirstContact.is_awaited`."""
+        return self._peering.first_contact.is_awaited
 
     @property
     def is_leaving(self) -> bool:
@@ -288,7 +292,7 @@ class Node:
         member.gates = beat.gates
         member.hear_clock(beat.wall_ms, now)
         member.is_clock_wrong = beat.is_clock_wrong
-        if self._membership.heartbeat(member, beat, now):
+        if self._failure_detector.heartbeat(member, beat, now):
             self._schedule.wake()
         self._kept_spaces.heard(member)
         is_of_lot = member.lot is not None and member.lot == self._shared.replica.lot
@@ -312,7 +316,7 @@ class Node:
         dropped."""
         known = self._shared.members.get(sender.name)
         self._shared.counters["from_strangers"] += 1
-        self._membership.heard_stranger(sender, now)
+        self._failure_detector.heard_stranger(sender, now)
         if known is not None:
             is_earlier = sender.incarnation <= known.incarnation
             if sender.replica == known.replica and is_earlier:
@@ -321,11 +325,11 @@ class Node:
             self._peering.table.asked_from(sender.link.host, sender.name, now)
         if known is None:
             return
-        namesakes = self._peering.namesakes
+        name_conflicts = self._peering.name_conflicts
         is_renewed = sender.incarnation == known.incarnation
         if isinstance(message, Pull) and sender.replica != known.replica and not is_renewed:
-            if namesakes.is_held(known, now):
-                namesakes.refuse(sender, known, now)
+            if name_conflicts.is_held(known, now):
+                name_conflicts.refuse(sender, known, now)
             return
         if isinstance(message, Heartbeat) and (message.beat % 4 == 1 or message.every > 1):
             self._peering.greet(known.address, now)
@@ -405,18 +409,18 @@ class Node:
             case Consulted():
                 if shared.is_cut_off:
                     self._gates.on_recovery(now)
-                self._agreement.consulted(fact, now)
+                self._consensus.consulted(fact, now)
                 self._entering.has_news = True
                 self._gates.majority_answered()
             case Unanswered():
-                self._agreement.unanswered(fact, now)
+                self._consensus.unanswered(fact, now)
             case _:
                 assert_never(fact)
 
     def _observe_failure(self, fact: ConnectionFailed, now: Now) -> None:
         self._peering.table.failed(fact)
         if fact.failure is LinkFailure.REFUSED:
-            self._membership.refused(fact.address, now)
+            self._failure_detector.refused(fact.address, now)
         elif fact.failure is LinkFailure.OTHER_ADMISSION:
             self._founding.met_other_admission(fact.address)
 
@@ -456,7 +460,7 @@ class Node:
         replica = self._shared.replica
         if is_founding_told and told_lot is not None and told_lot is replica.lot:
             # The founding is on disk and stays there, unless a snapshot that broke off removed it.
-            return replica.state.small.founding() is not None
+            return replica.state.metadata.founding() is not None
         return self._lot_told == self._lot_shown()
 
     def _tell_lot(self) -> None:
@@ -474,7 +478,7 @@ class Node:
         self._schedule.wake()
         shared = self._shared
         self._decide_own_id(now)
-        for member, before in self._membership.judge(now):
+        for member, before in self._failure_detector.judge(now):
             self._reactions.on_judged(member, before, now)
         self._peering.tick(now)
         if shared.replica.lot is None and self._peering.table.in_handshake(now):
@@ -490,12 +494,12 @@ class Node:
         if not self._snapshots.is_joining:
             self._tick_gates(now)
         self._kept_spaces.tick(now)
-        self._agreement.tick(now)
+        self._consensus.tick(now)
         if self._entering.waiting:
             self._entering.look_again(now)
         if self._leaving.is_leaving:
             self._leaving.tick(now)
-        self._pulse.tick(now)
+        self._heartbeat_sender.tick(now)
         if now.mono_ms >= self._next_housekeeping_ms:
             self._next_housekeeping_ms = now.mono_ms + HOUSEKEEPING_MS
             self._keep_house(now)
@@ -540,18 +544,20 @@ class Node:
 
     def _keep_house(self, now: Now) -> None:
         if not self._snapshots.is_joining:
-            self._redating.tick(now)
+            self._restamping.tick(now)
             self._shared.replica.erase_in_log()
-            if not self._shared.dating.has_jumped(now):
+            if not self._shared.clock_offsets.has_jumped(now):
                 # What has a wrong time still is not as old as it looks.
                 clock = self._shared.clock
-                self._shared.replica.housekeep(clock.ageing_ms(now), clock.believed_ms(now))
+                self._shared.replica.housekeep(
+                    clock.expiry_time_ms(now), clock.cluster_time_ms(now)
+                )
                 self._exit_marks.tick(now)
-            self._forgetting.tick(now)
+            self._decommissioning.tick(now)
             self._own_level.tick(now)
             self._intake.late_exits.tick(now)
             self._open_spaces.tick(now)
-            self._lookout.look(now)
+            self._warning_monitor.look(now)
 
     # --- pauses --------------------------------------------------------------------------
 
@@ -580,7 +586,7 @@ class Node:
         return not (
             self._shared.outbox.is_any
             or replica.has_minted
-            or replica.state.small.changed
+            or replica.state.metadata.changed
             or replication.has_plans
             or self._entering.waiting
             or self._intake.waiting
@@ -610,7 +616,7 @@ class Node:
         if self._waits.waiting:
             self._waits.check(self._now)
         if self._shared.is_strong:
-            self._shared.outbox.consult = self._agreement.consult(self._now)
+            self._shared.outbox.consult = self._consensus.consult(self._now)
         return self._shared.outbox.take(self._take_batch())
 
     def _take_batch(self) -> Persist | None:

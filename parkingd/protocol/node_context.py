@@ -10,9 +10,9 @@ from parkingd.core.lot.levels import LEVEL, common_level
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.ids import Now, ReplicaId
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
-from parkingd.protocol.clock.source.cluster_clock import WallClock
-from parkingd.protocol.clock.source.lower_bound import TrustedTime
-from parkingd.protocol.clock.source.offsets import Dating
+from parkingd.protocol.clock.source.cluster_clock import ClusterClock
+from parkingd.protocol.clock.source.lower_bound import TimeLowerBound
+from parkingd.protocol.clock.source.offsets import ClockOffsets
 from parkingd.protocol.effects import Level
 from parkingd.protocol.journal import Journal
 from parkingd.protocol.members import Member, Members
@@ -42,12 +42,12 @@ class NodeContext:
         self.incarnation = incarnation
         self.rng = rng
         self.members = Members()
-        self.dating = Dating(replica, settings.boot)
-        recorded_ms, began_ms = self.dating.recorded_ms, self.dating.began_ms
-        trusted = TrustedTime(replica, recorded_ms)
-        self.clock = WallClock(settings, self.members, trusted, recorded_ms, began_ms)
+        self.clock_offsets = ClockOffsets(replica, settings.boot)
+        recorded_ms, began_ms = self.clock_offsets.recorded_ms, self.clock_offsets.began_ms
+        trusted = TimeLowerBound(replica, recorded_ms)
+        self.clock = ClusterClock(settings, self.members, trusted, recorded_ms, began_ms)
         self.outbox = Outbox()
-        self.journal = Journal(replica, settings.name, journal_seq, self.physical_ms)
+        self.journal = Journal(replica, settings.name, journal_seq, self.event_time_ms)
         self.replies = Replies(replica, self.outbox)
         self.counters: Counter[str] = Counter()
         self.warnings: dict[WarningKind, tuple[NodeWarning, ...]] = {}
@@ -89,10 +89,10 @@ class NodeContext:
     def has_lot(self) -> bool:
         """Whether this node has more of the lot than its id: the founding has arrived."""
         replica = self.replica
-        return replica.lot is not None and replica.state.small.founding() is not None
+        return replica.lot is not None and replica.state.metadata.founding() is not None
 
     @property
-    def is_namesake(self) -> bool:
+    def has_name_conflict(self) -> bool:
         """Whether members know another node by our name: then this node may not serve gates."""
         return bool(self.name_refusals)
 
@@ -100,7 +100,7 @@ class NodeContext:
     def knows_admission(self) -> bool:
         """Whether this version knows how cars are admitted in this lot. If it does not, this node
         may not serve gates: a later version has founded the lot, and promises more."""
-        return self.replica.state.small.admission in self.admission_modes
+        return self.replica.state.metadata.admission in self.admission_modes
 
     def next_nonce(self) -> int:
         """A number that ties an answer to its question; only this node reads it."""
@@ -112,19 +112,19 @@ class NodeContext:
         if self.is_strong:
             return LEVEL  # Older nodes stay out of such a lot.
         state = self.replica.state
-        waited = state.roster.members(state.context.vector, state.small.released)
-        return common_level(state.small, waited)
+        waited = state.roster.members(state.context.vector, state.metadata.released)
+        return common_level(state.metadata, waited)
 
-    def physical_ms(self, now: Now) -> int:
-        """Wall milliseconds for a new event: see `WallClock`. Every event is minted by this time,
-        so that it can be mended when the clock has been put right."""
-        wall_ms = self.clock.believed_ms(now)
-        self.dating.note(now, wall_ms, self.journal.used_seq + 1)
+    def event_time_ms(self, now: Now) -> int:
+        """Wall milliseconds for a new event: see `ClusterClock`. Every event is minted by this
+        time, so that it can be mended when the clock has been put right."""
+        wall_ms = self.clock.cluster_time_ms(now)
+        self.clock_offsets.note(now, wall_ms, self.journal.used_seq + 1)
         return wall_ms
 
     def hear_times(self, now: Now) -> None:
         """Foreign events are about to be applied: none of them moves the own clock far ahead."""
-        self.replica.state.clock.limit(self.clock.believed_ms(now))
+        self.replica.state.clock.limit(self.clock.cluster_time_ms(now))
 
     def disk_is_slow(self, commit_ms: int) -> None:
         """The disk takes ``commit_ms`` for a commit; 0: the disk is quick again."""

@@ -3,23 +3,23 @@
 from __future__ import annotations
 
 from parkingd.protocol.admission.entering import Entering
-from parkingd.protocol.admission.fair_shares import KeptSpaces
+from parkingd.protocol.admission.fair_shares import FairShares
 from parkingd.protocol.admission.local import LocalAdmission
-from parkingd.protocol.clock.repair.restamping import Redating
-from parkingd.protocol.consensus.rounds import Agreement
+from parkingd.protocol.clock.repair.restamping import Restamping
+from parkingd.protocol.consensus.rounds import Consensus
 from parkingd.protocol.gates.claims import Claims
 from parkingd.protocol.gates.serving import Gates
 from parkingd.protocol.lifecycle.founding import Founding
-from parkingd.protocol.lifecycle.heartbeat_sender import Pulse
+from parkingd.protocol.lifecycle.heartbeat_sender import HeartbeatSender
 from parkingd.protocol.lifecycle.leaving import Leaving
 from parkingd.protocol.lifecycle.merging import Meeting
 from parkingd.protocol.lifecycle.own_id import OwnId
 from parkingd.protocol.lifecycle.own_level import OwnLevel
 from parkingd.protocol.lifecycle.pausing import Pausing
-from parkingd.protocol.membership.failure_detector import Membership
+from parkingd.protocol.membership.failure_detector import FailureDetector
 from parkingd.protocol.membership.peering import Peering
 from parkingd.protocol.node_context import NodeContext
-from parkingd.protocol.replication.decommissioning import Forgetting
+from parkingd.protocol.replication.decommissioning import Decommissioning
 from parkingd.protocol.replication.exit_marks import ExitMarks
 from parkingd.protocol.replication.replication import Replication
 from parkingd.protocol.replication.roots import Roots
@@ -30,7 +30,7 @@ from parkingd.protocol.requests.changes.rereads import Rereads
 from parkingd.protocol.requests.intake import Intake
 from parkingd.protocol.requests.queries.reports import Reports
 from parkingd.protocol.requests.queries.waits import Waits
-from parkingd.protocol.requests.queries.warning_monitor import Lookout
+from parkingd.protocol.requests.queries.warning_monitor import WarningMonitor
 
 
 class Parts:
@@ -40,26 +40,26 @@ class Parts:
     founding: Founding
     meeting: Meeting
     own_id: OwnId
-    membership: Membership
+    failure_detector: FailureDetector
     claims: Claims
     gates: Gates
     peering: Peering
     replication: Replication
     snapshots: Snapshots
-    forgetting: Forgetting
+    decommissioning: Decommissioning
     exit_marks: ExitMarks
-    redating: Redating
+    restamping: Restamping
     roots: Roots
     pausing: Pausing
     leaving: Leaving
     own_level: OwnLevel
-    pulse: Pulse
-    agreement: Agreement
+    heartbeat_sender: HeartbeatSender
+    consensus: Consensus
     local_admission: LocalAdmission
-    kept_spaces: KeptSpaces
+    fair_shares: FairShares
     entering: Entering
     reports: Reports
-    lookout: Lookout
+    warning_monitor: WarningMonitor
     intake: Intake
     open_spaces: OpenSpaces
     recounting: Recounting

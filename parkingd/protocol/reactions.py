@@ -40,12 +40,12 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
 
     def on_member_admitted(self, member: Member, before: Member | None, now: Now) -> None:
         """See `PeeringListener`."""
-        self._parts.membership.admitted(member, before, now)
+        self._parts.failure_detector.admitted(member, before, now)
 
     def on_member_joined(self, member: Member, now: Now) -> None:
         """See `PeeringListener`."""
         parts = self._parts
-        parts.membership.judge_soon()
+        parts.failure_detector.judge_soon()
         lot = parts.shared.lot
         if lot is None:
             return
@@ -106,9 +106,9 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
                 if has_just_read:
                     parts.rereads.on_entered(event, now)
                 if body.flags & FLAG_REDATED:
-                    parts.redating.corrected.on_entered(event)
+                    parts.restamping.corrected.on_entered(event)
             elif isinstance(body, Correction):
-                parts.shared.dating.take_over((event.origin, event.seq), body.covers)
+                parts.shared.clock_offsets.take_over((event.origin, event.seq), body.covers)
             elif isinstance(body, Claim):
                 parts.gates.on_claim(body)
                 parts.entering.has_news = True
@@ -178,7 +178,7 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
         else:
             parts.shared.journal.joined(member, now)
             parts.claims.on_snapshot_joined()
-            parts.redating.corrected.look_at_all()
+            parts.restamping.corrected.look_at_all()
             parts.meeting.look(now)
             parts.replication.snapshot_joined()
             parts.replication.pull_soon(member)

@@ -28,7 +28,7 @@ class Schedule:
         taken."""
         peers: tuple[NextDeadline, ...] = (
             parts.peering.table.next_deadline,
-            parts.membership.next_deadline,
+            parts.failure_detector.next_deadline,
             parts.replication.next_deadline,
         )
         self._calm = (*peers, parts.gates.next_deadline)
@@ -44,7 +44,7 @@ class Schedule:
             parts.intake.next_deadline,
             self._mint_deadline,
             parts.own_id.next_deadline,
-            parts.agreement.next_deadline,
+            parts.consensus.next_deadline,
         )
         """The deadlines while a snapshot is joined: gates rest then."""
         self._occupied = (*self._joining, parts.gates.next_deadline)
@@ -72,7 +72,7 @@ class Schedule:
 
     def _earliest(self, now_ms: int) -> int:
         # Housekeeping is done with the heartbeat that follows.
-        due_ms = self._parts.pulse.next_deadline(now_ms)
+        due_ms = self._parts.heartbeat_sender.next_deadline(now_ms)
         deadlines = self._calm
         if self._is_occupied():
             is_joining = self._parts.snapshots.is_joining

@@ -7,24 +7,24 @@ from parkingd.protocol.admission.entering import Entering
 from parkingd.protocol.admission.local import LocalAdmission
 from parkingd.protocol.admission.modes import AdmissionMode
 from parkingd.protocol.admission.strong import StrongAdmission
-from parkingd.protocol.clock.repair.restamping import Redating
-from parkingd.protocol.consensus.rounds import Agreement
+from parkingd.protocol.clock.repair.restamping import Restamping
+from parkingd.protocol.consensus.rounds import Consensus
 from parkingd.protocol.gates.claims import Claims
 from parkingd.protocol.gates.serving import Gates
 from parkingd.protocol.lifecycle.founding import Founding
-from parkingd.protocol.lifecycle.heartbeat_sender import Pulse
+from parkingd.protocol.lifecycle.heartbeat_sender import HeartbeatSender
 from parkingd.protocol.lifecycle.leaving import Leaving
 from parkingd.protocol.lifecycle.merging import Meeting
 from parkingd.protocol.lifecycle.own_id import OwnId
 from parkingd.protocol.lifecycle.own_level import OwnLevel
 from parkingd.protocol.lifecycle.pausing import Pausing
-from parkingd.protocol.membership.failure_detector import Membership
+from parkingd.protocol.membership.failure_detector import FailureDetector
 from parkingd.protocol.membership.peering import Peering
 from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.parts import Parts
 from parkingd.protocol.reactions import Reactions
 from parkingd.protocol.readiness import Readiness
-from parkingd.protocol.replication.decommissioning import Forgetting
+from parkingd.protocol.replication.decommissioning import Decommissioning
 from parkingd.protocol.replication.exit_marks import ExitMarks
 from parkingd.protocol.replication.replication import Replication
 from parkingd.protocol.replication.roots import Roots
@@ -36,7 +36,7 @@ from parkingd.protocol.requests.intake import Intake
 from parkingd.protocol.requests.queries.gate_rows import GateRows
 from parkingd.protocol.requests.queries.reports import Reports
 from parkingd.protocol.requests.queries.waits import Waits
-from parkingd.protocol.requests.queries.warning_monitor import Lookout
+from parkingd.protocol.requests.queries.warning_monitor import WarningMonitor
 from parkingd.protocol.settings import LOCAL, STRONG
 
 
@@ -48,52 +48,54 @@ def wire(shared: NodeContext, now: Now) -> tuple[Parts, Reactions, Readiness]:
     parts.founding = Founding(shared)
     parts.meeting = Meeting(shared, readiness.may_tidy)
     parts.own_id = OwnId(shared)
-    parts.membership = Membership(shared, now)
-    parts.claims = Claims(shared, parts.membership)
-    parts.gates = Gates(shared, parts.membership, parts.claims, readiness.may_claim)
+    parts.failure_detector = FailureDetector(shared, now)
+    parts.claims = Claims(shared, parts.failure_detector)
+    parts.gates = Gates(shared, parts.failure_detector, parts.claims, readiness.may_claim)
     gate_rows = GateRows(shared, parts.claims, parts.gates)
     parts.peering = Peering(shared, reactions, now)
     parts.replication = Replication(shared, reactions)
-    parts.forgetting = Forgetting(shared, readiness.may_tidy)
+    parts.decommissioning = Decommissioning(shared, readiness.may_tidy)
     parts.exit_marks = ExitMarks(shared, readiness.may_tidy)
-    parts.redating = Redating(shared, readiness.may_tidy)
+    parts.restamping = Restamping(shared, readiness.may_tidy)
     parts.snapshots = Snapshots(shared, reactions)
-    parts.pausing = Pausing(shared, parts.membership, parts.gates, parts.replication)
-    parts.leaving = Leaving(shared, parts.replication, parts.gates, parts.forgetting)
+    parts.pausing = Pausing(shared, parts.failure_detector, parts.gates, parts.replication)
+    parts.leaving = Leaving(shared, parts.replication, parts.gates, parts.decommissioning)
     parts.own_level = OwnLevel(shared, readiness.may_tidy)
-    parts.pulse = Pulse(shared, parts.membership, parts.claims, parts.gates, parts.leaving, now)
-    parts.agreement = Agreement(
+    parts.heartbeat_sender = HeartbeatSender(
+        shared, parts.failure_detector, parts.claims, parts.gates, parts.leaving, now
+    )
+    parts.consensus = Consensus(
         shared, parts.founding, parts.replication, lambda: not parts.snapshots.is_joining, now
     )
-    parts.open_spaces = OpenSpaces(shared, parts.agreement, readiness.may_tidy)
+    parts.open_spaces = OpenSpaces(shared, parts.consensus, readiness.may_tidy)
     parts.recounting = Recounting(
         shared,
-        parts.agreement,
+        parts.consensus,
         readiness.may_tidy,
         lambda: readiness.may_lack_events() or not parts.replication.is_complete,
     )
     local = LocalAdmission(shared, parts.replication.pull, parts.gates.claimants)
-    parts.local_admission, parts.kept_spaces = local, local.kept
+    parts.local_admission, parts.fair_shares = local, local.kept
     modes: dict[str, AdmissionMode] = {LOCAL: local, STRONG: StrongAdmission(shared)}
     parts.entering = Entering(
-        shared, parts.gates, modes, readiness.may_mint, parts.agreement, parts.recounting
+        shared, parts.gates, modes, readiness.may_mint, parts.consensus, parts.recounting
     )
     parts.reports = Reports(
         shared,
-        parts.membership,
+        parts.failure_detector,
         gate_rows,
         local.kept.listed,
         readiness.may_lack_news,
-        lambda: parts.agreement.majority(parts.intake.late_exits.count),
+        lambda: parts.consensus.majority(parts.intake.late_exits.count),
         now,
     )
-    parts.lookout = Lookout(shared, gate_rows, parts.reports, now)
+    parts.warning_monitor = WarningMonitor(shared, gate_rows, parts.reports, now)
     parts.roots = Roots(shared)
     parts.rereads = Rereads(shared, readiness.may_mint, readiness.may_lack_events)
     parts.intake = Intake(
         shared,
-        agreement=parts.agreement,
-        forgetting=parts.forgetting,
+        consensus=parts.consensus,
+        decommissioning=parts.decommissioning,
         leaving=parts.leaving,
         recounting=parts.recounting,
         reports=parts.reports,

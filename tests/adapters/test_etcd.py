@@ -8,7 +8,7 @@ from collections.abc import Iterator
 import pytest
 
 from parkingd.adapters.etcd import client as etcd
-from parkingd.adapters.etcd.access import EngineAccess, EngineAddress
+from parkingd.adapters.etcd.access import EtcdAccess, EtcdAddress
 from parkingd.adapters.etcd.client import Etcd
 from parkingd.protocol.effects import Consult
 from parkingd.protocol.facts import Consulted, LogRun, Unanswered
@@ -40,8 +40,8 @@ def ask(
             if not task.cancelled() and (error := task.exception()) is not None:
                 failures.append(error)
 
-        addresses = tuple(EngineAddress("127.0.0.1", each.port, is_tls) for each in fakes)
-        client = Etcd(EngineAccess(addresses=addresses, **more), "garage", facts.append, ended)
+        addresses = tuple(EtcdAddress("127.0.0.1", each.port, is_tls) for each in fakes)
+        client = Etcd(EtcdAccess(addresses=addresses, **more), "garage", facts.append, ended)
         for count, question in enumerate(questions, 1):
             client.ask(question)
             await until_async(lambda count=count: len(facts) >= count or failures, timeout_s=5)

@@ -11,13 +11,13 @@ from hypothesis import strategies as st
 
 from parkingd.core.plates.normalization import (
     REGION_MARK,
-    bare,
     is_key,
     legacy_key,
     mask_plate,
     normalise_plate,
     region_of,
     unreadable_key,
+    without_region,
 )
 
 tricky = st.text(
@@ -117,12 +117,12 @@ def test_a_key_of_version_010_is_found_under_the_key_of_today(text: str) -> None
         assert is_key(first)
         assert legacy_key(first) == first
         today = normalise_plate(text.partition(REGION_MARK)[0])
-        assert today is None or bare(first) == bare(today)
+        assert today is None or without_region(first) == without_region(today)
 
 
 def test_a_region_is_a_part_of_the_key() -> None:
-    assert (bare("AB12\u02d0CA"), region_of("AB12\u02d0CA")) == ("AB12", "CA")
-    assert (bare("AB12"), region_of("AB12")) == ("AB12", "")
+    assert (without_region("AB12\u02d0CA"), region_of("AB12\u02d0CA")) == ("AB12", "CA")
+    assert (without_region("AB12"), region_of("AB12")) == ("AB12", "")
 
 
 def test_cars_without_a_readable_plate_have_keys_of_their_own() -> None:

@@ -171,15 +171,15 @@ class Admissions:
     def _check_shares(self, machine: Machine, enter: Enter) -> None:
         assert machine.node is not None
         nodes = [each.node for each in self._cluster.machines if each.node is not None]
-        if all(node.state.small.apart == SHARE for node in nodes):
+        if all(node.state.metadata.apart == SHARE for node in nodes):
             self._check_room(machine, enter, len(self._cluster.machines) + self._above)
         else:
-            spaces = machine.node.state.small.spaces
+            spaces = machine.node.state.metadata.spaces
             self._above = max(self._above, len(self._inside) - spaces)
 
     def _check_room(self, machine: Machine, enter: Enter, margin: int) -> None:
         assert machine.node is not None
-        spaces = machine.node.state.small.spaces
+        spaces = machine.node.state.metadata.spaces
         if len(self._inside) > spaces + margin:
             raise Violation(
                 "P7",

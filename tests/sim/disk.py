@@ -59,8 +59,8 @@ class Image:
         """Whether this record names no other node that is waited for, and could be asked."""
         state = LotState()
         load_meta(self.meta, state, EventLog())
-        small = state.small
-        names = {join.name for id_, join in small.names.items() if id_ not in small.released}
+        metadata = state.metadata
+        names = {join.name for id_, join in metadata.names.items() if id_ not in metadata.released}
         return len(names) <= 1
 
     def apply(self, batch: Persist) -> None:  # noqa: C901 - one arm per field

@@ -21,13 +21,13 @@ from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.hybrid import HybridClock
 from parkingd.protocol.admission.entering import Entering
 from parkingd.protocol.admission.local import LocalAdmission
-from parkingd.protocol.clock.repair.restamping import Redating
+from parkingd.protocol.clock.repair.restamping import Restamping
 from parkingd.protocol.gates.serving import Gates
 from parkingd.protocol.journal import Journal
 from parkingd.protocol.lifecycle.merging import Meeting
 from parkingd.protocol.lifecycle.own_id import OwnId
 from parkingd.protocol.membership.address_book import AddressBook
-from parkingd.protocol.membership.failure_detector import Membership
+from parkingd.protocol.membership.failure_detector import FailureDetector
 from parkingd.protocol.outbox import Replies
 from parkingd.protocol.readiness import Readiness
 from parkingd.protocol.replica.replica import Replica
@@ -257,10 +257,10 @@ def a_list_tells_what_is_now() -> Iterator[None]:
 def no_confirmation() -> Iterator[None]:
     """A node declares a member dead after two seconds of silence, whatever others hear."""
 
-    def alone(self: Membership, *rest: Any) -> bool:
+    def alone(self: FailureDetector, *rest: Any) -> bool:
         return True
 
-    with replaced(Membership, "_is_confirmed", alone):
+    with replaced(FailureDetector, "_is_confirmed", alone):
         yield
 
 
@@ -268,11 +268,11 @@ def no_confirmation() -> Iterator[None]:
 def refutation_without_raising_the_number() -> Iterator[None]:
     """A suspected node answers at once, and its answer looks like what was said before."""
 
-    def answering(self: Membership, suspicion: Any, *_: Any) -> None:
+    def answering(self: FailureDetector, suspicion: Any, *_: Any) -> None:
         if suspicion.incarnation == self._shared.incarnation:
             self.beat_wanted = True
 
-    with replaced(Membership, "_refute", answering):
+    with replaced(FailureDetector, "_refute", answering):
         yield
 
 
@@ -291,10 +291,10 @@ def a_claim_before_the_first_exchange() -> Iterator[None]:
 def the_paused_node_that_accuses_everyone() -> Iterator[None]:
     """A node that wakes takes its own silence for that of the others."""
 
-    def unaware(self: Membership, now: Any) -> None:
+    def unaware(self: FailureDetector, now: Any) -> None:
         pass
 
-    with replaced(Membership, "stood_still", unaware):
+    with replaced(FailureDetector, "stood_still", unaware):
         yield
 
 
@@ -495,7 +495,7 @@ def what_a_forgotten_member_brings_is_void() -> Iterator[None]:
     apply_run = Replica.apply_run
 
     def voiding(self: Replica, run: Any) -> list[Event]:
-        if run.origin not in self.state.small.released:
+        if run.origin not in self.state.metadata.released:
             return apply_run(self, run)
         self.state.context.add_span(run.origin, run.first, run.last)
         return []
@@ -542,10 +542,10 @@ def a_mark_from_the_future_stays_there() -> Iterator[None]:
 def what_a_wrong_clock_recorded_stays() -> Iterator[None]:
     """A clock is put right, and what was recorded by it is not."""
 
-    def nothing(self: Redating, now: Any) -> int:
+    def nothing(self: Restamping, now: Any) -> int:
         return 0
 
-    with replaced(Redating, "tick", nothing):
+    with replaced(Restamping, "tick", nothing):
         yield
 
 

@@ -55,7 +55,7 @@ def _unfinished(name: str, node: Node) -> str | None:
         return f"{name} has not committed {node.own_seq}"
     state = node.state  # Of a replica whose every event went with its disk nothing is known.
     known = (dot for dot in state.stays.early if state.context.highest(dot[DOT_ORIGIN]))
-    early = [dot for dot in known if dot[DOT_ORIGIN] not in state.small.released]
+    early = [dot for dot in known if dot[DOT_ORIGIN] not in state.metadata.released]
     if early:
         return f"{name} keeps early removals {early[:5]}"
     return None

@@ -158,7 +158,7 @@ class World(Stage):
                     self.lot.apply(event)
                     stays = self.lot.stays
                     inside = frozenset(filter(stays.visible, stays.entry_plates()))
-                    self.moments.append((inside, self.lot.small.spaces))
+                    self.moments.append((inside, self.lot.metadata.spaces))
                     assert len(inside) <= SPACES, f"overbooked at {place}: {sorted(inside)}"
 
     def check_log(self, box: Box) -> None:

@@ -66,7 +66,7 @@ class Meetings:
         if not self._defended_by:
             return
         cluster, state = self._cluster, node.state
-        names = {join.name for join in state.small.names.values()}
+        names = {join.name for join in state.metadata.names.values()}
         groups = {cluster.options.lots[m.index] for m in cluster.machines if m.name in names}
         foundings = cluster.checkers.history.founded.values()
         if len(groups) > sum(state.context.contains(*each[:2]) for each in foundings) > 0:
@@ -80,21 +80,21 @@ class Meetings:
             for machine in cluster.machines
             if cluster.options.lots[machine.index] == group and machine.node is not None
         }
-        states = {at: node.state for at, node in nodes.items() if node.state.small.founding()}
+        states = {at: node.state for at, node in nodes.items() if node.state.metadata.founding()}
         if len({node.lot for node in nodes.values()}) != 1 or not states:
             return None
         state = next(iter(states.values()))
-        small, context = state.small, state.context
+        metadata, context = state.metadata, state.context
         history = cluster.checkers.history
         founded = [each for each in history.founded.values() if context.contains(*each[:2])]
         if len(founded) != 1:
             return None
-        names = {join.name for join in small.names.values()}
-        return Weight(len(names), sum(context.vector.values()), small.spaces, frozenset(states))
+        names = {join.name for join in metadata.names.values()}
+        return Weight(len(names), sum(context.vector.values()), metadata.spaces, frozenset(states))
 
     def verdict(self, name: str, node: Node) -> None:
         """After everything has healed."""
-        spaces = node.state.small.spaces
+        spaces = node.state.metadata.spaces
         if self._defended_by and spaces != self._spaces:
             raise Violation(
                 "settings",

@@ -218,7 +218,7 @@ class Owners:
                 continue
             if self._acquaintances.may_miss(machine, owner):
                 continue
-            serving = owner.node.state.small.claim(claim.gate)
+            serving = owner.node.state.metadata.claim(claim.gate)
             assert serving is not None
             if before is not None and fence_of(before) > fence_of(serving):
                 continue
@@ -298,7 +298,7 @@ class Owners:
         slept_ms = self._cluster.time_ms - machine.asleep_ms
         if machine.node is None:
             return
-        settings, is_sparing = machine.settings, machine.node._membership.sparing.every > 1
+        settings, is_sparing = machine.settings, machine.node._failure_detector.thinning.every > 1
         stop_ms = settings.pause_stop_among_many_ms if is_sparing else settings.pause_stop_ms
         if slept_ms > stop_ms / DRIFT:
             self._woken[machine.index] = machine.node._replication.full_exchanges
@@ -321,8 +321,8 @@ class Owners:
 
     def _check_greatest(self, machine: Machine, node: Node) -> None:
         for gate, expected in self._greatest[machine.index].items():
-            event = node.state.small.claim_event(gate)
-            claim = node.state.small.claim(gate)
+            event = node.state.metadata.claim_event(gate)
+            claim = node.state.metadata.claim(gate)
             if event is None or claim is None:
                 shown = None
             else:
@@ -401,7 +401,7 @@ class Owners:
         for name, incarnation in owners:
             for machine in (machines[index] for index in view.members):
                 assert machine.node is not None
-                known = machine.node._membership._strangers.get(name, incarnation)
+                known = machine.node._failure_detector._strangers.get(name, incarnation)
                 now = machine.clock.now(self._cluster.time_ms)
                 if known is not None and has_asked(known, now):
                     return True

@@ -125,7 +125,7 @@ class Run:
         arrivals = LastArrivals(self.workload)
         node = cluster.machines[0].node
         assert node is not None
-        arrivals.begin(node.state.small.gates)
+        arrivals.begin(node.state.metadata.gates)
         cluster.run(cluster.time_ms + LAST_ARRIVALS_MS)
         if arrivals.open:
             gate, answer = min(arrivals.open.items())
@@ -166,10 +166,10 @@ class Run:
             if asked.node is None:
                 continue
             state = asked.node.state
-            waited = state.roster.members(state.context.vector, state.small.released)
+            waited = state.roster.members(state.context.vector, state.metadata.released)
             # An id whose join is lost has no name there: it is given as its hex digits.
             names = {
-                lost[replica] if replica in state.small.names else replica_hex(replica)
+                lost[replica] if replica in state.metadata.names else replica_hex(replica)
                 for replica in waited
                 if replica in lost
             }

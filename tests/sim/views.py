@@ -70,7 +70,7 @@ def _own_view(machine: Machine) -> Own:
     if node is None or machine.paused or node.lot is None:
         return None
     peers = [(peer.name, peer.incarnation) for peer in node._shared.peers_in_lot()]
-    return (machine.name, machine.incarnation), peers, node.lot, node.state.small.gates
+    return (machine.name, machine.incarnation), peers, node.lot, node.state.metadata.gates
 
 
 def _shared_of(views: list[Own]) -> list[NodeContext]:

@@ -11,7 +11,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from random import Random
 
-from parkingd.core.lot.metadata import SmallState
+from parkingd.core.lot.metadata import LotMetadata
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.ids import Now, ReplicaId
 from parkingd.protocol.api.commands import RecordExit, SetLot, Track
@@ -65,8 +65,8 @@ class Lane:
         return Now(self.clock.ms - START_MS + 400 * DAY_MS, self.clock.ms + self.skew_ms)
 
     @property
-    def small(self) -> SmallState:
-        return self.replica.state.small
+    def metadata(self) -> LotMetadata:
+        return self.replica.state.metadata
 
     @property
     def context(self) -> CausalContext:

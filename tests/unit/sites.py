@@ -63,7 +63,7 @@ class Frozen(NamedTuple):
     records: list[Record]
     early: tuple[Dot, ...]
     hybrid_high: HybridTime
-    small: list[Event]
+    metadata: list[Event]
     requests: list[tuple[bytes, RequestEffect]]
 
 
@@ -169,7 +169,7 @@ class Site:
     def collect(self) -> int:
         """Drop every mark that hides nothing and that every disk heard of holds."""
         state = self.state
-        held = state.roster.settled(state.context.vector, state.small.released)
+        held = state.roster.settled(state.context.vector, state.metadata.released)
         marks = oldest_marks(state.stays, HYBRID_MAX, 1_000)
         gone = [
             m for m in marks if m[SEQ] <= held.get(m[ORIGIN], 0) and not hidden_by(state.stays, m)
@@ -187,7 +187,7 @@ class Site:
             state.records(),
             tuple(state.stays.early),
             state.clock.last,
-            list(state.small.events.values()),
+            list(state.metadata.events.values()),
             list(state.stays.requests.items()),
         )
 
@@ -200,7 +200,7 @@ class Site:
             state.stays.remember(request, effect)
         sent = {(record[ORIGIN], record[SEQ]) for record in frozen.records}
         state.drop_closed(own, frozen.context, dict.fromkeys(frozen.early), sent)
-        state.join_context(frozen.context, frozen.early, frozen.hybrid_high, frozen.small)
+        state.join_context(frozen.context, frozen.early, frozen.hybrid_high, frozen.metadata)
         return self
 
     # --- what a test looks at ------------------------------------------------------------

@@ -89,14 +89,14 @@ def serves(box: Box) -> set[int]:
 
 def claim(box: Box, gate: int) -> Claim:
     """The greatest claim that it knows."""
-    greatest = box.node.state.small.claim(gate)
+    greatest = box.node.state.metadata.claim(gate)
     assert greatest is not None
     return greatest
 
 
 def claims(box: Box) -> dict[int, tuple[int, str]]:
     """(epoch, owner) of each gate."""
-    gates = range(1, box.node.state.small.gates + 1)
+    gates = range(1, box.node.state.metadata.gates + 1)
     return {gate: (claim(box, gate).epoch, claim(box, gate).owner) for gate in gates}
 
 

@@ -21,7 +21,7 @@ from parkingd.errors import UsageError
 _log = logging.getLogger("parkingd")
 
 
-class CameraDesk:
+class CameraEndpoint:
     """The cameras of one node."""
 
     def __init__(self, answers: Answers, cameras: Iterable[Camera]) -> None:

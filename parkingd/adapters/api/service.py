@@ -20,7 +20,7 @@ from urllib.parse import parse_qsl
 
 from parkingd.adapters.api.answers import JSON, Answers, wrong_role
 from parkingd.adapters.api.arguments import parameters_of, wire_arguments
-from parkingd.adapters.api.camera_endpoint import CameraDesk
+from parkingd.adapters.api.camera_endpoint import CameraEndpoint
 from parkingd.adapters.api.cameras import Camera
 from parkingd.adapters.api.openapi import CAMERA_ROLES, CAMERAS_PATH, KEY_PATTERN, PATH, openapi
 from parkingd.adapters.api.stream import CONTENT_TYPE, EventStream
@@ -76,7 +76,7 @@ class ApiService:
         self._leaving: set[asyncio.Task[Any]] = set()
         """The clients that have asked the node to leave."""
         self._answers = Answers(node, control)
-        self._cameras = CameraDesk(self._answers, cameras)
+        self._cameras = CameraEndpoint(self._answers, cameras)
         self._tokens = tokens
         self._server = HttpServer(
             address,

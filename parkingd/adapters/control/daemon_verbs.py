@@ -31,7 +31,7 @@ from parkingd.protocol.api.outcomes import ErrorCode, Failure
 from parkingd.protocol.wire.messages import WIRE_VERSION, Address
 
 
-class DirectAnswers:
+class DaemonVerbs:
     """Answers each request once, through the control server that it came from."""
 
     def __init__(

@@ -7,7 +7,7 @@ from pathlib import Path
 
 
 @dataclass(frozen=True, slots=True, order=True)
-class EngineAddress:
+class EtcdAddress:
     """Where one member of the engine answers clients."""
 
     host: str
@@ -24,10 +24,10 @@ class EngineAddress:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class EngineAccess:
+class EtcdAccess:
     """Everything that a client of the engine needs."""
 
-    addresses: tuple[EngineAddress, ...]
+    addresses: tuple[EtcdAddress, ...]
     ca: Path | None = None
     """Certificates of those who may have signed that of the engine; None: the system's."""
     cert: Path | None = None

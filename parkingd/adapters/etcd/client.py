@@ -21,7 +21,7 @@ from collections.abc import Callable
 from types import TracebackType
 from typing import Any, Final
 
-from parkingd.adapters.etcd.access import EngineAccess
+from parkingd.adapters.etcd.access import EtcdAccess
 from parkingd.adapters.etcd.gateway import Gateway
 from parkingd.errors import ConfigError
 from parkingd.protocol.effects import Consult
@@ -68,7 +68,7 @@ class Etcd:
 
     def __init__(
         self,
-        access: EngineAccess,
+        access: EtcdAccess,
         cluster: str,
         observe: Callable[[Consulted | Unanswered], None],
         ended: Callable[[asyncio.Task[None]], None],
@@ -300,7 +300,7 @@ def unpack_run(value: bytes) -> LogRun:
     return LogRun(after.decode(), head.decode(), int(first), tuple(events))
 
 
-def tls_context(access: EngineAccess) -> ssl.SSLContext | None:
+def tls_context(access: EtcdAccess) -> ssl.SSLContext | None:
     """What is shown to the engine, and expected of it. ConfigError if that cannot be read. None: no
     address wants it."""
     if not any(each.is_tls for each in access.addresses):

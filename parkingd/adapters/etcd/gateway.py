@@ -10,7 +10,7 @@ import json
 import ssl
 from typing import Any, Final
 
-from parkingd.adapters.etcd.access import EngineAddress
+from parkingd.adapters.etcd.access import EtcdAddress
 
 ANSWER_BYTES_MAX: Final = 32 * 1024 * 1024
 """Four times the longest answer: 64 runs of the longest import."""
@@ -19,7 +19,7 @@ ANSWER_BYTES_MAX: Final = 32 * 1024 * 1024
 class Gateway:
     """A connection to one address; it is opened when it is needed."""
 
-    def __init__(self, address: EngineAddress, tls: ssl.SSLContext | None) -> None:
+    def __init__(self, address: EtcdAddress, tls: ssl.SSLContext | None) -> None:
         self.address = address
         self._tls = tls if address.is_tls else None
         self._streams: tuple[asyncio.StreamReader, asyncio.StreamWriter] | None = None

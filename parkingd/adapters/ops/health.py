@@ -62,7 +62,7 @@ def ready_checks(daemon: DaemonView, status: Status) -> list[Check]:
     is_well = not any(check.problem for check in checks)
     is_behind = not status.ready and (is_well or not status.synced)
     behind = "it has not yet got all that the others have"
-    is_unmet = daemon.node.awaits_first_meeting
+    is_unmet = daemon.node.awaits_first_contact
     unmet = "no other node was ever met: `parkingd-ctl discover` shows what was tried"
     return [
         *checks,

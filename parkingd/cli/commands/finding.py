@@ -17,7 +17,12 @@ from parkingd.cli.session.ctl_session import (
     local_document,
 )
 from parkingd.cli.text.times import parse_time
-from parkingd.core.plates.normalization import REGION_MARK, bare, normalise_plate, region_of
+from parkingd.core.plates.normalization import (
+    REGION_MARK,
+    normalise_plate,
+    region_of,
+    without_region,
+)
 from parkingd.core.plates.similarity import index_of, search
 from parkingd.errors import UsageError
 
@@ -37,7 +42,7 @@ def find_by_part(session: Session) -> int:
     items = [
         stay
         for stay in found["items"]
-        if pattern.fullmatch(bare(stay["plate"]))
+        if pattern.fullmatch(without_region(stay["plate"]))
         and (not region or region_of(stay["plate"]) in ("", region))
     ]
     body: dict[str, Any] = {"plate": wanted, "inside": bool(items), "items": items}

@@ -29,7 +29,7 @@ from parkingd.core.events.records import (
     dot_of,
 )
 from parkingd.core.lot.groups import group_key
-from parkingd.core.plates.normalization import bare, may_be_same_car
+from parkingd.core.plates.normalization import may_be_same_car, without_region
 from parkingd.core.time.ids import Dot, HybridTime, ReplicaId
 
 
@@ -73,7 +73,7 @@ class PlateList:
         dot = dot_of(entry)
         self.drop(dot)
         self.entries[dot] = entry
-        text = bare(entry[PLATE])
+        text = without_region(entry[PLATE])
         self._by_plate[text] = (*self._by_plate.get(text, ()), entry)
         if save:
             self._unsaved.dropped.pop(dot, None)
@@ -84,7 +84,7 @@ class PlateList:
         entry = self.entries.pop(dot, None)
         if entry is None:
             return
-        text = bare(entry[PLATE])
+        text = without_region(entry[PLATE])
         rest = tuple([other for other in self._by_plate[text] if other is not entry])
         if rest:
             self._by_plate[text] = rest
@@ -104,18 +104,20 @@ class PlateList:
 
     def same_text(self, key: str) -> tuple[Listed, ...]:
         """Every entry that may be of this plate, whether or not it is in effect."""
-        found = self._by_plate.get(bare(key), ())
+        found = self._by_plate.get(without_region(key), ())
         return tuple([entry for entry in found if may_be_same_car(entry[PLATE], key)])
 
     def of(self, key: str) -> tuple[Listed, ...]:
         """The entries of exactly this key, the latest first."""
-        found = [entry for entry in self._by_plate.get(bare(key), ()) if entry[PLATE] == key]
+        found = [
+            entry for entry in self._by_plate.get(without_region(key), ()) if entry[PLATE] == key
+        ]
         return tuple(sorted(found, key=_recency, reverse=True))
 
     def find(self, key: str, now_ms: int) -> Listed | None:
         """The entry in effect for a car with this key. An entry of the exact key is preferred to
         one that differs by having or lacking a region."""
-        found = self._by_plate.get(bare(key))
+        found = self._by_plate.get(without_region(key))
         if found is None:
             return None
         if len(found) == 1 and found[0][PLATE] == key:  # The common case.

@@ -35,7 +35,7 @@ from parkingd.core.events.records import (
     Stay,
     stay_cause,
 )
-from parkingd.core.plates.normalization import UNREADABLE, bare, is_unreadable
+from parkingd.core.plates.normalization import UNREADABLE, is_unreadable, without_region
 from parkingd.core.time.ids import Dot, HybridTime, ReplicaId
 
 STALE_ORDER_ENTRIES_MAX: Final = 1_024
@@ -282,16 +282,16 @@ class StayTable:
                 del by_cause[cause]
 
     def _note_spelling(self, plate: str) -> None:
-        key = bare(plate)
+        key = without_region(plate)
         if key != plate:
             self._spellings.setdefault(key, {})[plate] = None
 
     def _forget_spelling(self, plate: str) -> None:
-        others = self._spellings.get(bare(plate), {})
+        others = self._spellings.get(without_region(plate), {})
         if plate in others and not (self.stays_of(plate) or self.marks_of(plate)):
             del others[plate]
             if not others:
-                del self._spellings[bare(plate)]
+                del self._spellings[without_region(plate)]
 
     def _note_stale_order_entry(self) -> None:
         """Count a dropped mark, and compact `mark_order` when due: 0.1 s for 300,000 marks."""
@@ -326,7 +326,7 @@ class StayTable:
 
     def _note_replaced(self, plate: str, record: Stay | Mark) -> None:
         self.unsaved.records.append(record)
-        spellings = self._spellings.get(bare(plate), {})
+        spellings = self._spellings.get(without_region(plate), {})
         spellings.pop(plate, None)
         if not spellings:
-            self._spellings.pop(bare(plate), None)
+            self._spellings.pop(without_region(plate), None)

@@ -77,7 +77,7 @@ from parkingd.core.events.records import (
     stay_cause,
     thinned,
 )
-from parkingd.core.plates.normalization import bare
+from parkingd.core.plates.normalization import without_region
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.hybrid import from_ms, physical_ms
 from parkingd.core.time.ids import DOT_ORIGIN, DOT_SEQ, HYBRID_MAX, Dot, HybridTime, ReplicaId
@@ -275,7 +275,7 @@ class Stays(StayTable):
             found |= self._spellings[text]
         for key in self.erased.keys() & self._entries.keys() if self.erased else ():
             plate = self.stays_of(key)[-1][PLATE]
-            if bare(plate) in texts:
+            if without_region(plate) in texts:
                 found[plate] = None
         return {plate: count for plate in found if (count := len(self.seen(plate)))}
 

@@ -3,7 +3,7 @@
 A car whose plate was misread at the exit is listed as inside until the exit is settled or the car
 comes back. The list shows what was read, and this module never changes it. It only corrects the
 number of cars inside: each replica keeps its adjustment in a register of its own, and the registers
-are summed (`SmallState.recount`).
+are summed (`LotMetadata.recount`).
 
 The candidates for the car that left by an unmatched exit are, best first:
   1. a car inside whose plate is like the one that was read;
@@ -45,7 +45,7 @@ from parkingd.core.events.records import (
     stay_cause,
     time_of,
 )
-from parkingd.core.plates.normalization import bare, is_unreadable
+from parkingd.core.plates.normalization import is_unreadable, without_region
 from parkingd.core.plates.similarity import EDIT_COST, plate_distance
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import REQUEST_ID_BYTES, HybridTime
@@ -162,7 +162,7 @@ def _alike_inside(
 
 def _has_late_entry(stays: Stays, plate: str, left: HybridTime) -> bool:
     """Whether the entry of this car has arrived after its exit."""
-    keys = (plate, *stays.spellings(bare(plate)))
+    keys = (plate, *stays.spellings(without_region(plate)))
     return any(time_of(stay) <= left for key in keys for stay in stays.stays_of(key))
 
 

@@ -29,7 +29,7 @@ from parkingd.core.events.records import (
     Mark,
     RequestEffect,
     Stay,
-    Unread,
+    UnknownRecord,
     marked_at,
 )
 from parkingd.core.time.ids import HybridTime
@@ -165,7 +165,7 @@ def erased_event(event: Event, until: Until) -> Event:
             return event
 
 
-def erased_record(record: Stay | Mark | Unread, until: Until) -> Stay | Mark | Unread:
+def erased_record(record: Stay | Mark | UnknownRecord, until: Until) -> Stay | Mark | UnknownRecord:
     """The stay or mark with its erased plate replaced; the same object if it has none."""
     if len(record) == UNREAD_FIELDS:
         return record

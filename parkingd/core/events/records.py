@@ -35,13 +35,13 @@ A removal also leaves a mark if the removed stays have request ids. Such a mark 
 it hides no stay by time, and its since is the time of the removal.
 """
 
-Unread: TypeAlias = tuple[int, ReplicaId, int, bytes]
+UnknownRecord: TypeAlias = tuple[int, ReplicaId, int, bytes]
 """(seq, origin, kind, packed). Packed is the event as it was received, without its dot."""
 
 Listed: TypeAlias = tuple[int, ReplicaId, HybridTime, str, int, int | None, str, str]
 """(seq, origin, time, plate, access, until, group, reason); see `events.Listing`."""
 
-Record: TypeAlias = Stay | Mark | Unread | Listed
+Record: TypeAlias = Stay | Mark | UnknownRecord | Listed
 
 RequestEffect: TypeAlias = tuple[HybridTime, int, str, ReplicaId, int, int, int, int | None]
 """(time, verb, plate, origin, seq, gate, matched, since)."""

@@ -17,7 +17,7 @@ from functools import lru_cache
 from typing import Final
 
 from parkingd.core.events.kinds import Setting
-from parkingd.core.lot.metadata import SmallState
+from parkingd.core.lot.metadata import LotMetadata
 from parkingd.core.lot.registers import clamped
 from parkingd.core.time.ids import ReplicaId, replica_base32, replica_of_base32
 
@@ -45,13 +45,13 @@ def is_level_key(key: str) -> bool:
     return key.startswith(_LEVEL) and replica_of_base32(key.removeprefix(_LEVEL)) is not None
 
 
-def level_of(small: SmallState, replica: ReplicaId) -> int:
+def level_of(metadata: LotMetadata, replica: ReplicaId) -> int:
     """The level that is recorded for this replica."""
-    event = small.setting_event(level_key(replica))
+    event = metadata.setting_event(level_key(replica))
     value = event.body.value if event is not None and isinstance(event.body, Setting) else None
     return clamped(value, FIRST_LEVEL, LEVEL_MAX, FIRST_LEVEL)
 
 
-def common_level(small: SmallState, waited_for: Iterable[ReplicaId]) -> int:
+def common_level(metadata: LotMetadata, waited_for: Iterable[ReplicaId]) -> int:
     """The highest level that this version and all of these replicas understand."""
-    return min((LEVEL, *(level_of(small, replica) for replica in waited_for)))
+    return min((LEVEL, *(level_of(metadata, replica) for replica in waited_for)))

@@ -84,7 +84,7 @@ def founded_ms(lot: bytes) -> int:
     return physical_ms(int.from_bytes(lot[:8], "big"))
 
 
-class SmallState:
+class LotMetadata:
     """The lot metadata. ``lot`` is None until this node founds or joins a lot."""
 
     def __init__(self) -> None:
@@ -369,25 +369,25 @@ class SmallState:
         return self._digest
 
 
-def value_of(small: SmallState, key: str) -> int | str:
+def value_of(metadata: LotMetadata, key: str) -> int | str:
     """The effective value of this register: a founding value, a rule, a threshold, or the mode or
     name of a gate."""
     named = named_gate_of(key)
     if named is not None:
-        return small.gate_name(named)
+        return metadata.gate_name(named)
     match key:
         case "spaces":
-            return small.spaces
+            return metadata.spaces
         case "gates":
-            return small.gates
+            return metadata.gates
         case "admission":
-            return small.admission
+            return metadata.admission
         case _ if key in RULES:
-            return small.rule(key)
+            return metadata.rule(key)
         case _ if key in THRESHOLD_KEYS:
-            return small.thresholds[THRESHOLD_KEYS.index(key)]
+            return metadata.thresholds[THRESHOLD_KEYS.index(key)]
         case _:
-            return small.mode(int(key.removeprefix("gate")))
+            return metadata.mode(int(key.removeprefix("gate")))
 
 
 def _key(event: Event) -> Key | None:

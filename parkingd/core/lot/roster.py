@@ -1,7 +1,7 @@
 """Causal stability: the replicas that must have an event on disk before it may be discarded.
 
 The *roster* is every replica that the local context or any received vector names, except the
-released replicas (`SmallState.released`). It is not the list of live members: neither time nor
+released replicas (`LotMetadata.released`). It is not the list of live members: neither time nor
 silence removes a replica from it.
 """
 

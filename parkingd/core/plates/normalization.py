@@ -10,7 +10,7 @@ A key may end with `REGION_MARK` and a *region* (a country or a state), which di
 plates of different regions.
 
 Version 0.1.0 used an older rule: `legacy_key`. Its records keep their keys for as long as they
-exist, and `bare` finds the keys that may be the same plate.
+exist, and `without_region` finds the keys that may be the same plate.
 """
 
 from __future__ import annotations
@@ -78,7 +78,7 @@ def normalise_plate(text: str) -> str | None:
     return f"{letters}{REGION_MARK}{_letters(region) or ''}"[:PLATE_LENGTH_MAX].rstrip(REGION_MARK)
 
 
-def bare(key: str) -> str:
+def without_region(key: str) -> str:
     """This key without its region. A key of version 0.1.0 is also normalised by the current
     rule."""
     return key if key.isascii() else _bare(key)
@@ -100,7 +100,9 @@ def may_be_same_car(key: str, other: str) -> bool:
     if key == other or (key.isascii() and other.isascii()):
         return key == other
     regions = region_of(key), region_of(other)
-    return bare(key) == bare(other) and ("" in regions or regions[0] == regions[1])
+    return without_region(key) == without_region(other) and (
+        "" in regions or regions[0] == regions[1]
+    )
 
 
 def _letters(text: str) -> str | None:

@@ -54,7 +54,7 @@ from parkingd.core.events.records import (
     stay_cause,
 )
 from parkingd.core.lot.groups import GroupSpaces
-from parkingd.core.lot.metadata import SmallState
+from parkingd.core.lot.metadata import LotMetadata
 from parkingd.core.lot.registers import HELD_KEYS, SPACES_MAX
 from parkingd.core.lot.roster import Roster
 from parkingd.core.state.unknown_events import UnknownEvents
@@ -92,7 +92,7 @@ class LotState:
         self.context = CausalContext()
         self.clock = HybridClock()
         self.stays = Stays(ambiguous_ms)
-        self.small = SmallState()
+        self.metadata = LotMetadata()
         self.plate_list = PlateList(self.stays.unsaved)
         self.unknown = UnknownEvents(self.stays.unsaved)
         self.roster = Roster()
@@ -104,12 +104,12 @@ class LotState:
     def inside(self) -> int:
         """The number of cars inside: the visible stays, adjusted for cars that came or left
         unrecognised."""
-        return max(0, self.stays.visible_count + self.small.recount)
+        return max(0, self.stays.visible_count + self.metadata.recount)
 
     @property
     def free(self) -> int:
         """Spaces left in this replica; negative when more cars are inside than there are spaces."""
-        return self.small.spaces - self.inside
+        return self.metadata.spaces - self.inside
 
     @property
     def has_later_records(self) -> bool:
@@ -180,18 +180,18 @@ class LotState:
             case Listing():
                 self._list(event, body, covered)
             case Setting(request=request, key=key):
-                self.small.absorb(event)
+                self.metadata.absorb(event)
                 self._erase([event])
                 self._remember(event, request, VERB_SET, key.upper())
             case Seal(replica=replica):
-                self.small.absorb(event)
-                self._void(self.small.seals[replica])
+                self.metadata.absorb(event)
+                self._void(self.metadata.seals[replica])
             case Unknown(kind=kind, packed=packed):
                 self.unknown.add((seq, origin, kind, packed))
                 if covered:
                     stays.early[origin, seq] = None
             case _:
-                self.small.absorb(event)
+                self.metadata.absorb(event)
 
     def _erase(self, events: Iterable[Event]) -> None:
         """Erase the plates that these settings mark as erased.
@@ -211,7 +211,7 @@ class LotState:
         """Advance the cut-offs that `_erase` capped because the local clock was behind."""
         behind = [
             event
-            for event in self.small.events.values()
+            for event in self.metadata.events.values()
             if isinstance(event.body, Setting)
             and (key := erased_by(event.body.key)) is not None
             and self.stays.erased.get(key, 0) < min(event.time, self.clock.last)
@@ -222,7 +222,7 @@ class LotState:
     def _cover(self, plate: str, covers: Iterable[Dot]) -> None:
         if self.unknown.events:
             self.stays.early.update((dot, None) for dot in covers if dot in self.unknown.events)
-        if self.small.seals:  # A void dot never arrives, so it must not become early.
+        if self.metadata.seals:  # A void dot never arrives, so it must not become early.
             covers = [dot for dot in covers if self.exists(*dot)]
         self.stays.cover(plate, covers, self.context)
 
@@ -281,32 +281,36 @@ class LotState:
 
     def exists(self, origin: ReplicaId, seq: int) -> bool:
         """Whether this event may exist, that is, no known seal declares it void."""
-        seal = self.small.seals.get(origin)
+        seal = self.metadata.seals.get(origin)
         return seal is None or sealed_in(seal, seq)
 
     # --- fullness ------------------------------------------------------------------------
 
     def group_spaces(self, now_ms: int) -> GroupSpaces:
         """The reserved spaces of the groups and their use, at these wall milliseconds."""
-        spaces = self.small.group_spaces
+        spaces = self.metadata.group_spaces
         inside = self.plate_list.inside(self.stays, now_ms) if spaces else {}
         return GroupSpaces(spaces, inside, self.free)
 
     def fullness(self) -> tuple[bool, bool]:
         """(almost full, full). If groups have reserved spaces, these are the values last written to
         the registers: see `open_fullness`."""
-        return self.small.held if self.small.has_groups else self.small.fullness(self.inside)
+        return (
+            self.metadata.held if self.metadata.has_groups else self.metadata.fullness(self.inside)
+        )
 
     def entries_to_threshold(self) -> int:
         """How many cars can enter before `fullness` may change."""
-        return SPACES_MAX if self.small.has_groups else self.small.cars_to_threshold(self.inside)
+        return (
+            SPACES_MAX if self.metadata.has_groups else self.metadata.cars_to_threshold(self.inside)
+        )
 
     def open_fullness(self, groups: GroupSpaces) -> tuple[bool, bool]:
         """(almost full, full) for a car of no group: only unreserved spaces count."""
-        spaces = max(0, self.small.spaces - sum(row.spaces for row in groups.rows))
+        spaces = max(0, self.metadata.spaces - sum(row.spaces for row in groups.rows))
         taken = spaces - groups.room()
-        almost_full, full = self.small.thresholds.bands(spaces)
-        was_almost_full, was_full = self.small.held
+        almost_full, full = self.metadata.thresholds.bands(spaces)
+        was_almost_full, was_full = self.metadata.held
         return almost_full.holds(taken, was_almost_full), full.holds(taken, was_full)
 
     def fullness_writes(self, before: tuple[bool, bool]) -> list[tuple[str, bool]]:
@@ -314,10 +318,10 @@ class LotState:
 
         A band that is set and cleared at the same number of cars needs no register.
         """
-        if self.small.has_groups:
+        if self.metadata.has_groups:
             return []
         inside = self.inside
-        registers = zip(HELD_KEYS, self.small.bands, self.small.held, before, strict=True)
+        registers = zip(HELD_KEYS, self.metadata.bands, self.metadata.held, before, strict=True)
         return [
             (key, band.holds(inside, was))
             for key, band, held, was in registers
@@ -329,7 +333,7 @@ class LotState:
 
         A gap in the events of a released replica may be permanent, because no member has them.
         """
-        return all(origin in self.small.released for origin in self.context.intervals)
+        return all(origin in self.metadata.released for origin in self.context.intervals)
 
     # --- root ----------------------------------------------------------------------------
 
@@ -340,7 +344,7 @@ class LotState:
 
     def root(self) -> bytes:
         """The 16-byte state checksum over visible stays, founding, settings and winning claims."""
-        inputs = stays_sum, digest = self.stays.stays_sum, self.small.digest()
+        inputs = stays_sum, digest = self.stays.stays_sum, self.metadata.digest()
         if self._root_inputs != inputs:
             self._root_inputs = inputs
             self._root = blake2b(stays_sum.to_bytes(16, "big") + digest, digest_size=16).digest()
@@ -444,7 +448,7 @@ class LotState:
         context: CausalContext,
         early: Iterable[Dot],
         hybrid_high: HybridTime,
-        small: Iterable[Event],
+        metadata: Iterable[Event],
     ) -> None:
         """Last step: ctx |= C; early = (early1 | early2) - ctx; and join the lot metadata.
 
@@ -453,25 +457,25 @@ class LotState:
         stays = self.stays
         self.context.join(context)
         self.clock.merge(hybrid_high)
-        self.join_small(small)
+        self.join_metadata(metadata)
         unread = self.unknown.events
         for dot in (*stays.early, *early):
             if dot not in unread and self.context.contains(*dot):
                 stays.early.pop(dot, None)
             else:
                 stays.early[dot] = None
-        for seal in self.small.seals.values():
+        for seal in self.metadata.seals.values():
             self._void(seal)
         self.roster.name(origin for origin in context.replicas() if context.highest(origin))
 
-    def join_small(self, events: Iterable[Event]) -> None:
+    def join_metadata(self, events: Iterable[Event]) -> None:
         """Join the events of lot metadata, which a later version may have saved or sent."""
         events = list(events)
         for event in events:
             if isinstance(event.body, Unknown):
                 self.unknown.add((event.seq, event.origin, *event.body))
             else:
-                self.small.absorb(event)
+                self.metadata.absorb(event)
         self._erase(events)
 
     def add_records(self, records: Sequence[Record], *, save: bool = True) -> None:

@@ -13,7 +13,7 @@ from typing import Final, NamedTuple, TypeAlias
 
 from parkingd.core.events.kinds import Setting
 from parkingd.core.events.records import ORIGIN
-from parkingd.core.lot.metadata import FOUNDING_KEYS, SmallState, value_of
+from parkingd.core.lot.metadata import FOUNDING_KEYS, LotMetadata, value_of
 from parkingd.core.lot.registers import (
     AUTO,
     DEFAULT_GATES,
@@ -91,23 +91,23 @@ class RegisterState(NamedTuple):
         return self.note.set_ms or physical_ms(self.time)
 
 
-def keys_of(small: SmallState) -> list[Keys]:
+def keys_of(metadata: LotMetadata) -> list[Keys]:
     """The registers that a merge can change: founding values, and gate modes that were ever set."""
-    modes = [str(key) for kind, key, _ in small.events if kind == "setting"]
+    modes = [str(key) for kind, key, _ in metadata.events if kind == "setting"]
     return [*FOUNDING_VALUES, *((key,) for key in modes if gate_of(key) is not None)]
 
 
-def held(small: SmallState, keys: Keys) -> RegisterState:
+def held(metadata: LotMetadata, keys: Keys) -> RegisterState:
     """The current values of these registers, with their note."""
-    values = tuple(value_of(small, key) for key in keys)
-    writes = [event for key in keys if (event := small.setting_event(key)) is not None]
+    values = tuple(value_of(metadata, key) for key in keys)
+    writes = [event for key in keys if (event := metadata.setting_event(key)) is not None]
     if writes:
         last = max(writes, key=lambda event: (event.time, event.origin))
         assert isinstance(last.body, Setting)
         return RegisterState(values, read(last.body), last.time, (last.origin, last.seq))
     is_default = values == FOUNDING_VALUES.get(keys, (AUTO,))
     note = Note(Source.DEFAULT if is_default else Source.CONFIGURED)
-    founding = small.founding_event() if keys[0] in FOUNDING_KEYS else None
+    founding = metadata.founding_event() if keys[0] in FOUNDING_KEYS else None
     if founding is None:
         return RegisterState(values, note)
     return RegisterState(values, note, founding.time, (founding.origin, founding.seq))
@@ -165,9 +165,9 @@ def _note_text(kept: Proposal, dropped: tuple[Dropped, ...]) -> str:
 def weight_of(state: LotState, context: CausalContext) -> Weight:
     """The weight of the history in ``context``, whose events ``state`` must contain."""
     origins = {origin: upto for origin, upto in context.vector.items() if upto}
-    settings = (held(state.small, keys) for keys in keys_of(state.small))
+    settings = (held(state.metadata, keys) for keys in keys_of(state.metadata))
     return Weight(
-        len({state.small.name_of(origin) for origin in origins}),
+        len({state.metadata.name_of(origin) for origin in origins}),
         sum(origins.values()),
         any(record[ORIGIN] in origins for record in state.stays.cut())
         or any(

@@ -11,7 +11,7 @@ from __future__ import annotations
 from typing import Final
 
 from parkingd.core.cars.stay_table import UnsavedChanges
-from parkingd.core.events.records import KIND, Unread, dot_of
+from parkingd.core.events.records import KIND, UnknownRecord, dot_of
 from parkingd.core.time.ids import Dot
 
 KIND_OUTSIDE_ROOT_MIN: Final = 64
@@ -24,7 +24,7 @@ class UnknownEvents:
     """The unknown events of one lot. ``unsaved`` is shared with `Stays`."""
 
     def __init__(self, unsaved: UnsavedChanges) -> None:
-        self.events: dict[Dot, Unread] = {}
+        self.events: dict[Dot, UnknownRecord] = {}
         """Read only."""
         self._unsaved = unsaved
         self._in_root = 0
@@ -35,7 +35,7 @@ class UnknownEvents:
         """Whether the root covers everything here that it covers on nodes of later versions."""
         return not self._in_root
 
-    def add(self, unread: Unread, *, save: bool = True) -> None:
+    def add(self, unread: UnknownRecord, *, save: bool = True) -> None:
         """Store an event."""
         dot = dot_of(unread)
         self.drop(dot)

@@ -42,7 +42,7 @@ from parkingd.protocol.car_events.entries import mint_entry
 from parkingd.protocol.car_events.idempotency import WARNING_REPEATED, repeated
 from parkingd.protocol.car_events.plate_keys import key_of
 from parkingd.protocol.consensus.requests import Request
-from parkingd.protocol.consensus.rounds import Agreement, drafted_entries
+from parkingd.protocol.consensus.rounds import Consensus, drafted_entries
 from parkingd.protocol.gates.serving import Gates
 from parkingd.protocol.limits import GATES_MAX
 from parkingd.protocol.members import GONE
@@ -90,7 +90,7 @@ class Entering:
         gates: Gates,
         modes: Mapping[str, AdmissionMode],
         may_mint: Callable[[Now], bool],
-        agreement: Agreement,
+        consensus: Consensus,
         recounting: Recounting,
     ) -> None:
         """``modes``: every admission mode that this version knows, by its name in a lot."""
@@ -99,7 +99,7 @@ class Entering:
         self._gates = gates
         self._modes = modes
         self._may_mint = may_mint
-        self._agreement = agreement
+        self._consensus = consensus
         self._recounting = recounting
         self.waiting: dict[PendingEnter, None] = {}
         """Cars that have no answer yet, in the order in which they came; read only."""
@@ -277,11 +277,11 @@ class Entering:
 
     def _look_up(self, car: PendingEnter, now: Now) -> None:
         """Find what the list of known plates says of the car."""
-        now_ms = self._shared.clock.believed_ms(now)
+        now_ms = self._shared.clock.cluster_time_ms(now)
         car.listed = self._shared.replica.state.plate_list.find(car.key, now_ms)
 
     def _is_gate(self, gate: int) -> bool:
-        return 1 <= gate <= min(self._shared.replica.state.small.gates, GATES_MAX)
+        return 1 <= gate <= min(self._shared.replica.state.metadata.gates, GATES_MAX)
 
     def _is_served(self, car: PendingEnter, now: Now) -> bool:
         """Whether this node may decide, under a fence that the barrier will not refuse."""
@@ -292,7 +292,7 @@ class Entering:
 
     def _is_shut(self, car: PendingEnter) -> bool:
         """Whether the barrier would refuse the greatest fence that this node could answer with."""
-        claim = self._shared.replica.state.small.claim(car.gate)
+        claim = self._shared.replica.state.metadata.claim(car.gate)
         return car.seen is not None and (claim is None or fence_of(claim) < car.seen)
 
     def _is_fence_awaited(self, car: PendingEnter, now: Now) -> bool:
@@ -325,7 +325,7 @@ class Entering:
             self._tell(car, effect)
             return True
         _, _, _, _, _, car.gate, *_ = effect
-        claim = state.small.claim(car.gate)
+        claim = state.metadata.claim(car.gate)
         self._admit(car, claim, () if car.questions else (WARNING_REPEATED,))
         return True
 
@@ -353,14 +353,14 @@ class Entering:
             self._recounting.was_settled(left_with, now)
         mode.admitted(self._record(car, now))
         warnings = (WARNING_MISREAD_EXIT,) if left_with is not None else ()
-        self._admit(car, self._shared.replica.state.small.claim(car.gate), warnings)
+        self._admit(car, self._shared.replica.state.metadata.claim(car.gate), warnings)
         return True
 
     def _ask_majority(self, car: PendingEnter, now: Now) -> bool:
         """In a lot of the mode `strong` every node decides about every gate, as a majority has to
         agree anyway. The owner of the gate only sees to it that the barrier accepts the answer.
         False: the car has to wait for that."""
-        failure = self._agreement.refusal() or self._refusal()
+        failure = self._consensus.refusal() or self._refusal()
         if failure is not None:
             self._tell(car, failure)
         elif car.handle is None:
@@ -371,7 +371,7 @@ class Entering:
             return self._expire(car, Denial.NO_OWNER, now)
         else:
             decide, refuse = partial(self._decide_agreed, car), partial(self._tell, car)
-            self._agreement.ask(Request(decide, refuse, car.deadline_ms), now)
+            self._consensus.ask(Request(decide, refuse, car.deadline_ms), now)
         return True
 
     def _refusal(self) -> Failure | None:
@@ -383,7 +383,7 @@ class Entering:
         """Whether the barrier will accept the greatest fence that is known here. The owner of the
         gate claims it anew if nothing else helps."""
         gate = car.gate
-        if not self._shared.has_lot or self._shared.replica.state.small.claim(gate) is None:
+        if not self._shared.has_lot or self._shared.replica.state.metadata.claim(gate) is None:
             return False
         if car.seen is not None and self._gates.served_under(gate) is not None:
             self._gates.rise_above(gate, car.seen, now)
@@ -400,13 +400,13 @@ class Entering:
     @property
     def _mode(self) -> AdmissionMode | None:
         """The admission mode of the lot; None if this version does not know it."""
-        return self._modes.get(self._shared.replica.state.small.admission)
+        return self._modes.get(self._shared.replica.state.metadata.admission)
 
     def _denied_by_rules(self, car: PendingEnter) -> Denial | None:
         """The rules that hold in every admission mode. A raised barrier stops no car that the list
         of known plates denies."""
         state = self._shared.replica.state
-        mode = state.small.mode(car.gate)
+        mode = state.metadata.mode(car.gate)
         if mode == CLOSED:
             return Denial.GATE_CLOSED
         if car.listed is not None and is_denied(car.listed) and mode != OPEN:
@@ -422,7 +422,7 @@ class Entering:
             car.plate,
             car.gate,
             car.request,
-            physical_ms=shared.physical_ms(now),
+            physical_ms=shared.event_time_ms(now),
             flags=FLAG_ADMITTED,
         )
         return event.seq
@@ -448,7 +448,8 @@ class Entering:
         """No other node serves the gate, and this node may not (`NodeContext.knows_admission`)."""
         hint = (
             f"{self._shared.settings.name} does not know the admission mode"
-            f" '{self._shared.replica.state.small.admission}' of this lot, and no other node serves"
+            f" '{self._shared.replica.state.metadata.admission}' of this lot,"
+            " and no other node serves"
             f" gate {car.gate}: upgrade parkingd there"
         )
         return self._deny(car, Denial.NOT_READY, now, hint, (WARNING_UNKNOWN_MODE,))
@@ -466,7 +467,7 @@ class Entering:
         note = partial(shared.journal.note_denied, plate, car.gate, reason, car.request, now)
         shared.replies.when_decided(note)
         is_served = shared.is_strong or self._gates.served_under(car.gate) is not None
-        claim = shared.replica.state.small.claim(car.gate) if is_served else None
+        claim = shared.replica.state.metadata.claim(car.gate) if is_served else None
         decision = Decision(
             DENIED,
             reason,
@@ -490,7 +491,7 @@ class Entering:
     def _pass_on(self, car: PendingEnter, now: Now) -> None:
         """Ask the owner of the gate, unless it was asked under this claim and may still answer."""
         shared = self._shared
-        claim = shared.replica.state.small.claim(car.gate)
+        claim = shared.replica.state.metadata.claim(car.gate)
         owner = self._gates.owner_of(car.gate, now)
         if claim is None or owner is None:
             return
@@ -551,7 +552,7 @@ class Entering:
     def _renewed(self, car: PendingEnter, decision: Decision) -> Decision:
         """The gate may have changed hands while the disk was busy. The claim that an owner has
         answered under may also be greater than every claim that has arrived here."""
-        claim = self._shared.replica.state.small.claim(car.gate)
+        claim = self._shared.replica.state.metadata.claim(car.gate)
         if claim is None or (decision.fence is not None and decision.fence >= fence_of(claim)):
             return decision
         return replace(decision, epoch=claim.epoch, owner=claim.owner, fence=fence_of(claim))
@@ -561,7 +562,7 @@ class Entering:
     ) -> None:
         assert car.route is not None
         shared = self._shared
-        claim = shared.replica.state.small.claim(car.gate) if shared.has_lot else None
+        claim = shared.replica.state.metadata.claim(car.gate) if shared.has_lot else None
         failure = outcome if isinstance(outcome, Failure) else None
         shared.outbox.send(
             car.route,

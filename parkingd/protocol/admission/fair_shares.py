@@ -28,7 +28,7 @@ ASK_MS: Final = 500
 node knows what the member has admitted meanwhile."""
 
 
-class KeptSpaces:
+class FairShares:
     """The spaces that one node leaves to others."""
 
     def __init__(
@@ -54,7 +54,7 @@ class KeptSpaces:
     @property
     def is_on(self) -> bool:
         """Whether the lot has this rule."""
-        return self._shared.replica.state.small.apart == SHARE
+        return self._shared.replica.state.metadata.apart == SHARE
 
     @property
     def total(self) -> int:
@@ -108,7 +108,7 @@ class KeptSpaces:
     def _is_gone(self, member: Member) -> bool:
         """Whether no process of this member can admit cars."""
         is_refused = member.state is DEAD and member.refused_ms is not None
-        is_forgotten = member.replica in self._shared.replica.state.small.released
+        is_forgotten = member.replica in self._shared.replica.state.metadata.released
         return member.state is LEFT or is_refused or is_forgotten
 
     def _is_back(self, member: Member, now: Now) -> None:
@@ -127,8 +127,8 @@ class KeptSpaces:
         """Members that this process has not met, and knows from the record only, have a share too:
         they may be where this node was before its restart."""
         shared, state = self._shared, self._shared.replica.state
-        waited = state.roster.members(state.context.vector, state.small.released)
-        recorded = {state.small.names[r].name for r in waited if r in state.small.names}
+        waited = state.roster.members(state.context.vector, state.metadata.released)
+        recorded = {state.metadata.names[r].name for r in waited if r in state.metadata.names}
         met = {member.name for member in shared.members.all()}
         unmet = sorted(recorded - met - {shared.settings.name})
         new = [name for name in unmet if name not in self._kept]

@@ -19,7 +19,7 @@ from collections.abc import Callable
 from parkingd.core.lot.groups import GroupRow
 from parkingd.core.lot.registers import OPEN
 from parkingd.core.time.ids import Now
-from parkingd.protocol.admission.fair_shares import KeptSpaces
+from parkingd.protocol.admission.fair_shares import FairShares
 from parkingd.protocol.admission.modes import Verdict
 from parkingd.protocol.admission.pending import PendingEnter
 from parkingd.protocol.api.denials import Denial, kept_for, kept_for_groups
@@ -45,7 +45,7 @@ class LocalAdmission:
         self._shared = shared
         self._ask = ask
         self._claimants = claimants
-        self.kept = KeptSpaces(shared, ask, self._unconfirmed_by)
+        self.kept = FairShares(shared, ask, self._unconfirmed_by)
         self._unheard: deque[int] = deque()
         """The seqs of this node's admissions that some other owner may not have yet."""
         self._blocked_ms: int | None = None
@@ -58,9 +58,9 @@ class LocalAdmission:
     def judge(self, car: PendingEnter, now: Now) -> Verdict | Denial:
         """A gate that is held open lets every car in: a raised barrier asks nobody for room."""
         state = self._shared.replica.state
-        if state.small.mode(car.gate) == OPEN:
+        if state.metadata.mode(car.gate) == OPEN:
             return Verdict.ADMIT
-        groups = state.group_spaces(self._shared.clock.believed_ms(now))
+        groups = state.group_spaces(self._shared.clock.cluster_time_ms(now))
         free = groups.room(car.group) - self.kept.total
         if free <= 0:
             self._kept_from = groups.kept_from(car.group)

@@ -23,7 +23,7 @@ def is_inside(state: LotState, plate: str) -> bool:
     inside = state.stays.visible(plate)
     if not inside:
         return False
-    return state.small.is_strict or likely_exit(state.stays.requests, inside) is None
+    return state.metadata.is_strict or likely_exit(state.stays.requests, inside) is None
 
 
 def settle_exit(shared: NodeContext, plate: str, now: Now) -> bytes | None:
@@ -37,7 +37,7 @@ def settle_exit(shared: NodeContext, plate: str, now: Now) -> bytes | None:
     request, _ = found
     known = stays.stays_of(plate)
     body = Removal(plate, settling_request(request), open_dots(known), requests_of(stays, known))
-    shared.replica.mint(body, shared.physical_ms(now))
+    shared.replica.mint(body, shared.event_time_ms(now))
     return request
 
 

@@ -1,6 +1,6 @@
 """The admission mode `strong`: an owner admits a car when a majority has agreed to it.
 
-The record on which the owner decides is then the whole record: see `agreement`. So no owner has to
+The record on which the owner decides is then the whole record: see `consensus`. So no owner has to
 leave anything to the others, and no lot is overbooked, whichever nodes die meanwhile.
 """
 
@@ -27,9 +27,9 @@ class StrongAdmission:
     def judge(self, car: PendingEnter, now: Now) -> Verdict | Denial:
         """A car for which the same round might take the last space waits for the next round."""
         replica = self._shared.replica
-        if replica.state.small.mode(car.gate) == OPEN:
+        if replica.state.metadata.mode(car.gate) == OPEN:
             return Verdict.ADMIT
-        groups = replica.state.group_spaces(self._shared.clock.believed_ms(now))
+        groups = replica.state.group_spaces(self._shared.clock.cluster_time_ms(now))
         room = groups.room(car.group)
         if room <= 0:
             self._kept_from = groups.kept_from(car.group)

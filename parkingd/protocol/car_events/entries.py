@@ -74,7 +74,7 @@ class NewCars:
         self._flags = flags
         self._usual_extra = shared_extra((None, None, flags))
         self._physical_ms = physical_ms
-        self._gates = replica.state.small.gates
+        self._gates = replica.state.metadata.gates
         self._entries: dict[str, NewCar] = {}
         self._requests: set[bytes] = set()
         self._times: list[HybridTime | None] = []

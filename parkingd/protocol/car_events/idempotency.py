@@ -6,7 +6,7 @@ from typing import Final
 
 from parkingd.core.events.erased import erased_key
 from parkingd.core.events.records import RequestEffect
-from parkingd.core.plates.normalization import bare
+from parkingd.core.plates.normalization import without_region
 from parkingd.core.state.lot_state import LotState
 from parkingd.protocol.api.outcomes import ErrorCode, Failure
 
@@ -26,7 +26,9 @@ def repeated(
     if effect is None:
         return None
     _, known_verb, known_subject, *_ = effect
-    is_same = bare(known_subject) == bare(subject) or known_subject == erased_key(subject)
+    is_same = without_region(known_subject) == without_region(
+        subject
+    ) or known_subject == erased_key(subject)
     return effect if is_same and known_verb == verb else _reused()
 
 

@@ -13,11 +13,11 @@ from parkingd.core.cars.stays import Stays
 from parkingd.core.events.records import TIME
 from parkingd.core.plates.normalization import (
     REGION_MARK,
-    bare,
     legacy_key,
     may_be_same_car,
     normalise_plate,
     region_of,
+    without_region,
 )
 from parkingd.protocol.node_context import NodeContext
 
@@ -34,7 +34,7 @@ def key_of(shared: NodeContext, text: str) -> str | None:
     stays = shared.replica.state.stays
     if text.isascii() and not stays.spellings(key):
         return key  # Such a text names no region.
-    plate, region = bare(key), region_of(key)
+    plate, region = without_region(key), region_of(key)
     others = stays.spellings(plate)
     if others or region:
         keys = dict.fromkeys((key, plate, *others))
@@ -58,5 +58,5 @@ def key_of(shared: NodeContext, text: str) -> str | None:
 def other_keys(stays: Stays, key: str) -> list[str]:
     """Other keys of the same plate and region, under which the same car may be inside: a node of
     version 0.1.0 and a newer one have both recorded it."""
-    others = (bare(key), *stays.spellings(bare(key)))
+    others = (without_region(key), *stays.spellings(without_region(key)))
     return [each for each in others if each != key and region_of(each) == region_of(key)]

@@ -92,7 +92,7 @@ class Round:
     """The lot that the run founds."""
 
 
-class Agreement:
+class Consensus:
     """One per node. It rests unless the lot is in the mode `strong`."""
 
     def __init__(
@@ -311,7 +311,7 @@ class Agreement:
 
         def decide(now: Now) -> None:
             self._shared.replies.when_decided(lambda: None)
-            replica.remember_fullness(before, self._shared.physical_ms(now))
+            replica.remember_fullness(before, self._shared.event_time_ms(now))
 
         self.ask(Request(decide, lambda _: None, now.mono_ms + SILENT_MS), now)
 

@@ -12,12 +12,12 @@ from typing import Final, NamedTuple
 
 from parkingd.core.events.kinds import Claim
 from parkingd.core.lot.gates import PHASE_OWNED, FencingToken, fence_of
-from parkingd.core.lot.metadata import SmallState
+from parkingd.core.lot.metadata import LotMetadata
 from parkingd.core.time.ids import Dot, Now
 from parkingd.protocol.gates.disputes import Disputes
 from parkingd.protocol.gates.unseen_claims import UnseenClaims
 from parkingd.protocol.members import ALIVE, GONE, SUSPECT, Member
-from parkingd.protocol.membership.failure_detector import Membership
+from parkingd.protocol.membership.failure_detector import FailureDetector
 from parkingd.protocol.node_context import NodeContext
 
 RAN_SHARE: Final = 0.5
@@ -39,9 +39,9 @@ class HeartbeatNews(NamedTuple):
 class Claims:
     """One per node."""
 
-    def __init__(self, shared: NodeContext, membership: Membership) -> None:
+    def __init__(self, shared: NodeContext, failure_detector: FailureDetector) -> None:
         self._shared = shared
-        self._membership = membership
+        self._failure_detector = failure_detector
         self.unseen = UnseenClaims(self.greatest, self.up)
         self.disputes = Disputes(shared)
         self._known: dict[int, Claim] = {}
@@ -76,7 +76,7 @@ class Claims:
     @property
     def count(self) -> int:
         """Gates of the lot, numbered from 1; 0 without a lot."""
-        return self._shared.replica.state.small.gates
+        return self._shared.replica.state.metadata.gates
 
     def gates(self) -> range:
         """The numbers of all gates."""
@@ -84,7 +84,7 @@ class Claims:
 
     def greatest(self, gate: int) -> Claim | None:
         """The greatest claim to this gate; None if no node has ever claimed it."""
-        return self._shared.replica.state.small.claim(gate)
+        return self._shared.replica.state.metadata.claim(gate)
 
     def is_own(self, claim: Claim) -> bool:
         """Whether this node has made the claim, in its present incarnation."""
@@ -94,7 +94,7 @@ class Claims:
     def held(self) -> list[tuple[Dot, Claim]]:
         """(dot, claim) of the gates that this node owns, by gate. Gates with a greater claim that
         has not arrived yet are left out."""
-        record = self._shared.replica.state.small
+        record = self._shared.replica.state.metadata
         key = (record, record.gates, record.claims_changed)
         cached_key, owned = self._owned
         if cached_key != key:
@@ -104,7 +104,7 @@ class Claims:
             return owned
         return [(dot, claim) for dot, claim in owned if claim.gate not in self.unseen]
 
-    def _owned_of(self, record: SmallState) -> list[tuple[Dot, Claim]]:
+    def _owned_of(self, record: LotMetadata) -> list[tuple[Dot, Claim]]:
         owned = []
         for gate in self.gates():
             event = record.claim_event(gate)
@@ -129,7 +129,7 @@ class Claims:
         """Whether this incarnation of an owner has ended for good; None: this node cannot say
         yet."""
         shared = self._shared
-        if name == shared.settings.name and not shared.is_namesake:
+        if name == shared.settings.name and not shared.has_name_conflict:
             return incarnation != shared.incarnation
         member = shared.members.get(name)
         has_ended = member is not None and member.state in GONE
@@ -138,7 +138,7 @@ class Claims:
         if member is not None and member.incarnation > incarnation and not has_ended:
             return True
         # If the known incarnation has ended, this one may be its successor with an earlier clock.
-        return True if self._membership.is_stranger_gone(name, incarnation, now) else None
+        return True if self._failure_detector.is_stranger_gone(name, incarnation, now) else None
 
     def are_all_named(self) -> bool:
         """Heartbeats and claims agree: each living owner names its gates, and no claim is
@@ -196,7 +196,7 @@ class Claims:
         """The gates whose greatest claim has changed since the last call: (claim before, claim
         now)."""
         changes: list[tuple[Claim | None, Claim]] = []
-        known, greatest = self._known.get, self._shared.replica.state.small.claim
+        known, greatest = self._known.get, self._shared.replica.state.metadata.claim
         for gate in self.gates():
             before, claim = known(gate), greatest(gate)
             if claim is None or claim is before:

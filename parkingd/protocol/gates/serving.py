@@ -40,7 +40,7 @@ from parkingd.core.time.ids import Now
 from parkingd.protocol.effects import Level
 from parkingd.protocol.gates.claims import Claims, HeartbeatNews, claimant
 from parkingd.protocol.members import ALIVE
-from parkingd.protocol.membership.failure_detector import Membership
+from parkingd.protocol.membership.failure_detector import FailureDetector
 from parkingd.protocol.node_context import NodeContext
 
 GIVEN_UP_MS: Final = 2_000
@@ -63,13 +63,13 @@ class Gates:
     def __init__(
         self,
         shared: NodeContext,
-        membership: Membership,
+        failure_detector: FailureDetector,
         claims: Claims,
         may_claim: Callable[[Now], bool],
     ) -> None:
         """``may_claim``: this node has exchanged with a member, or is alone for sure."""
         self._shared = shared
-        self._membership = membership
+        self._failure_detector = failure_detector
         self._claims = claims
         self._may_claim = may_claim
         self._view: frozenset[tuple[str, int]] = frozenset()
@@ -103,7 +103,7 @@ class Gates:
             and not self.is_leaving
             and not shared.replica.failing
             and not shared.is_cut_off
-            and not shared.is_namesake
+            and not shared.has_name_conflict
             and shared.knows_admission
             and self._may_claim(now)
         )
@@ -117,7 +117,7 @@ class Gates:
 
     def _is_barred(self) -> bool:
         shared = self._shared
-        is_barred = self.is_stopped or shared.is_namesake or shared.replica.failing
+        is_barred = self.is_stopped or shared.has_name_conflict or shared.replica.failing
         return is_barred or shared.is_cut_off or not shared.knows_admission
 
     def _is_served(self, claim: Claim) -> bool:
@@ -207,7 +207,7 @@ class Gates:
         has_recovered = now.mono_ms - self._recovered_ms < UNSERVED_MS
         if not (self._is_barred() or has_recovered):
             self._claims.disputes.notice(gate, {own, claim.owner}, now)
-        self._membership.beat_wanted = True
+        self._failure_detector.beat_wanted = True
         self._shared.outbox.notice(
             Level.WARNING, "gate_lost", gate=gate, owner=claim.owner, epoch=claim.epoch
         )
@@ -215,7 +215,7 @@ class Gates:
     def on_heartbeat(self, news: HeartbeatNews) -> None:
         """A heartbeat says something new of gates."""
         self._is_due |= news.is_news
-        self._membership.beat_wanted |= any(self.is_own(gate) for gate in news.greater)
+        self._failure_detector.beat_wanted |= any(self.is_own(gate) for gate in news.greater)
 
     def unsettle(self, now: Now) -> None:
         """A member has another state, or this node stood still and knows only old states. The view
@@ -250,12 +250,12 @@ class Gates:
         """This node is about to serve again the gates that no other node has claimed."""
         self._sync(now)  # First: a gate that was claimed meanwhile had one server only.
         self._recovered_ms = now.mono_ms
-        self._is_due = self._membership.beat_wanted = True
+        self._is_due = self._failure_detector.beat_wanted = True
 
     def leave(self, now: Now) -> None:
         """Serve no more: hand every gate over, and take none."""
         self.is_leaving = self._is_due = True
-        self._membership.beat_wanted = True
+        self._failure_detector.beat_wanted = True
         self.tick(now)
 
     # --- owners --------------------------------------------------------------------------
@@ -363,7 +363,7 @@ class Gates:
 
     def _accept(self, now: Now) -> None:
         own = self._shared.settings.name
-        greatest = self._shared.replica.state.small.claim
+        greatest = self._shared.replica.state.metadata.claim
         for gate in self._claims.gates():
             claim = greatest(gate)
             if claim is None or claim.phase != PHASE_RELEASED or claim.target != own:
@@ -448,7 +448,7 @@ class Gates:
             and member.state is ALIVE
             and now.mono_ms - member.beat_ms < UNSERVED_MS + member.pause_ms
             and now.mono_ms - member.alive_since_ms >= shared.settings.young_ms
-            and not self._membership.is_flapping(name, now)
+            and not self._failure_detector.is_flapping(name, now)
         )
 
     def _may_move(self, gate: int, now: Now) -> bool:
@@ -496,7 +496,7 @@ class Gates:
         shared = self._shared
         phase = PHASE_OWNED if target is None else PHASE_RELEASED
         claim = Claim(gate, epoch, shared.settings.name, shared.incarnation, phase, target)
-        shared.replica.mint(claim, shared.physical_ms(now))
+        shared.replica.mint(claim, shared.event_time_ms(now))
         self._sync(now)
         self._is_due = True
         event = "gate_claimed" if target is None else "gate_released"

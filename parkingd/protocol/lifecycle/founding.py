@@ -89,7 +89,7 @@ class Founding:
         replica = shared.replica
         if replica.own_seq == 0 and not (replica.is_id_old or replica.is_id_given_up):
             join = Join(settings.name, settings.ephemeral)
-            replica.mint(join, shared.physical_ms(now))
+            replica.mint(join, shared.event_time_ms(now))
 
     # --- time ----------------------------------------------------------------------------
 
@@ -112,7 +112,7 @@ class Founding:
             return
         if self._ready_ms is None or now.mono_ms < self._ready_ms + self._window_ms:
             return
-        if shared.is_namesake:
+        if shared.has_name_conflict:
             return  # This node may have to stop, as another node has its name.
         lotless = [m.replica for m in shared.members.alive() if m.lot is None]
         if any(replica < shared.replica_id for replica in lotless):
@@ -142,12 +142,12 @@ class Founding:
 
     def new_lot(self, now: Now) -> bytes:
         """An id for a lot that is founded now."""
-        return lot_id(from_ms(self._shared.physical_ms(now)), self._shared.replica_id)
+        return lot_id(from_ms(self._shared.event_time_ms(now)), self._shared.replica_id)
 
     def mint_founding(self, lot: bytes, now: Now) -> None:
         """The events that create a lot as this node is configured."""
         shared, settings = self._shared, self._shared.settings
-        physical = shared.physical_ms(now)
+        physical = shared.event_time_ms(now)
         found = Found(lot, settings.spaces, settings.gates, settings.admission)
         shared.replica.mint(found, physical)
         self._write_configured(physical)
@@ -224,7 +224,7 @@ class Founding:
                 body = Enter(
                     stay[PLATE], stay[GATE], cause, (), raw, stay_since_ms(stay), FLAG_MERGED
                 )
-                replica.mint(body, shared.physical_ms(now))
+                replica.mint(body, shared.event_time_ms(now))
                 recorded += 1
             replica.pending_recorded(number)
         return recorded

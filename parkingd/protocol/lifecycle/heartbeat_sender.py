@@ -14,7 +14,7 @@ from parkingd.core.time.ids import Now
 from parkingd.protocol.gates.claims import Claims
 from parkingd.protocol.gates.serving import Gates
 from parkingd.protocol.lifecycle.leaving import Leaving
-from parkingd.protocol.membership.failure_detector import Membership
+from parkingd.protocol.membership.failure_detector import FailureDetector
 from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.wire.messages import Heartbeat
 
@@ -27,20 +27,20 @@ CLOCK_MOVED_MS: Final = 500
 """A wall clock that was moved by more than this is news."""
 
 
-class Pulse:
+class HeartbeatSender:
     """One per node."""
 
     def __init__(
         self,
         shared: NodeContext,
-        membership: Membership,
+        failure_detector: FailureDetector,
         claims: Claims,
         gates: Gates,
         leaving: Leaving,
         now: Now,
     ) -> None:
         self._shared = shared
-        self._membership = membership
+        self._failure_detector = failure_detector
         self._claims = claims
         self._gates = gates
         self._leaving = leaving
@@ -55,42 +55,42 @@ class Pulse:
 
     def tick(self, now: Now) -> None:
         """Say a heartbeat if it is time for one."""
-        membership = self._membership
-        if now.mono_ms < self._next_ms and not membership.beat_wanted:
+        failure_detector = self._failure_detector
+        if now.mono_ms < self._next_ms and not failure_detector.beat_wanted:
             return
         shared, settings = self._shared, self._shared.settings
         jitter = shared.rng.uniform(1 - settings.heartbeat_jitter, 1 + settings.heartbeat_jitter)
         self._next_ms = now.mono_ms + round(settings.heartbeat_ms * jitter)
         self._beat += 1
-        sparing = membership.sparing
-        sparing.look(now)
+        thinning = failure_detector.thinning
+        thinning.look(now)
         beat = Heartbeat(
             self._beat,
             shared.replica.durable_seq if shared.lot is not None else 0,
             now.wall_ms,
-            membership.refutation,
+            failure_detector.refutation,
             self._leaving.is_leaving,
-            membership.suspicions(now),
+            failure_detector.suspicions(now),
             self._gates.named(now),
             self._claims.disputes.to_tell(now),
             shared.clock.is_own_wrong(now),
-            sparing.every,
-            tuple([member.name for member in sparing.watchers]),
-            membership.calls if sparing.every > 1 else 0,
+            thinning.every,
+            tuple([member.name for member in thinning.watchers]),
+            failure_detector.calls if thinning.every > 1 else 0,
         )
-        if sparing.every == 1 or self._is_for_all(beat, now):
+        if thinning.every == 1 or self._is_for_all(beat, now):
             self._said, self._clock_ms = beat, now.wall_ms - now.mono_ms
             shared.outbox.publish(beat)
         else:
-            for member in sparing.watchers:
+            for member in thinning.watchers:
                 shared.outbox.send(member.address, beat)
-        membership.beat_wanted = False
+        failure_detector.beat_wanted = False
 
     def _is_for_all(self, beat: Heartbeat, now: Now) -> bool:
         """Whether this heartbeat says something new, or is the next that everybody expects."""
         said, clock_ms = self._said, now.wall_ms - now.mono_ms
         is_moved = abs(clock_ms - self._clock_ms) > CLOCK_MOVED_MS
-        is_wanted = self._membership.beat_wanted or is_moved
+        is_wanted = self._failure_detector.beat_wanted or is_moved
         if is_wanted or said is None or _news_of(beat) != _news_of(said):
             self._news = NEWS_BEATS
         if self._news:
@@ -103,7 +103,7 @@ class Pulse:
 
     def next_deadline(self, now_ms: int) -> int:
         """When the next heartbeat is due, monotonic milliseconds."""
-        return now_ms if self._membership.beat_wanted else self._next_ms
+        return now_ms if self._failure_detector.beat_wanted else self._next_ms
 
 
 def _news_of(beat: Heartbeat) -> tuple[object, ...]:

@@ -13,7 +13,7 @@ from parkingd.protocol.api.outcomes import Left
 from parkingd.protocol.effects import Level, Stop
 from parkingd.protocol.gates.serving import Gates
 from parkingd.protocol.node_context import NodeContext
-from parkingd.protocol.replication.decommissioning import Forgetting
+from parkingd.protocol.replication.decommissioning import Decommissioning
 from parkingd.protocol.replication.replication import Replication
 from parkingd.protocol.wire.messages import Goodbye
 
@@ -24,12 +24,16 @@ class Leaving:
     """The way out."""
 
     def __init__(
-        self, shared: NodeContext, replication: Replication, gates: Gates, forgetting: Forgetting
+        self,
+        shared: NodeContext,
+        replication: Replication,
+        gates: Gates,
+        decommissioning: Decommissioning,
     ) -> None:
         self._shared = shared
         self._gates = gates
         self._replication = replication
-        self._forgetting = forgetting
+        self._decommissioning = decommissioning
         self._handles: list[int] = []
         self._deadline_ms: int | None = None
         self._pull_ms = 0
@@ -63,7 +67,7 @@ class Leaving:
         replica = shared.replica
         if self._must_let_go and (self._gates.is_drained(now) or now.mono_ms >= self._let_go_ms):
             self._must_let_go = False
-            self._forgetting.leave(now)
+            self._decommissioning.leave(now)
         safe_with = None
         peers = shared.peers_in_lot()
         for member in peers:

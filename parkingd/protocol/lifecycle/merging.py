@@ -77,13 +77,13 @@ class Apart:
         """A node said hello whose record has no event in common with the own record. Until then the
         strangers may as well have joined the own record at another member."""
         self.since_ms = now.mono_ms
-        self._founding = state.small.founding_dot()
-        self._names = state.small.names
+        self._founding = state.metadata.founding_dot()
+        self._names = state.metadata.names
         self._never_set = Proposal((AUTO,), Source.DEFAULT, self.weight, name)
         self._missed: dict[Keys, tuple[Dropped, ...]] = {}
         self._wishes = {
-            keys: self.wish_of(held(state.small, keys), self.weight)
-            for keys in keys_of(state.small)
+            keys: self.wish_of(held(state.metadata, keys), self.weight)
+            for keys in keys_of(state.metadata)
         }
 
     def see(self, sender: Sender, hello: Hello, now: Now) -> None:
@@ -170,7 +170,7 @@ class Meeting:
             known = state.context.upto
             if any(upto and not known(origin) for origin, upto, _ in hello.context):
                 self._apart = Apart(
-                    state, self._shared.settings.name, now, self._shared.physical_ms(now)
+                    state, self._shared.settings.name, now, self._shared.event_time_ms(now)
                 )
         if self._apart is not None:
             self._apart.see(sender, hello, now)
@@ -190,13 +190,13 @@ class Meeting:
         replaced it then, although it is the latest wish of the own record.
         """
         assert isinstance(event.body, Setting)
-        apart, small = self._recent(now), self._shared.replica.state.small
+        apart, metadata = self._recent(now), self._shared.replica.state.metadata
         if apart is None or not apart.is_own(event.origin):
             return
         key, note = event.body.key, read(event.body)
-        keys = next((keys for keys in keys_of(small) if key in keys), None)
+        keys = next((keys for keys in keys_of(metadata) if key in keys), None)
         is_typed = note.source is Source.TYPED and note.behind is None
-        if keys is None or not is_typed or small.setting_event(key) == event:
+        if keys is None or not is_typed or metadata.setting_event(key) == event:
             return
         own = apart.wish(keys)
         if physical_ms(event.time) >= own.set_ms or own.behind != apart.weight:
@@ -211,12 +211,12 @@ class Meeting:
         apart = self._recent(now)
         if apart is None or not apart.has_met or not self._may_write(now):
             return
-        for keys in keys_of(self._shared.replica.state.small):
+        for keys in keys_of(self._shared.replica.state.metadata):
             self._look_at(apart, keys, now)
 
     def _look_at(self, apart: Apart, keys: Keys, now: Now) -> None:
         state, own = self._shared.replica.state, apart.wish(keys)
-        it = held(state.small, keys)
+        it = held(state.metadata, keys)
         if it.dot is None or apart.context.contains(*it.dot):
             return
         stranger = apart.brought_by(it.dot, it.set_ms)
@@ -242,7 +242,7 @@ class Meeting:
     ) -> None:
         """Decide between two wishes, and write down what the last write does not say: the value
         that holds, and what was dropped. ``told``: the dropped values that the last write names."""
-        replica, physical = self._shared.replica, self._shared.physical_ms(now)
+        replica, physical = self._shared.replica, self._shared.event_time_ms(now)
         own = apart.wish(keys)
         other = kept = apart.wish_of(it, behind)
         if other.values != own.values:

@@ -37,9 +37,11 @@ class OwnId:
         self._shared = shared
         self._given_up: str | None = None
         """Why this id is not used any more; it is replaced as soon as the disk has its events."""
-        small = shared.replica.state.small
+        metadata = shared.replica.state.metadata
         others = {
-            join.name for replica, join in small.names.items() if replica not in small.released
+            join.name
+            for replica, join in metadata.names.items()
+            if replica not in metadata.released
         }
         has_minted = shared.replica.own_seq or shared.replica.is_id_old
         self._unconfirmed = others - {shared.settings.name} if has_minted else set()
@@ -98,8 +100,8 @@ class OwnId:
         if shared.outbox.outgoing:
             return False
         before, head = shared.replica_id, shared.replica.own_seq
-        shared.replica.renew(make_later_replica_id(before, shared.physical_ms(now), shared.rng))
-        shared.dating.renewed(before, head)
+        shared.replica.renew(make_later_replica_id(before, shared.event_time_ms(now), shared.rng))
+        shared.clock_offsets.renewed(before, head)
         shared.outbox.notice(
             Level.WARNING if self._given_up in (HELD_ELSEWHERE, RUNS_TWICE) else Level.INFO,
             "replica_renewed",

@@ -19,10 +19,12 @@ from parkingd.protocol.node_context import NodeContext
 def are_levels_awaited(shared: NodeContext) -> bool:
     """Whether this node, or a member that it hears, has a greater level than the record says: the
     record will say so in a moment."""
-    small = shared.replica.state.small
-    if level_of(small, shared.replica_id) < LEVEL:
+    metadata = shared.replica.state.metadata
+    if level_of(metadata, shared.replica_id) < LEVEL:
         return True
-    return any(member.level > level_of(small, member.replica) for member in shared.peers_in_lot())
+    return any(
+        member.level > level_of(metadata, member.replica) for member in shared.peers_in_lot()
+    )
 
 
 class OwnLevel:
@@ -37,13 +39,13 @@ class OwnLevel:
         shared = self._shared
         if not self._may_mint(now):
             return
-        small = shared.replica.state.small
-        if level_of(small, shared.replica_id) != LEVEL:
+        metadata = shared.replica.state.metadata
+        if level_of(metadata, shared.replica_id) != LEVEL:
             self._write(shared.replica_id, LEVEL, now)
         for member in shared.peers_in_lot():
-            if member.level < level_of(small, member.replica):
+            if member.level < level_of(metadata, member.replica):
                 self._write(member.replica, member.level, now)
 
     def _write(self, replica: ReplicaId, level: int, now: Now) -> None:
         body = Setting(level_key(replica), level, None)
-        self._shared.replica.mint(body, self._shared.physical_ms(now))
+        self._shared.replica.mint(body, self._shared.event_time_ms(now))

@@ -1,9 +1,9 @@
 """What a node does after a pause of its own, as under SIGSTOP or on a machine that was asleep.
 
-After a short pause the node only judges no other node for a moment (`membership`). After a pause so
-long that others may serve its gates, the node stops serving gates, and goes on when an exchange has
-told what happened meanwhile. Overdue timers and full sockets come in any order: the first verb that
-is called notices the pause.
+After a short pause the node only judges no other node for a moment (`failure_detector`). After a
+pause so long that others may serve its gates, the node stops serving gates, and goes on when an
+exchange has told what happened meanwhile. Overdue timers and full sockets come in any order: the
+first verb that is called notices the pause.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ from __future__ import annotations
 from parkingd.core.time.ids import Now
 from parkingd.protocol.effects import Level
 from parkingd.protocol.gates.serving import Gates
-from parkingd.protocol.membership.failure_detector import Membership
+from parkingd.protocol.membership.failure_detector import FailureDetector
 from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.replication.replication import Replication
 
@@ -22,13 +22,13 @@ class Pausing:
     def __init__(
         self,
         shared: NodeContext,
-        membership: Membership,
+        failure_detector: FailureDetector,
         gates: Gates,
         replication: Replication,
     ) -> None:
         self._shared = shared
-        self._sparing = membership.sparing
-        self._membership = membership
+        self._sparing = failure_detector.thinning
+        self._failure_detector = failure_detector
         self._gates = gates
         self._replication = replication
         self._exchanges_at_stop = 0
@@ -38,7 +38,7 @@ class Pausing:
         """No verb was called for ``gap_ms``, which is longer than `pause_guard_ms`. To be called
         before anything else is done. True if the pause was so long that this node stops serving
         gates."""
-        self._membership.stood_still(now)
+        self._failure_detector.stood_still(now)
         self._gates.unsettle(now)
         settings = self._shared.settings
         is_sparing = self._sparing.every > 1

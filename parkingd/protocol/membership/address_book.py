@@ -84,7 +84,7 @@ class AddressBook:
         is_met = member is not None and member.state is ALIVE
         if is_old or is_met or name == shared.settings.name:
             return False
-        if shared.replica.state.small.is_forgotten(entry.replica):
+        if shared.replica.state.metadata.is_forgotten(entry.replica):
             return False
         if known is None and len(self._entries) >= ADDRESSES_MAX:
             return False
@@ -98,11 +98,11 @@ class AddressBook:
 
     def tick(self) -> None:
         """Strike out the members that were forgotten since the last call."""
-        small = self._shared.replica.state.small
-        if small.released is not self._released:
-            self._released = small.released
+        metadata = self._shared.replica.state.metadata
+        if metadata.released is not self._released:
+            self._released = metadata.released
             self._keep(
-                {n: e for n, e in self._entries.items() if not small.is_forgotten(e.replica)}
+                {n: e for n, e in self._entries.items() if not metadata.is_forgotten(e.replica)}
             )
 
     def _make_room(self) -> None:

@@ -37,8 +37,8 @@ from parkingd.core.time.ids import Now
 from parkingd.protocol.effects import Probe
 from parkingd.protocol.limits import SUSPICIONS_MAX
 from parkingd.protocol.members import ALIVE, DEAD, LEFT, SUSPECT, Member, MemberState
-from parkingd.protocol.membership.heartbeat_thinning import Sparing
-from parkingd.protocol.membership.unknown_nodes import Strangers
+from parkingd.protocol.membership.heartbeat_thinning import HeartbeatThinning
+from parkingd.protocol.membership.unknown_nodes import UnknownNodes
 from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.wire.messages import Address, Heartbeat, Sender, Suspicion
 
@@ -51,13 +51,13 @@ ANSWER_MS: Final = 500
 suspected, and refutes. Double: no time is left to refute."""
 
 
-class Membership:
+class FailureDetector:
     """Judges, for one node, which members are alive."""
 
     def __init__(self, shared: NodeContext, now: Now) -> None:
         self._shared = shared
-        self._strangers = Strangers(shared)
-        self.sparing = Sparing(shared)
+        self._strangers = UnknownNodes(shared)
+        self.thinning = HeartbeatThinning(shared)
         self.calls = 0
         """The greatest number of a roll call that this node has made or heard."""
         self._call_ms = 0
@@ -130,7 +130,7 @@ class Membership:
         """A roll call: this node speaks at once, and so does every member that has not heard of it
         yet."""
         self.calls = number
-        if self.sparing.every == 1:
+        if self.thinning.every == 1:
             return  # Every heartbeat of this node is published anyway.
         self._call_ms = now.mono_ms
         self._is_due = self.beat_wanted = True
@@ -144,7 +144,7 @@ class Membership:
         if is_us and suspicion.refutation >= self.refutation:
             self.refutation = suspicion.refutation + 1
             self.beat_wanted = True
-            self.sparing.doubted(by, now)
+            self.thinning.doubted(by, now)
             shared.counters["suspicions_refuted"] += 1
 
     def _probe(self, suspect: Member, now: Now) -> bool:
@@ -233,7 +233,7 @@ class Membership:
                 member.alive_since_ms = now.mono_ms
             if state is SUSPECT:
                 self.beat_wanted = True
-                if self.sparing.every > 1 and member.last_heard_ms >= self._call_ms:
+                if self.thinning.every > 1 and member.last_heard_ms >= self._call_ms:
                     self._call(self.calls + 1, now)  # It has spoken since the last one.
             yield member, before
 

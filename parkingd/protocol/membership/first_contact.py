@@ -27,7 +27,7 @@ _NAMED_SOURCES: Final = ("static", "srv")
 """Sources of addresses that the operator has given."""
 
 
-class FirstMeeting:
+class FirstContact:
     """Whether this node still waits for the first of the nodes that it was told to look for."""
 
     def __init__(self, shared: NodeContext, book: AddressBook, table: Candidates) -> None:
@@ -72,4 +72,4 @@ class FirstMeeting:
         if shared.members.all() or not self._book.is_empty:
             return True
         own = shared.settings.name
-        return any(join.name != own for join in shared.replica.state.small.names.values())
+        return any(join.name != own for join in shared.replica.state.metadata.names.values())

@@ -2,8 +2,8 @@
 
 Heartbeats four times a second from each of 200 members would take a quarter of a core. So a node
 that has nothing new to say publishes only some of its heartbeats, and sends the others to a few
-*watchers*: the members that follow it in the order of names, in a ring. `membership` says how the
-silence of such a node is noticed in time all the same.
+*watchers*: the members that follow it in the order of names, in a ring. `failure_detector` says how
+the silence of such a node is noticed in time all the same.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ DOUBTER_MS: Final = 30_000
 node's messages do not get there. Half: such a watcher causes two false suspicions a minute."""
 
 
-class Sparing:
+class HeartbeatThinning:
     """One per node."""
 
     def __init__(self, shared: NodeContext) -> None:

@@ -39,7 +39,7 @@ NAMESAKE_MS: Final = 15_000
 5 s."""
 
 
-class Namesakes:
+class NameConflicts:
     """What one node knows of names that two nodes have."""
 
     def __init__(self, shared: NodeContext, propose: Callable[[Candidate, Now], None]) -> None:
@@ -98,9 +98,9 @@ class Namesakes:
     def refused(self, sender: Sender, where: str, now: Now) -> None:
         """The sender says that our name is taken by the node that listens at ``where``."""
         shared = self._shared
-        is_namesake = sender.name == shared.settings.name
+        has_name_conflict = sender.name == shared.settings.name
         own = (shared.incarnation, shared.replica_id)
-        if is_namesake and (sender.incarnation, sender.replica) > own:
+        if has_name_conflict and (sender.incarnation, sender.replica) > own:
             return  # The sender is the newer node, and will find that out itself.
         if not self.is_welcomed:
             self._insist(sender, where, now)
@@ -108,10 +108,10 @@ class Namesakes:
         member = shared.members.get(sender.name)
         is_of_us = member is not None and member.replica == sender.replica
         is_of_us = is_of_us and member is not None and member.lot == shared.lot
-        if is_namesake or is_of_us:
+        if has_name_conflict or is_of_us:
             self._step_down(sender, now)
         host, port = host_and_port(where)
-        if host and port and not is_namesake:
+        if host and port and not has_name_conflict:
             self._propose(Candidate(Address(host, port), f"from {sender.name}"), now)
 
     def _insist(self, sender: Sender, where: str, now: Now) -> None:
@@ -159,5 +159,5 @@ class Namesakes:
             WarningKind.NAME_CONFLICT.of(name=name, replica=replica_hex(replica))
             for name, replica in sorted(self._seen_ms)
         )
-        if shared.is_namesake:
+        if shared.has_name_conflict:
             shared.warn(WarningKind.NAME_TAKEN.of(name=shared.settings.name))

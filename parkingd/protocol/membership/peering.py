@@ -22,8 +22,8 @@ from parkingd.protocol.limits import HELLO_PEERS_MAX
 from parkingd.protocol.members import ALIVE, LEFT, Member
 from parkingd.protocol.membership.address_book import AddressBook
 from parkingd.protocol.membership.candidates import STATE_SELF, Candidates
-from parkingd.protocol.membership.first_contact import FirstMeeting
-from parkingd.protocol.membership.name_conflicts import Namesakes
+from parkingd.protocol.membership.first_contact import FirstContact
+from parkingd.protocol.membership.name_conflicts import NameConflicts
 from parkingd.protocol.membership.search_warnings import SearchWarnings
 from parkingd.protocol.node_context import NodeContext, from_wire
 from parkingd.protocol.wire.messages import (
@@ -69,9 +69,9 @@ class Peering:
         self._listener = listener
         self.book = AddressBook(shared)
         self.table = Candidates(shared, self.book, self.greet)
-        self.namesakes = Namesakes(shared, self.table.propose)
-        self.first_meeting = FirstMeeting(shared, self.book, self.table)
-        self._warnings = SearchWarnings(shared, self.book, self.table, self.first_meeting)
+        self.name_conflicts = NameConflicts(shared, self.table.propose)
+        self.first_contact = FirstContact(shared, self.book, self.table)
+        self._warnings = SearchWarnings(shared, self.book, self.table, self.first_contact)
         self._next_introduction_ms = now.mono_ms + INTRODUCTION_MS
         for candidate in self.book.candidates():
             self.table.propose(candidate, now)
@@ -79,9 +79,9 @@ class Peering:
     def tick(self, now: Now) -> None:
         """Send the hellos that are due."""
         self.table.greet_due(now)
-        self.namesakes.tick(now)
+        self.name_conflicts.tick(now)
         self.book.tick()
-        self.first_meeting.tick(now)
+        self.first_contact.tick(now)
         self._warnings.tick(now)
         if now.mono_ms >= self._next_introduction_ms:
             self._next_introduction_ms = now.mono_ms + INTRODUCTION_MS
@@ -132,7 +132,7 @@ class Peering:
             tuple(peers)[:HELLO_PEERS_MAX],
             LEVEL,
             self.book.away(name),
-            known.last_told if known is not None else None,
+            known.last_announced if known is not None else None,
         )
 
     # --- hellos --------------------------------------------------------------------------
@@ -151,18 +151,22 @@ class Peering:
             return
         holder = shared.members.get(sender.name)
         address = _address_of(sender.link, hello)
-        is_namesake = sender.name == shared.settings.name
-        if is_namesake and self.namesakes.met(sender, now) and isinstance(sender.link, Route):
+        has_name_conflict = sender.name == shared.settings.name
+        if (
+            has_name_conflict
+            and self.name_conflicts.met(sender, now)
+            and isinstance(sender.link, Route)
+        ):
             self.greet(address, now)
-        taken = is_namesake or (
+        taken = has_name_conflict or (
             holder is not None
             and holder.replica != sender.replica
             and holder.incarnation != sender.incarnation  # Equal: it has a new replica id only.
-            and self.namesakes.is_held(holder, now)
+            and self.name_conflicts.is_held(holder, now)
             and holder.address != address  # No other node can listen there while the holder lives.
         )
         if taken:
-            self.namesakes.refuse(sender, holder, now)
+            self.name_conflicts.refuse(sender, holder, now)
             return
         if holder is not None and self._is_over(sender, address, holder, now):
             shared.counters["stale_incarnation"] += 1
@@ -226,7 +230,7 @@ class Peering:
             return
         self.table.mark(sender.link, refused.reason, refused.detail)
         if refused.reason == REFUSED_NAME_TAKEN:
-            self.namesakes.refused(sender, refused.detail, now)
+            self.name_conflicts.refused(sender, refused.detail, now)
 
     def _admit(self, sender: Sender, hello: Hello, now: Now) -> None:
         shared = self._shared
@@ -238,7 +242,7 @@ class Peering:
             known.renew(sender.replica)
         returned = known is not None and known.state is not ALIVE
         address = _address_of(sender.link, hello)
-        self.namesakes.admitted(sender, is_answer=hello.answer)
+        self.name_conflicts.admitted(sender, is_answer=hello.answer)
         self.table.connected(address, sender.name)
         is_other_way = known is not None and same and not returned and known.address != address
         if known is not None and is_other_way and self._is_beating(known, now):
@@ -255,7 +259,7 @@ class Peering:
             if hello.lot not in (None, member.lot):  # A process never goes back to having no lot.
                 member.lot, news = hello.lot, True
             member.address, member.pub_port = address, hello.pub_port
-            member.last_heard_ms = now.mono_ms  # `Membership` judges next whether it lives.
+            member.last_heard_ms = now.mono_ms  # `FailureDetector` judges next whether it lives.
             member.hear_clock(hello.wall_ms, now)
         else:
             member = Member(
@@ -275,7 +279,7 @@ class Peering:
                 member.clock_offset_ms = known.clock_offset_ms
                 member.hear_clock(hello.wall_ms, now)
                 if known.replica == member.replica:
-                    _, member.told = known.last_told
+                    _, member.told = known.last_announced
             self._listener.on_member_admitted(member, known, now)
             shared.members.put(member)
             shared.journal.note_member("member_joined", member, now)

@@ -18,7 +18,7 @@ from parkingd.protocol.effects import Level
 from parkingd.protocol.facts import LinkFailure
 from parkingd.protocol.membership.address_book import AddressBook
 from parkingd.protocol.membership.candidates import Candidates, Greeting
-from parkingd.protocol.membership.first_contact import FirstMeeting
+from parkingd.protocol.membership.first_contact import FirstContact
 from parkingd.protocol.node_context import NodeContext
 
 PATIENCE_MS: Final = 10_000
@@ -41,7 +41,7 @@ class SearchWarnings:
     """Looks once a second whether the search for other nodes has found them."""
 
     def __init__(
-        self, shared: NodeContext, book: AddressBook, table: Candidates, first: FirstMeeting
+        self, shared: NodeContext, book: AddressBook, table: Candidates, first: FirstContact
     ) -> None:
         self._shared = shared
         self._book = book

@@ -1,7 +1,7 @@
 """Strangers: nodes that claims and suspicions name, and that are not, or no longer, members here.
 
 A claim may name a node that was never met here: such a stranger is suspected and confirmed by the
-rules of `membership`, else the gates of a machine that is gone for good would wait for ever.
+rules of `failure_detector`, else the gates of a machine that is gone for good would wait for ever.
 
 An incarnation has ended when its node has left or was started again. A member that missed this
 still suspects that incarnation. The nodes that know of the end confirm the suspicion.
@@ -60,7 +60,7 @@ class Stranger:
     refused: bool = False
 
 
-class Strangers:
+class UnknownNodes:
     """All strangers that one node has heard of."""
 
     def __init__(self, shared: NodeContext) -> None:

@@ -21,7 +21,7 @@ STRETCHES_MAX: Final = 20
 from a log of a million events after six minutes instead of three."""
 
 
-class LogErasing:
+class LogErasure:
     """Looks through the log of one node after every plate that was erased."""
 
     def __init__(self) -> None:

@@ -35,7 +35,7 @@ from parkingd.errors import WireError
 from parkingd.protocol.effects import ErasedLines, MovedLines, Occurrence, Persist, StoredState
 from parkingd.protocol.limits import INTERVALS_MAX, REQUEST_MEMORY_MS, RUN_BYTES_MAX
 from parkingd.protocol.replica.event_log import EventLog
-from parkingd.protocol.replica.log_erasure import LogErasing
+from parkingd.protocol.replica.log_erasure import LogErasure
 from parkingd.protocol.replica.saved_values import (
     BATCH_STARTING_KEYS,
     META_AGREED,
@@ -128,7 +128,7 @@ class Replica:
         self._runs: list[tuple[ReplicaId, int, list[bytes]]] = []
         """(origin, first seq, events) for the next batch, in the order of arrival."""
         self._floors: dict[ReplicaId, int] = {}
-        self._log_erasing = LogErasing()
+        self._log_erasing = LogErasure()
         self._rewritten: list[tuple[ReplicaId, int, bytes]] = []
         self._minted: list[Events] = []
         self._pending_done: list[int] = []
@@ -173,7 +173,7 @@ class Replica:
         self._update_own_roster_row()
         known = stored.meta.get(META_JOIN_KNOWN) == pack_id(self.id)
         self._join_known_saved = self.is_join_known = known or self.own_seq > 1
-        state.small.changed = False
+        state.metadata.changed = False
         self.apply_unknown_events()
 
     def apply_unknown_events(self) -> None:
@@ -220,7 +220,7 @@ class Replica:
             self._bring_marks_back(body.plate, physical)
         event = self._mint(body, physical)
         if self.drafts is not None:
-            return event  # `Agreement` writes these registers when the event has taken effect.
+            return event  # `Consensus` writes these registers when the event has taken effect.
         if self.state.fullness() != before or isinstance(body, Setting):
             self.remember_fullness(before, physical)
         return event
@@ -251,7 +251,7 @@ class Replica:
 
     def _mint(self, body: Body, physical: int) -> Event:
         time = self.state.clock.mint(physical)
-        return self._make(body, max(time, self.state.small.latest_time(body) + 1))
+        return self._make(body, max(time, self.state.metadata.latest_time(body) + 1))
 
     def _make(self, body: Body, time: HybridTime) -> Event:
         state = self.state
@@ -452,17 +452,18 @@ class Replica:
     def _update_own_roster_row(self) -> None:
         self.state.roster.heard(self.id, self.durable_vector)
 
-    def housekeep(self, ageing_ms: int, believed_ms: int) -> None:
-        """Pack stays, expire old requests and trim the log. For the two times see `WallClock`."""
+    def housekeep(self, expiry_time_ms: int, cluster_time_ms: int) -> None:
+        """Pack stays, expire old requests and trim the log. For the two times see
+        `ClusterClock`."""
         state = self.state
         state.stays.pack()
-        before_ms = max(0, ageing_ms - REQUEST_MEMORY_MS)
-        state.stays.forget_requests(from_ms(before_ms), latest_of(believed_ms))
-        if state.small.founding() is None:
+        before_ms = max(0, expiry_time_ms - REQUEST_MEMORY_MS)
+        state.stays.forget_requests(from_ms(before_ms), latest_of(cluster_time_ms))
+        if state.metadata.founding() is None:
             return  # This node is joining: its join may be only here, whatever the roster says.
         if not self.log.count:
             return
-        covered = state.roster.covered_by_all(state.context.vector, state.small.released)
+        covered = state.roster.covered_by_all(state.context.vector, state.metadata.released)
         for origin, upto in covered.items():
             self._trim(origin, upto)
         excess = self.log.count - self.settings.log_events_max
@@ -492,13 +493,13 @@ class Replica:
     def covering_token(self) -> int:
         """Token of the batch that covers everything applied so far, taken or not."""
         unsaved = self.state.stays.unsaved
-        waiting = self._runs or unsaved.records or unsaved.dropped or self.state.small.changed
+        waiting = self._runs or unsaved.records or unsaved.dropped or self.state.metadata.changed
         return self._token + 1 if waiting or self._is_unsaved(META_LATE_EXITS) else self._token
 
     @property
     def is_founding_durable(self) -> bool:
         """The founding of the lot came from another disk, or is on this one."""
-        founded = self.state.small.founding_dot()
+        founded = self.state.metadata.founding_dot()
         return founded is not None and (
             founded[DOT_ORIGIN] != self.id or founded[DOT_SEQ] <= self.durable_seq
         )
@@ -520,12 +521,12 @@ class Replica:
     def wipe(self) -> None:
         """Drop everything but the local events, after a streamed snapshot was interrupted."""
         clock = self.state.clock
-        joined = [e for e in self.state.small.events.values() if e.origin == self.id]
+        joined = [e for e in self.state.metadata.events.values() if e.origin == self.id]
         self.state = LotState(self.settings.ambiguous_ms)
         self.state.clock = clock
         self.state.context.add_span(self.id, 1, self.own_seq)
         for event in joined:
-            self.state.small.absorb(event)
+            self.state.metadata.absorb(event)
         self._runs = []
         for origin, seq, packed in self.log.entries():
             if origin == self.id:
@@ -579,7 +580,7 @@ class Replica:
             or unsaved.dropped
             or unsaved.requests
             or unsaved.expired
-            or state.small.changed
+            or state.metadata.changed
             or self._floors
             or self._pending_done
             or self._wipe
@@ -638,7 +639,7 @@ class Replica:
         unsaved.records, unsaved.dropped, unsaved.requests, unsaved.expired = [], {}, [], []
         if not self._open_ended:
             self._in_flight.append((self._token, dict(self.state.context.vector)))
-            self.state.small.changed = False
+            self.state.metadata.changed = False
         return batch
 
     def _meta(self) -> tuple[tuple[str, bytes], ...]:
@@ -664,6 +665,6 @@ class Replica:
             meta.append((META_AGREED, str(self._head).encode()))
         if self._floors:
             meta.append((META_FLOORS, pack_floors(self.log.floors())))
-        if state.small.changed:
-            meta.append((META_SMALL, self._packed_lot.pack(state.small)))
+        if state.metadata.changed:
+            meta.append((META_SMALL, self._packed_lot.pack(state.metadata)))
         return tuple(meta)

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 
 from parkingd.core.events.kinds import Event
-from parkingd.core.lot.metadata import Key, SmallState
+from parkingd.core.lot.metadata import Key, LotMetadata
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.ids import Dot, ReplicaId
@@ -30,7 +30,7 @@ META_EARLY = "early"
 META_FLOORS = "floors"
 META_LOT = "lot"
 META_ADDRESS_BOOK = "address_book"
-"""The last known address of each member: see `membership.address_book`."""
+"""The last known address of each member: see `failure_detector.address_book`."""
 META_KEPT_SPACES = "kept_spaces"
 """The spaces reserved for unreachable members: see `admission.fair_shares`."""
 META_AGREED = "agreed"
@@ -62,7 +62,7 @@ def load_meta(meta: dict[str, bytes], state: LotState, log: EventLog) -> None:
         for origin, upto, _ in unpack_context_untrusted(meta[META_FLOORS]):
             log.raise_floor(origin, upto)
     if META_SMALL in meta:
-        state.join_small(unpack_small_untrusted(unframed(meta[META_SMALL])))
+        state.join_metadata(unpack_small_untrusted(unframed(meta[META_SMALL])))
 
 
 def pack_held(context: CausalContext) -> bytes:
@@ -88,7 +88,7 @@ class PackedLot:
     def __init__(self) -> None:
         self._packed: dict[Key, tuple[Event, bytes]] = {}
 
-    def pack(self, record: SmallState) -> bytes:
+    def pack(self, record: LotMetadata) -> bytes:
         """The whole lot metadata, packed."""
         before, packed = self._packed, dict[Key, tuple[Event, bytes]]()
         for key, event in record.events.items():

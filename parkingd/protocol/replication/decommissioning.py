@@ -24,7 +24,7 @@ LEVEL_OF_LETTING_GO: Final = 2
 """Version 0.1.0 keeps the register, and does not know what it means."""
 
 
-class Forgetting:
+class Decommissioning:
     """Ends the waiting for members that do not come back, and begins it again when they do."""
 
     def __init__(self, shared: NodeContext, may_mint: Callable[[Now], bool]) -> None:
@@ -39,12 +39,12 @@ class Forgetting:
         current = {shared.replica_id, *(m.replica for m in shared.members.alive())}
         # Also an earlier id of a name that lives, as after its disk was lost: nobody waits for that
         # any more, but an operator who says so is right.
-        let_go = {r for r in state.small.released if state.small.is_forgotten(r)}
-        waited = state.roster.members(state.context.vector, let_go | state.small.seals.keys())
+        let_go = {r for r in state.metadata.released if state.metadata.is_forgotten(r)}
+        waited = state.roster.members(state.context.vector, let_go | state.metadata.seals.keys())
         gone = [
             replica
             for replica in waited
-            if name in (state.small.name_of(replica), replica_hex(replica))
+            if name in (state.metadata.name_of(replica), replica_hex(replica))
             and replica not in current
         ]
         if gone:
@@ -59,7 +59,7 @@ class Forgetting:
                 f"{name} is alive",
                 "only a dead member can be forgotten; stop it with `leave` if it should go",
             )
-        is_known = any(join.name == name for join in state.small.names.values())
+        is_known = any(join.name == name for join in state.metadata.names.values())
         hint = "it has been forgotten already" if is_known else "see `parkingd-ctl members`"
         return Failure(ErrorCode.UNKNOWN_MEMBER, f"no member called {name} is waited for", hint)
 
@@ -70,9 +70,9 @@ class Forgetting:
     def _wait(self, replica: ReplicaId, is_waited_for: bool, now: Now) -> Dot:
         shared = self._shared
         event = shared.replica.mint(
-            Setting(let_go_key(replica), int(not is_waited_for), None), shared.physical_ms(now)
+            Setting(let_go_key(replica), int(not is_waited_for), None), shared.event_time_ms(now)
         )
-        name = shared.replica.state.small.name_of(replica)
+        name = shared.replica.state.metadata.name_of(replica)
         notice = "member_waited_for" if is_waited_for else "member_forgotten"
         shared.outbox.notice(Level.INFO, notice, member=name, replica=replica_hex(replica))
         return event.origin, event.seq
@@ -81,8 +81,8 @@ class Forgetting:
         """If this node was let go and has returned, have it waited for again. Let go of ephemeral
         members that died long ago. To be called each second."""
         shared = self._shared
-        small = shared.replica.state.small
-        if small.is_forgotten(shared.replica_id) and self._may_mint(now):
+        metadata = shared.replica.state.metadata
+        if metadata.is_forgotten(shared.replica_id) and self._may_mint(now):
             self._wait(shared.replica_id, True, now)
         limit_ms = now.mono_ms - shared.settings.ephemeral_forget_ms
         for member in shared.members.all():
@@ -90,8 +90,8 @@ class Forgetting:
                 member.ephemeral
                 and member.state is not ALIVE
                 and member.last_heard_ms < limit_ms
-                and member.replica in small.names
-                and member.replica not in small.released
+                and member.replica in metadata.names
+                and member.replica not in metadata.released
                 and self._is_lowest_alive()
                 and self._may_mint(now)
             ):

@@ -75,21 +75,26 @@ class ExitMarks:
         state = shared.replica.state
         if not state.stays.mark_count:
             return 0
-        ageing_ms = shared.clock.ageing_ms(now)
-        self._thin(ageing_ms - THIN_MS, now)
+        expiry_time_ms = shared.clock.expiry_time_ms(now)
+        self._thin(expiry_time_ms - THIN_MS, now)
         excess = state.stays.mark_count - MARKS_MAX
-        before_ms = ageing_ms - MARKS_MS
+        before_ms = expiry_time_ms - MARKS_MS
         if excess > 0:
             marks = oldest_marks(state.stays, HYBRID_MAX, min(excess, SLICE_MAX))
         else:
-            before, latest = from_ms(max(0, before_ms)), latest_of(shared.clock.believed_ms(now))
+            before, latest = (
+                from_ms(max(0, before_ms)),
+                latest_of(shared.clock.cluster_time_ms(now)),
+            )
             marks = oldest_marks(state.stays, before, SLICE_MAX, latest)
         if not marks:
             return 0
-        held = state.roster.settled(state.context.vector, state.small.released)
+        held = state.roster.settled(state.context.vector, state.metadata.released)
         dropped = 0
         for mark in marks:
-            is_held = mark[SEQ] <= held.get(mark[ORIGIN], 0) or mark[ORIGIN] in state.small.released
+            is_held = (
+                mark[SEQ] <= held.get(mark[ORIGIN], 0) or mark[ORIGIN] in state.metadata.released
+            )
             if (is_held or excess > 0) and self._hides_nothing(mark, before_ms, now):
                 state.stays.drop(mark[PLATE], (mark[ORIGIN], mark[SEQ]))
                 dropped += 1
@@ -106,11 +111,11 @@ class ExitMarks:
         due = [each for each in state.context.replicas() if self._is_due(each, before_ms)]
         if not due:
             return  # The usual case: every thick mark is of today.
-        held = state.roster.settled(state.context.vector, state.small.released)
+        held = state.roster.settled(state.context.vector, state.metadata.released)
         left = SLICE_MAX
         for origin in due:
             after = self._thinned.get(origin, 0)
-            is_gone = origin in state.small.released
+            is_gone = origin in state.metadata.released
             upto = state.context.upto(origin) if is_gone else held.get(origin, 0)
             for mark in marks_of_origin(state.stays, origin, after, upto, left):
                 left -= 1
@@ -150,5 +155,5 @@ class ExitMarks:
         if overdue_ms < before_us * TURN_MS or not self._may_mint(now):
             return False
         for plate, dots in hidden.items():
-            shared.replica.mint(Removal(plate, None, tuple(dots)), shared.physical_ms(now))
+            shared.replica.mint(Removal(plate, None, tuple(dots)), shared.event_time_ms(now))
         return True

@@ -134,7 +134,7 @@ class SnapshotServer:
             to_wire(state.context.copy()),
             tuple(state.stays.early),
             state.clock.last,
-            pack_small(state.small.events.values()),
+            pack_small(state.metadata.events.values()),
             len(records),
         )
         payloads = _payloads(records, requests)

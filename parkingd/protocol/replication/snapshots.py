@@ -224,14 +224,14 @@ class Snapshots:
         assert trailer is not None
         state = self._shared.replica.state
         context = from_wire(header.context)
-        small = list(unpack_small_untrusted(header.small))
+        metadata = list(unpack_small_untrusted(header.metadata))
         if not receiving.streams:
             yield from self._checked(receiving, header.records)
             joining = self._repaired if receiving.repair else self._merged
             yield from joining(receiving, header, context)
         elif receiving.records != trailer.records:
             raise WireError("malformed", "a snapshot with another count than it says")
-        state.join_context(context, header.early, header.hybrid_high, small)
+        state.join_context(context, header.early, header.hybrid_high, metadata)
         if receiving.streams and state.root() != trailer.root:
             raise WireError("malformed", "a snapshot with another root than it says")
         self._shared.replica.raise_floors(context)

@@ -15,7 +15,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
-from parkingd.core.plates.normalization import bare, normalise_plate
+from parkingd.core.plates.normalization import normalise_plate, without_region
 from parkingd.core.time.ids import REQUEST_ID_BYTES, Now
 from parkingd.protocol.api.commands import (
     VERB_OF_COMMAND,
@@ -43,12 +43,12 @@ from parkingd.protocol.api.outcomes import (
 )
 from parkingd.protocol.api.outcomes import ErrorCode as Code
 from parkingd.protocol.consensus.requests import Request
-from parkingd.protocol.consensus.rounds import Agreement
+from parkingd.protocol.consensus.rounds import Consensus
 from parkingd.protocol.lifecycle.leaving import Leaving
 from parkingd.protocol.lifecycle.own_level import are_levels_awaited
 from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.outbox import draining, storage_failure
-from parkingd.protocol.replication.decommissioning import Forgetting
+from parkingd.protocol.replication.decommissioning import Decommissioning
 from parkingd.protocol.replication.roots import Roots
 from parkingd.protocol.replication.snapshots import Snapshots
 from parkingd.protocol.requests.changes.erasure import forget_plate
@@ -58,7 +58,7 @@ from parkingd.protocol.requests.changes.lot_settings import LotSettings
 from parkingd.protocol.requests.changes.recording import Recording
 from parkingd.protocol.requests.changes.recounting import Recounting
 from parkingd.protocol.requests.changes.rereads import Rereads
-from parkingd.protocol.requests.changes.track_batch import track_crowd
+from parkingd.protocol.requests.changes.track_batch import track_batch
 from parkingd.protocol.requests.queries.repairs import Repairs
 from parkingd.protocol.requests.queries.reports import Reports
 
@@ -78,8 +78,8 @@ class Intake:
         self,
         shared: NodeContext,
         *,
-        agreement: Agreement,
-        forgetting: Forgetting,
+        consensus: Consensus,
+        decommissioning: Decommissioning,
         leaving: Leaving,
         recounting: Recounting,
         reports: Reports,
@@ -94,9 +94,9 @@ class Intake:
         self._rereads = rereads
         self._settings = LotSettings(shared)
         self._listing = PlateListing(shared)
-        self._agreement = agreement
-        self.late_exits = LateExits(shared, agreement, self._recording)
-        self._forgetting = forgetting
+        self._consensus = consensus
+        self.late_exits = LateExits(shared, consensus, self._recording)
+        self._decommissioning = decommissioning
         self._leaving = leaving
         self._reports = reports
         self._repairs = Repairs(shared, reports)
@@ -133,7 +133,7 @@ class Intake:
             and self._may_mint(now)
             and not shared.replica.pending
         ):
-            answers = track_crowd(shared, self._recording, self._rereads, crowd, now)
+            answers = track_batch(shared, self._recording, self._rereads, crowd, now)
             shared.replies.answer_all(zip(handles, answers, strict=True))
             return
         for handle, command, deadline_ms in requests:
@@ -157,7 +157,7 @@ class Intake:
             command = replace(command, request=request)
         decide = partial(self._perform, handle, command)
         refuse = partial(self._refuse, handle, command, now)
-        self._agreement.ask(Request(decide, refuse, deadline_ms), now)
+        self._consensus.ask(Request(decide, refuse, deadline_ms), now)
 
     def _refuse(self, handle: int, command: Read | Write, now: Now, failure: Failure) -> None:
         """No majority has agreed. A car that leaves is not kept for that."""
@@ -189,7 +189,7 @@ class Intake:
                 self._shared.replies.answer(handle, result)
 
         refuse = partial(self._shared.outbox.reply, handle)
-        self._agreement.ask(Request(decide, refuse, deadline_ms), now)
+        self._consensus.ask(Request(decide, refuse, deadline_ms), now)
 
     def retry(self, now: Now) -> None:
         """Look at the waiting requests again. No request is performed after its deadline, not even
@@ -248,7 +248,7 @@ class Intake:
             return self._settings.perform(command, now)
         if isinstance(command, ListChange):
             return self._listing.perform(command, now)
-        return self._forgetting.forget(command.name, now)
+        return self._decommissioning.forget(command.name, now)
 
     def _read(
         self, command: Report | ReadConflicts | ReadUnmatched | ReadSettings | ReadList, now: Now
@@ -323,7 +323,7 @@ def _apart(command: ImportRows) -> tuple[ImportRows, ImportRows]:
     """The rows up to the first whose car has a row before it, and the others."""
     plates: set[str] = set()
     for place, row in enumerate(command.rows):
-        plate = bare(normalise_plate(row.plate) or row.plate)
+        plate = without_region(normalise_plate(row.plate) or row.plate)
         if plate in plates:
             return ImportRows(command.rows[:place]), ImportRows(command.rows[place:])
         plates.add(plate)

@@ -199,10 +199,10 @@ def pack_small(events: Iterable[Event]) -> tuple[bytes, ...]:
     return tuple(_pack((event.origin, event.seq, pack_event(event))) for event in events)
 
 
-def unpack_small_untrusted(small: Iterable[bytes]) -> list[Event]:
+def unpack_small_untrusted(metadata: Iterable[bytes]) -> list[Event]:
     """The inverse of `pack_small`."""
     events = []
-    for packed in small:
+    for packed in metadata:
         fields = checks.fields(_unpack(packed), 3, "small")
         origin = checks.replica_id(fields[0])
         seq = checks.integer(fields[1], 1, SEQ_MAX, "seq")

@@ -86,7 +86,8 @@ LAYOUTS: Final[dict[int, Layout[messages.Message]]] = {
     KIND_SNAPSHOT_HEADER: layout(
         messages.SnapshotHeader, 7,
         nonce=NONCE, lot=LOT, context=CONTEXT, early=dots(EARLY_MAX),
-        hybrid_high=integer(0, checks.TIME_MAX), small=checked(parts.events), records=RECORD_COUNT,
+        hybrid_high=integer(0, checks.TIME_MAX), metadata=checked(parts.events),
+        records=RECORD_COUNT,
     ),
     KIND_SNAPSHOT_CHUNK: layout(
         messages.SnapshotChunk, 3,

@@ -257,7 +257,7 @@ class SnapshotHeader:
     context: ContextWire
     early: tuple[Dot, ...]
     hybrid_high: HybridTime
-    small: tuple[bytes, ...]
+    metadata: tuple[bytes, ...]
     """Packed events from which the lot, the registers, the joins, the greatest claims, the
     capacity, the transfers, the fences and the seals follow; each with its dot in front."""
     records: int

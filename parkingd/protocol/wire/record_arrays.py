@@ -47,7 +47,7 @@ from parkingd.core.events.records import (
     Record,
     RequestEffect,
     Stay,
-    Unread,
+    UnknownRecord,
 )
 from parkingd.core.lot.groups import GROUP_LENGTH_MAX
 from parkingd.core.plates.normalization import PLATE_LENGTH_MAX
@@ -221,7 +221,7 @@ def _marks(columns: Columns) -> list[Mark]:
     return cast("list[Mark]", list(zip(*columns, strict=True)))
 
 
-def _unread(row: object) -> Unread:
+def _unread(row: object) -> UnknownRecord:
     seq, origin, kind, packed = checks.fields(row, UNREAD_FIELDS, "unread event")[:UNREAD_FIELDS]
     if type(packed) is not bytes or not 1 <= len(packed) <= EVENT_BYTES_MAX:
         raise checks.malformed("unread event")

@@ -16,7 +16,7 @@ from pathlib import Path
 import pytest
 
 import parkingd
-from parkingd.assembly import engine_access
+from parkingd.assembly import etcd_access
 from parkingd.cli.parkingd import CRASH_FILE, config_as_toml, main
 from parkingd.cli.text.logs import LIMIT_KEYS_MAX, RateLimit, configure_logging
 from parkingd.config import Config, load_config
@@ -216,7 +216,7 @@ def test_a_password_of_etcd_that_windows_has_saved_is_read(tmp_path: Path) -> No
     file.write_bytes("secret\r\n".encode("utf-16"))
     known = {"admission": "strong", "etcd": "http://127.0.0.1:2379", "etcd_user": "larry"}
     flags = known | {"etcd_password_file": str(file)}
-    access = engine_access(load_config(flags, {"HOME": str(tmp_path)}))
+    access = etcd_access(load_config(flags, {"HOME": str(tmp_path)}))
     assert access is not None
     assert access.password == "secret"
 

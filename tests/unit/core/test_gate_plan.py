@@ -25,7 +25,7 @@ from parkingd.core.lot.gates import (
     fence_of,
     plan,
 )
-from parkingd.core.lot.metadata import SmallState
+from parkingd.core.lot.metadata import LotMetadata
 
 Owners = Mapping[int, str | None]
 
@@ -262,8 +262,8 @@ def minted(draw: st.DrawFn) -> Made:
     return Made(events, draw(st.permutations([*events, *twice])))
 
 
-def record_of(events: list[Event]) -> SmallState:
-    record = SmallState()
+def record_of(events: list[Event]) -> LotMetadata:
+    record = LotMetadata()
     for event in events:
         record.absorb(event)
     return record

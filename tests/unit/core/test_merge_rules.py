@@ -240,7 +240,7 @@ def meet(records: list[Lanes], order: int | str) -> Lanes:
 @pytest.mark.parametrize("situation", EXPECTED, ids=lambda it: it.__name__)
 def test_what_holds_after_a_meeting(situation: Situation, clock: str, order: int | str) -> None:
     lanes = meet(situation(Clock(), CLOCKS[clock]), order)
-    shown = [{key: value_of(lane.small, key) for key in EXPECTED[situation]} for lane in lanes]
+    shown = [{key: value_of(lane.metadata, key) for key in EXPECTED[situation]} for lane in lanes]
     assert shown == [EXPECTED[situation]] * len(lanes)
     assert len({lane.replica.state.root() for lane in lanes}) == 1
 
@@ -269,8 +269,8 @@ def test_a_car_park_keeps_its_settings_when_several_machines_come_at_once(seed: 
         clock.ms += dice.choice((0, 100, 600))
     settle(lanes)
     for lane in lanes:
-        assert lane.small.spaces == 400
-        assert [lane.small.mode(gate) for gate in (1, 2, 3)] == ["auto", "closed", "auto"]
+        assert lane.metadata.spaces == 400
+        assert [lane.metadata.mode(gate) for gate in (1, 2, 3)] == ["auto", "closed", "auto"]
 
 
 @pytest.mark.parametrize("first", range(3))
@@ -282,7 +282,7 @@ def test_of_three_wishes_the_heaviest_holds_whichever_nodes_meet_first(first: in
         lane.type(SetSpaces(spaces, None))
     meet([[lane] for lane in lanes], first)
     for lane in lanes:
-        assert lane.small.spaces == 320
+        assert lane.metadata.spaces == 320
         commands = [values["command"] for values in warned(lane)]
         assert commands.count("set spaces 300") == commands.count("set spaces 340") == 1
 
@@ -334,11 +334,11 @@ def test_no_wish_of_a_person_is_dropped_in_silence(situation: Situation, clock: 
     wishes = {
         (keys, it.values)
         for lane, *_ in records
-        for keys in keys_of(lane.small)
-        if (it := held(lane.small, keys)).note.source is Source.TYPED
+        for keys in keys_of(lane.metadata)
+        if (it := held(lane.metadata, keys)).note.source is Source.TYPED
     }
     lanes = meet(records, "at once")
-    dropped = [(keys, was) for keys, was in wishes if held(lanes[0].small, keys).values != was]
+    dropped = [(keys, was) for keys, was in wishes if held(lanes[0].metadata, keys).values != was]
     for lane in lanes:
         shown = {values["old"] for values in warned(lane)}
         assert all(", clear at ".join(map(str, was)) in shown for _, was in dropped)
@@ -365,7 +365,7 @@ def test_a_warning_ends_after_a_day_also_if_a_clock_was_years_ahead(clock: str) 
 
 def test_the_words_of_an_operator_outlast_a_meeting() -> None:
     lanes = meet(halves(Clock(), 0), 0)
-    reasons = {gate: {lane.small.mode_reason(gate) for lane in lanes} for gate in (1, 3)}
+    reasons = {gate: {lane.metadata.mode_reason(gate) for lane in lanes} for gate in (1, 3)}
     assert all("snow" in each for each in reasons[1])
     assert all("barrier is broken" in each for each in reasons[3])
 

@@ -7,7 +7,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from parkingd.core.events import kinds as ev
-from parkingd.core.lot.metadata import KNOWN_KEYS, SmallState
+from parkingd.core.lot.metadata import KNOWN_KEYS, LotMetadata
 from parkingd.core.lot.registers import GATES_MAX, HELD_KEYS, SPACES_MAX, Band, Thresholds, gate_of
 from parkingd.core.time.hybrid import from_ms
 from tests.properties.strategies import setting_values
@@ -15,8 +15,8 @@ from tests.properties.strategies import setting_values
 FOUND = ev.Event(1, 2, from_ms(10), ev.Found(bytes(16), 100, 4, "local"))
 
 
-def record(*settings: tuple[str, int | str]) -> SmallState:
-    lot = SmallState()
+def record(*settings: tuple[str, int | str]) -> LotMetadata:
+    lot = LotMetadata()
     lot.absorb(FOUND)
     for seq, (key, value) in enumerate(settings, start=3):
         lot.absorb(ev.Event(1, seq, from_ms(10 + seq), ev.Setting(key, value, None)))
@@ -91,7 +91,7 @@ def test_a_lot_is_closed_when_every_gate_is() -> None:
 
 def test_a_setting_of_an_earlier_version_has_the_same_root_as_one_with_a_reason() -> None:
     """Nodes that do not know the reason drop it in snapshots."""
-    plain, full = SmallState(), SmallState()
+    plain, full = LotMetadata(), LotMetadata()
     for lot, more in ((plain, ()), (full, ("fair week", 100))):
         lot.absorb(FOUND)
         lot.absorb(ev.Event(1, 3, from_ms(11), ev.Setting("spaces", 120, None, *more)))

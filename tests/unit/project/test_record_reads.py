@@ -20,7 +20,16 @@ PACKAGE = Path(parkingd.__file__).parent
 
 RECORD_NAME = re.compile(r"(^|_)(stay|mark|record|effect|extra|dot)$")
 RECORDS_NAME = re.compile(r"(^|_)(stays|marks|records|effects|dots)$")
-RECORD_TYPES = {"Stay", "Mark", "Record", "Unread", "Listed", "RequestEffect", "StayExtra", "Dot"}
+RECORD_TYPES = {
+    "Stay",
+    "Mark",
+    "Record",
+    "UnknownRecord",
+    "Listed",
+    "RequestEffect",
+    "StayExtra",
+    "Dot",
+}
 
 OTHER_SHIFTS = {"data_dir.py"}
 """Files whose shift by 16 is not about time: this one composes the number of an ioctl."""

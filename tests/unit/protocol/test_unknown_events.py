@@ -95,7 +95,7 @@ def test_an_unknown_event_outlives_a_restart_and_takes_effect_after_the_upgrade(
     for _ in range(2):  # The second start finds on disk what the first one has made of the event.
         upgrade(b)
         assert not b.node.state.unknown.events
-        assert b.node.state.small.events["capacity", *dot].body == Capacity(7)
+        assert b.node.state.metadata.events["capacity", *dot].body == Capacity(7)
         assert not warns(b, WarningKind.UNKNOWN_EVENTS)
     assert set(a.node.state.unknown.events) == {dot}, "a has not been upgraded"
 

@@ -1,8 +1,8 @@
 """A stay whose plate this node has corrected follows its entry to the right time.
 
 A corrected stay has the time of the entry that was misread. If a wrong clock had dated this entry,
-the node of the entry records it anew (`redating`). Where the two nodes did not hear each other, the
-record then has two stays of one cause, and the corrected stay with the wrong time is shown.
+the node of the entry records it anew (`restamping`). Where the two nodes did not hear each other,
+the record then has two stays of one cause, and the corrected stay with the wrong time is shown.
 
 So the right time is read from the other stays of the cause, and not from an event alone: that event
 may come inside a snapshot, before a restart, or together with a later one.
@@ -62,7 +62,7 @@ class CorrectedTimes:
 
     def _own(self, stays: Sequence[Stay]) -> list[Stay]:
         """The stays among these that this node has corrected, also under an earlier replica id."""
-        name, name_of = self._shared.settings.name, self._shared.replica.state.small.name_of
+        name, name_of = self._shared.settings.name, self._shared.replica.state.metadata.name_of
         return [stay for stay in stays if is_corrected(stay) and name_of(stay[ORIGIN]) == name]
 
     def _right_time(
@@ -75,7 +75,7 @@ class CorrectedTimes:
             return min(anew)
         if heard is not None:
             return heard
-        latest = from_ms(self._shared.physical_ms(now)) + self._spread
+        latest = from_ms(self._shared.event_time_ms(now)) + self._spread
         if not self._shared.clock.is_agreed or time_of(stay) <= latest:
             return time_of(stay)
         return max((time for time in map(time_of, peers) if time <= latest), default=time_of(stay))

@@ -49,7 +49,7 @@ SLICE_MAX: Final = 500
 """Events recorded anew in one call: some 20 ms."""
 
 
-class Redating:
+class Restamping:
     """One per node."""
 
     def __init__(self, shared: NodeContext, may_mint: Callable[[Now], bool]) -> None:
@@ -71,7 +71,7 @@ class Redating:
     def tick(self, now: Now) -> int:
         """Record anew what has a wrong time; returns how many events. To be called each second."""
         shared = self._shared
-        offset_ms = shared.physical_ms(now) - now.mono_ms
+        offset_ms = shared.event_time_ms(now) - now.mono_ms
         spread_ms = shared.settings.clock_spread_ms_max
         if self._settled_ms is None or abs(offset_ms - self._offset_ms) > spread_ms:
             self._settled_ms = now.mono_ms
@@ -80,7 +80,7 @@ class Redating:
         if now.mono_ms - self._settled_ms < SETTLED_MS or shared.clock.is_guess(now):
             return 0
         if now.mono_ms - self._settled_ms >= (SURE_MS if shared.clock.is_agreed else STEADY_MS):
-            shared.dating.trust()
+            shared.clock_offsets.trust()
         if not self._may_mint(now):
             return 0
         self._find(offset_ms)
@@ -93,7 +93,7 @@ class Redating:
                 self._remove_anew(cast("Mark", record), now)
                 count += 1
         if count:
-            shared.dating.save()
+            shared.clock_offsets.save()
         return count
 
     def _find(self, offset_ms: int) -> None:
@@ -101,7 +101,7 @@ class Redating:
         shared = self._shared
         wrong = {
             period: last_line
-            for period, last_line in shared.dating.unsure()
+            for period, last_line in shared.clock_offsets.unsure()
             if period not in self._mended and self._differ(offset_ms, period.offset_ms)
         }
         if not wrong:
@@ -109,13 +109,15 @@ class Redating:
         self._mended |= wrong.keys()
         for each, last_line in wrong.items():
             by_ms = offset_ms - each.offset_ms
-            if each not in shared.dating.moved:
+            if each not in shared.clock_offsets.moved:
                 moved = MovedLines(each.line, last_line, each.replica, by_ms)
                 shared.journal.move(moved)
-        shared.dating.moved |= wrong.keys()
-        shared.dating.save()
-        records = self._as_by_clock(shared.dating.made_here(shared.replica.state.stays.cut()))
-        asked = shared.dating.asked
+        shared.clock_offsets.moved |= wrong.keys()
+        shared.clock_offsets.save()
+        records = self._as_by_clock(
+            shared.clock_offsets.made_here(shared.replica.state.stays.cut())
+        )
+        asked = shared.clock_offsets.asked
         if self._moved or asked:
             kept = set(map(dot_of, records))
             self._moved = {dot: moved for dot, moved in self._moved.items() if dot in kept}
@@ -123,7 +125,7 @@ class Redating:
         told = shared.replica.intended_times_ms
         found: list[tuple[Stay | Mark, Period]] = []
         for record in records:
-            period = shared.dating.of(record)
+            period = shared.clock_offsets.of(record)
             if period is None:
                 continue
             if not time_of(record):  # The mark of a removal matters only by when it goes.
@@ -132,7 +134,7 @@ class Redating:
                 continue
             is_earlier = physical_ms(time_of(record)) < period.since_ms + period.offset_ms
             is_by_clock = any(dot_of(record) in dots for dots in (self._moved, told, asked))
-            if is_earlier and not (is_by_clock or shared.dating.is_anew(dot_of(record))):
+            if is_earlier and not (is_by_clock or shared.clock_offsets.is_anew(dot_of(record))):
                 continue  # A list or a person told its time, and not this clock.
             if period in wrong:
                 found.append((record, period))
@@ -165,7 +167,7 @@ class Redating:
         """A clock that was behind has dated this mark of a removal, so the mark would go too early.
         A new mark closes the same requests."""
         shared = self._shared
-        shared.replica.mint(Removal(mark[PLATE], None, (), mark[CAUSES]), shared.physical_ms(now))
+        shared.replica.mint(Removal(mark[PLATE], None, (), mark[CAUSES]), shared.event_time_ms(now))
 
     def _record_anew(self, record: Stay | Mark, period: Period, moved_ms: int) -> bool:
         """False if the record was closed meanwhile, or has the right time."""
@@ -198,11 +200,11 @@ class Redating:
             since_by_ms = moved_since_ms(record[SINCE])
             event = replica.mint_at(restamped_exit(record, since_by_ms), time)
         self._moved[event.origin, event.seq] = since_by_ms != 0
-        if dot_of(record) in self._shared.dating.asked:
-            self._shared.dating.has_waited((event.origin, event.seq))
+        if dot_of(record) in self._shared.clock_offsets.asked:
+            self._shared.clock_offsets.has_waited((event.origin, event.seq))
         if told_ms is not None:
             told[event.origin, event.seq] = told_ms
             self._by_clock[event.origin, event.seq] = by_clock
         else:
-            self._shared.dating.note_anew((event.origin, event.seq))
+            self._shared.clock_offsets.note_anew((event.origin, event.seq))
         return True

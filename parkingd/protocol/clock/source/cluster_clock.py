@@ -14,7 +14,7 @@ from typing import Final
 
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
-from parkingd.protocol.clock.source.lower_bound import TrustedTime
+from parkingd.protocol.clock.source.lower_bound import TimeLowerBound
 from parkingd.protocol.clock.source.selection import EARLIEST_MS, Clock, select_clock
 from parkingd.protocol.members import Members
 from parkingd.protocol.settings import DAY_MS, NodeSettings
@@ -33,14 +33,14 @@ RECORD_AHEAD_MS_MAX: Final = 365 * DAY_MS
 """A record that is further ahead of the clock than this was written by a wrong clock."""
 
 
-class WallClock:
+class ClusterClock:
     """One per node."""
 
     def __init__(
         self,
         settings: NodeSettings,
         members: Members,
-        trusted: TrustedTime,
+        trusted: TimeLowerBound,
         recorded_ms: int,
         recorded_at_ms: int | None = None,
     ) -> None:
@@ -65,12 +65,12 @@ class WallClock:
         """At least one living member agrees with the time that is believed."""
         self._offset_ms = 0
         self._steady_since_ms: int | None = None
-        self._agreement: tuple[int, int] | None = None
+        self._consensus: tuple[int, int] | None = None
         """About which offset clocks agree, and since when: own monotonic milliseconds."""
 
     # --- what is believed ----------------------------------------------------------------
 
-    def believed_ms(self, now: Now) -> int:
+    def cluster_time_ms(self, now: Now) -> int:
         """Wall milliseconds for a new event: by the own clock unless that is wrong."""
         return max(0, now.mono_ms + self.offset_ms(now))
 
@@ -141,7 +141,7 @@ class WallClock:
 
     # --- what may be forgotten -----------------------------------------------------------
 
-    def ageing_ms(self, now: Now) -> int:
+    def expiry_time_ms(self, now: Now) -> int:
         """Wall milliseconds by which something may be forgotten for its age."""
         return self._trusted.limit(self.confirmed_ms(now))
 
@@ -156,31 +156,31 @@ class WallClock:
         is_sure = now.mono_ms - self._steady_since_ms >= STEADY_MS and not self._members.alive()
         if is_sure:
             self._agreed_ms = own_ms
-        believed_ms = self.believed_ms(now)
+        cluster_time_ms = self.cluster_time_ms(now)
         if self._base is None:
             self._base = now.mono_ms, self._trusted.at_start_ms or EARLIEST_MS
             if self.is_agreed and not self._recorded_ms:
-                self._base = now.mono_ms, believed_ms
-        if is_sure or self._is_lasting(now, believed_ms - now.mono_ms):
+                self._base = now.mono_ms, cluster_time_ms
+        if is_sure or self._is_lasting(now, cluster_time_ms - now.mono_ms):
             self._trusted.end_probation()
-            self._base = now.mono_ms, believed_ms
+            self._base = now.mono_ms, cluster_time_ms
         since_ms, base_ms = self._base
-        confirmed_ms = min(believed_ms, base_ms + now.mono_ms - since_ms)
+        confirmed_ms = min(cluster_time_ms, base_ms + now.mono_ms - since_ms)
         if not self.is_agreed:
             # Any clock may be the right one. By the earliest of them nothing is forgotten too soon.
             shown_ms = [now.mono_ms + m.clock_offset_ms for m in self._members.alive()]
             confirmed_ms = min([confirmed_ms, *(ms for ms in shown_ms if ms >= EARLIEST_MS)])
             self._base = now.mono_ms, confirmed_ms
-        self._trusted.follow(now.mono_ms, believed_ms, confirmed_ms)
+        self._trusted.follow(now.mono_ms, cluster_time_ms, confirmed_ms)
         return confirmed_ms
 
     def _is_lasting(self, now: Now, offset_ms: int) -> bool:
         """Whether clocks agree about this offset, and have done so for long."""
         if not self.is_agreed:
             return False
-        if self._agreement is None or abs(offset_ms - self._agreement[0]) > self._spread_ms_max:
-            self._agreement = offset_ms, now.mono_ms
-        return now.mono_ms - self._agreement[1] >= LASTING_MS
+        if self._consensus is None or abs(offset_ms - self._consensus[0]) > self._spread_ms_max:
+            self._consensus = offset_ms, now.mono_ms
+        return now.mono_ms - self._consensus[1] >= LASTING_MS
 
     # --- what people are told ------------------------------------------------------------
 

@@ -36,7 +36,7 @@ STEP_MS: Final = 60_000
 _SAVED: Final = struct.Struct(">QQQ")
 
 
-class TrustedTime:
+class TimeLowerBound:
     """One per node. Its value goes to the disk with the next batch."""
 
     def __init__(self, replica: Replica, recorded_ms: int) -> None:
@@ -55,7 +55,7 @@ class TrustedTime:
         """Wall milliseconds; 0: the record says nothing."""
         self._save()
 
-    def follow(self, mono_ms: int, believed_ms: int, confirmed_ms: int) -> None:
+    def follow(self, mono_ms: int, cluster_time_ms: int, confirmed_ms: int) -> None:
         """To be called about once a second."""
         if self._looked_ms is not None and mono_ms - self._looked_ms < STEP_MS:
             return
@@ -63,9 +63,9 @@ class TrustedTime:
         self._doubted_ms += passed_ms
         self._probation_ms = max(0, self._probation_ms - passed_ms)
         self._looked_ms = mono_ms
-        is_near = believed_ms <= max(self._trusted_ms, confirmed_ms) + LEAP_MS_MAX
+        is_near = cluster_time_ms <= max(self._trusted_ms, confirmed_ms) + LEAP_MS_MAX
         if is_near or not self._trusted_ms or self._doubted_ms >= DOUBT_MS:
-            self._trusted_ms, self._doubted_ms = believed_ms, 0
+            self._trusted_ms, self._doubted_ms = cluster_time_ms, 0
         self._save()
 
     def end_probation(self) -> None:

@@ -56,10 +56,10 @@ class Period(NamedTuple):
     since_ms: int
     """Monotonic milliseconds."""
     is_sure: bool = False
-    """This was the right time: see `Dating.trust`."""
+    """This was the right time: see `ClockOffsets.trust`."""
 
 
-class Dating:
+class ClockOffsets:
     """One per node."""
 
     def __init__(self, replica: Replica, boot: str) -> None:

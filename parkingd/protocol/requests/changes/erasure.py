@@ -12,7 +12,12 @@ from typing import Final
 from parkingd.core.events.erased import erased_key, erasure_register
 from parkingd.core.events.kinds import Setting
 from parkingd.core.events.records import PLATE
-from parkingd.core.plates.normalization import bare, legacy_key, may_be_same_car, normalise_plate
+from parkingd.core.plates.normalization import (
+    legacy_key,
+    may_be_same_car,
+    normalise_plate,
+    without_region,
+)
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.outcomes import Change, ErrorCode, Failure, Outcome
 from parkingd.protocol.node_context import NodeContext
@@ -31,7 +36,12 @@ def forget_plate(shared: NodeContext, text: str, too_old: Failure | None, now: N
         return invalid_plate(text)
     stays = shared.replica.state.stays
     listed = [entry[PLATE] for entry in shared.replica.state.plate_list.same_text(plate)]
-    others = (bare(plate), legacy_key(text) or plate, *stays.spellings(bare(plate)), *listed)
+    others = (
+        without_region(plate),
+        legacy_key(text) or plate,
+        *stays.spellings(without_region(plate)),
+        *listed,
+    )
     keys = [key for key in dict.fromkeys((plate, *others)) if may_be_same_car(key, plate)]
     if any(map(stays.visible, keys)):
         hint = f"`parkingd-ctl exit {plate} GATE` if it has left; then ask again"
@@ -41,7 +51,7 @@ def forget_plate(shared: NodeContext, text: str, too_old: Failure | None, now: N
     dots = []
     for key in keys:
         body = Setting(erasure_register(erased_key(key)), 1, None)
-        event = shared.replica.mint(body, shared.physical_ms(now))
+        event = shared.replica.mint(body, shared.event_time_ms(now))
         dots.append((event.origin, event.seq))
     what = f"{plate} is forgotten; a hash of it is kept, so that what arrives late is forgotten too"
     away = _away(shared)
@@ -54,5 +64,5 @@ def _away(shared: NodeContext) -> list[str]:
     """The names of members that are waited for and cannot be heard."""
     state = shared.replica.state
     heard = {shared.replica_id, *(member.replica for member in shared.members.alive())}
-    waited = state.roster.members(state.context.vector, state.small.released)
-    return sorted({state.small.name_of(replica) for replica in waited if replica not in heard})
+    waited = state.roster.members(state.context.vector, state.metadata.released)
+    return sorted({state.metadata.name_of(replica) for replica in waited if replica not in heard})

@@ -63,9 +63,9 @@ class Lists:
         accepted = skipped = 0
         failed = []
         known_since_ms = exits_known_since_ms(self._shared, now)
-        physical_ms = self._shared.physical_ms(now)
+        physical_ms = self._shared.event_time_ms(now)
         is_guess = self._shared.clock.is_guess(now)
-        self._doubtful_ms = self._shared.dating.dated_since_ms if is_guess else _NEVER_MS
+        self._doubtful_ms = self._shared.clock_offsets.dated_since_ms if is_guess else _NEVER_MS
         new = NewCars(self._shared.replica, physical_ms, FLAG_IMPORTED)
         usual_ms = range(known_since_ms, min(physical_ms + AHEAD_MS_MAX + 1, self._doubtful_ms))
         warnings: tuple[str, ...] = ()
@@ -94,7 +94,7 @@ class Lists:
             return NOT_A_PLATE
         if row.left_ms is not None:
             return self._leave(row, plate, physical_ms, known_since_ms)
-        if not 1 <= row.gate <= self._shared.replica.state.small.gates:
+        if not 1 <= row.gate <= self._shared.replica.state.metadata.gates:
             return f"there is no gate {row.gate}"
         return self._enter(row, plate, physical_ms, known_since_ms)
 
@@ -120,7 +120,7 @@ class Lists:
             return False
         is_doubtful = since_ms >= self._doubtful_ms
         exits = (mark for mark in stays.marks_of(plate) if not is_of_removal(mark))
-        if is_doubtful and any(map(self._shared.dating.of, exits)):
+        if is_doubtful and any(map(self._shared.clock_offsets.of, exits)):
             return False
         if row.since_ms is not None and row.since_ms < known_since_ms:
             return WARNING_TOO_OLD
@@ -157,7 +157,7 @@ class Lists:
                 return False
         is_doubtful = row.left_ms >= self._doubtful_ms
         if is_doubtful and not is_to_come:
-            here = filter(self._shared.dating.of, stays.visible(plate))
+            here = filter(self._shared.clock_offsets.of, stays.visible(plate))
             read = [time_of(stay) for stay in here if not is_imported(stay)]
             at = min(read) - 1 if read else at
         if effect is not None or (at is not None and stays.latest_mark_time(plate) >= at):

@@ -64,7 +64,7 @@ class PlateListing:
         if isinstance(created, str):
             hint = "take off what nobody needs: `parkingd-ctl list remove PLATE`"
             return Failure(ErrorCode.LIST_FULL, created, hint)
-        is_over = row.until_ms is not None and row.until_ms <= self._shared.physical_ms(now)
+        is_over = row.until_ms is not None and row.until_ms <= self._shared.event_time_ms(now)
         warnings = ("that time is over: the entry counts as not there",) if is_over else ()
         what = f"{normalise_plate(row.plate)} " + ("is denied" if row.is_denied else "is known")
         what += f", of the group {row.group}" if row.group else ""
@@ -112,7 +112,7 @@ class PlateListing:
         return Change((), (created,), (), f"{key} is not on the list any more")
 
     def _mint(self, body: Listing, now: Now) -> Dot:
-        event = self._shared.replica.mint(body, self._shared.physical_ms(now))
+        event = self._shared.replica.mint(body, self._shared.event_time_ms(now))
         return event.origin, event.seq
 
     # --- reading -------------------------------------------------------------------------
@@ -128,7 +128,7 @@ class PlateListing:
 
     def _row(self, entry: Listed) -> ListedRow:
         _, origin, time, plate, _, until, group, reason = entry
-        name = self._shared.replica.state.small.name_of(origin)
+        name = self._shared.replica.state.metadata.name_of(origin)
         access = "deny" if is_denied(entry) else "allow"
         return (plate, access, until, group, reason, name, physical_ms(time))
 

@@ -25,7 +25,7 @@ from parkingd.protocol.api.commands import RecordExit
 from parkingd.protocol.api.outcomes import Exit, Failure
 from parkingd.protocol.car_events.plate_keys import key_of
 from parkingd.protocol.consensus.requests import Request
-from parkingd.protocol.consensus.rounds import Agreement
+from parkingd.protocol.consensus.rounds import Consensus
 from parkingd.protocol.limits import GATES_MAX
 from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.replica.saved_values import (
@@ -53,9 +53,9 @@ may not have been greeted again. Double: the spaces of these cars stay taken for
 class LateExits:
     """One per node."""
 
-    def __init__(self, shared: NodeContext, agreement: Agreement, recording: Recording) -> None:
+    def __init__(self, shared: NodeContext, consensus: Consensus, recording: Recording) -> None:
         self._shared = shared
-        self._agreement = agreement
+        self._consensus = consensus
         self._recording = recording
         self._kept: dict[bytes, bytes] = {}
         """Request id -> the exit, packed as an event. Unless the client told the time, ``since``
@@ -85,7 +85,7 @@ class LateExits:
             plate = unreadable_key(request)
         if len(self._kept) >= EXITS_MAX:
             return None
-        at_ms = command.time_ms or self._shared.physical_ms(now)
+        at_ms = command.time_ms or self._shared.event_time_ms(now)
         gate = command.gate if command.gate <= GATES_MAX else 0
         body = ExitEvent(plate, gate, request, raw=command.plate)
         if command.time_ms is None:
@@ -98,7 +98,7 @@ class LateExits:
     def tick(self, now: Now) -> None:
         """Have the exits recorded, as soon as a majority is there."""
         shared = self._shared
-        if not self._kept or self._agreement.refusal() is not None or not shared.has_lot:
+        if not self._kept or self._consensus.refusal() is not None or not shared.has_lot:
             self._possible_ms = None
             return
         if self._possible_ms is None:
@@ -130,11 +130,11 @@ class LateExits:
         def again(_: Failure) -> None:
             self._asked.discard(request)
 
-        self._agreement.ask(Request(decide, again, now.mono_ms + PATIENCE_MS), now)
+        self._consensus.ask(Request(decide, again, now.mono_ms + PATIENCE_MS), now)
 
     def _left_ms(self, kept_ms: int, body: ExitEvent, now: Now) -> int:
         """When the car left, by the wall time that is believed now."""
-        now_ms = self._shared.physical_ms(now)
+        now_ms = self._shared.event_time_ms(now)
         if body.since is not None and body.causes == (self._boot,):
             left_ms = max(0, now_ms - (now.mono_ms - body.since))
             if abs(left_ms - kept_ms) > self._shared.settings.clock_spread_ms_max:

@@ -13,7 +13,7 @@ from dataclasses import replace
 from parkingd.core.cars.stays import VERB_SET
 from parkingd.core.events.kinds import Event, Setting
 from parkingd.core.lot.groups import group_register, group_value, is_same_group, shown_group
-from parkingd.core.lot.metadata import FOUNDING_KEYS, SmallState, value_of
+from parkingd.core.lot.metadata import FOUNDING_KEYS, LotMetadata, value_of
 from parkingd.core.lot.registers import (
     ALMOST_FULL,
     APART_KEY,
@@ -145,7 +145,7 @@ class LotSettings:
             body = Setting(
                 key, new, None if created else command.request, command.reason, change.old
             )
-            event = shared.replica.mint(body, shared.physical_ms(now))
+            event = shared.replica.mint(body, shared.event_time_ms(now))
             created.append((event.origin, event.seq))
         what = ", ".join(f"{change.key}: {change.old} -> {change.new}" for change in changes)
         return Change((), tuple(created), (), what, changes)
@@ -218,8 +218,8 @@ class LotSettings:
         return value_of(self._record, key)
 
     @property
-    def _record(self) -> SmallState:
-        return self._shared.replica.state.small
+    def _record(self) -> LotMetadata:
+        return self._shared.replica.state.metadata
 
 
 def shown(key: str) -> str:

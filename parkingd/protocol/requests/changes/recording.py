@@ -163,7 +163,7 @@ class Recording:
             dot = self._rereads.came_again(latest, command.request, now, at)
             since_ms = stay_since_ms(latest)
             return Entry(plate, command.gate, dot, since_ms, (WARNING_READ_AGAIN,))
-        physical_ms = self._shared.physical_ms(now)
+        physical_ms = self._shared.event_time_ms(now)
         event = mint_entry(
             replica,
             plate,
@@ -209,7 +209,7 @@ class Recording:
         if again is not None:
             return again
         inside = self._shared.replica.state.stays.visible(plate)
-        physical_ms = self._shared.physical_ms(now)
+        physical_ms = self._shared.event_time_ms(now)
         event, body = mint_exit(
             self._shared.replica,
             plate,
@@ -299,12 +299,12 @@ class Recording:
         )
         shared = self._shared
         if shared.common_level() >= LEVEL_OF_CORRECTED_STAYS:
-            body = body._replace(made=shared.physical_ms(now))
+            body = body._replace(made=shared.event_time_ms(now))
             event = shared.replica.mint_at(body, time_of(stay))
-            shared.dating.take_over((event.origin, event.seq), (dot_of(stay),))
+            shared.clock_offsets.take_over((event.origin, event.seq), (dot_of(stay),))
         else:
-            physical_ms = shared.physical_ms(now)
-            body = body._replace(since=shared.dating.since_ms(stay))
+            physical_ms = shared.event_time_ms(now)
+            body = body._replace(since=shared.clock_offsets.since_ms(stay))
             event = shared.replica.mint(body, physical_ms)
         left_later = hybrid.physical_ms(stays.latest_mark_time(new)) > stay_since_ms(stay)
         warnings = (WARNING_LEFT_LATER,) if left_later else ()
@@ -331,7 +331,7 @@ class Recording:
             plate,
             misread[GATE],
             command.request,
-            physical_ms=self._shared.physical_ms(now),
+            physical_ms=self._shared.event_time_ms(now),
             at=time_of(misread),
             since_ms=_came_before(stays, misread),
             misread=misread,
@@ -364,7 +364,7 @@ class Recording:
         body = Removal(plate, command.request, dots, requests, command.reason)
         if len(known) == len(stays.stays_of(plate)):
             self._recounting.was_gone(stays.visible(plate), now)
-        self._shared.replica.mint(body, self._shared.physical_ms(now))
+        self._shared.replica.mint(body, self._shared.event_time_ms(now))
         return Change(dots, (), (), f"{plate} was removed")
 
     def _settle(self, plate: str, dot: Dot, reason: str, now: Now) -> Outcome:
@@ -394,7 +394,7 @@ class Recording:
         known = tuple(s for s in stays.stays_of(plate) if stay_cause(s) in causes)
         dots = open_dots(known)
         body = Removal(plate, settling, dots, requests_of(stays, known), reason)
-        self._shared.replica.mint(body, self._shared.physical_ms(now))
+        self._shared.replica.mint(body, self._shared.event_time_ms(now))
         self._recounting.was_settled(request, now)
         return Change(dots, (), (), f"{plate} was removed: it left as {left_as}")
 
@@ -422,8 +422,8 @@ class Recording:
         if effect is not None and is_unreadable(effect[EFFECT_PLATE]):
             return effect[EFFECT_PLATE], (WARNING_UNREADABLE,)
         came = isinstance(command, Track)
-        small = replica.state.small
-        if command.time_ms is None and small.reread_ms and small.is_likely:
+        metadata = replica.state.metadata
+        if command.time_ms is None and metadata.reread_ms and metadata.is_likely:
             again = self._rereads.unread_just_now(command.gate, now, came=came)
             if again is not None:
                 return again, (WARNING_UNREADABLE,)
@@ -452,7 +452,7 @@ class Recording:
         """When it happened; None: now."""
         is_exit = isinstance(command, RecordExit)
         time_ms, asked_ms = command.time_ms, command.asked_ms
-        physical_ms = self._shared.physical_ms(now)
+        physical_ms = self._shared.event_time_ms(now)
         if time_ms is None:
             late_ms = 0 if asked_ms is None else now.mono_ms - asked_ms - LATE_MS
             if late_ms <= 0 or self._is_dated_ahead(plate, physical_ms):
@@ -479,15 +479,15 @@ class Recording:
         ahead of the clock counts as now until then."""
         dot = event.origin, event.seq
         if command.time_ms is None and at is not None:
-            self._shared.dating.has_waited(dot)
+            self._shared.clock_offsets.has_waited(dot)
         elif command.time_ms is not None and command.time_ms > physical_ms:
             self._shared.replica.intended_times_ms[dot] = command.time_ms
 
     def _is_gate(self, gate: int) -> bool:
-        return 1 <= gate <= self._shared.replica.state.small.gates
+        return 1 <= gate <= self._shared.replica.state.metadata.gates
 
     def _unknown_gate(self, gate: int) -> Failure:
-        gates = self._shared.replica.state.small.gates
+        gates = self._shared.replica.state.metadata.gates
         return Failure(
             ErrorCode.UNKNOWN_GATE, f"there is no gate {gate}", f"the gates are 1 to {gates}"
         )

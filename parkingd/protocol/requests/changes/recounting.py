@@ -31,12 +31,12 @@ from parkingd.core.cars.unrecognised import (
 from parkingd.core.events.kinds import Removal, Setting
 from parkingd.core.events.records import EFFECT_ORIGIN, EFFECT_PLATE, Stay
 from parkingd.core.lot.registers import recount_key
-from parkingd.core.plates.normalization import bare, is_unreadable
+from parkingd.core.plates.normalization import is_unreadable, without_region
 from parkingd.core.plates.similarity import index_of, search, two_apart
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import HybridTime, Now
 from parkingd.protocol.consensus.requests import Request
-from parkingd.protocol.consensus.rounds import Agreement
+from parkingd.protocol.consensus.rounds import Consensus
 from parkingd.protocol.limits import REQUEST_MEMORY_MS
 from parkingd.protocol.node_context import NodeContext
 
@@ -92,7 +92,9 @@ class Search:
         self._found: dict[str, list[tuple[int, str]]] = {
             plate: [] for plate in self._plates.values() if not is_unreadable(plate)
         }
-        self._apart: dict[str, list[str]] = {it: [] for it in self._found if len(bare(it)) >= LONG}
+        self._apart: dict[str, list[str]] = {
+            it: [] for it in self._found if len(without_region(it)) >= LONG
+        }
         self._index = index_of(self._found)
         self._plates_inside = stays.entry_plates() if self._found else []
         self._searched = 0
@@ -124,13 +126,13 @@ class Recounting:
     def __init__(
         self,
         shared: NodeContext,
-        agreement: Agreement,
+        consensus: Consensus,
         may_mint: Callable[[Now], bool],
         may_lack_events: Callable[[], bool],
     ) -> None:
         """``may_lack_events``: whether a member may have recorded what this node has not heard."""
         self._shared = shared
-        self._agreement = agreement
+        self._consensus = consensus
         self._may_mint = may_mint
         self._may_lack_events = may_lack_events
         self._cases: list[Case] = []
@@ -140,7 +142,7 @@ class Recounting:
     @property
     def has_cases(self) -> bool:
         """Whether there is something to look at, sooner or later."""
-        if not self._shared.replica.state.small.is_likely:
+        if not self._shared.replica.state.metadata.is_likely:
             return False
         is_new = not self._has_looked_back
         return bool(self._cases) or self._search is not None or is_new or self._is_below
@@ -148,7 +150,7 @@ class Recounting:
     @property
     def _counts(self) -> bool:
         """Whether the lot wants it, and every member would count alike."""
-        is_wanted = self._shared.replica.state.small.is_likely
+        is_wanted = self._shared.replica.state.metadata.is_likely
         return is_wanted and self._shared.common_level() >= LEVEL_OF_RECOUNTS
 
     # --- what is noted -------------------------------------------------------------------
@@ -178,7 +180,7 @@ class Recounting:
             self._note(Case(now.mono_ms, twin=stay))
 
     def _note(self, case: Case) -> None:
-        if self._shared.replica.state.small.is_likely and len(self._cases) < CASES_MAX:
+        if self._shared.replica.state.metadata.is_likely and len(self._cases) < CASES_MAX:
             self._shared.replies.when_decided(partial(self._cases.append, case))
 
     # --- what is made of it --------------------------------------------------------------
@@ -186,7 +188,7 @@ class Recounting:
     def tick(self, now: Now) -> None:
         """Look at what is due. To be called with each heartbeat."""
         shared = self._shared
-        if not shared.has_lot or not self._may_mint(now) or self._agreement.refusal() is not None:
+        if not shared.has_lot or not self._may_mint(now) or self._consensus.refusal() is not None:
             return
         if not self._has_looked_back:
             self._has_looked_back = True
@@ -210,7 +212,7 @@ class Recounting:
             decide = partial(self._decide, case, search.alike(case), search.apart(case))
             if shared.is_strong:
                 again = partial(self._again, case)
-                self._agreement.ask(Request(decide, again, now.mono_ms + ANSWER_MS), now)
+                self._consensus.ask(Request(decide, again, now.mono_ms + ANSWER_MS), now)
             else:
                 decide(now)
 
@@ -231,7 +233,7 @@ class Recounting:
         marks: tuple[Evidence, ...] = ()
         if case.exit is not None:
             if state.inside:
-                marks = exit_evidence(stays, case.exit, alike, apart, state.small.reread_ms)
+                marks = exit_evidence(stays, case.exit, alike, apart, state.metadata.reread_ms)
             change = -1 if marks else 0
         elif case.gone:
             self._look_at_gone(case, now)
@@ -242,7 +244,7 @@ class Recounting:
             marks = distinct_cars_evidence(stays, case.twin)
             change = 1 if marks else 0
         elif case.is_below:
-            change = max(0, -state.small.recount - stays.visible_count)
+            change = max(0, -state.metadata.recount - stays.visible_count)
         self._record(change, marks, now)
 
     def _look_at_gone(self, case: Case, now: Now) -> bool:
@@ -253,7 +255,7 @@ class Recounting:
         day_ago_ms = physical_ms(case.before) - REQUEST_MEMORY_MS
         if not marks and not change and stay_since_ms(case.gone[0]) < day_ago_ms:
             # Its exit is forgotten. Most of those that nobody recognised have lowered the count.
-            change = int(state.small.recount < 0)
+            change = int(state.metadata.recount < 0)
         self._record(change, marks, now)
         return bool(marks or change)
 
@@ -261,18 +263,18 @@ class Recounting:
     def _is_below(self) -> bool:
         """Whether fewer than no cars would be inside, and this node has to put that right."""
         state = self._shared.replica.state
-        if state.stays.visible_count + state.small.recount >= 0:
+        if state.stays.visible_count + state.metadata.recount >= 0:
             return False
         own = self._shared.replica_id
         return all(member.replica > own for member in self._shared.peers_in_lot())
 
     def _record(self, change: int, marks: tuple[Evidence, ...], now: Now) -> None:
-        replica, now_ms = self._shared.replica, self._shared.physical_ms(now)
+        replica, now_ms = self._shared.replica, self._shared.event_time_ms(now)
         for mark in marks:
             replica.mint(Removal(mark.plate, mark.request), now_ms)
         if change:
             key = recount_key(replica.id)
-            event = replica.state.small.setting_event(key)
+            event = replica.state.metadata.setting_event(key)
             before = event.body.value if event and isinstance(event.body, Setting) else 0
             assert isinstance(before, int)
             replica.mint(Setting(key, before + change, None, old=before), now_ms)

@@ -133,18 +133,18 @@ class Rereads:
         """Whether a reading of this moment at this gate tells the same as this stay or mark."""
         if known is None or known[GATE] != gate:
             return False
-        reread_ms = self._shared.replica.state.small.reread_ms
+        reread_ms = self._shared.replica.state.metadata.reread_ms
         if self._may_lack_events():
             reread_ms = min(reread_ms, UNSURE_MS)
         last_ms = self._last.get((known[PLATE], gate, came), -reread_ms)
-        since_ms = self._shared.physical_ms(now) - _read_ms(known)
+        since_ms = self._shared.event_time_ms(now) - _read_ms(known)
         return abs(since_ms) < reread_ms or abs(now.mono_ms - last_ms) < reread_ms
 
     def came_again(self, stay: Stay, request: bytes | None, now: Now, at: HybridTime | None) -> Dot:
         """This car, which is inside, was read once more. Returns the event that stands for it.
         ``at``: when that was, if the client has repeated its request for long."""
         self._ignore(stay[PLATE], request, now, came=True)
-        replica, physical_ms = self._shared.replica, self._shared.physical_ms(now)
+        replica, physical_ms = self._shared.replica, self._shared.event_time_ms(now)
         stays = replica.state.stays
         cause = None if request is None else _cause_of(request)
         is_told = cause is not None and stays.request_effect(cause) is not None
@@ -171,13 +171,13 @@ class Rereads:
         replica = self._shared.replica
         if at is not None:
             return replica.mint_at(body, at)
-        return replica.mint(body, self._shared.physical_ms(now))
+        return replica.mint(body, self._shared.event_time_ms(now))
 
     def _ignore(self, plate: str, request: bytes | None, now: Now, *, came: bool) -> None:
         """Remember on all nodes that this request has had its effect."""
         if request is not None:
             body = Removal(plate, request, (), (request,) if came else ())
-            self._shared.replica.mint(body, self._shared.physical_ms(now))
+            self._shared.replica.mint(body, self._shared.event_time_ms(now))
 
     def has_just_read(self, now: Now) -> bool:
         """Whether this node has read any car so lately that `on_entered` has to look."""
@@ -207,7 +207,7 @@ class Rereads:
         if any(abs(_read_ms(latest) - _read_ms(stay)) < UNSURE_MS for stay in others):
             requests = requests_of(stays, (latest,))
             removal = Removal(body.plate, None, (dot_of(latest),), requests)
-            shared.replica.mint(removal, shared.physical_ms(now))
+            shared.replica.mint(removal, shared.event_time_ms(now))
 
     def alike(self, plate: str, gate: int, now: Now) -> tuple[str, ...]:
         """Cars that are inside, and that this gate read just before under a plate like this one."""
@@ -219,6 +219,6 @@ class Rereads:
         return tuple(
             other
             for other in alike
-            if now.mono_ms - self._last.get((other, gate, True), 0) < state.small.reread_ms
+            if now.mono_ms - self._last.get((other, gate, True), 0) < state.metadata.reread_ms
             and state.stays.visible(other)
         )

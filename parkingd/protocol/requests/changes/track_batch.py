@@ -19,11 +19,11 @@ from parkingd.protocol.requests.changes.recording import LATE_MS, Recording
 from parkingd.protocol.requests.changes.rereads import Rereads
 
 
-def track_crowd(
+def track_batch(
     shared: NodeContext, recording: Recording, rereads: Rereads, crowd: Sequence[Track], now: Now
 ) -> list[Outcome]:
     """Decide and mint. Returns the answers, which the caller gives when the events are on disk."""
-    new = NewCars(shared.replica, shared.physical_ms(now))
+    new = NewCars(shared.replica, shared.event_time_ms(now))
     lately_ms = now.mono_ms - LATE_MS
     answers: list[Outcome] = []
     for command in crowd:

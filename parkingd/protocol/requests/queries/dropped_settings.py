@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from parkingd.core.lot.metadata import SmallState
+from parkingd.core.lot.metadata import LotMetadata
 from parkingd.core.lot.registers import CLOSED, MODES, OPEN, gate_of
 from parkingd.core.state.merge_notes import Keys, RegisterState, held, keys_of
 from parkingd.core.state.merge_rules import Values
@@ -38,11 +38,11 @@ class DroppedSettings:
 
     def warnings(self, now: Now) -> Iterator[NodeWarning]:
         """One warning for each value, with the command that brings it back."""
-        small = self._shared.replica.state.small
+        metadata = self._shared.replica.state.metadata
         before, self._seen = self._seen, {}
-        yesterday_ms = self._shared.physical_ms(now) - DAY_MS
-        for keys, it in self._dropping(small):
-            if it.dot is None or not _is_there(small, keys):
+        yesterday_ms = self._shared.event_time_ms(now) - DAY_MS
+        for keys, it in self._dropping(metadata):
+            if it.dot is None or not _is_there(metadata, keys):
                 continue
             since_ms = self._seen[it.dot] = before.get(it.dot, now.mono_ms)
             if now.mono_ms - since_ms >= DAY_MS or physical_ms(it.time) <= yesterday_ms:
@@ -57,19 +57,19 @@ class DroppedSettings:
                         command=_command(keys, values),
                     )
 
-    def _dropping(self, small: SmallState) -> list[tuple[Keys, RegisterState]]:
+    def _dropping(self, metadata: LotMetadata) -> list[tuple[Keys, RegisterState]]:
         """The registers whose last write says that a meeting has dropped a value."""
-        key = (small, small.settings_changed)
+        key = (metadata, metadata.settings_changed)
         cached_key, noted = self._noted
         if cached_key != key:
-            registers = ((keys, held(small, keys)) for keys in keys_of(small))
+            registers = ((keys, held(metadata, keys)) for keys in keys_of(metadata))
             noted = [(keys, it) for keys, it in registers if it.note.dropped]
             self._noted = (key, noted)
         return noted
 
 
-def _is_there(small: SmallState, keys: Keys) -> bool:
-    return (gate_of(keys[0]) or 0) <= small.gates
+def _is_there(metadata: LotMetadata, keys: Keys) -> bool:
+    return (gate_of(keys[0]) or 0) <= metadata.gates
 
 
 def _is_possible(keys: Keys, values: Values) -> bool:

@@ -39,7 +39,7 @@ class GateRows:
         return tuple([self._row(gate, names, live) for gate, names in contenders])
 
     def _row(self, gate: int, names: tuple[str, ...], live: dict[str, int]) -> GateRow:
-        record = self._shared.replica.state.small
+        record = self._shared.replica.state.metadata
         claim = self._claims.greatest(gate)
         owner, state, target = _served_by(claim, names, live)
         return GateRow(

@@ -101,7 +101,7 @@ class Repairs:
                     dots.add(dot_of(stay))
         stays = self._reports.rows(list(suggested))
         rows = tuple(row for row in stays if _row_dot(row) in dots)
-        name = state.small.name_of(origin)
+        name = state.metadata.name_of(origin)
         return (plate, physical_ms(time), gate, name, origin, seq, rows)
 
 

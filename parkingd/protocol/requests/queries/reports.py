@@ -27,7 +27,12 @@ from parkingd.core.events.kinds import (
 from parkingd.core.events.records import EXTRA_RAW, ORIGIN, PLATE
 from parkingd.core.lot.groups import shown_setting
 from parkingd.core.lot.registers import HELD_KEYS, OPEN, Thresholds
-from parkingd.core.plates.normalization import UNREADABLE, bare, may_be_same_car, normalise_plate
+from parkingd.core.plates.normalization import (
+    UNREADABLE,
+    may_be_same_car,
+    normalise_plate,
+    without_region,
+)
 from parkingd.core.time.hybrid import COUNTER_BITS, from_ms, physical_ms
 from parkingd.core.time.ids import Now, ReplicaId, replica_hex
 from parkingd.protocol.api.commands import ReadGates, ReadLog, ReadLot, ReadVehicles, Report, Where
@@ -52,7 +57,7 @@ from parkingd.protocol.api.outcomes import (
 )
 from parkingd.protocol.car_events.plate_keys import key_of
 from parkingd.protocol.members import ALIVE, GONE, Member, MemberState
-from parkingd.protocol.membership.failure_detector import Membership
+from parkingd.protocol.membership.failure_detector import FailureDetector
 from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.outbox import STORAGE_WARNING
 from parkingd.protocol.replication.exit_marks import MARKS_MS
@@ -79,19 +84,19 @@ class Reports:
     def __init__(
         self,
         shared: NodeContext,
-        membership: Membership,
+        failure_detector: FailureDetector,
         gates: GateRows,
-        kept_spaces: Callable[[], tuple[tuple[str, int], ...]],
+        fair_shares: Callable[[], tuple[tuple[str, int], ...]],
         may_lack_news: Callable[[], bool],
         majority: Callable[[], Majority | None],
         now: Now,
     ) -> None:
-        """``kept_spaces``: members that cannot be heard, and the spaces that are kept for them.
+        """``fair_shares``: members that cannot be heard, and the spaces that are kept for them.
         ``may_lack_news``: see `Readiness.may_lack_news`."""
         self._shared = shared
-        self._membership = membership
+        self._failure_detector = failure_detector
         self._gates = gates
-        self._kept_spaces = kept_spaces
+        self._kept_spaces = fair_shares
         self._may_lack_news = may_lack_news
         self._majority = majority
         self._dropped = DroppedSettings(shared)
@@ -127,13 +132,13 @@ class Reports:
             state.root().hex(),
             self.lot(now) if shared.has_lot else None,
             tuple(self.member_counts().items()),
-            state.small.gates,
+            state.metadata.gates,
             tuple(row.gate for row in rows if row.owner == settings.name),
             tuple(row.gate for row in rows if row.state == UNOWNED),
             tuple(row.gate for row in rows if row.state == CONTESTED),
             tuple(warning.text for warning in warnings),
             tuple(sorted(shared.counters.items())),
-            shared.journal.told_seq,
+            shared.journal.published_seq,
             settings.journal_ms // DAY_MS,
             self._versions(),
             self._majority(),
@@ -152,11 +157,11 @@ class Reports:
     def lot(self, now: Now) -> Lot:
         """Spaces, cars and state. There must be a lot."""
         shared = self._shared
-        record, stays = shared.replica.state.small, shared.replica.state.stays
+        record, stays = shared.replica.state.metadata, shared.replica.state.stays
         assert shared.lot is not None
         free, inside = shared.replica.state.free, shared.replica.state.inside
         conflicts = tuple(sorted(stays.conflicts))
-        groups = shared.replica.state.group_spaces(shared.clock.believed_ms(now))
+        groups = shared.replica.state.group_spaces(shared.clock.cluster_time_ms(now))
         word = record.state_word(inside)
         if groups.rows:
             word = record.word_of(shared.replica.state.open_fullness(groups))
@@ -199,9 +204,9 @@ class Reports:
         plate = key_of(self._shared, text)
         if plate is None:
             return invalid_plate(text)
-        others = self._shared.replica.state.stays.spellings(bare(plate))
+        others = self._shared.replica.state.stays.spellings(without_region(plate))
         asked = normalise_plate(text) or plate
-        keys = dict.fromkeys((plate, bare(plate), *others))
+        keys = dict.fromkeys((plate, without_region(plate), *others))
         rows, texts = self._rows_and_texts([key for key in keys if may_be_same_car(key, asked)])
         return Vehicle(plate, bool(rows), rows, self._reading_warnings(), texts)
 
@@ -222,7 +227,7 @@ class Reports:
         rows: list[VehicleRow] = []
         if packed := state.stays.seen_packed(plates):
             names = {
-                origin: state.small.name_of(origin) for origin in {it[ORIGIN] for it in packed}
+                origin: state.metadata.name_of(origin) for origin in {it[ORIGIN] for it in packed}
             }
             rows = [
                 (plate, time >> COUNTER_BITS, gate, names[origin], origin, seq, False)
@@ -240,7 +245,7 @@ class Reports:
                 if text and _tells_more(text, plate):
                     texts.append((len(rows), text))
                 if origin not in names:
-                    names[origin] = state.small.name_of(origin)
+                    names[origin] = state.metadata.name_of(origin)
                 since_ms = stay_since_ms(stay)
                 rows.append((plate, since_ms, gate, names[origin], origin, seq, conflict))
         return tuple(rows), tuple(texts)
@@ -311,10 +316,10 @@ class Reports:
         yield from shared.clock.warnings(now)
         if shared.replica.failing:
             yield WarningKind.DISK_FAILING.of()
-        for name in self._membership.unheard_here_only(now):
+        for name in self._failure_detector.unheard_here_only(now):
             yield WarningKind.ONE_WAY_LINK.of(name=name)
         for member in shared.members.alive():
-            if self._membership.is_flapping(member.name, now):
+            if self._failure_detector.is_flapping(member.name, now):
                 yield WarningKind.MEMBER_FLAPPING.of(
                     name=member.name,
                     deaths=settings.flap_deaths,
@@ -339,7 +344,7 @@ class Reports:
 
     def _lot_warnings(self) -> Iterator[NodeWarning]:
         shared = self._shared
-        state, record = shared.replica.state, shared.replica.state.small
+        state, record = shared.replica.state, shared.replica.state.metadata
         if state.free < 0:
             yield WarningKind.OVERBOOKED.of(cars=-state.free)
         for name, count in self._kept_spaces():
@@ -361,7 +366,7 @@ class Reports:
         shared = self._shared
         if not shared.configured:
             return
-        record, settings = shared.replica.state.small, shared.settings
+        record, settings = shared.replica.state.metadata, shared.settings
         pairs: list[tuple[str, Value, Value]] = [
             ("spaces", record.spaces, settings.spaces),
             ("gates", record.gates, settings.gates),
@@ -378,12 +383,14 @@ class Reports:
         """Exit marks that would be gone if a member had seen them."""
         shared = self._shared
         state = shared.replica.state
-        overdue_ms = shared.clock.ageing_ms(now) - MARKS_MS - OVERDUE_MS
+        overdue_ms = shared.clock.expiry_time_ms(now) - MARKS_MS - OVERDUE_MS
         if overdue_ms <= 0 or not oldest_marks(state.stays, from_ms(overdue_ms), 1):
             return
-        roster = state.roster.members(state.context.vector, state.small.released)
+        roster = state.roster.members(state.context.vector, state.metadata.released)
         live = {shared.replica_id, *(m.replica for m in shared.members.alive())}
-        names = sorted({state.small.name_of(replica) for replica in roster if replica not in live})
+        names = sorted(
+            {state.metadata.name_of(replica) for replica in roster if replica not in live}
+        )
         if names:
             yield WarningKind.TOMBSTONES_RETAINED.of(names=", ".join(names))
 

@@ -26,7 +26,7 @@ FORGET_MS: Final = 60_000
 """How often the journal forgets old lines. A line may be kept for this much longer."""
 
 
-class Lookout:
+class WarningMonitor:
     """One per node."""
 
     def __init__(self, shared: NodeContext, gates: GateRows, reports: Reports, now: Now) -> None:
@@ -45,10 +45,12 @@ class Lookout:
         self._look_at_warnings(rows, now)
         if self._shared.has_lot:
             self._look_at_gates(rows, now)
-        if now.mono_ms >= self._next_forgetting_ms and not self._shared.dating.has_jumped(now):
+        if now.mono_ms >= self._next_forgetting_ms and not self._shared.clock_offsets.has_jumped(
+            now
+        ):
             self._next_forgetting_ms = now.mono_ms + FORGET_MS
             shared = self._shared
-            oldest_ms = shared.clock.ageing_ms(now) - shared.settings.journal_ms
+            oldest_ms = shared.clock.expiry_time_ms(now) - shared.settings.journal_ms
             shared.journal.forget(max(0, oldest_ms))
 
     def _look_at_warnings(self, rows: tuple[GateRow, ...], now: Now) -> None:

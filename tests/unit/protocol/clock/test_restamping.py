@@ -450,7 +450,7 @@ def test_a_setting_from_the_future_gives_way_to_the_next() -> None:
     meet(stage)
     a.ask(SetSpaces(70, None), Change)
     stage.pass_ms(1_000)
-    assert a.node.state.small.spaces == b.node.state.small.spaces == 70
+    assert a.node.state.metadata.spaces == b.node.state.metadata.spaces == 70
     assert a.ask(Track("KA1", 1, None), Entry).time == wall_ms(stage)
 
 

@@ -50,7 +50,7 @@ def test_an_owner_steps_down_the_moment_a_greater_claim_is_here() -> None:
     stage = Stage()
     a, b, _ = parted(stage)
     lost = next(g for g in (1, 2, 3, 4) if fence_of(claim(a, g)) < fence_of(claim(b, g)))
-    event = b.node.state.small.claim_event(lost)
+    event = b.node.state.metadata.claim_event(lost)
     assert event is not None
     assert lost in serves(a)
     stage.flows = False

@@ -32,7 +32,7 @@ def history(stage: Stage, gate: int) -> list[Claim]:
     made = {
         (event.origin, event.seq): event.body
         for box in stage.boxes.values()
-        for event in box.node.state.small.events.values()
+        for event in box.node.state.metadata.events.values()
         if isinstance(event.body, Claim) and event.body.gate == gate
     }
     return sorted(made.values(), key=lambda body: body.epoch)

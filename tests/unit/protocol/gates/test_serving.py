@@ -190,7 +190,7 @@ def test_a_restarted_node_that_is_alone_claims_a_released_gate_with_the_other_ga
     a, b, c = stage.found("a", "b", "c", gates=6)
     c.stop()
     b.submit(Leave())
-    greatest = [a.node.state.small.claim(gate) for gate in range(1, 7)]
+    greatest = [a.node.state.metadata.claim(gate) for gate in range(1, 7)]
     assert ("b", "c") in [(each.owner, each.target) for each in greatest if each is not None]
     b.stop()
     a.start()

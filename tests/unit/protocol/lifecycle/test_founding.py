@@ -28,7 +28,7 @@ def test_a_node_that_finds_nobody_founds_a_lot_when_the_window_has_passed(
     stage.pass_ms(110)
     lot = a.ask(ReadLot(), Lot)
     assert (lot.spaces, lot.inside, lot.admission) == (7, 0, "local")
-    assert a.node.state.small.gates == 3
+    assert a.node.state.metadata.gates == 3
     assert a.node.is_ready()
 
 
@@ -271,7 +271,7 @@ def test_a_configuration_that_differs_from_the_lot_is_a_warning() -> None:
     b.start(knows=["a"])
     b.node._shared.configured = frozenset({"spaces"})
     stage.pass_ms(3_000)
-    assert a.node.state.small.spaces == b.node.state.small.spaces == 100
+    assert a.node.state.metadata.spaces == b.node.state.metadata.spaces == 100
     note = ": `parkingd-ctl set spaces 50` changes the lot"
     assert warns(b, WarningKind.CONFIGURATION_DIFFERS, key="spaces", value=100, own=50, note=note)
     assert a.ask(ReadStatus(), Status).warnings == ()

@@ -128,7 +128,7 @@ def test_nobody_waits_for_an_ephemeral_node_that_has_left() -> None:
     stage.pass_ms(4_000)
     for box, handle in handles:
         assert isinstance(box.answer(handle), Left)
-        assert c.node.state.small.is_forgotten(box.replica)
+        assert c.node.state.metadata.is_forgotten(box.replica)
     assert c.runs
     assert c.node.is_synced()
 

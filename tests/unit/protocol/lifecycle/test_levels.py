@@ -13,8 +13,8 @@ from tests.unit.scripted import Box, Stage
 
 def common(box: Box) -> int:
     state = box.node.state
-    waited_for = state.roster.members(state.context.vector, state.small.released)
-    return common_level(state.small, waited_for)
+    waited_for = state.roster.members(state.context.vector, state.metadata.released)
+    return common_level(state.metadata, waited_for)
 
 
 def test_every_node_writes_its_level_into_the_record_where_people_do_not_see_it() -> None:
@@ -22,7 +22,7 @@ def test_every_node_writes_its_level_into_the_record_where_people_do_not_see_it(
     a, b = stage.found("a", "b")
     stage.pass_ms(5_000)
     for box in (a, b):
-        assert [level_of(box.node.state.small, it.replica) for it in (a, b)] == [LEVEL, LEVEL]
+        assert [level_of(box.node.state.metadata, it.replica) for it in (a, b)] == [LEVEL, LEVEL]
         assert common(box) == LEVEL
         assert not any(is_level_key(row.key) for row in box.ask(ReadSettings(), SettingList).items)
         assert not box.lines("setting")
@@ -48,7 +48,7 @@ def test_a_member_that_went_back_to_version_0_1_0_is_written_down_by_the_others(
     b.incarnation += 1
     a.receive(b.sender(b.route), hello)
     stage.pass_ms(1_500)
-    assert level_of(a.node.state.small, b.replica) == FIRST_LEVEL
+    assert level_of(a.node.state.metadata, b.replica) == FIRST_LEVEL
     assert common(a) == FIRST_LEVEL
 
 
@@ -60,7 +60,7 @@ def test_letting_go_names_members_of_version_0_1_0_only_where_there_are_any() ->
     stage.pass_ms(4_000)
     change = a.ask(ForgetMember("c"), Change)
     assert change.what == "c is no longer waited for"
-    assert b.node.state.small.is_forgotten(3)
+    assert b.node.state.metadata.is_forgotten(3)
 
 
 def test_letting_go_says_that_a_member_of_version_0_1_0_goes_on_waiting(

@@ -49,8 +49,8 @@ def connect(stage: Stage) -> None:
 
 
 def settings(box: Box) -> tuple[int, list[str]]:
-    small = box.node.state.small
-    return small.spaces, [small.mode(gate) for gate in (1, 2, 3, 4)]
+    metadata = box.node.state.metadata
+    return metadata.spaces, [metadata.mode(gate) for gate in (1, 2, 3, 4)]
 
 
 @pytest.mark.parametrize("replicas", [(10, 20), (90, 91)])
@@ -67,7 +67,7 @@ def test_spare_machines_that_are_plugged_in_at_once_change_nothing(
     stage.pass_ms(10_000)
     for box in boxes:
         assert settings(box) == (400, ["auto", "closed", "auto", "auto"])
-        assert box.node.state.small.mode_reason(2).startswith("barrier is broken; ")
+        assert box.node.state.metadata.mode_reason(2).startswith("barrier is broken; ")
         commands = [each["command"] for each in warnings(box, WarningKind.SETTING_DROPPED)]
         for command in ("set spaces 50", "set spaces 60", "gate close 1", "gate open 2"):
             assert commands.count(command) == 1

@@ -158,7 +158,7 @@ def test_the_head_in_a_late_message_is_not_taken_for_a_head_of_the_new_id(kind) 
     stage.deliver(late)
     (member,) = b.node.members
     assert member.replica == a.replica
-    assert member.last_told <= (a.replica, a.node.own_seq)
+    assert member.last_announced <= (a.replica, a.node.own_seq)
 
 
 def test_what_a_member_confirmed_of_the_old_id_confirms_no_new_admission() -> None:
@@ -191,7 +191,7 @@ def test_a_node_that_is_alone_records_its_level_before_its_first_car() -> None:
     handle = a.submit(Track("KB1", 1, None))
     stage.pass_ms(10)
     assert isinstance(a.answer(handle), Entry)
-    assert level_of(a.node.state.small, a.replica) == LEVEL
+    assert level_of(a.node.state.metadata, a.replica) == LEVEL
 
 
 def test_no_node_waits_for_an_id_that_its_node_has_replaced() -> None:
@@ -201,5 +201,5 @@ def test_no_node_waits_for_an_id_that_its_node_has_replaced() -> None:
     renew(a, b)
     stage.pass_ms(3_000)
     for state in (a.node.state, b.node.state):
-        waited_for = state.roster.members(state.context.vector, state.small.released)
+        waited_for = state.roster.members(state.context.vector, state.metadata.released)
         assert set(waited_for) == {a.replica, b.replica}

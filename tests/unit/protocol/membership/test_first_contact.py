@@ -24,13 +24,13 @@ def test_a_node_that_meets_none_of_those_it_was_told_of_serves_and_is_not_ready(
     for _ in range(30):
         stage.pass_ms(1_000)
         a.observe(ConnectionFailed(NOWHERE, LinkFailure.OTHER_COOKIE))
-    assert a.node.awaits_first_meeting
+    assert a.node.awaits_first_contact
     assert status(a).ready, "`wait --for ready` is for scripts on the first machine"
     a.track("ABC123")
     b = stage.box("b", 2).start(knows=["a"])
     stage.pass_ms(6_000)
-    assert not a.node.awaits_first_meeting
-    assert not b.node.awaits_first_meeting
+    assert not a.node.awaits_first_contact
+    assert not b.node.awaits_first_contact
 
 
 def test_a_node_of_a_running_car_park_stays_ready_when_it_is_cut_off_and_when_it_restarts() -> None:
@@ -40,12 +40,12 @@ def test_a_node_of_a_running_car_park_stays_ready_when_it_is_cut_off_and_when_it
     a.observe(Candidate(NOWHERE, "srv"))
     a.observe(NO_NAME)
     stage.pass_ms(20_000)
-    assert not a.node.awaits_first_meeting
+    assert not a.node.awaits_first_contact
     a.start()
     a.observe(Candidate(NOWHERE, "srv"))
     a.observe(NO_NAME)
     stage.pass_ms(20_000)
-    assert not a.node.awaits_first_meeting
+    assert not a.node.awaits_first_contact
 
 
 def test_a_node_whose_only_companion_was_forgotten_stays_ready() -> None:
@@ -58,7 +58,7 @@ def test_a_node_whose_only_companion_was_forgotten_stays_ready() -> None:
     a.start()
     a.observe(Candidate(b.address, "static"))
     stage.pass_ms(20_000)
-    assert not a.node.awaits_first_meeting
+    assert not a.node.awaits_first_contact
 
 
 def test_a_node_that_was_the_only_one_for_a_while_stays_ready_when_another_address_appears() -> (
@@ -68,14 +68,14 @@ def test_a_node_that_was_the_only_one_for_a_while_stays_ready_when_another_addre
     stage = Stage()
     a = stage.box("a", 1).start(knows=["a"], patient=True)
     stage.pass_ms(15_000)
-    assert not a.node.awaits_first_meeting
+    assert not a.node.awaits_first_contact
     a.observe(Candidate(NOWHERE, "srv"))
     stage.pass_ms(15_000)
-    assert not a.node.awaits_first_meeting
+    assert not a.node.awaits_first_contact
 
 
 def test_a_node_that_was_told_nothing_is_ready_alone() -> None:
     stage = Stage()
     a = stage.box("a", 1).start()
     stage.pass_ms(6_000)
-    assert not a.node.awaits_first_meeting
+    assert not a.node.awaits_first_contact

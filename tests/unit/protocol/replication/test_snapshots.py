@@ -227,7 +227,7 @@ def assert_empty(c: Box) -> None:
     assert c.node.state.context.parts() == ((c.replica, 1, ()),)
     assert c.node.state.stays.records() == []
     assert c.node.state.stays.requests == {}
-    assert c.node.state.small.founding() is None
+    assert c.node.state.metadata.founding() is None
 
 
 @pytest.mark.parametrize("how", ["abort", "silence", "crash", "missing chunk", "wrong root"])
