@@ -47,8 +47,8 @@ def measure(runs: int, *, quick: bool) -> list[Figure]:
             mosts[what].append(cuts[98])
     figures = []
     for verb, (half, most) in MUST.items():
-        strong, without_region = halves[f"{verb}, strong"], halves[f"{verb}, etcd"]
-        ratios = tuple(ours / theirs for ours, theirs in zip(strong, without_region, strict=True))
+        strong, bare = halves[f"{verb}, strong"], halves[f"{verb}, etcd"]
+        ratios = tuple(ours / theirs for ours, theirs in zip(strong, bare, strict=True))
         figures += [
             Figure("strong", f"`{verb}` in the mode strong, p50", "ms", tuple(strong), must=half),
             Figure("strong", f"`{verb}` in the mode strong, p99", "ms",
@@ -58,7 +58,7 @@ def measure(runs: int, *, quick: bool) -> list[Figure]:
             Figure("strong", f"`{verb}` in the mode local, p99", "ms",
                    tuple(mosts[f"{verb}, local"])),
             Figure("strong", f"the transaction of etcd alone, for `{verb}`, p50", "ms",
-                   tuple(without_region)),
+                   tuple(bare)),
             Figure("strong", f"`{verb}` in the mode strong, in such transactions", "", ratios),
         ]  # fmt: skip
     return figures
