@@ -1,14 +1,13 @@
-"""Every exception that parkingd raises on purpose: our side, their side, and the Python
-interface.
+"""The hierarchy of the exceptions that parkingd raises deliberately.
 
     ParkingdError
     ├── LocalError              our side: the operator or the machine has to act
-    │   ├── UsageError          a flag, an argument or a value makes no sense (exit status 2)
+    │   ├── UsageError          a flag, an argument or a value is invalid (exit status 2)
     │   ├── ConfigError         configuration, cookie, directory or port (exit status 2)
     │   └── StorageError        the disk or the database under the data directory
     ├── RemoteError             their side: bytes or claims from another program
-    │   └── WireError           a frame that is not a message of ours; carries a countable reason
-    └── Error                   what programs catch that use the Python interface: `client.errors`
+    │   └── WireError           a frame that is not a valid message; has a reason for counters
+    └── Error                   the base of the Python client's exceptions: `client.errors`
 
 Any other exception that escapes is a bug. A broken invariant is an ``AssertionError``, which is
 never caught. A full lot or an unknown plate is a value, not an exception.
@@ -22,8 +21,7 @@ class ParkingdError(Exception):
 
 
 class LocalError(ParkingdError):
-    """An error on our side: ``str()`` is one line for the operator, ``hint`` says what to do about
-    it."""
+    """A local error. ``str()`` is one line for the operator, and ``hint`` suggests a remedy."""
 
     def __init__(self, message: str, hint: str = "") -> None:
         super().__init__(message)
@@ -31,7 +29,7 @@ class LocalError(ParkingdError):
 
 
 class UsageError(LocalError):
-    """The caller asked for something that makes no sense."""
+    """The caller passed an invalid flag, argument or value."""
 
 
 class ConfigError(LocalError):
@@ -43,7 +41,8 @@ class StorageError(LocalError):
 
 
 class RemoteError(ParkingdError):
-    """An error of the other side: it is counted and answered or dropped, never a traceback."""
+    """An error of a peer or client. It is counted, then answered or dropped, without a
+    traceback."""
 
 
 class WireError(RemoteError):

@@ -1,10 +1,9 @@
-"""Effects: what has to happen after a call of the node, as data, in the order in which it must
-happen.
+"""Effects: the I/O that a call of the node requests, as data (like `Ready` in etcd's raft).
 
-The order is (1) persist, (2) publish and send, (3) reply, (4) notify, (5) consult. Durability rests
-on it: in (2) and (3) the node names no own event before `Persisted` has covered that event. So a
-program that carries out the effects in this order may crash between any two steps and breaks no
-promise. See docs/protocol-versions.md#driving-a-node."""
+The order is (1) persist, (2) publish and send, (3) reply, (4) notify, (5) consult. Durability
+depends on it: steps (2) and (3) never expose a local event before `Persisted` has covered it. A
+driver that executes the effects in this order may therefore crash between any two steps without
+violating a guarantee. See docs/protocol-versions.md#driving-a-node."""
 
 from __future__ import annotations
 
@@ -20,25 +19,25 @@ from parkingd.protocol.facts import LogRun
 from parkingd.protocol.wire.messages import Address, Message, Route, Run
 
 Detail: TypeAlias = tuple[tuple[str, str | int | tuple[str, ...] | None], ...]
-"""Further values of an occurrence, as (name, value). They depend on its type."""
+"""The type-specific values of an occurrence, as (name, value)."""
 
 
 class Occurrence(NamedTuple):
     """One line of the journal and of the event stream (see `journal`)."""
 
     seq: int
-    """Counts up from 1 on this node. A restart does not set it back."""
+    """Increases from 1 on this node, and continues across restarts."""
     at_ms: int
-    """Wall milliseconds: when the event was made; without an event, when this node noticed it."""
+    """Wall milliseconds: the time of the event or, without an event, when this node noticed it."""
     type: str
     plate: str | None = None
     gate: int | None = None
     member: str | None = None
     """The node that recorded the event, or the node that the line is about."""
     replica: ReplicaId | None = None
-    """Of that node."""
+    """The replica id of that node."""
     event: int | None = None
-    """The seq of the replicated event that this line tells of. ``replica`` has minted the event."""
+    """The seq of the replicated event that this line reports. ``replica`` is its origin."""
     reason: str | None = None
     request: bytes | None = None
     detail: Detail = ()
@@ -48,35 +47,35 @@ CORRECTED: Final = "corrected"
 """The type of a line that has a second plate in its details, under `WAS`."""
 WAS: Final = "was"
 TOLD_BY_PEOPLE: Final = frozenset({"removed", "listed", "unlisted"})
-"""The types of lines about cars whose reason was typed by a person, and may name the plate."""
+"""The types of lines about cars whose reason is free text, which may contain the plate."""
 
 
 MOVED: Final = "moved_ms"
-"""In the details of a line whose time was wrong: by how much the line was moved."""
+"""The detail key that holds the correction applied to a line's time, in milliseconds."""
 
 
 class MovedLines(NamedTuple):
-    """Lines of the journal that the node had dated by a wrong clock: they happened ``by_ms`` later.
+    """Journal lines that were timestamped by a wrong clock. Their true time is ``by_ms`` later.
 
-    The journal is searched and counted by the right times. But a line that was told once is told
-    with the same time for ever: readers know a journal again by its lines.
+    Searches and counts use the corrected times. A line that was already published is always
+    returned with its original time, because readers recognise a journal by its lines.
 
-    Lines of events that other nodes recorded have the times of those nodes, and keep them.
+    Lines for events of other nodes keep the times that those nodes assigned.
     """
 
     first: int
     last: int
     replica: ReplicaId
-    """The id under which the node recorded events of its own meanwhile."""
+    """The replica id under which the node recorded its own events during that period."""
     by_ms: int
 
     def has(self, line: Occurrence) -> bool:
-        """Whether this line is one of them."""
+        """Whether the correction applies to this line."""
         is_own = line.event is None or line.replica == self.replica
         return is_own and self.first <= line.seq <= self.last
 
     def moved(self, line: Occurrence) -> Occurrence:
-        """The line with its right time; the very same if it is none of them."""
+        """The line with its corrected time, or the same object if the correction does not apply."""
         if not self.has(line):
             return line
         at_ms, detail = max(0, line.at_ms + self.by_ms), dict(line.detail)
@@ -87,16 +86,15 @@ class MovedLines(NamedTuple):
 
 
 class ErasedLines(NamedTuple):
-    """Lines of the journal that lose the plates with these erased keys (see
-    `core.events.erased`)."""
+    """Journal lines from which plates are erased: see `core.events.erased`."""
 
     upto: int
-    """The greatest number of such a line."""
+    """The highest seq of an affected line."""
     until: tuple[tuple[str, int], ...]
     """Erased key, and the wall milliseconds up to which its plate is erased."""
 
     def without(self, line: Occurrence) -> Occurrence:
-        """The line without these plates; the very same if it has none."""
+        """The line without these plates; the same object if it has none."""
         if line.seq > self.upto:
             return line
         until = dict(self.until)
@@ -110,56 +108,53 @@ class ErasedLines(NamedTuple):
 
 
 class Persist(NamedTuple):
-    """One atomic change of the disk. Batches are committed first in, first out, never reordered.
+    """One atomic write to the disk. Batches are committed in FIFO order.
 
     Applied in field order: first ``wipe``, last ``meta``.
     """
 
     wipe: bool = False
-    """Forget all runs, records and requests first; meta values and pending stays are kept."""
+    """Delete all runs, records and requests first; meta values and pending stays are kept."""
     open_ended: bool = False
-    """More parts of the same transaction follow. The first batch that is not open-ended commits
-    it."""
+    """The transaction continues. The first batch that is not open-ended commits it."""
     replica: ReplicaId | None = None
-    """From this batch on the node records under this new id; None: under the same as before."""
+    """The node's new replica id, valid from this batch on; None: the id is unchanged."""
     runs: tuple[Run, ...] = ()
     """Events for the log."""
     floors: tuple[tuple[ReplicaId, int], ...] = ()
-    """(origin, seq): the log may forget the events of this origin up to this seq, which is
-    included."""
+    """(origin, seq): the log may drop the events of this origin up to and including this seq."""
     rewritten: tuple[tuple[ReplicaId, int, bytes], ...] = ()
-    """Events of the log that get other bytes, by dot. An event that is not there is passed over."""
+    """Replacement bytes for events of the log, by dot. A missing event is skipped."""
     records: tuple[tuple[ReplicaId, int, bytes], ...] = ()
-    """Stays and marks to keep, packed, by dot."""
+    """Stays and exit marks to store, packed, by dot."""
     dropped: tuple[Dot, ...] = ()
-    """Records to forget; a dot that is not there is fine."""
+    """Records to delete. A missing dot is ignored."""
     requests: tuple[tuple[bytes, bytes], ...] = ()
-    """Remembered effects of requests, packed, by request id."""
+    """The results of requests, for idempotent retries: packed, by request id."""
     expired: tuple[bytes, ...] = ()
-    """Request ids to forget."""
+    """Request ids to delete."""
     journal: tuple[Occurrence, ...] = ()
     """Lines for the journal, ascending by seq; ``wipe`` does not touch them."""
     journal_moved: tuple[MovedLines, ...] = ()
-    """Lines of earlier batches that get other times."""
+    """Time corrections for lines of earlier batches."""
     journal_erased: tuple[ErasedLines, ...] = ()
-    """Plates that leave the lines of this batch and of earlier ones."""
+    """Plates to erase from the lines of this batch and of earlier ones."""
     journal_before: int | None = None
-    """Forget lines of the journal that are older than this time (wall milliseconds). The store may
-    do so in small steps, so that no commit is long."""
+    """Delete journal lines that are older than this time (wall milliseconds). The store may do so
+    in small steps, so that no commit is long."""
     pending_done: tuple[int, ...] = ()
-    """Numbers of pending stays (see `StoredState.pending`) that have now been recorded anew."""
+    """Numbers of pending stays (see `StoredState.pending`) that have now been recorded again."""
     meta: tuple[tuple[str, bytes], ...] = ()
-    """Small values by key: context, hybrid high, small state; each replaces the earlier one."""
+    """Upserts by key: the causal context, the highest hybrid time, the lot metadata and others."""
     own_seq: int = 0
-    """Own head once this is on disk; echoed in `facts.Persisted`."""
+    """The highest local seq that this batch makes durable; echoed in `facts.Persisted`."""
     token: int = 0
     """Echoed in `facts.Persisted`: counts the batches of this node from 1."""
 
 
 @dataclass(frozen=True, slots=True)
 class StoredState:
-    """The state that a store hands to a new node: the sum of all `Persist` batches that were
-    committed."""
+    """The state that a node starts from: the result of all committed `Persist` batches."""
 
     replica: ReplicaId
     incarnation: int
@@ -167,21 +162,20 @@ class StoredState:
     fresh: bool
     """Nothing was stored: a new data directory."""
     is_id_old: bool = False
-    """An earlier start had this replica id already, here or where the disk was copied from."""
+    """An earlier start used this replica id, on this machine or on the source of a copied disk."""
     runs: tuple[Run, ...] = ()
     """By origin, then seq; runs may be split anywhere but do not overlap."""
     records: tuple[tuple[ReplicaId, int, bytes], ...] = ()
     requests: tuple[tuple[bytes, bytes], ...] = ()
     meta: dict[str, bytes] = field(default_factory=dict)
     pending: tuple[tuple[int, bytes], ...] = ()
-    """Stays (packed records, numbered) of a younger lot, to be recorded anew in this one."""
+    """Stays (packed records, numbered) of a younger lot, to be recorded again in this one."""
     journal_seq: int = 0
-    """The greatest number ever used in the journal."""
+    """The highest seq ever used in the journal."""
     journal: str = ""
-    """16 hex digits that name the journal. A journal with another name counts its lines from 1
-    again."""
+    """The id of the journal, as 16 hex digits. A journal with a new id restarts its seqs at 1."""
     warnings: tuple[NodeWarning, ...] = ()
-    """What the store noticed: a new replica id, and why."""
+    """Warnings from the store, such as the reason for a new replica id."""
 
 
 class Publish(NamedTuple):
@@ -200,7 +194,7 @@ class Send(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Subscribe:
-    """Receive what the node at this host publishes. Repeating this effect does nothing."""
+    """Subscribe to the PUB socket of the node at this host. This effect is idempotent."""
 
     host: str
     pub_port: int
@@ -225,16 +219,16 @@ Outgoing: TypeAlias = Publish | Send | Subscribe | Disconnect | Probe
 
 
 class Reply(NamedTuple):
-    """The answer to the command that was submitted under this handle."""
+    """The response to the command that was submitted under this handle."""
 
     handle: int
     outcome: Outcome
     last: bool = True
-    """False: more pages of the same answer follow."""
+    """False: more pages of the same response follow."""
 
 
 class Level(Enum):
-    """How loud a notice is."""
+    """The log level of a notice."""
 
     DEBUG = 10
     INFO = 20
@@ -244,7 +238,7 @@ class Level(Enum):
 
 @dataclass(frozen=True, slots=True)
 class Notice:
-    """Something that happened, for the log: an event name and its values. The log masks plates."""
+    """A structured log entry: an event name and its values. The logger masks plates."""
 
     level: Level
     event: str
@@ -253,40 +247,39 @@ class Notice:
 
 @dataclass(frozen=True, slots=True)
 class Stop:
-    """The daemon must end: it has left, or it may not run (``error``, exit status 2)."""
+    """The daemon must exit: it has left, or it may not run (``error``, exit status 2)."""
 
     error: str | None = None
     hint: str = ""
 
 
 class Consult(NamedTuple):
-    """Ask a majority whether the agreed log ends as this node believes, and if so, append a run.
+    """A compare-and-swap in etcd: if the agreed log ends with ``end``, append ``run``.
 
     `facts.Consulted` or `facts.Unanswered` follows. Only a lot in the mode `strong` has this log.
     """
 
     number: int
     end: str | None
-    """Head and lot; empty: there is no log yet; None: this node does not know what its part of the
-    log ends with, and only wants to hear."""
+    """The expected head and lot. Empty: no log exists yet. None: this node does not know the head
+    of its copy, and only reads."""
     position: int
-    """How much of the log this node holds."""
+    """The number of log events that this node holds."""
     run: LogRun | None
     new_end: str
-    """What the log ends with after the run."""
+    """The head and lot after the run is appended."""
     wish: str = ""
-    """To be told to the others if the run is refused: this node wants to be next. Each wish is
-    another text."""
+    """Published if the run is rejected, to request the next turn. Unique for each request."""
 
 
 class Effects(NamedTuple):
-    """Everything one verb asked for. Execute in field order."""
+    """Everything that one call of the node requested. Execute in field order."""
 
     persist: tuple[Persist, ...] = ()
     outgoing: tuple[Outgoing, ...] = ()
     replies: tuple[Reply, ...] = ()
     notices: tuple[Notice, ...] = ()
     occurrences: tuple[Occurrence, ...] = ()
-    """Lines for clients that watch. All of them are on disk."""
+    """Journal lines for watching clients. All of them are on disk."""
     end: Stop | None = None
     consult: Consult | None = None

@@ -1,4 +1,4 @@
-"""Facts: what the disk, discovery and the links tell the node."""
+"""Facts: the inputs that storage, discovery, the transport and etcd report to the node."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ class Persisted(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class StorageFailed:
-    """A commit failed. The store keeps the batch and tries again every second."""
+    """A commit failed. The store keeps the batch and retries it every second."""
 
     reason: str
 
@@ -33,7 +33,7 @@ class StorageSlow:
     """Commits have become slow, or have become fast again."""
 
     commit_ms: int
-    """How long one commit takes; 0: commits are not slow any more."""
+    """The duration of one commit; 0: commits are no longer slow."""
 
 
 class LinkFailure(Enum):
@@ -49,8 +49,8 @@ class LinkFailure(Enum):
 
 @dataclass(frozen=True, slots=True)
 class ConnectionFailed:
-    """A link to this address failed. `discover` shows that, and it counts when members are
-    judged."""
+    """A connection to this address failed. `discover` shows it, and the failure detector uses
+    it."""
 
     address: Address
     failure: LinkFailure
@@ -58,36 +58,33 @@ class ConnectionFailed:
 
 @dataclass(frozen=True, slots=True)
 class Candidate:
-    """A discovery source says that a node may listen at this address. Untrusted."""
+    """A discovery source reports that a node may listen at this address. Untrusted."""
 
     address: Address
     source: str
     """``local``, ``static``, ``mdns``, ``srv``."""
     name: str | None = None
     mismatch: LinkFailure | None = None
-    """The source knows that this node belongs to another cluster or version. The address is shown,
-    and not tried."""
+    """The node belongs to another cluster or version. The address is listed but not dialled."""
     gone: bool = False
-    """The source withdraws the address, which is not shown any more. This never removes a
-    member."""
+    """The source withdraws the address, which is no longer listed. This never removes a member."""
     detail: str = ""
-    """The question and the answer of the source, for `discover`. Untrusted."""
+    """The source's query and its response, for `discover`. Untrusted."""
 
 
 @dataclass(frozen=True, slots=True)
 class LookUp:
-    """A source asked for addresses and got none. `discover` shows that."""
+    """A lookup by a discovery source returned no addresses. `discover` shows it."""
 
     source: str
     question: str
-    """The name that was asked for."""
+    """The name that was queried."""
     state: str
     """One word: ``nxdomain``, ``servfail``, ``timeout``, ``empty``, ``no_resolver``, ..."""
     detail: str
-    """The server that was asked, and its answer. Untrusted."""
+    """The server that was queried, and its response. Untrusted."""
     gone: bool = False
-    """The question was answered since then, or is not asked any more. The look-up is not shown any
-    more."""
+    """The query has since succeeded or been dropped, so the lookup is no longer listed."""
 
 
 Finding: TypeAlias = Candidate | LookUp
@@ -96,30 +93,30 @@ Finding: TypeAlias = Candidate | LookUp
 
 @dataclass(frozen=True, slots=True)
 class DiscoveryReady:
-    """Sockets are bound and every source has ended its first round: the founding clock starts."""
+    """Sockets are bound and every source has finished its first round: the founding timer
+    starts."""
 
     patient: bool
-    """Peers were given by address or SRV record: the node founds a lot after 5 s instead of 1.5
-    s."""
+    """Peers were given by address or SRV record, so the founding timeout is 5 s, not 1.5 s."""
 
 
 @dataclass(frozen=True, slots=True)
 class DescriptorsScarce:
-    """The process can open few further files and connections, or enough again."""
+    """The process is running out of file descriptors, or has enough again."""
 
     is_scarce: bool
 
 
 @dataclass(frozen=True, slots=True)
 class OwnAddressChanged:
-    """Other nodes can dial this one at another address from now on."""
+    """The advertised address of this node has changed."""
 
     advertised: str
-    """``host:port``, for people."""
+    """``host:port``, for display."""
 
 
 class LogRun(NamedTuple):
-    """Events that a majority has agreed to in one step, or is asked to agree to."""
+    """Events that are proposed to the agreed log, or committed to it, in one transaction."""
 
     after: str
     """The head of the agreed log before them: see `core.lot.agreed_log`."""
@@ -137,28 +134,28 @@ class LogRun(NamedTuple):
 
 
 class Consulted(NamedTuple):
-    """A majority has answered the question with this number (see `effects.Consult`)."""
+    """etcd has responded, with a quorum, to the request with this number: see `effects.Consult`."""
 
     number: int
     is_agreed: bool
-    """The log ended where the question said. If the question had a run, the log has it now."""
+    """The comparison succeeded. If the request had a run, the run is now appended."""
     end: str = ""
-    """What the log ends with, if that is something else: head and lot; empty: there is no log."""
+    """The actual head and lot if the comparison failed. Empty: no log exists."""
     runs: tuple[LogRun, ...] = ()
-    """In that case the runs that follow the position of the question, the oldest first. There may
-    be more than these."""
+    """After a failed comparison: the runs after the requested position, oldest first. The list may
+    be incomplete."""
     wish: str = ""
-    """With a run that was appended: the last wish of a node whose runs were refused. See
-    `effects.Consult`."""
+    """After an append: the latest turn request of a node whose runs were rejected. See
+    `Consult`."""
 
 
 class Unanswered(NamedTuple):
-    """No majority has answered this question in time. Its run may still become part of the log."""
+    """The request to etcd failed or timed out. Its run may still be committed."""
 
     number: int
     reason: str
     is_full: bool = False
-    """The engine has no space left for another run, and has refused this one."""
+    """etcd rejected the run because it has no space left."""
 
 
 Fact: TypeAlias = (

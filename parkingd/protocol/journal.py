@@ -1,19 +1,17 @@
-"""The journal: what happened, with the car, the gate, the time and the reason, as this node saw it.
+"""The journal: this node's audit log of what happened, with plate, gate, time and reason.
 
-How it works. Every event that is applied here, own or not, every change of a member, every car
-that is denied and every warning that begins or ends becomes one occurrence with a number that only
-grows. The occurrences of a turn travel in the same `Persist` as the events they tell of, so that
-the disk has both or neither. Clients that watch the journal are told only when this batch is on the
-disk: so no client hears of something that a crash could undo, and after a restart the numbers go on
-where they were.
+Every applied event (local or remote), membership change, denied car, and start or end of a warning
+becomes one occurrence with an increasing seq. Occurrences are written in the same `Persist` as the
+events that they report, so the disk has both or neither. Watching clients are notified only when
+that batch is durable. No client therefore sees anything that a crash could undo, and the seqs
+continue after a restart.
 
-The lines add up to the number of cars inside: each type says by how many cars that number has
-changed, and a line of which this is not true has the right change in its details. A car that was
-read again after its exit was missed is one car, for example, though it came in twice.
+The lines sum to the number of cars inside. Each type implies a change of that number, and a line
+with a different effect has the actual change in its details. For example, a car that enters again
+after a missed exit has two entries but counts once.
 
-An occurrence that tells of a replicated event carries the dot of the event: by this dot a program
-that follows several nodes knows that two lines are one event. A snapshot brings no events, only
-their result, and is one occurrence.
+An occurrence for a replicated event carries the event's dot, so a program that follows several
+nodes can deduplicate lines. A snapshot contains state and no events, and yields one occurrence.
 """
 
 from __future__ import annotations
@@ -65,21 +63,20 @@ from parkingd.protocol.wire.plain_entries import Events, PlainEntries
 _T = TypeVar("_T")
 
 MORE: Final = "more"
-"""In the details of a line: by how many cars the number inside has changed, where the type does not
-say so."""
+"""The detail key for the change in the number of cars, if it differs from the type's default."""
 
 CLOSED: Final = "closed"
-"""In the details of a line: how many stays a person has removed."""
+"""The detail key for the number of stays that an operator removed."""
 
-_REASONED: Final = (Setting, Removal, Listing)
-"""Events with a reason in the words of a person."""
+_EVENTS_WITH_REASON: Final = (Setting, Removal, Listing)
+"""Events with a free-text reason."""
 
 AHEAD_MS_MAX: Final = 60_000
-"""An event whose time is further in the future than this was made by a wrong clock: its line has
-the time at which the event came. Else the line would outlive the time for which lines are kept."""
+"""An event that is further in the future than this came from a wrong clock. Its line gets the
+arrival time, because it would otherwise outlive the retention period."""
 
 _ENTERED_FLAGS: Final = FLAG_MERGED | FLAG_IMPORTED | FLAG_ADMITTED
-_ANEW: Final = FLAG_REDATED | FLAG_REREAD
+_RECORDED_AGAIN: Final = FLAG_REDATED | FLAG_REREAD
 
 
 def _entered(flags: int) -> tuple[str, Detail]:
@@ -108,11 +105,11 @@ GROWTH: Final = {"entered": 1, "admitted": 1, "exited": -1} | dict.fromkeys(
     ),
     0,
 )
-"""Types of lines with which the number of cars may change -> by how many cars it mostly does."""
+"""Line types that may change the number of cars -> the default change."""
 
 
 def cars_more(line: Occurrence) -> int:
-    """By how many cars the number inside has changed with this line."""
+    """The change in the number of cars inside that this line represents."""
     return _more(line.type, line.detail)
 
 
@@ -124,34 +121,34 @@ def _more(type_: str, detail: Detail) -> int:
 
 
 class Journal:
-    """The occurrences of one node on their way to the disk and to the clients that watch."""
+    """Buffers a node's occurrences until they are durable and can be published to clients."""
 
     def __init__(
         self, replica: Replica, own: str, last_seq: int, wall_ms: Callable[[Now], int]
     ) -> None:
-        """``own``: this node. ``last_seq``: the greatest number on its disk, 0 if there is none.
-        ``wall_ms``: the time that is believed."""
+        """``own``: the name of this node. ``last_seq``: the highest seq on disk, or 0. ``wall_ms``:
+        returns the cluster time."""
         self._replica = replica
         self._own = own
         self.used_seq = last_seq
-        """The greatest number, on disk or not."""
+        """The highest seq assigned, durable or not."""
         self._wall_ms = wall_ms
         self._new: list[Occurrence] = []
         self._moved: list[MovedLines] = []
         self._erased = dict(replica.state.stays.erased)
-        """The plates that the lines on the disk have lost, or lose with the next batch."""
+        """The plates that are erased from the stored lines, or will be by the next batch."""
         self._forget_before: int | None = None
         self._in_flight: deque[tuple[int, tuple[Occurrence, ...]]] = deque()
         self._inside = replica.state.inside
-        """The number of cars inside, as all lines tell it."""
+        """The number of cars inside, according to the sum of all lines."""
         self._conflicts = set(replica.state.stays.conflicts)
         self._is_overbooked = self._excess() > 0
         self._settings: dict[str, tuple[HybridTime, ReplicaId, int | str]] = {}
-        self._look_at_settings()
+        self._cache_settings()
         self.published_seq = last_seq
-        """The greatest number that is on disk."""
+        """The highest durable seq."""
 
-    # --- what happens --------------------------------------------------------------------
+    # --- adding lines --------------------------------------------------------------------
 
     def note(
         self,
@@ -164,7 +161,7 @@ class Journal:
         request: bytes | None = None,
         detail: Detail = (),
     ) -> None:
-        """This node noticed something that is no replicated event."""
+        """Add a line for a local observation that is not a replicated event."""
         at_ms, own = self._wall_ms(now), self._replica.id
         self.used_seq += 1
         self._new.append(
@@ -186,13 +183,13 @@ class Journal:
     def note_denied(
         self, plate: str | None, gate: int, reason: str, request: bytes, now: Now
     ) -> None:
-        """A car may not enter. A plate of None: the text that was read is no plate."""
+        """Add a line for a denied car. ``plate`` is None if the text was not a valid plate."""
         self.note("denied", now, plate=plate, gate=gate, reason=reason, request=request)
 
     def note_member(
         self, type_: str, member: Member, now: Now, reason: str | None = None, detail: Detail = ()
     ) -> None:
-        """Something is new about a member."""
+        """Add a line about a member."""
         at_ms, name, replica = self._wall_ms(now), member.name, member.replica
         self.used_seq = seq = self.used_seq + 1
         self._new.append(
@@ -200,7 +197,7 @@ class Journal:
         )
 
     def events(self, parts: Iterable[Events], now: Now) -> None:
-        """These events have been applied here, in this order."""
+        """Add the lines for events that were applied in this order."""
         wall_ms, more = self._wall_ms(now), 0
         for part in parts:
             if isinstance(part, PlainEntries):
@@ -208,8 +205,8 @@ class Journal:
             else:
                 for event in part:
                     more += self._event(event, wall_ms)
-        self._add_up(more)
-        self._look_at_cars(now)
+        self._reconcile_count(more)
+        self._check_occupancy(now)
 
     def _entries(self, stays: Sequence[Stay], wall_ms: int) -> int:
         """Add the lines of plain entries of one origin, each as `_event` does."""
@@ -218,7 +215,7 @@ class Journal:
         add, new, number = self._new.append, tuple.__new__, self.used_seq
         has_erased = bool(self._replica.state.stays.erased)
         for seq, _, time, key, gate, request, extra in stays:
-            plate = _known(key) if has_erased else key
+            plate = _unless_erased(key) if has_erased else key
             type_, detail = _ENTERED[0 if extra is None else extra[EXTRA_FLAGS]]
             if (at_ms := time >> COUNTER_BITS) > latest_ms:
                 at_ms = wall_ms
@@ -229,50 +226,49 @@ class Journal:
         return len(stays)
 
     def _event(self, event: Event, wall_ms: int) -> int:
-        """Add the line of this event, if it has one. Returns by how many cars the line changes the
-        number inside."""
+        """Add the line for this event, if it has one. Returns the change in the number of cars."""
         origin, seq, time, body = event
         at_ms, reason, more = physical_ms(time), None, 1
         plate: str | None
         gate: int | None
-        if type(body) is Enter and not body.flags & _ANEW:
+        if type(body) is Enter and not body.flags & _RECORDED_AGAIN:
             plate, gate, request, _, _, _, flags, _ = body
             type_, detail = _ENTERED[flags & _ENTERED_FLAGS]
-        elif isinstance(body, Unknown) or _tells_nothing(body):
-            return 0  # `status` says that there are unknown events.
+        elif isinstance(body, Unknown) or _has_no_line(body):
+            return 0  # `status` warns that there are unknown events.
         else:
-            type_, plate, gate, request, detail = _told(body, time)
+            type_, plate, gate, request, detail = _line_fields(body, time)
             more = _more(type_, detail)
             if type_ == "lot_founded":
-                self._look_at_settings(is_early=True)
+                self._cache_settings(is_early=True)
             elif type_ == "setting":
                 detail = self._change(origin, time, body)
             if isinstance(body, Correction) and body.made is not None:
                 at_ms = body.made  # The event has the time of its stay.
-            reason = body.reason or None if isinstance(body, _REASONED) else None
+            reason = body.reason or None if isinstance(body, _EVENTS_WITH_REASON) else None
         if at_ms > wall_ms + AHEAD_MS_MAX:
             at_ms = wall_ms
         state = self._replica.state
         if state.stays.erased:
-            plate = _known(plate)
-            detail = detail and tuple(it for it in detail if _known(it[1]) == it[1])
+            plate = _unless_erased(plate)
+            detail = detail and tuple(it for it in detail if _unless_erased(it[1]) == it[1])
         self.used_seq = number = self.used_seq + 1
         name = state.metadata.name_of(origin)
         what = (number, at_ms, type_, plate, gate, name, origin, seq, reason, request, detail)
         self._new.append(tuple.__new__(Occurrence, what))
         return more
 
-    def _add_up(self, more: int) -> None:
-        """Make the lines tell the number of cars that are inside. ``more``: by how many cars it has
-        changed, as the newest of them say."""
+    def _reconcile_count(self, more: int) -> None:
+        """Make the lines sum to the number of cars inside. ``more``: the change that the newest
+        lines report."""
         lines, inside = self._new, self._replica.state.inside
         self._inside += more
         if self._inside == inside or self._replica.has_minted:
-            return  # Events of this node that have no lines yet get theirs in the same turn.
+            return  # Local events without lines yet get them in the same turn.
         places = range(len(lines) - 1, -1, -1)
         place = next((place for place in places if lines[place].type in GROWTH), None)
         if place is None:
-            return  # The next line about a car tells it.
+            return  # The next line about a car carries the difference.
         line = lines[place]
         right = cars_more(line) + inside - self._inside
         detail = tuple(each for each in line.detail if each[0] != MORE)
@@ -280,16 +276,16 @@ class Journal:
         self._inside = inside
 
     def joined(self, member: Member, now: Now) -> None:
-        """A snapshot of this member has become part of the state."""
+        """Add the line for a snapshot from this member that was joined into the state."""
         inside = self._replica.state.inside
         self.note_member("snapshot_joined", member, now, detail=(("inside", inside),))
-        self._add_up(0)
-        self._look_at_settings()
-        self._look_at_cars(now)
+        self._reconcile_count(0)
+        self._cache_settings()
+        self._check_occupancy(now)
 
     def _change(self, origin: ReplicaId, time: HybridTime, body: Body) -> Detail:
-        """The old and the new value of a setting. A setting that comes late changes nothing, as a
-        later one holds."""
+        """The old and the new value of a setting. The last writer wins, so a write that arrives
+        after a later one changes nothing."""
         assert isinstance(body, Setting)
         key, value = shown_setting(body.key, body.value)
         held = self._settings.get(body.key)
@@ -300,9 +296,9 @@ class Journal:
         old = here if body.old is None else body.old
         return (("key", key), ("old", old), ("new", value))
 
-    def _look_at_settings(self, *, is_early: bool = False) -> None:
-        """Remember the values that hold now. ``is_early``: only those of the founding, as each
-        later change is told by its own line."""
+    def _cache_settings(self, *, is_early: bool = False) -> None:
+        """Cache the current settings. ``is_early``: only the founding values, because each later
+        change gets its own line."""
         record = self._replica.state.metadata
         found = record.founding()
         if found is not None:
@@ -320,16 +316,16 @@ class Journal:
             return 0
         return -state.free
 
-    def _look_at_cars(self, now: Now) -> None:
-        """Conflicts and overbooking that have begun or ended."""
+    def _check_occupancy(self, now: Now) -> None:
+        """Add lines for conflicts and overbooking that have started or ended."""
         stays = self._replica.state.stays
         conflicts = stays.conflicts.keys()
         if conflicts != self._conflicts:
             for plate in sorted(conflicts - self._conflicts):
                 count = len(stays.visible(plate))
-                self.note("conflict", now, plate=_known(plate), detail=(("stays", count),))
+                self.note("conflict", now, plate=_unless_erased(plate), detail=(("stays", count),))
             for plate in sorted(self._conflicts - conflicts):
-                self.note("conflict_settled", now, plate=_known(plate))
+                self.note("conflict_settled", now, plate=_unless_erased(plate))
             self._conflicts = set(conflicts)
         excess = self._excess()
         if self._is_overbooked != (excess > 0):
@@ -338,10 +334,10 @@ class Journal:
             detail = (("inside", self._replica.state.inside), ("spaces", spaces))
             self.note("overbooked" if excess > 0 else "overbooking_ended", now, detail=detail)
 
-    # --- to the disk and out -------------------------------------------------------------
+    # --- saving and publishing -----------------------------------------------------------
 
     def move(self, lines: MovedLines) -> None:
-        """With the next batch these lines get their right times."""
+        """Correct the times of these lines with the next batch."""
         self._moved.append(lines)
 
     def forget(self, before_ms: int) -> None:
@@ -350,22 +346,22 @@ class Journal:
 
     @property
     def has_news(self) -> bool:
-        """There is something for the disk."""
-        is_told = self._erased == self._replica.state.stays.erased
-        return bool(self._new or self._moved) or not is_told or self._forget_before is not None
+        """Whether the journal has anything to write."""
+        is_saved = self._erased == self._replica.state.stays.erased
+        return bool(self._new or self._moved) or not is_saved or self._forget_before is not None
 
     def take(
         self,
     ) -> tuple[tuple[Occurrence, ...], tuple[MovedLines, ...], tuple[ErasedLines, ...], int | None]:
-        """What goes to the disk with the next batch: new lines, lines that get other times, lines
-        that lose their plates, and the wall time before which lines are deleted."""
+        """The journal's part of the next batch: new lines, time corrections, plate erasures, and
+        the wall time before which lines are deleted."""
         taken = tuple(self._new), tuple(self._moved), self._newly_erased(), self._forget_before
         self._new, self._moved, self._forget_before = [], [], None
         return taken
 
     def _newly_erased(self) -> tuple[ErasedLines, ...]:
-        """The plates that were erased since this was last asked. They go to the disk with the
-        register that says so."""
+        """The plates erased since the last call. They are saved with the register that erases
+        them."""
         erased = self._replica.state.stays.erased
         if self._erased == erased:
             return ()
@@ -378,36 +374,36 @@ class Journal:
         return (ErasedLines(self.used_seq, until),) if until else ()
 
     def submitted(self, token: int, lines: tuple[Occurrence, ...]) -> None:
-        """These lines travel in the batch with this token."""
+        """Record that the batch with this token contains these lines."""
         if lines:
             self._in_flight.append((token, lines))
 
     def persisted(self, token: int) -> list[Occurrence]:
-        """The lines that may be told now that this batch, and all before it, are on the disk."""
-        told: list[Occurrence] = []
+        """The lines that may be published now that all batches up to this one are durable."""
+        durable: list[Occurrence] = []
         while self._in_flight and self._in_flight[0][0] <= token:
-            told += self._in_flight.popleft()[1]
-        if told:
-            self.published_seq = told[-1].seq
-        return told
+            durable += self._in_flight.popleft()[1]
+        if durable:
+            self.published_seq = durable[-1].seq
+        return durable
 
 
-def _known(value: _T) -> _T | None:
+def _unless_erased(value: _T) -> _T | None:
     """The plate, or another value of a line; None for one that was erased."""
     return None if isinstance(value, str) and is_erased(value) else value
 
 
 def _was(covers: tuple[Dot, ...]) -> Detail:
-    """The event that had a wrong time."""
+    """The detail that identifies the event with the wrong time."""
     return tuple([("was", f"{replica_hex(origin)}:{seq}") for origin, seq in covers[:1]])
 
 
-_Told: TypeAlias = tuple[str, str | None, int | None, bytes | None, Detail]
+_LineFields: TypeAlias = tuple[str, str | None, int | None, bytes | None, Detail]
 
 
-def _tells_nothing(body: Body) -> bool:
-    """Whether people learn nothing from this event: the level of a node, an erased plate, or the
-    end of requests without a stay, as when a car was read twice."""
+def _has_no_line(body: Body) -> bool:
+    """Whether this event gets no line: a node's feature level, an erased plate, or the closing of
+    requests without a stay (as when a car was read twice)."""
     if isinstance(body, Removal):
         return not body.covers
     if isinstance(body, Listing):
@@ -415,11 +411,11 @@ def _tells_nothing(body: Body) -> bool:
     return isinstance(body, Setting) and (is_level_key(body.key) or erased_by(body.key) is not None)
 
 
-def _told(body: Body, time: HybridTime) -> _Told:  # noqa: C901 - one arm per kind
-    """Type, plate, gate, request and details of the line that tells of an event."""
+def _line_fields(body: Body, time: HybridTime) -> _LineFields:  # noqa: C901 - one arm per kind
+    """Type, plate, gate, request and details of the line that reports an event."""
     detail: Detail
     match body:
-        case Enter(plate=plate, gate=gate, cause=cause, covers=covers):  # recorded anew
+        case Enter(plate=plate, gate=gate, cause=cause, covers=covers):  # restamped
             return "redated", plate, gate, cause, (("what", "entry"), *_was(covers))
         case Exit(plate=plate, gate=gate, request=request, flags=flags) if flags & FLAG_REDATED:
             return "redated", plate, gate, request, (("what", "exit"), *_was(body.covers))

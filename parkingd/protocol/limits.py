@@ -1,5 +1,4 @@
-"""Every bound, with its reason. Whatever crosses a bound is refused and counted, and never cut to
-fit."""
+"""Every limit, with its reason. Oversized input is rejected and counted, never truncated."""
 
 from __future__ import annotations
 
@@ -8,7 +7,7 @@ from typing import Final
 from parkingd.core.lot import registers
 
 FRAME_BYTES_MAX: Final = 64 * 1024
-"""One message is one frame. Decoding 64 KiB takes less than 15 ms, whatever the bytes say."""
+"""One message is one frame. Decoding 64 KiB takes less than 15 ms, whatever its content."""
 
 CHUNK_FRAME_BYTES_MAX: Final = 256 * 1024
 """The frame of a snapshot chunk. This is also MAXMSGSIZE of the sockets."""
@@ -30,7 +29,7 @@ DELTA_BYTES_MAX: Final = 512 * 1024
 """A delta when inflated."""
 
 CHUNK_CREDIT: Final = 6
-"""So many chunks of a snapshot may be on their way at once."""
+"""The flow-control window of a snapshot: the number of chunks that may be in flight."""
 
 NAME_LENGTH_MAX: Final = 63
 PLATE_LENGTH_MAX: Final = 16
@@ -39,12 +38,12 @@ TEXT_LENGTH_MAX: Final = 200
 
 GATES_MAX: Final = registers.GATES_MAX
 EPOCH_SEEN_MAX: Final = 2**48
-"""The greatest epoch that a barrier may say it has seen: a claim a second for nine million years.
-So nobody can push the epochs near the bound of the wire (2**63)."""
+"""The highest epoch that a barrier may report: one claim a second for nine million years. It keeps
+clients from pushing epochs near the limit of the wire format (2**63)."""
 SPACES_MAX: Final = registers.SPACES_MAX
 
 REPLICAS_MAX: Final = 4_096
-"""Replica ids in one vector: 200 living nodes and twenty years of replaced disks."""
+"""Replica ids in one vector: 200 live nodes and twenty years of replaced disks."""
 
 INTERVALS_MAX: Final = 1_024
 """Runs above the contiguous part, for each origin. A node with more of them takes a snapshot."""
@@ -62,30 +61,28 @@ exits, the newest first."""
 
 SUSPICIONS_MAX: Final = 200
 BEATS_EVERY_MAX: Final = 12
-"""A node among many members publishes at least one heartbeat in so many, which is one in 3 s."""
+"""In a large cluster a node publishes at least one in this many heartbeats, which is one in 3 s."""
 WATCHERS_MAX: Final = 8
 """Members that one heartbeat names as watchers of its sender."""
 DISPUTES_MAX: Final = 200
-"""Gates with two owners that one heartbeat names, in 14 KiB at most. If there are more, they take
-turns. """
+"""Contested gates in one heartbeat (at most 14 KiB). More gates are sent in rotation."""
 CANDIDATES_MAX: Final = 256
-"""So many addresses a node keeps trying. Discovery is untrusted and may invent ten thousand."""
+"""Candidate addresses that a node keeps dialling. Untrusted discovery may invent thousands."""
 CANDIDATES_WAITING_MAX: Final = 1_024
-"""So many more addresses wait for their turn to be tried. Addresses beyond that are only
-counted."""
+"""Further addresses that are queued for dialling. Addresses beyond that are only counted."""
 
 LOOK_UPS_MAX: Final = 64
-"""So many failed look-ups are shown. More of them would be one fault seen many times."""
+"""Failed lookups that are listed. More would only repeat the same fault."""
 
 HELLO_PEERS_MAX: Final = 200
 """Addresses that one hello passes on: the members of the largest cluster."""
 
 LISTED_MAX: Final = 20_000
-"""Plates on the list of known plates: 8 MB. Half: a company with so many employees has no room.
-Double: to show the list holds up the heartbeats for 50 ms."""
+"""Plates on the list of known plates: 8 MB. Half: too few for the staff of a large company. Double:
+reading the list delays heartbeats by 50 ms."""
 
 IMPORT_ROWS_MAX: Final = 500
 """Rows in one import request: about 20 KiB, one commit."""
 
 REQUEST_MEMORY_MS: Final = 24 * 3600 * 1000
-"""A request id that is repeated within this time gets the answer of its first effect."""
+"""A retry with the same request id within this time gets the original result."""

@@ -1,7 +1,7 @@
-"""The membership table: peers with whom a hello succeeded, and what is known of each.
+"""The SWIM membership table: the peers that completed a hello, and what is known of each.
 
-Identity is (name, incarnation), never an address. The table only keeps the members;
-`failure_detector` judges them.
+A member is identified by (name, incarnation), never by its address. The table only stores members;
+`failure_detector` decides their states.
 """
 
 from __future__ import annotations
@@ -30,8 +30,8 @@ ALIVE: Final = MemberState.ALIVE
 SUSPECT: Final = MemberState.SUSPECT
 DEAD: Final = MemberState.DEAD
 LEFT: Final = MemberState.LEFT
-"""The states as globals: to read a state from the enum costs ten times as much, and every heartbeat
-reads them for every member."""
+"""The states as globals: an enum attribute is ten times slower to read, and every heartbeat reads
+the state of every member."""
 
 GONE: Final = (DEAD, LEFT)
 """The states of members from which nothing is expected any more."""
@@ -50,55 +50,54 @@ class Member:
     lot: bytes | None
     ephemeral: bool
     last_heard_ms: int
-    """Own monotonic milliseconds."""
+    """Local monotonic milliseconds."""
     clock_offset_ms: int
-    """The member's wall clock minus our monotonic clock, as `hear_clock` judges it."""
+    """The member's wall clock minus our monotonic clock, as `hear_clock` estimates it."""
     level: int = FIRST_LEVEL
-    """What its program understands: see `core/lot/levels`."""
+    """The feature level of its software: see `core.lot.levels`."""
     is_clock_wrong: bool = False
-    """The member does not believe its own wall clock."""
+    """The member does not trust its own wall clock."""
     state: MemberState = ALIVE
     beat: int = 0
     head: int = 0
-    """The highest seq of its own events that the member says it has on disk."""
+    """The highest seq of its own events that the member reports as durable."""
     told: int = 0
-    """The same, as its hellos and earlier processes of this replica have said it."""
+    """The same, as announced by its hellos and by earlier processes of this replica."""
     rtt_ms: float | None = None
     root: bytes | None = None
     leaving: bool = False
     final_seq: int | None = None
     refutation: int = 0
-    """The highest refutation number that this member, or a member that suspects it, has named."""
+    """The highest refutation number sent by this member, or by a member that suspects it."""
     replaced: frozenset[int] = frozenset()
     """Incarnations of earlier nodes of this name with another replica id. They may be greater than
-    this member's own if its machine lost its disk and its clock was put back."""
+    this member's own if its machine lost its disk and its clock was set back."""
     synced_ms: int | None = None
-    """Own monotonic milliseconds at which this node last held everything that the member held;
+    """Local monotonic milliseconds at which this node last held everything that the member held;
     None: not yet."""
     alive_since_ms: int = 0
-    """Own monotonic milliseconds at which the member was last found alive."""
+    """Local monotonic milliseconds at which the member was last found alive."""
     gates: tuple[tuple[int, int], ...] | None = None
-    """(gate, epoch) of the gates that the member says it serves; None while it cannot serve any."""
+    """(gate, epoch) of the gates that the member reports serving; None while it cannot serve
+    any."""
     holds_own_seq: int = 0
-    """The highest of our own seqs that the member is known to hold, on disk or not. Its word counts
-    only when we hold every event that the member had made itself by then."""
+    """The highest of our own seqs that the member is known to hold, on disk or not. Its report
+    counts only once we hold every event that the member itself had minted by then."""
     says_held: tuple[int, int] = (0, 0)
-    """What the member said last: (highest seq of ours that it holds, its own head at that time)."""
+    """The member's last report: (the highest of our seqs that it holds, its own head then)."""
     beat_ms: int = 0
-    """Own monotonic milliseconds at which its last heartbeat arrived."""
+    """Local monotonic milliseconds at which its last heartbeat arrived."""
     pause_ms: int = 0
-    """The longest pause between its heartbeats if it leaves some out that this node would hear;
-    else 0."""
+    """The longest interval between its heartbeats if it thins those to this node; otherwise 0."""
     lost_beat: int | None = None
-    """The number of its last heartbeat before it was judged dead; None once the silence is
+    """The number of its last heartbeat before it was declared dead; None once the silence is
     explained."""
     lost_ms: int = 0
     """When the heartbeat `lost_beat` arrived."""
     called_ms: int = 0
-    """When the member had to speak, by the first roll call after it was last heard: see
-    `failure_detector`."""
+    """When the first roll call since its last message required a reply: see `failure_detector`."""
     calls: int = 0
-    """The number of the last roll call that the member has heard of, as its last heartbeat says."""
+    """The number of the last roll call that the member has seen, from its last heartbeat."""
     accuses: dict[tuple[str, int], Suspicion] = field(default_factory=dict)
     """The nodes that its last heartbeat suspects, by name and incarnation."""
     accused_ms: dict[tuple[str, int], int] = field(default_factory=dict)
@@ -110,21 +109,21 @@ class Member:
     _lower_offset_ms: int = 0
 
     def renew(self, replica: ReplicaId) -> None:
-        """The same process records under another id from now on."""
-        if is_later_replica_id(replica, self.replica):  # Else a message from before comes late.
+        """Switch to the new replica id that the same process has taken."""
+        if is_later_replica_id(replica, self.replica):  # Otherwise the message is stale.
             self.replica, self.head, self.told = replica, 0, 0
             self.says_held = (self.says_held[0], 0)
 
     @property
     def last_announced(self) -> Dot:
-        """The last event of its own of which this member has ever told here."""
+        """The latest of its own events that the member has announced to this node."""
         return self.replica, max(self.head, self.told, self.says_held[1])
 
     def hear_clock(self, wall_ms: int, now: Now) -> None:
-        """The member says that its wall clock shows this. A message can be late, never early.
+        """Update the clock offset from the member's wall time. Delay can only lower a sample.
 
-        So a greater offset is believed at once, and a smaller one only after nothing greater was
-        heard for `CLOCK_LOWER_AFTER_MS`: a node that was paused finds a minute of old heartbeats
+        A higher offset is therefore accepted at once, and a lower one only if nothing higher
+        arrives for `CLOCK_LOWER_AFTER_MS`. A node that was paused finds a minute of old heartbeats
         in its sockets, and must not conclude that its own clock is wrong.
         """
         offset_ms = wall_ms - now.mono_ms
@@ -139,15 +138,15 @@ class Member:
                 self.clock_offset_ms, self._lower_since_ms = self._lower_offset_ms, None
 
     def age_ms(self, wall_ms: int, now: Now) -> int:
-        """How long ago this member sent a message, when its wall clock showed this. If that clock
-        may have been set back since, the message counts as the younger."""
+        """The age of a message that the member sent at ``wall_ms`` by its clock. If that clock may
+        have been set back since, the lower estimate is returned."""
         is_lower = self._lower_since_ms is not None
         offset_ms = self._lower_offset_ms if is_lower else self.clock_offset_ms
         return now.mono_ms + offset_ms - wall_ms
 
 
 class Members:
-    """By name, in the order of names; the own node is not in it."""
+    """The members, sorted by name. The local node is not included."""
 
     def __init__(self) -> None:
         self._members: dict[str, Member] = {}
@@ -164,7 +163,7 @@ class Members:
         self._all = tuple(self._members.values())
 
     def all(self) -> tuple[Member, ...]:
-        """Every member ever met in this run, by name."""
+        """Every member seen since this process started, sorted by name."""
         return self._all
 
     def alive(self) -> list[Member]:
@@ -182,9 +181,9 @@ class Members:
         return max(there, key=lambda m: m.last_heard_ms, default=None)
 
     def hear(self, sender: Sender, now: Now) -> Member | None:
-        """A message arrived: the member that sent it; None if the sender is no (longer a) member.
+        """Record the arrival of a message, and return its sender; None if that is not a member.
 
-        A message of an earlier incarnation, or of one that left, revives nobody.
+        A message from an earlier incarnation, or from a member that has left, is ignored.
         """
         member = self._members.get(sender.name)
         if member is None or member.incarnation != sender.incarnation or member.state is LEFT:

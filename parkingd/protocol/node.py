@@ -4,7 +4,7 @@
     submit(handle, command, deadline_ms, now)  a request from the control socket; or `submit_tracks`
     observe(fact, now)                         the disk, discovery and links report
     tick(now)                                  time passed
-    next_deadline()                            when `tick` wants to be called, monotonic ms
+    next_deadline()                            when `tick` is due, in monotonic ms
     take_effects()                             what has to happen (see `effects`)
 
 `is_calm`, `is_patient` and `is_disk_awaited` tell the daemon which work it may skip or delay. No
@@ -82,7 +82,7 @@ from parkingd.protocol.wire.messages import (
 from parkingd.protocol.wiring import wire
 
 HOUSEKEEPING_MS: Final = 1_000
-"""Collection, trimming and forgetting: each is cheap when there is nothing to do."""
+"""The interval of garbage collection, log trimming and expiry. Each is cheap when idle."""
 
 
 class Node:
@@ -98,8 +98,8 @@ class Node:
         advertised: str | None = None,
         configured: frozenset[str] = frozenset(),
     ) -> None:
-        """``advertised``: own address for people. ``configured``: the founding values that were
-        given rather than defaulted; a lot that differs from those is worth a warning."""
+        """``advertised``: this node's address, for display. ``configured``: the founding values
+        that were set explicitly; the node warns if the lot differs from them."""
         self.settings = settings
         replica = Replica(settings, stored)
         self._shared = shared = NodeContext(
@@ -129,7 +129,7 @@ class Node:
         self._intake, self._waits = parts.intake, parts.waits
         self._schedule = Schedule(parts, now)
         self._next_housekeeping_ms = now.mono_ms + HOUSEKEEPING_MS
-        self._lot_told = self._lot_shown()
+        self._announced_lot = self._lot_shown()
 
     # --- inspection ----------------------------------------------------------------------
 
@@ -145,13 +145,13 @@ class Node:
 
     @property
     def admission(self) -> str | None:
-        """The admission mode in which the lot was founded; None: its founding is not here yet."""
+        """The admission mode in which the lot was founded; None: its founding has not arrived."""
         metadata = self._shared.replica.state.metadata
         return None if metadata.founding() is None else metadata.admission
 
     @property
     def size(self) -> tuple[int, int] | None:
-        """Spaces and gates of the lot; None: its founding is not here yet."""
+        """Spaces and gates of the lot; None: its founding has not arrived."""
         metadata = self._shared.replica.state.metadata
         return None if metadata.founding() is None else (metadata.spaces, metadata.gates)
 
@@ -162,39 +162,39 @@ class Node:
 
     @property
     def own_seq(self) -> int:
-        """Own head, on disk or not."""
+        """The highest local seq, durable or not."""
         return self._shared.replica.own_seq
 
     @property
     def applied_seq(self) -> int:
-        """The last own event that the node has begun to apply. It is greater than `own_seq` only
+        """The last local event that the node has begun to apply. It is greater than `own_seq` only
         if an exception has interrupted that."""
         return self.state.context.highest(self.replica_id)
 
     @property
     def durable_seq(self) -> int:
-        """Own head on disk."""
+        """The highest durable local seq."""
         return self._shared.replica.durable_seq
 
     @property
     def journal_seq(self) -> int:
-        """The greatest number used in the journal, on disk or not."""
+        """The highest seq in the journal, durable or not."""
         return self._shared.journal.used_seq
 
     @property
     def counters(self) -> dict[str, int]:
-        """How often each thing that is counted has happened."""
+        """The node's counters, by name."""
         return self._shared.counters
 
     @property
     def members(self) -> tuple[Member, ...]:
-        """The table; read only."""
+        """The membership table; read only."""
         return self._shared.members.all()
 
     @property
     def is_anybody_missing(self) -> bool:
-        """Whether it is worth while to search for other nodes: this one is alone, or a member that
-        did not say goodbye is not alive."""
+        """Whether discovery should keep searching: this node is alone, or a member that did not
+        leave gracefully is not alive."""
         return not self._shared.members.alive() or bool(self._peering.book.missing())
 
     def is_synced(self) -> bool:
@@ -212,13 +212,13 @@ class Node:
 
     @property
     def is_leaving(self) -> bool:
-        """No more writes are taken; the way out has begun."""
+        """Whether a graceful leave has started. Writes are then rejected."""
         return self._leaving.is_leaving
 
     # --- receive -------------------------------------------------------------------------
 
     def receive(self, sender: Sender, message: Message, now: Now) -> None:  # noqa: C901 - one arm per kind
-        """A decoded, validated message. Never throws, whatever the message says."""
+        """Handle a decoded, validated message. Never raises, whatever the message contains."""
         self._begin(now)
         if not isinstance(message, Heartbeat):
             self._schedule.wake()
@@ -232,7 +232,7 @@ class Node:
         member = shared.members.hear(sender, now)
         if member is None:
             self._schedule.wake()
-            self._from_stranger(sender, message, now)
+            self._from_non_member(sender, message, now)
             return
         if isinstance(sender.link, Route) and sender.link.host != member.address.host:
             self._peering.heard_elsewhere(member, sender.link.host, now)
@@ -287,7 +287,7 @@ class Node:
 
     def _heartbeat(self, member: Member, replica: ReplicaId, beat: Heartbeat, now: Now) -> None:
         if beat.beat <= member.beat or replica != member.replica:
-            return  # Late or repeated: it says nothing new.
+            return  # Stale or duplicate.
         member.beat, member.head, member.leaving = beat.beat, beat.head, beat.leaving
         member.gates = beat.gates
         member.hear_clock(beat.wall_ms, now)
@@ -306,14 +306,14 @@ class Node:
             if beat.contested:
                 self._claims.disputes.on_heartbeat(member.name, beat.contested, now)
                 self._schedule.is_eventful = True
-            is_news = self._replication.heard_head(member.replica, beat.head, now)
-            if is_news:
+            is_behind = self._replication.heard_head(member.replica, beat.head, now)
+            if is_behind:
                 self._schedule.look_at_deadlines()
 
-    def _from_stranger(self, sender: Sender, message: Message, now: Now) -> None:
-        """The sender is not a member. A new incarnation of a member is greeted. Another node with a
-        member's name is told that the name is taken, when it asks for something. Everything else is
-        dropped."""
+    def _from_non_member(self, sender: Sender, message: Message, now: Now) -> None:
+        """Handle a message from a non-member. A new incarnation of a member is sent a hello. A
+        different node with a member's name has its pulls refused with a name conflict. Everything
+        else is dropped."""
         known = self._shared.members.get(sender.name)
         self._shared.counters["from_strangers"] += 1
         self._failure_detector.heard_stranger(sender, now)
@@ -337,7 +337,7 @@ class Node:
     # --- submit --------------------------------------------------------------------------
 
     def submit(self, handle: int, command: Command, deadline_ms: int, now: Now) -> None:
-        """A request. Exactly one last `Reply` with this handle follows, by the deadline.
+        """Submit a request. Exactly one final `Reply` with this handle follows by the deadline.
 
         ``deadline_ms`` is a monotonic time.
         """
@@ -364,19 +364,19 @@ class Node:
                 self._intake.on_request(handle, command, deadline_ms, now)
 
     def submit_tracks(self, requests: Sequence[tuple[int, Track, int]], now: Now) -> None:
-        """`submit` for (handle, request, deadline) of one car or of many, which then share most of
-        the work. A request whose deadline has passed does nothing."""
+        """`submit` for a batch of (handle, request, deadline), which amortises most of the work. A
+        request whose deadline has passed has no effect."""
         self._begin(now)
         self._intake.on_tracks(requests, now)
         if self._intake.waiting or self._entering.waiting or self._shared.is_strong:
             self._schedule.wake()
-        else:  # The answers wait for the disk, and nothing waits for a time.
+        else:  # The replies wait for the disk, and no timer is needed.
             self._schedule.is_eventful = True
 
     # --- observe -------------------------------------------------------------------------
 
     def observe(self, fact: Fact, now: Now) -> None:
-        """The disk, discovery or a link reports."""
+        """Handle a report from storage, discovery, the transport or etcd."""
         self._begin(now)
         self._schedule.wake()
         shared = self._shared
@@ -392,7 +392,7 @@ class Node:
                 if own_seq and not shared.replica.is_join_known:
                     self._replication.pull_all()
             case StorageFailed() | StorageRecovered() | StorageSlow() | DescriptorsScarce():
-                self._observe_trouble(fact, now)
+                self._observe_resource_fault(fact, now)
             case ConnectionFailed():
                 self._observe_failure(fact, now)
             case Candidate():
@@ -402,7 +402,7 @@ class Node:
             case DiscoveryReady():
                 self._readiness.is_discovered = True
                 self._founding.discovery_ready(fact, now)
-                self._look_for_strangers(now)
+                self._check_peers_replied(now)
             case OwnAddressChanged(advertised=advertised):
                 shared.advertised = advertised
                 self._peering.greet_members(now)
@@ -424,10 +424,10 @@ class Node:
         elif fact.failure is LinkFailure.OTHER_ADMISSION:
             self._founding.met_other_admission(fact.address)
 
-    def _observe_trouble(
+    def _observe_resource_fault(
         self, fact: StorageFailed | StorageRecovered | StorageSlow | DescriptorsScarce, now: Now
     ) -> None:
-        """The disk fails or is slow, descriptors run out, or such trouble is over."""
+        """Handle the start or end of a disk failure, a slow disk or a descriptor shortage."""
         shared = self._shared
         match fact:
             case StorageFailed(reason=reason):
@@ -449,23 +449,23 @@ class Node:
                 shared.clear_warnings(WarningKind.FEW_DESCRIPTORS)
                 shared.outbox.notice(Level.INFO, "few_descriptors_ended")
 
-    # --- the lot is told to others -------------------------------------------------------
+    # --- announcing the lot --------------------------------------------------------------
 
     def _lot_shown(self) -> tuple[bytes | None, bool]:
         shown_lot, replica = self._shared.shown_lot, self._shared.replica
         return shown_lot, replica.lot is not None and replica.is_founding_durable
 
-    def _is_lot_told(self) -> bool:
-        told_lot, is_founding_told = self._lot_told
+    def _is_lot_announced(self) -> bool:
+        lot, is_founding_announced = self._announced_lot
         replica = self._shared.replica
-        if is_founding_told and told_lot is not None and told_lot is replica.lot:
-            # The founding is on disk and stays there, unless a snapshot that broke off removed it.
+        if is_founding_announced and lot is not None and lot is replica.lot:
+            # The founding is on disk and stays there, unless an aborted snapshot removed it.
             return replica.state.metadata.founding() is not None
-        return self._lot_told == self._lot_shown()
+        return self._announced_lot == self._lot_shown()
 
-    def _tell_lot(self) -> None:
-        """This node has a lot now: greet the members that met it when it had none."""
-        self._lot_told = self._lot_shown()
+    def _announce_lot(self) -> None:
+        """Send a hello to the live members, which may have connected before this node had a lot."""
+        self._announced_lot = self._lot_shown()
         self._gates.look_soon()
         for member in self._shared.members.alive():
             self._peering.greet(member.address, self._now)
@@ -473,7 +473,7 @@ class Node:
     # --- tick ----------------------------------------------------------------------------
 
     def tick(self, now: Now) -> None:
-        """Time passed. Calling it early or late is fine."""
+        """Run the timers that are due. It is safe to call this early or late."""
         self._begin(now)
         self._schedule.wake()
         shared = self._shared
@@ -502,37 +502,36 @@ class Node:
         self._heartbeat_sender.tick(now)
         if now.mono_ms >= self._next_housekeeping_ms:
             self._next_housekeeping_ms = now.mono_ms + HOUSEKEEPING_MS
-            self._keep_house(now)
+            self._housekeep(now)
         if self._intake.pages:
             self._intake.send_pages()
         if self._roots.rounds:
             self._roots.tick(now)
 
     def _decide_own_id(self, now: Now) -> None:
-        """Take a new replica id when it is time. This comes before anything else is said: see
-        `OwnId.tick`."""
+        """Take a new replica id if one is due. This must precede all sending: see `OwnId.tick`."""
         if self._snapshots.is_joining:
             return
-        self._look_for_strangers(now)
+        self._check_peers_replied(now)
         if self._own_id.tick(now, has_waited=self._founding.has_waited(now)):
             self._founding.tick(now, is_receiving=self._snapshots.is_receiving)
             self._own_level.tick(now)
             self._reactions.on_replica_renewed(now)
 
-    def _look_for_strangers(self, now: Now) -> None:
-        """Has every node in reach said what it knows of this replica id?"""
+    def _check_peers_replied(self, now: Now) -> None:
+        """Check whether every reachable node has reported what it knows of this replica id."""
         is_any_silent = not self._readiness.is_discovered or self._peering.table.is_any_silent
         if not is_any_silent or self._founding.has_waited(now):
             self._own_id.strangers_asked()
 
     def _record_pending(self, now: Now) -> None:
-        """Record the stays of a lot that was given up anew, as soon as this node may do so."""
+        """Record the stays of an abandoned lot again, as soon as this node may mint."""
         may_record = self._readiness.may_mint(now) and self.is_joined()
         if may_record:
             self._founding.record_pending(now)
 
     def _tick_gates(self, now: Now) -> None:
-        """The work that rests while a snapshot is joined."""
+        """The gate work, which is suspended while a snapshot is joined."""
         if self._gates.is_stopped:
             self._pausing.resume(now)
         self._gates.tick(now)
@@ -542,12 +541,12 @@ class Node:
         if self._recounting.has_cases:
             self._recounting.tick(now)
 
-    def _keep_house(self, now: Now) -> None:
+    def _housekeep(self, now: Now) -> None:
         if not self._snapshots.is_joining:
             self._restamping.tick(now)
             self._shared.replica.erase_in_log()
             if not self._shared.clock_offsets.has_jumped(now):
-                # What has a wrong time still is not as old as it looks.
+                # Nothing may expire while events still have wrong times.
                 clock = self._shared.clock
                 self._shared.replica.housekeep(
                     clock.expiry_time_ms(now), clock.cluster_time_ms(now)
@@ -562,26 +561,26 @@ class Node:
     # --- pauses --------------------------------------------------------------------------
 
     def _begin(self, now: Now) -> None:
-        """Every verb begins here: the first after a pause notices it."""
+        """Every entry point calls this first, so the first call after a pause detects the pause."""
         gap_ms = now.mono_ms - self._now.mono_ms
         self._now = now
         if gap_ms > self.settings.pause_guard_ms and self._pausing.stood_still(gap_ms, now):
             self._schedule.wake()
 
     def is_joined(self) -> bool:
-        """Whether this node has everything that a member had when that member first answered."""
+        """Whether this node has everything that a member had when that member first replied."""
         return self._replication.full_exchanges > 0
 
     @property
     def is_calm(self) -> bool:
-        """Whether there are no effects to take, and the next deadline is the same as before. Most
-        heartbeats leave a node like this."""
+        """Whether there are no effects to take, and the next deadline is the same as before. This
+        holds after most heartbeats."""
         return self._schedule.is_calm and not (self._intake.waiting or self._waits.waiting)
 
     @property
     def is_patient(self) -> bool:
-        """Whether all that there is to do is to write down what other nodes recorded about cars:
-        nobody waits for that, so more of it may come before the effects are taken."""
+        """Whether the only pending work is to save remote events about cars. No client waits for
+        that, so the daemon may delay taking the effects to batch more events."""
         replica, replication = self._shared.replica, self._replication
         return not (
             self._shared.outbox.is_any
@@ -595,20 +594,20 @@ class Node:
 
     @property
     def is_disk_awaited(self) -> bool:
-        """Whether an answer waits until what was applied is on the disk."""
+        """Whether a reply is waiting for a commit."""
         return self._shared.replies.is_any_held
 
     def next_deadline(self) -> int:
-        """When `tick` wants to be called, monotonic milliseconds; in the past means at once."""
+        """When `tick` is due, in monotonic milliseconds. A time in the past means at once."""
         return self._schedule.next_deadline(self._now.mono_ms)
 
     def take_effects(self) -> Effects:
-        """Everything that has to happen since the last call, in order."""
+        """The effects accumulated since the last call, in execution order."""
         if not (self._schedule.is_eventful or self._intake.waiting or self._waits.waiting):
             return NOTHING
         self._schedule.is_eventful = False
-        if not self._is_lot_told():
-            self._tell_lot()
+        if not self._is_lot_announced():
+            self._announce_lot()
         if self._intake.waiting:
             self._intake.retry(self._now)
         if self._entering.has_news:

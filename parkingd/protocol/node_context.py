@@ -1,5 +1,4 @@
-"""What the parts of one node share: identity, replica, members, random generator, counters and
-outbox."""
+"""The state shared by a node's parts: identity, replica, members, RNG, counters and outbox."""
 
 from __future__ import annotations
 
@@ -22,11 +21,11 @@ from parkingd.protocol.settings import ADMISSION_MODES, STRONG, NodeSettings
 from parkingd.protocol.wire.messages import ContextWire
 
 STALL_MS = 1_000
-"""A reader does not wait for a disk whose commits take this long."""
+"""Reads stop waiting for the disk when a commit takes this long."""
 
 
 class NodeContext:
-    """One per node."""
+    """The shared state of one node."""
 
     def __init__(
         self,
@@ -36,7 +35,7 @@ class NodeContext:
         rng: Random,
         journal_seq: int = 0,
     ) -> None:
-        """``journal_seq``: the greatest number in the journal on disk."""
+        """``journal_seq``: the highest seq of the journal on disk."""
         self.settings = settings
         self.replica = replica
         self.incarnation = incarnation
@@ -53,15 +52,15 @@ class NodeContext:
         self.warnings: dict[WarningKind, tuple[NodeWarning, ...]] = {}
         """Warnings that last until they are cleared. `Reports` derives the others from state."""
         self.is_strong = settings.admission == STRONG
-        """A majority has to agree to everything that is told or recorded about cars."""
+        """Whether every read and write about cars needs a quorum."""
         self.admission_modes = tuple(m for m in ADMISSION_MODES if (m == STRONG) == self.is_strong)
-        """The admission modes by which this node can decide."""
+        """The admission modes that this node supports."""
         self.is_cut_off = False
-        """The majority has been silent for so long that this node may serve no gate."""
+        """The quorum has been unreachable for so long that this node must not serve gates."""
         self.majority_ms = 0
-        """When the last question was asked that a majority has answered, monotonic milliseconds."""
+        """When the last request that a quorum answered was sent, in monotonic milliseconds."""
         self.is_majority_wanted = False
-        """Some part waits for the answer to a question that is asked from now on."""
+        """A part of the node is waiting for a quorum round that starts after this moment."""
         self.advertised: str | None = None
         self.configured: frozenset[str] = frozenset()
         self.name_refusals: dict[str, int] = {}
@@ -76,18 +75,18 @@ class NodeContext:
 
     @property
     def lot(self) -> bytes | None:
-        """The lot this node belongs to; None until it has founded or met one."""
+        """The lot this node belongs to; None until it has founded or joined one."""
         return self.replica.lot
 
     @property
     def shown_lot(self) -> bytes | None:
-        """The lot to tell others: not one whose founding could still be lost with a crash."""
+        """The lot to announce to peers; None while a crash could still lose its founding."""
         replica = self.replica
         return replica.lot if replica.durable_seq or replica.was_join_durable else None
 
     @property
     def has_lot(self) -> bool:
-        """Whether this node has more of the lot than its id: the founding has arrived."""
+        """Whether this node has the founding event of its lot, and not only the lot's id."""
         replica = self.replica
         return replica.lot is not None and replica.state.metadata.founding() is not None
 
@@ -98,17 +97,17 @@ class NodeContext:
 
     @property
     def knows_admission(self) -> bool:
-        """Whether this version knows how cars are admitted in this lot. If it does not, this node
-        may not serve gates: a later version has founded the lot, and promises more."""
+        """Whether this version supports the lot's admission mode. If not, this node must not serve
+        gates: a later version founded the lot with stronger guarantees."""
         return self.replica.state.metadata.admission in self.admission_modes
 
     def next_nonce(self) -> int:
-        """A number that ties an answer to its question; only this node reads it."""
+        """A number that correlates a response with its request. Only this node interprets it."""
         self._nonce += 1
         return self._nonce
 
     def common_level(self) -> int:
-        """The level that every replica that is waited for understands: see `core.lot.levels`."""
+        """The feature level that every awaited replica supports: see `core.lot.levels`."""
         if self.is_strong:
             return LEVEL  # Older nodes stay out of such a lot.
         state = self.replica.state
@@ -116,18 +115,19 @@ class NodeContext:
         return common_level(state.metadata, waited)
 
     def event_time_ms(self, now: Now) -> int:
-        """Wall milliseconds for a new event: see `ClusterClock`. Every event is minted by this
-        time, so that it can be mended when the clock has been put right."""
+        """The cluster time for a new event, in wall milliseconds: see `ClusterClock`. Every event
+        must use this method, so that it can be restamped after a clock correction."""
         wall_ms = self.clock.cluster_time_ms(now)
         self.clock_offsets.note(now, wall_ms, self.journal.used_seq + 1)
         return wall_ms
 
     def hear_times(self, now: Now) -> None:
-        """Foreign events are about to be applied: none of them moves the own clock far ahead."""
+        """Call before applying remote events: it limits how far they can advance the local
+        clock."""
         self.replica.state.clock.limit(self.clock.cluster_time_ms(now))
 
     def disk_is_slow(self, commit_ms: int) -> None:
-        """The disk takes ``commit_ms`` for a commit; 0: the disk is quick again."""
+        """Record that a commit takes ``commit_ms``; 0: the disk is fast again."""
         self.replica.is_stalling = commit_ms >= STALL_MS
         if self.replica.is_stalling:
             self.replies.release_reads()
@@ -148,17 +148,17 @@ class NodeContext:
             self.warnings.pop(kind, None)
 
     def peers_in_lot(self) -> list[Member]:
-        """Live members of the own lot, by name: those with whom state is exchanged."""
+        """The live members of this node's lot, by name. State is replicated with them."""
         lot = self.replica.lot
         return [m for m in self.members.alive() if lot is not None and m.lot == lot]
 
     def context_wire(self) -> ContextWire:
-        """The events that this node says it holds."""
+        """The causal context that this node announces."""
         return to_wire(self.replica.shown_context())
 
 
 def to_wire(context: CausalContext) -> ContextWire:
-    """A context as messages carry it."""
+    """A causal context in its wire form."""
     return tuple(context.parts())
 
 

@@ -1,4 +1,4 @@
-"""Effects in the making, and the replies that wait for the disk."""
+"""Pending effects, and the replies that wait for a commit."""
 
 from __future__ import annotations
 
@@ -43,14 +43,14 @@ STALL_WARNING = "the disk is very slow: the data shown may not be on disk yet"
 NOTHING: Final = Effects()
 
 _RECORDED: Final = (Entry, Exit, ImportResult, Decision)
-"""Answers to requests whose event has been made, though it may not be on disk yet."""
+"""The outcomes of requests whose event was minted, though it may not be durable yet."""
 
 _Held: TypeAlias = tuple[Callable[[Outcome], None], Outcome, bool]
 """How an outcome is delivered, the outcome, and whether it answers a read."""
 
 
 class Outbox:
-    """Effects in the making."""
+    """Collects effects until they are taken."""
 
     def __init__(self) -> None:
         self.outgoing: list[Outgoing] = []
@@ -73,23 +73,23 @@ class Outbox:
         )
 
     def send(self, to: Address | Route, message: Message) -> None:
-        """To one peer."""
+        """Send a message to one peer."""
         self.outgoing.append(Send(to, message))
 
     def publish(self, message: Message) -> None:
-        """To all subscribers."""
+        """Send a message to all subscribers."""
         self.outgoing.append(Publish(message))
 
     def reply(self, handle: int, outcome: Outcome, *, last: bool = True) -> None:
-        """To the client that submitted ``handle``."""
+        """Reply to the client that submitted ``handle``."""
         self.replies.append(tuple.__new__(Reply, (handle, outcome, last)))
 
     def notice(self, level: Level, event: str, **values: object) -> None:
-        """For the log."""
+        """Emit a log entry."""
         self.notices.append(Notice(level, event, tuple(values.items())))
 
     def take(self, batch: Persist | None) -> Effects:
-        """Everything so far, and the batch that has to be on its way to the disk first."""
+        """Take all pending effects, with the batch that must be submitted to the disk first."""
         if batch is None and not self.is_any:
             return NOTHING
         outgoing = self.outgoing
@@ -114,27 +114,28 @@ class Outbox:
 
 
 class Replies:
-    """Answers that depend on own events are held until the disk has them.
+    """Holds the replies that depend on local events until those events are durable.
 
     A failed commit is not rolled back: the events stay, and their commit is retried. A client that
-    waits for them gets `storage_failed` (outcome unknown, safe to repeat with the same request id);
-    reads go on, with a warning.
+    waits for them gets `storage_failed` (outcome unknown, safe to retry with the same request id);
+    reads continue, with a warning.
     """
 
     def __init__(self, replica: Replica, outbox: Outbox) -> None:
         self._replica = replica
         self._outbox = outbox
         self._held: deque[tuple[int, _Held | list[Reply]]] = deque()
-        """The token of a batch, and what waits for that batch. A list has answers to writes."""
+        """The token of a batch, and the replies that wait for it. A list holds replies to
+        writes."""
         self.acts: list[Callable[[], None]] | None = None
-        """While a request is decided that a majority has to agree to: what follows from the
-        decision once they have. None: it follows at once."""
+        """While a request that needs a quorum is decided: the actions deferred until it commits.
+        None: actions run at once."""
         self.is_agreed = False
-        """While answers are given to which a majority has agreed."""
+        """True while the replies to committed requests are delivered."""
 
     @property
     def is_any_held(self) -> bool:
-        """Whether an answer waits for the disk."""
+        """Whether a reply is waiting for a commit."""
         return bool(self._held)
 
     def answer(self, handle: int, outcome: Outcome, *, is_read: bool = False) -> None:
@@ -157,10 +158,10 @@ class Replies:
     ) -> None:
         """Deliver the outcome as soon as the disk has the events on which it depends, or a failure.
 
-        A read depends on own events only. An answer to a write depends on everything: a repeated
-        request is answered with what another node recorded, which must be on *this* disk then. What
-        a majority has agreed to is on the disks of that majority, so its answer waits for own
-        events only, such as the claim to a gate.
+        A read depends only on local events. A write depends on all events: a retry is answered with
+        what another node recorded, which must then be on *this* disk. A decision that a quorum has
+        committed is durable in etcd, so its reply waits only for local events, such as the claim to
+        a gate.
         """
         if self.acts is not None:
             self.acts.append(partial(self.when_durable, outcome, deliver, is_read=is_read))
@@ -178,14 +179,14 @@ class Replies:
             self._held.append((replica.covering_token, (deliver, outcome, is_read)))
 
     def when_decided(self, act: Callable[[], None]) -> None:
-        """Do this as soon as the decision that is being made stands."""
+        """Run this action as soon as the current decision is final."""
         if self.acts is not None:
             self.acts.append(act)
         else:
             act()
 
     def release(self) -> None:
-        """More is on the disk now: deliver the answers that waited for it."""
+        """Deliver the replies whose batches have become durable."""
         while self._held and self._held[0][0] <= self._replica.durable_token:
             _, held = self._held.popleft()
             if isinstance(held, list):
@@ -195,7 +196,7 @@ class Replies:
                 deliver(outcome)
 
     def release_reads(self) -> None:
-        """The disk is so slow that reads are answered without it, with a warning."""
+        """Answer the waiting reads with a warning, because the disk has stalled."""
         waiting, self._held = self._held, deque()
         for token, held in waiting:
             if isinstance(held, list) or not held[2]:
@@ -232,12 +233,12 @@ def _while_failing(outcome: Outcome, *, is_read: bool) -> Outcome:
 
 
 def draining() -> Failure:
-    """The answer to a write while this node is leaving."""
+    """The response to a write while this node is leaving."""
     return Failure(ErrorCode.DRAINING, "this node is leaving", "ask another node")
 
 
 def storage_failure(*, recorded: bool) -> Failure:
-    """The answer to a write while the disk is failing."""
+    """The response to a write while the disk is failing."""
     reason = "the disk of this node is failing"
     if recorded:
         reason += ": this will be recorded if it recovers"

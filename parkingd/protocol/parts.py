@@ -1,4 +1,4 @@
-"""The parts of one node. `wiring` makes them; `node`, `reactions` and `readiness` use them."""
+"""The parts of one node. `wiring` creates them; `node`, `reactions` and `readiness` use them."""
 
 from __future__ import annotations
 

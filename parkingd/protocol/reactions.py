@@ -1,8 +1,8 @@
-"""How the parts of a node react to each other: each method stands for something that one part
-tells, and does what the other parts have to do about it.
+"""The mediator between the parts of a node: each method handles a notification from one part by
+calling the other parts.
 
-`Reactions` is the listener of the member table, of the exchange and of snapshots; their modules
-say as a protocol what they tell, and when.
+`Reactions` implements the listener protocols of peering, replication and snapshots. Those modules
+document when each notification is sent.
 """
 
 from __future__ import annotations
@@ -22,12 +22,12 @@ from parkingd.protocol.wire.plain_entries import Events, PlainEntries
 
 
 class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
-    """One per node."""
+    """The listener of one node's parts."""
 
     def __init__(self, parts: Parts) -> None:
         self._parts = parts
         self._behind_of: str | None = None
-        """The member whose log no longer reaches us: it is asked for a snapshot."""
+        """The member whose log is trimmed beyond our position. It is asked for a snapshot."""
 
     # --- members -------------------------------------------------------------------------
 
@@ -50,7 +50,7 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
         if lot is None:
             return
         if member.lot is None:
-            if member.state is ALIVE:  # Else it is greeted when it is judged alive.
+            if member.state is ALIVE:  # Otherwise it gets a hello when it is alive again.
                 parts.peering.greet(member.address, now)  # The member may join our lot now.
         elif member.lot == lot:
             parts.replication.pull_soon(member)
@@ -60,12 +60,12 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
         self._parts.own_id.give_up(reason)
 
     def on_judged(self, member: Member, before: MemberState, now: Now) -> None:
-        """This member is now judged alive, suspect or dead; its state was ``before`` until now."""
+        """The failure detector has changed this member's state from ``before``."""
         parts = self._parts
         shared = parts.shared
         parts.gates.unsettle(now)
         parts.peering.table.look_soon()
-        self._note_judged(member, now)
+        self._journal_state(member, now)
         shared.outbox.notice(
             Level.WARNING if member.state is DEAD else Level.INFO,
             f"member_{member.state.value}",
@@ -76,18 +76,18 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
             if member.lot == shared.lot:
                 parts.replication.pull_soon(member)
         else:
-            # Perhaps only one node has the last messages of this member: ask two others.
+            # Only some nodes may have this member's last events, so pull from two peers.
             peers = shared.peers_in_lot()
             for peer in shared.rng.sample(peers, min(2, len(peers))):
                 parts.replication.pull_soon(peer)
 
-    def _note_judged(self, member: Member, now: Now) -> None:
+    def _journal_state(self, member: Member, now: Now) -> None:
         reason = None
         if member.state is not ALIVE:
             reason = "silent" if member.refused_ms is None else "refused"
         self._parts.shared.journal.note_member(f"member_{member.state.value}", member, now, reason)
 
-    # --- the exchange --------------------------------------------------------------------
+    # --- replication ---------------------------------------------------------------------
 
     def on_context(self, member: str, theirs: CausalContext) -> None:
         """See `ReplicationListener`."""
@@ -146,7 +146,7 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
     # --- the own replica id --------------------------------------------------------------
 
     def on_replica_renewed(self, now: Now) -> None:
-        """This node mints under a new id: greet every member, which knows the old one."""
+        """Announce this node's new replica id to the live members, which know only the old one."""
         parts = self._parts
         parts.replication.replica_renewed()
         parts.local_admission.replica_renewed()
@@ -156,7 +156,7 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
     # --- snapshots -----------------------------------------------------------------------
 
     def ask_for_snapshot(self, now: Now) -> None:
-        """Ask the member whose log was too short, if there is one and it lives."""
+        """Request a snapshot from the member whose log was too short, if it is alive."""
         if self._behind_of is not None:
             member = self._parts.shared.members.get(self._behind_of)
             if member is not None and member.state is ALIVE:
@@ -171,7 +171,7 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
         parts = self._parts
         behind_of, self._behind_of = self._behind_of, None
         if member is None:
-            # Without a snapshot gates may have no owner: the exchange asks for another at once.
+            # Without a snapshot gates may have no owner, so pull at once to request another.
             again = parts.shared.members.get(behind_of) if behind_of is not None else None
             if again is not None and again.state is ALIVE:
                 parts.replication.pull_soon(again)

@@ -1,4 +1,4 @@
-"""What a node may do now: answer, record, serve gates, call itself synced."""
+"""Readiness checks: whether a node may answer, mint, claim gates or report itself as synced."""
 
 from __future__ import annotations
 
@@ -7,28 +7,28 @@ from typing import Final
 from parkingd.core.time.ids import Now
 from parkingd.protocol.parts import Parts
 
-PATIENCE_MS: Final = 3_000
-"""For so long a node with a record waits for its first full exchange. Then it works as it would
-alone: the disk of its only member may fail, or large messages may get lost. Half: slow machines
-claim gates by an old record after a power cut. Double: a waiting request is refused first."""
+FIRST_EXCHANGE_TIMEOUT_MS: Final = 3_000
+"""How long a node with stored state waits for its first full exchange. It then acts as if alone,
+because its only peer may have a failing disk, or large messages may be dropped. Half: after a power
+cut, slow machines claim gates on stale state. Double: a waiting request is refused first."""
 
 
 class Readiness:
-    """Answers from the state of all parts, and from how long this node has waited."""
+    """Derives readiness from the state of all parts and from how long this node has waited."""
 
     def __init__(self, parts: Parts) -> None:
         self._parts = parts
         self.is_discovered = False
-        """Every source of addresses has ended its first round."""
+        """Every discovery source has finished its first round."""
         self._waiting_ms: int | None = None
-        """Since when this node waits for a full exchange with the members that it hears."""
+        """When this node started to wait for a full exchange with the reachable members."""
         self._is_exchange_overdue = False
         self._is_needed = False
         """The exchange was overdue while no member could serve a gate, or while this node served
-        gates: members then leave a share of all orphans to it."""
+        gates: members then leave a share of the unowned gates to this node."""
 
     def tick(self, now: Now) -> None:
-        """Notice that the first full exchange takes longer than `PATIENCE_MS`."""
+        """Detect that the first full exchange takes longer than `FIRST_EXCHANGE_TIMEOUT_MS`."""
         parts = self._parts
         shared = parts.shared
         is_done = parts.replication.full_exchanges and shared.replica.is_join_known
@@ -36,7 +36,7 @@ class Readiness:
             self._waiting_ms, self._is_exchange_overdue = None, False
         elif self._waiting_ms is None:
             self._waiting_ms = now.mono_ms
-        elif now.mono_ms - self._waiting_ms >= PATIENCE_MS:
+        elif now.mono_ms - self._waiting_ms >= FIRST_EXCHANGE_TIMEOUT_MS:
             self._is_exchange_overdue = True
             self._is_needed |= bool(parts.gates.served()) or all(
                 member.gates is None for member in shared.peers_in_lot()
@@ -51,7 +51,7 @@ class Readiness:
         return self._has_caught_up() and self._parts.replication.is_complete
 
     def _has_caught_up(self) -> bool:
-        """Whether this node has what the others had when they first answered."""
+        """Whether this node has what the others had when they first replied."""
         parts = self._parts
         shared = parts.shared
         if not shared.has_lot or parts.snapshots.is_receiving or shared.replica.pending:
@@ -65,12 +65,12 @@ class Readiness:
         """Whether this node has just started, and others may have recorded something meanwhile."""
         parts = self._parts
         if parts.shared.is_strong:
-            return False  # A majority says with each answer that nothing is missing.
+            return False  # Every quorum read confirms that nothing is missing.
         is_asking = not parts.replication.full_exchanges and parts.peering.table.is_any_silent
         return is_asking or not self._has_caught_up()
 
     def may_lack_events(self) -> bool:
-        """Whether a member may have recorded something that this node has not heard."""
+        """Whether a member may have recorded something that this node has not received."""
         if self._parts.shared.is_strong:
             return False
         return bool(self._parts.peering.book.missing()) or self.may_lack_news()
@@ -87,26 +87,26 @@ class Readiness:
         return ready and not parts.leaving.is_leaving and not parts.snapshots.is_joining
 
     def may_mint(self, now: Now) -> bool:
-        """Whether this node may make events of its own."""
+        """Whether this node may mint events."""
         parts = self._parts
         if parts.snapshots.is_joining or not parts.own_id.is_sure:
             return False
         return parts.founding.may_mint(now) or (self._is_exchange_overdue and parts.shared.has_lot)
 
     def may_know_requests(self) -> bool:
-        """Whether this node may know what the others have recorded. After a long pause it cannot
-        know this before an exchange."""
+        """Whether this node can be assumed to know the requests that other nodes recorded. After a
+        long pause it needs an exchange first."""
         return not self._parts.gates.is_stopped
 
     def may_tidy(self, now: Now) -> bool:
-        """Whether this node may make events for which no client has asked."""
+        """Whether this node may mint events that no client requested."""
         return not self._parts.leaving.is_leaving and self.may_mint(now)
 
     def may_claim(self, now: Now) -> bool:
         """Whether this node may claim gates: after one exchange with a member.
 
-        The founder has no member to ask, nor has a node that is alone. But the first member
-        that a node met may just have left, while the others have not answered yet.
+        The founder has no member to ask, nor has a node that is alone. But the first member that a
+        node contacted may just have left, while the others have not answered yet.
         """
         parts = self._parts
         if not self.may_mint(now):

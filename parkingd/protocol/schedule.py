@@ -1,7 +1,7 @@
-"""When a node wants to be called again, and whether it has effects to give.
+"""The next deadline of a node, and whether it has pending effects.
 
-Both answers are kept between calls: a heartbeat that says nothing new changes neither, and most
-calls are such heartbeats. Deadlines are monotonic milliseconds; a deadline in the past means now.
+Both values are cached, because most calls are heartbeats that change neither. Deadlines are
+monotonic milliseconds, and a deadline in the past means now.
 """
 
 from __future__ import annotations
@@ -13,26 +13,25 @@ from parkingd.core.time.ids import Now
 from parkingd.protocol.parts import Parts
 
 NextDeadline: TypeAlias = Callable[[int], int | None]
-"""Takes the time now, and returns the time at which a part has something to do; None: never."""
+"""Takes the current time and returns the next deadline of a part; None: it has no deadline."""
 
 
 class Schedule:
-    """One per node."""
+    """The cached deadline of one node."""
 
     def __init__(self, parts: Parts, now: Now) -> None:
         self._parts = parts
         self._due_ms = now.mono_ms
         self._is_due_known = False
         self.is_eventful = True
-        """Something other than heartbeats without news has come since the effects were last
-        taken."""
+        """Whether any input other than a routine heartbeat has arrived since the last effects."""
         peers: tuple[NextDeadline, ...] = (
             parts.peering.table.next_deadline,
             parts.failure_detector.next_deadline,
             parts.replication.next_deadline,
         )
-        self._calm = (*peers, parts.gates.next_deadline)
-        """The only deadlines that there can be while `_is_occupied` says no."""
+        self._idle = (*peers, parts.gates.next_deadline)
+        """The only possible deadlines while `_is_busy` is false."""
         self._joining: tuple[NextDeadline, ...] = (
             *peers,
             parts.entering.next_deadline,
@@ -46,21 +45,21 @@ class Schedule:
             parts.own_id.next_deadline,
             parts.consensus.next_deadline,
         )
-        """The deadlines while a snapshot is joined: gates rest then."""
-        self._occupied = (*self._joining, parts.gates.next_deadline)
+        """The deadlines while a snapshot is joined: gate work is suspended then."""
+        self._busy = (*self._joining, parts.gates.next_deadline)
 
     def wake(self) -> None:
-        """Anything may have changed: look at the deadlines and at the effects again."""
+        """Invalidate the cached deadline, and mark effects as pending."""
         self._is_due_known = False
         self.is_eventful = True
 
     def look_at_deadlines(self) -> None:
-        """Some part may want to be called earlier than it said."""
+        """Invalidate the cached deadline, because a part may be due earlier."""
         self._is_due_known = False
 
     @property
     def is_calm(self) -> bool:
-        """Nothing has come that may change the deadlines or make effects."""
+        """Whether the cached deadline is valid and no effects are pending."""
         return self._is_due_known and not self.is_eventful
 
     def next_deadline(self, now_ms: int) -> int:
@@ -73,18 +72,18 @@ class Schedule:
     def _earliest(self, now_ms: int) -> int:
         # Housekeeping is done with the heartbeat that follows.
         due_ms = self._parts.heartbeat_sender.next_deadline(now_ms)
-        deadlines = self._calm
-        if self._is_occupied():
+        deadlines = self._idle
+        if self._is_busy():
             is_joining = self._parts.snapshots.is_joining
-            deadlines = self._joining if is_joining else self._occupied
+            deadlines = self._joining if is_joining else self._busy
         for next_deadline in deadlines:
             at_ms = next_deadline(now_ms)
             if at_ms is not None and at_ms < due_ms:
                 due_ms = at_ms
         return due_ms
 
-    def _is_occupied(self) -> bool:
-        """Whether a client waits for an answer, or something unusual is under way."""
+    def _is_busy(self) -> bool:
+        """Whether a client is waiting or a rare operation is in progress."""
         parts = self._parts
         replica, snapshots = parts.shared.replica, parts.snapshots
         return bool(

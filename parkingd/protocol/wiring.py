@@ -1,4 +1,4 @@
-"""Makes the parts of one node, in the order in which they need each other, and connects them."""
+"""Creates the parts of one node in dependency order, and connects them."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ from parkingd.protocol.settings import LOCAL, STRONG
 
 
 def wire(shared: NodeContext, now: Now) -> tuple[Parts, Reactions, Readiness]:
-    """Every part, how the parts react to each other, and what the node may do."""
+    """Returns the parts, their mediator and the readiness checks."""
     parts = Parts()
     reactions, readiness = Reactions(parts), Readiness(parts)
     parts.shared = shared

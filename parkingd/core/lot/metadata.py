@@ -101,7 +101,7 @@ class LotMetadata:
         """The replica that joined last under each name."""
         self._forgotten: dict[ReplicaId, bool] = {}
         self.changed = False
-        """Set by every change, and cleared by the code that saves the small state."""
+        """Set by every change, and cleared by the code that saves the lot metadata."""
         self._found: Found | None = None
         self._registers: dict[str, int | str] = {}
         self._modes: dict[int, str] = {}

@@ -1,14 +1,13 @@
-"""The settings of a lot: what may be changed while the lot runs, and which values are believed.
+"""The runtime settings of a lot: last-writer-wins registers, their keys and their valid ranges.
 
-A setting is a register, kept as the event that wrote it last. This event may come from a node of
-another version or from a hostile holder of the cookie, so its value is believed only within the
-ranges of this module: `clamped` and `Thresholds.of` never raise and never return a value that is
-out of range.
+A register is stored as the event that wrote it last. That event may come from another version or
+from a hostile holder of the cookie, so its value is accepted only within the ranges of this module:
+`clamped` and `Thresholds.of` never raise and never return a value that is out of range.
 
 Hysteresis. A lot becomes *almost full* (or *full*) when `Band.at` cars are inside, and stays so
-until fewer than `Band.clear` are inside. Between these two numbers the answer depends on what the
-lot was before, and that memory is a register of the lot too (`HELD_KEYS`). So the answer is a pure
-function of the replicated state, and equal replicas show the same word, also after a restart, a
+until fewer than `Band.clear` are inside. Between these two numbers the result depends on the
+previous state, which is stored in a register too (`HELD_KEYS`). The result is therefore a pure
+function of the replicated state, and equal replicas show the same state, also after a restart, a
 snapshot or a partition. When a node records a car that takes the lot across one of its limits, the
 node writes this register at the same time.
 """
@@ -39,8 +38,8 @@ FULL: Final = "full"
 THRESHOLD_KEYS: Final = ("almostfull", "almostfullclear", "full", "fullclear")
 """Percent of the spaces, in the order of `Thresholds`."""
 HELD_KEYS: Final = ("almostfullheld", "fullheld")
-"""1 from the moment when the lot is almost full (or full) until it is clear again, else 0. Nodes
-write these registers, people do not."""
+"""1 from the moment when the lot is almost full (or full) until it is clear again, else 0. Only
+nodes write these registers."""
 
 
 class Rule(NamedTuple):
@@ -50,9 +49,9 @@ class Rule(NamedTuple):
     """
 
     key: str
-    """Of its register."""
+    """The key of its register."""
     name: str
-    """What people type and read."""
+    """The name that operators type and see."""
     about: str
     """Completes the sentence "Set ..."."""
     values: range | Mapping[str, str]
@@ -61,7 +60,7 @@ class Rule(NamedTuple):
     about_value: str = "The rule"
 
     def effective(self, stored: object) -> int | str:
-        """The value that holds when the register has this one, which may be invalid or None."""
+        """The effective value for this stored value, which may be invalid or None."""
         if isinstance(self.values, range):
             return clamped(stored, self.values[0], self.values[-1], int(self.default))
         return stored if isinstance(stored, str) and stored in self.values else self.default
@@ -99,18 +98,16 @@ AUTO: Final = "auto"
 OPEN: Final = "open"
 CLOSED: Final = "closed"
 MODES: Final = (OPEN, CLOSED, AUTO)
-"""The modes of a gate: every car is let in, no car is let in, or the ordinary rules hold."""
+"""The modes of a gate: every car is let in, no car is let in, or the normal rules apply."""
 
 _LET_GO: Final = "x"
-"""The first letter of the register that says that no node waits for a replica; the id of the
-replica follows."""
+"""The key prefix of the register that decommissions a replica. The replica id follows."""
 
 _RECOUNT: Final = "c"
-"""The first letter of the register that says by how many cars a replica has put the count right;
-the id of the replica follows."""
+"""The key prefix of the register with a replica's count correction. The replica id follows."""
 
 NAME_OF_GATE_MAX: Final = 40
-"""Letters of the name that people give a gate."""
+"""The maximum length of a gate's name."""
 
 _KEY: Final = re.compile(r"[A-Za-z0-9]{1,16}", re.ASCII)
 _GATE_KEY: Final = re.compile(r"gate([1-9][0-9]{0,3})", re.ASCII)
@@ -118,14 +115,14 @@ _GATE_NAME_KEY: Final = re.compile(r"name([1-9][0-9]{0,3})", re.ASCII)
 
 
 class Band(NamedTuple):
-    """Where a state begins and where it ends, in cars inside."""
+    """The hysteresis band of a state: where it starts and ends, in cars inside."""
 
     at: int
     clear: int
     """At most ``at``. The state ends when fewer cars than this are inside."""
 
     def limit(self, held: bool) -> int:
-        """From how many cars on the state holds; ``held``: whether it held before."""
+        """The lowest count at which the state holds; ``held``: whether it held before."""
         return self.clear if held else self.at
 
     def holds(self, inside: int, held: bool) -> bool:
@@ -152,15 +149,15 @@ class Thresholds(NamedTuple):
         return cls(almost, min(almost, almost_clear), full, min(full, full_clear))
 
     def bands(self, spaces: int) -> tuple[Band, Band]:
-        """(almost full, full) for a lot of so many spaces. A part of a car counts as one car."""
+        """(almost full, full) for a lot of this size. Fractions of a car are rounded up."""
         return (
             Band(_cars(spaces, self.almost_full), _cars(spaces, self.almost_full_clear)),
             Band(_cars(spaces, self.full), _cars(spaces, self.full_clear)),
         )
 
     def wrong_pair(self) -> str:
-        """What makes no sense about a pair, as a sentence for people; empty when both pairs make
-        sense."""
+        """An error message if a clear value exceeds its threshold; empty if both pairs are
+        valid."""
         for name, at, clear in (
             ("almost-full", self.almost_full, self.almost_full_clear),
             ("full", self.full, self.full_clear),
@@ -178,7 +175,7 @@ def _cars(spaces: int, percent: int) -> int:
 
 
 def clamped(value: object, low: int, high: int, default: int) -> int:
-    """The number within its range; ``default`` for what is no number."""
+    """The value clamped to its range; ``default`` if it is not an integer."""
     if not isinstance(value, int) or isinstance(value, bool):
         return default
     return min(max(value, low), high)
@@ -190,7 +187,7 @@ def is_key(text: str) -> bool:
 
 
 def let_go_key(replica: ReplicaId) -> str:
-    """The register that says that no node waits for this replica: 1, or 0 when it has returned.
+    """The register that decommissions this replica: 1, or 0 after the replica has returned.
 
     The id is written in base 32, as 16 hexadecimal digits would leave no room for the first letter.
     """
@@ -203,13 +200,13 @@ def let_go_of(key: str) -> ReplicaId | None:
 
 
 def recount_key(replica: ReplicaId) -> str:
-    """The register that says by how many cars this replica has put the count right: see
-    `unrecognised`. No other replica writes it."""
+    """The register with this replica's correction of the car count: see `unrecognised`. No other
+    replica writes it."""
     return _RECOUNT + replica_base32(replica)
 
 
 def is_recount_key(key: str) -> bool:
-    """Whether this register says by how many cars a replica has put the count right."""
+    """Whether this register holds a replica's correction of the car count."""
     return key[:1] == _RECOUNT and replica_of_base32(key[1:]) is not None
 
 
@@ -224,7 +221,7 @@ def gate_of(key: str) -> int | None:
 
 
 def gate_name_key(gate: int) -> str:
-    """The register of the name that people give this gate."""
+    """The register of this gate's name."""
     return f"name{gate}"
 
 

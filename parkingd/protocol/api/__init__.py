@@ -1,1 +1,1 @@
-"""What clients ask and get, as values."""
+"""The requests and responses of the client API, as values."""

@@ -20,13 +20,13 @@ from parkingd.protocol.limits import EPOCH_SEEN_MAX, RAW_LENGTH_MAX, TEXT_LENGTH
 from parkingd.protocol.wire import checks
 
 GATE_NUMBER_MAX: Final = 2**31 - 1
-"""A car at a gate above the lot's count is answered ``unknown_gate``, however far above."""
+"""Any gate number above the lot's count, up to this limit, yields ``unknown_gate``."""
 
 WALL_MS_MAX: Final = 2**48 - 1
-"""What the millisecond part of a hybrid time can hold."""
+"""The maximum of the millisecond part of a hybrid time."""
 
 LONG_PLATE_SHOWN: Final = 32
-"""Characters that an answer repeats of a text that is too long for a plate."""
+"""The number of characters of an overlong plate that a response echoes."""
 
 
 class Number(NamedTuple):

@@ -1,10 +1,10 @@
-"""From the untrusted map of a request to a command, by the table `commands.VERBS`.
+"""Parses the untrusted argument map of a request into a command, using `commands.VERBS`.
 
-Any program with access to the control socket may have made the arguments up. An argument that the
-verb does not have is refused: a misspelt argument that was ignored would look like success.
+The arguments may come from any program with access to the control socket. An unknown argument is
+rejected, because ignoring a misspelt one would look like success.
 
-Invariants: `parse_command` returns or raises UsageError, nothing else; what it returns keeps every
-bound of `limits`. Plates are only bounded here: the node decides whether a plate is valid.
+Invariants: `parse_command` returns or raises UsageError, nothing else; its result respects every
+bound in `limits`. Plates are only bounded here: the node decides whether a plate is valid.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ def parse_command(
     name: str, args: Mapping[object, object], asked_ms: int | None = None
 ) -> Command | Direct:
     """The command of the verb of this name. ``asked_ms``: see `Track`. Raises UsageError."""
-    if len(args) == 3 and name in _READINGS:  # What a camera sends, in a third of the time.
+    if len(args) == 3 and name in _READINGS:  # Fast path for cameras: a third of the time.
         plate, gate, request = args.get("plate"), args.get("gate"), args.get("request")
         if (
             (type(plate) is str and len(plate) <= RAW_LENGTH_MAX)

@@ -33,17 +33,17 @@ from parkingd.protocol.wire.messages import PORT_MAX
 # --- the commands --------------------------------------------------------------------------------
 
 
-@dataclass(slots=True, unsafe_hash=True)  # Never changed; a frozen class is slow to fill.
+@dataclass(slots=True, unsafe_hash=True)  # Immutable by convention: frozen is slower.
 class Track:
-    """Record that a car entered. No gate's owner is asked."""
+    """Record that a car entered. The gate's owner is not consulted."""
 
     plate: str
     gate: int
     request: bytes | None
     time_ms: int | None = None
-    """Wall milliseconds at which it entered; None: when the client asked."""
+    """Wall milliseconds at which it entered; None: the time of the request."""
     asked_ms: int | None = None
-    """When the client asked this for the first time, in monotonic milliseconds; None: now."""
+    """The time of the client's first attempt, in monotonic milliseconds; None: now."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,7 +54,7 @@ class RecordExit:
     gate: int
     request: bytes | None
     time_ms: int | None = None
-    """Wall milliseconds at which it left; None: when the client asked."""
+    """Wall milliseconds at which it left; None: the time of the request."""
     asked_ms: int | None = None
     """As for an entry."""
 
@@ -67,7 +67,7 @@ class AskToEnter:
     gate: int
     request: bytes | None
     seen: FencingToken | None = None
-    """The greatest fence that the barrier has seen, if it has refused a smaller one."""
+    """The greatest fencing token that the barrier has seen, if it has refused a smaller one."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -85,7 +85,7 @@ class ReadVehicles:
     """Read every stay."""
 
     longest: int | None = None
-    """Only the plates of so many stays, beginning with the longest; None: all."""
+    """Return only the plates of this many stays, longest first; None: all."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -114,17 +114,17 @@ class ReadMembers:
 
 @dataclass(frozen=True, slots=True)
 class ReadStatus:
-    """Read how this node and its cluster are."""
+    """Read the status of this node and its cluster."""
 
 
 @dataclass(frozen=True, slots=True)
 class ReadDigest:
-    """Ask every member for its root."""
+    """Ask every member for its root (state checksum)."""
 
 
 @dataclass(frozen=True, slots=True)
 class ReadCandidates:
-    """Read the addresses that discovery found, and what became of each."""
+    """Read the addresses that discovery found, and the state of each."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -134,13 +134,13 @@ class SetSpaces:
     spaces: int
     request: bytes | None
     current: int | None = None
-    """The value that the setting must have now; otherwise nothing is changed. None: any value."""
+    """Compare-and-set: the setting changes only if it has this value. None: any value."""
     reason: str = ""
 
 
 @dataclass(frozen=True, slots=True)
 class SetGroupSpaces:
-    """Change the number of spaces that are kept for a group of known plates."""
+    """Change the number of spaces that are reserved for a group of known plates."""
 
     group: str
     spaces: int
@@ -164,14 +164,13 @@ class SetGates:
 
 @dataclass(frozen=True, slots=True)
 class SetThreshold:
-    """Change at which percentage the lot becomes *almost full* or *full*, and below which it is not
-    any more."""
+    """Change the percentages at which the state *almost full* or *full* starts and ends."""
 
     key: str
     """`registers.ALMOST_FULL` or `registers.FULL`."""
     percent: int
     clear: int | None
-    """The percentage below which the word goes again. None: the distance to ``percent`` stays."""
+    """The percentage below which the state ends. None: keep its distance from ``percent``."""
     request: bytes | None
     current: int | None = None
     """As `SetSpaces.current`."""
@@ -192,7 +191,7 @@ class SetRule:
 
 @dataclass(frozen=True, slots=True)
 class SetMode:
-    """Hold a gate open or closed, or let the ordinary rules hold again."""
+    """Hold a gate open or closed, or return it to the normal rules."""
 
     gate: int
     mode: str
@@ -205,11 +204,11 @@ class SetMode:
 
 @dataclass(frozen=True, slots=True)
 class NameGate:
-    """Give a gate the name by which people know it."""
+    """Set the display name of a gate."""
 
     gate: int
     name: str
-    """Empty: the gate has no name any more."""
+    """Empty: remove the name."""
     request: bytes | None
     reason: str = ""
 
@@ -230,7 +229,7 @@ class Correct:
 
 @dataclass(frozen=True, slots=True)
 class CorrectToExit:
-    """A car that was recorded as coming in had left, at that gate and time."""
+    """Turn a car's last entry into an exit at the same gate and time."""
 
     plate: str
     request: bytes | None
@@ -251,8 +250,7 @@ class Remove:
 
 @dataclass(frozen=True, slots=True)
 class ListPlate:
-    """Put one plate on the list of known plates, or change what the list says of it. To do so twice
-    is harmless."""
+    """Add a plate to the list of known plates, or update its entry. Idempotent."""
 
     row: ListRow
 
@@ -281,14 +279,14 @@ class ReadList:
 
 @dataclass(frozen=True, slots=True)
 class ForgetPlate:
-    """Take a plate out of the record of the past. To do so twice is harmless."""
+    """Erase a plate from the history. Idempotent."""
 
     plate: str
 
 
 @dataclass(frozen=True, slots=True)
 class ForgetMember:
-    """Stop waiting for a dead member."""
+    """Decommission a dead member."""
 
     name: str
 
@@ -314,7 +312,7 @@ class ReadLog:
 
 @dataclass(frozen=True, slots=True)
 class Leave:
-    """Hand over and stop the daemon."""
+    """Hand over the gates and stop the daemon."""
 
 
 class Backup(NamedTuple):
@@ -324,14 +322,14 @@ class Backup(NamedTuple):
 
 
 class Invite(NamedTuple):
-    """Say what a new machine has to know, cookie included."""
+    """Create an invitation: the settings that a new machine needs, including the cookie."""
 
     valid_s: int
-    """For how many seconds the invitation is to be used."""
+    """The lifetime of the invitation, in seconds."""
 
 
 class Join(NamedTuple):
-    """Look for another node at this address too."""
+    """Add this address to the candidates of discovery."""
 
     host: str
     """A name or an IP address."""
@@ -339,7 +337,7 @@ class Join(NamedTuple):
 
 
 class Version(NamedTuple):
-    """Which software answers."""
+    """Read the version of the daemon."""
 
 
 class LineFilter(NamedTuple):
@@ -352,14 +350,14 @@ class LineFilter(NamedTuple):
     types: tuple[str, ...] = ()
     """Any of these; empty: all."""
     plate: str | None = None
-    """Normalised; also one that was corrected."""
+    """The normalised plate. It also matches the old plate of a correction."""
 
 
 class ReadJournal(NamedTuple):
-    """Lines of the journal above ``after``; waits for the first, so many seconds at most."""
+    """Read the journal lines after ``after``. Long-polls up to ``wait_s`` for the first line."""
 
     after: int | None
-    """None: above the newest."""
+    """None: after the newest line."""
     limit: int
     wait_s: int
     filter: LineFilter
@@ -419,7 +417,7 @@ class Level(NamedTuple):
 
     number: int
     refusal: str
-    """What an older member would do wrong."""
+    """The reason for the refusal while an older member is present."""
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -437,15 +435,15 @@ class Verb:
     changes: bool = False
     """Whether it has an effect. Its path is then a POST, otherwise a GET."""
     needs_quorum: bool = True
-    """Whether a lot of the mode ``strong`` performs it only on a state that a majority confirms."""
+    """Whether a lot of the mode ``strong`` performs it only on a state that a quorum confirms."""
     level: Level | None = None
     prepare: Callable[[Fields], Fields] | None = None
-    """From the arguments to the fields of the command, where they differ. Raises UsageError for
-    arguments that do not go together."""
+    """Converts the arguments to the fields of the command, where they differ. Raises UsageError for
+    incompatible arguments."""
     names_node: bool = False
     """Whether an HTTP client has to name the node that it means, in case its address is wrong."""
     is_secret: bool = False
-    """Whether the answer must not travel in clear."""
+    """Whether the response must not be sent unencrypted."""
 
     @property
     def takes_key(self) -> bool:

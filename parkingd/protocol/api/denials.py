@@ -1,4 +1,4 @@
-"""Why a car was not let in, as codes. This module is quick to load: `parkingd-ctl` needs it too."""
+"""The codes for denying a car. `parkingd-ctl` imports this module, so it must load quickly."""
 
 from __future__ import annotations
 
@@ -11,15 +11,15 @@ if TYPE_CHECKING:
 
 
 class Denial(StrEnum):
-    """Reasons of a `Decision` that lets no car in."""
+    """The reasons for which a `Decision` denies a car."""
 
     FULL = "full"
     NO_RIGHTS = "no_rights"
-    """Of a later version: the gate's owner has no right left to admit a car."""
+    """Reserved for a later version: the gate's owner has no right left to admit a car."""
     ALREADY_INSIDE = "already_inside"
     GATE_CLOSED = "gate_closed"
     PLATE_DENIED = "plate_denied"
-    """The list of known plates says that this car may not come in."""
+    """The list of known plates denies this car."""
     DRAINING = "draining"
     INVALID_PLATE = "invalid_plate"
     UNKNOWN_GATE = "unknown_gate"
@@ -28,18 +28,18 @@ class Denial(StrEnum):
 
 
 UNDECIDED: Final = (Denial.NO_OWNER, Denial.NOT_READY)
-"""No owner has decided in time: the same request may have another answer soon."""
+"""No owner decided in time, so a retry may get a different answer."""
 
 WARNING_UNKNOWN_MODE: Final = "unknown_admission_mode"
 """The owner of the gate does not know the admission mode of the lot, so it has decided nothing."""
 
 WARNING_MISREAD_EXIT: Final = "misread_exit"
-"""The car was inside by the record, and was let in: it had left under a plate like its own."""
+"""The car was recorded as inside, but was admitted because a similar plate had left."""
 
 
 def kept_for_groups(groups: Sequence[GroupRow]) -> str:
-    """Why a lot with free spaces is full for a car that is of none of these groups. However many
-    they are, this fits in an answer to another node."""
+    """Why a lot with free spaces is full for a car outside these groups. The text fits in a reply
+    to another node for any number of groups."""
     spaces = sum(row.left for row in groups)
     what = "1 free space is" if spaces == 1 else f"{spaces} free spaces are"
     return f"{what} kept for {groups[0].group if len(groups) == 1 else f'{len(groups)} groups'}"

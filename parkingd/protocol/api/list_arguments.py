@@ -30,14 +30,13 @@ _LINE: Final = Number(1, LINE_MAX)
 
 
 class ListRow(NamedTuple):
-    """What the list of known plates is to say of one plate. ``line`` is its number in the file, for
-    reports."""
+    """One entry for the list of known plates. ``line`` is its line in the file, for errors."""
 
     line: int
     plate: str
     is_denied: bool = False
     until_ms: int | None = None
-    """Wall milliseconds from which on it counts as not there; None: it counts for good."""
+    """Wall milliseconds at which the entry expires; None: it never expires."""
     group: str = ""
     reason: str = ""
 
@@ -52,7 +51,7 @@ class Condition:
 
 
 class ImportRow(NamedTuple):
-    """One entry or exit of an import. ``line`` is its number in the file, for reports."""
+    """One entry or exit of an import. ``line`` is its line in the file, for errors."""
 
     line: int
     plate: str
@@ -96,7 +95,7 @@ def _condition(value: object) -> Condition:
 
 def _import_row(row: object) -> ImportRow:
     match row:
-        case [line, plate, gate, since_ms, request] if (  # A valid entry, in half the time.
+        case [line, plate, gate, since_ms, request] if (  # Fast path for a valid entry.
             (type(line) is int and 1 <= line <= LINE_MAX)
             and (type(plate) is str and len(plate) <= RAW_LENGTH_MAX)
             and (type(gate) is int and 1 <= gate <= GATE_NUMBER_MAX)

@@ -1,7 +1,7 @@
-"""A car comes in or leaves: the events that record it, whatever the request was.
+"""Mints the events for entries and exits, for every kind of request.
 
-What is told afterwards, by a list or by a person, is recorded at the time at which it happened. So
-an entry from before the last exit of its car brings no car back, and an exit ends no later stay.
+An entry or exit that is reported later, by an import or an operator, is backdated. An entry from
+before the car's last exit thus does not revive the car, and an exit ends no later stay.
 """
 
 from __future__ import annotations
@@ -27,14 +27,16 @@ from parkingd.protocol.replica.replica import Replica
 from parkingd.protocol.wire.plain_entries import NewCar
 
 
-def time_told(told_ms: int | None, physical_ms: int, *, is_exit: bool = False) -> HybridTime | None:
-    """The time of something that happened at ``told_ms``; None: it happens now, ``physical_ms``.
+def time_told(
+    reported_ms: int | None, physical_ms: int, *, is_exit: bool = False
+) -> HybridTime | None:
+    """The hybrid time for ``reported_ms``; None if that is absent or not before ``physical_ms``.
 
-    Of an entry and an exit in the same millisecond the exit is the later: lists round their times.
+    Within one millisecond an exit sorts after an entry, because imported lists round their times.
     """
-    if told_ms is None or told_ms >= physical_ms:
+    if reported_ms is None or reported_ms >= physical_ms:
         return None
-    return hybrid.from_ms(told_ms + is_exit) - is_exit
+    return hybrid.from_ms(reported_ms + is_exit) - is_exit
 
 
 def mint_entry(
@@ -51,11 +53,11 @@ def mint_entry(
 ) -> Event:
     """Record that this car came in. The event closes the earlier stays of the plate that are known
     here. ``text``: the plate as it was given; ``at``: when the car came, if that was earlier;
-    ``since_ms``: what people are shown instead of the time of the event."""
+    ``since_ms``: the time to display instead of the time of the event."""
     stays = replica.state.stays
     known = stays.stays_of(plate)
     requests: tuple[bytes, ...] = ()
-    if known:  # Nearly no car that comes in is inside already.
+    if known:  # Rare: the car is already inside.
         known = tuple([s for s in known if at is None or time_of(s) <= at])
         requests = tuple([each for each in requests_of(stays, known) if each != request])
     raw = text if text != plate else None
@@ -67,7 +69,7 @@ def mint_entry(
 
 
 class NewCars:
-    """Entries of cars that are new here or have left. They are gathered, and recorded at once."""
+    """Collects the entries of cars that are not inside, and mints them as one batch."""
 
     def __init__(self, replica: Replica, physical_ms: int, flags: int = 0) -> None:
         self._replica = replica
@@ -106,7 +108,7 @@ class NewCars:
         at: HybridTime | None = None,
         since_ms: int | None = None,
     ) -> None:
-        """Gather the entry of such a car. The arguments are those of `mint_entry`."""
+        """Add an entry that `key_of` accepted. The arguments are those of `mint_entry`."""
         extra = self._usual_extra
         if text != plate or since_ms is not None:
             extra = (text if text != plate else None, since_ms, self._flags)
@@ -115,7 +117,7 @@ class NewCars:
         self._times.append(at)
 
     def record(self) -> Sequence[Stay]:
-        """Record what was gathered. Returns the stays of these cars."""
+        """Mint the collected entries. Returns the stays of these cars."""
         if not self._entries:
             return ()
         cars = list(self._entries.values())
@@ -136,9 +138,9 @@ def mint_exit(
     since_ms: int | None = None,
     misread: Stay | None = None,
 ) -> tuple[Event, Exit]:
-    """Record that this car left, and ended every earlier stay. ``text`` and ``at`` are as for an
-    entry; ``since_ms``: when the car came, if that was told together with the exit.
-    ``misread``: a stay that was no entry, but this very exit."""
+    """Record that this car left, which ends every earlier stay. ``text`` and ``at`` are as for an
+    entry; ``since_ms``: when the car came, if that was reported together with the exit.
+    ``misread``: a stay that was recorded as an entry but was really this exit."""
     until = HYBRID_MAX if at is None else at
     stays = replica.state.stays
     visible = [stay for stay in stays.visible(plate) if stay is not misread]
@@ -158,7 +160,7 @@ def mint_exit(
         matched = MATCHED_EXACT
     body = Exit(
         plate,
-        gate if gate <= GATES_MAX else 0,  # 0: no gate there can be
+        gate if gate <= GATES_MAX else 0,  # 0: the gate number is out of range
         request,
         (*open_dots(known), *map(dot_of, marks))[:COVERS_MAX],
         tuple(causes)[:CAUSES_MAX],
@@ -170,8 +172,8 @@ def mint_exit(
 
 
 def requests_of(stays: Stays, known: tuple[Stay, ...]) -> tuple[bytes, ...]:
-    """The requests that made these stays, as a removal names them: another node may have recorded
-    one of them, too."""
+    """The ids of the requests that created these stays, for a removal. Another node may have
+    recorded one of these requests too."""
     return stays.causes_of([stay for stay in known if stay[CAUSE] is not None])[:CAUSES_MAX]
 
 

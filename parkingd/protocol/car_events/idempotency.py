@@ -1,4 +1,4 @@
-"""One request id has one effect: a request that is repeated gets the answer of the first."""
+"""Idempotency: a request id takes effect once, and a retry gets the original result."""
 
 from __future__ import annotations
 
@@ -11,16 +11,16 @@ from parkingd.core.state.lot_state import LotState
 from parkingd.protocol.api.outcomes import ErrorCode, Failure
 
 WARNING_REPEATED: Final = "repeated"
-"""This request id has had its effect before: nothing new was recorded."""
+"""The request is a duplicate, so nothing new was recorded."""
 
 
 def repeated(
     state: LotState, request: bytes | None, verb: int, subject: str
 ) -> RequestEffect | Failure | None:
-    """The effect that this request has had already; None if it had none.
+    """The stored effect of this request; None if the request is new.
 
-    ``subject`` is the plate, or the setting, that the effect must be about. A failure says that the
-    request id was used for another verb or subject.
+    ``subject`` is the plate, or the setting, that the effect must be about. A failure means that
+    the request id was used for another verb or subject.
     """
     effect = None if request is None else state.stays.request_effect(request)
     if effect is None:

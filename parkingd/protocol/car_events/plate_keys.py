@@ -1,8 +1,8 @@
-"""Which key a plate has here: the one under which its car is known, else that of today.
+"""Resolves a plate to its key: the key under which its car is known, otherwise the current form.
 
-A key is made from the text alone, but two things give one text several keys. Version 0.1.0 made
-other keys of some texts, and what it recorded keeps them. And a text may come with its region or
-without. So a request first looks for the car under each key that its plate may have.
+A key is derived from the text alone, but one plate can have several keys for two reasons. Version
+0.1.0 normalised some texts differently, and its records keep those keys. A text may also come with
+or without its region. A request therefore looks the car up under each possible key.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ it would have made itself."""
 
 
 def key_of(shared: NodeContext, text: str) -> str | None:
-    """The key of this plate at this node; None for a text that is no plate."""
+    """The key of this plate at this node; None if the text is not a valid plate."""
     key = normalise_plate(text)
     if key is None:
         return None
@@ -41,7 +41,7 @@ def key_of(shared: NodeContext, text: str) -> str | None:
         same = [each for each in keys if may_be_same_car(each, key)]
         inside = [each for each in same if stays.visible(each)]
         if inside:
-            # The region that was given, then the car that came first.
+            # Prefer the given region, then the earliest entry.
             return min(
                 inside, key=lambda each: (region_of(each) != region, stays.visible(each)[0][TIME])
             )

@@ -1,15 +1,16 @@
-"""The log: every event that some member may still lack, packed, by origin and seq.
+"""The replication log: every event that some member may still lack, packed, by origin and seq.
 
-Scuttlebutt order (van Renesse et al. 2008): what is sent of one origin is contiguous and oldest
-first, so that a cut reply is a prefix and the receiver's vector stays truthful. An event leaves the
-log when the durable vector of every replica in the roster covers it, or when the log is longer than
-its cap. The floor then rises, and a node that lacks events below the floor takes a snapshot.
+Scuttlebutt order (van Renesse et al. 2008): the events of one origin are sent contiguously and
+oldest first, so a truncated reply is a prefix and the receiver's vector stays correct. An event
+leaves the log when the durable vector of every replica in the roster covers it, or when the log is
+longer than its cap. The floor then rises, and a node that lacks events below the floor takes a
+snapshot.
 
-An import fills the log faster than disks and vectors let it empty, and memory that 100,000 small
-objects have taken is not given back when they go. So every complete stretch of `BLOCK_EVENTS`
-events of one origin becomes a block: the bytes of these events end to end, which takes a third of
-the memory. A block has pages of its own, which are given back when the block goes. On the heap the
-blocks of an import of 100,000 events left 6 MB of holes behind that nothing else filled.
+An import fills the log faster than it can be trimmed, and the memory of 100,000 small objects is
+not returned to the OS when they are freed. Every complete segment of `BLOCK_EVENTS` events of one
+origin is therefore concatenated into a block, which takes a third of the memory. Each block has its
+own memory mapping, which is released with the block. On the heap, the blocks of an import of
+100,000 events left 6 MB of fragmentation behind.
 """
 
 from __future__ import annotations
@@ -26,24 +27,24 @@ from parkingd.core.time.ids import ReplicaId
 from parkingd.protocol.wire.messages import Run
 
 EVENT_OVERHEAD_BYTES: Final = 3
-"""What a packed event costs inside a run beyond its own bytes."""
+"""The encoding overhead of one packed event inside a run."""
 
 BLOCK_BITS: Final = 8
 BLOCK_EVENTS: Final = 1 << BLOCK_BITS
-"""Seqs that differ below this bit share a block. Larger: more work where a floor cuts a block."""
+"""Seqs that differ only in the low bits share a block. Larger blocks cost more to split."""
 
 _starts: Final = struct.Struct(f"{BLOCK_EVENTS + 1}I")
 _start_and_end: Final = struct.Struct("2I")
 
 
 class _Block:
-    """All the events of one stretch: where each begins and the last one ends, then their bytes."""
+    """All events of one segment: a table of offsets, then the bytes of the events."""
 
     __slots__ = ("_memory",)
 
     def __init__(self, events: Sequence[bytes]) -> None:
         starts = list(accumulate(map(len, events), initial=_starts.size))
-        # Not `bytes`: a few pages each, which the kernel has back as soon as the block is dropped.
+        # Not `bytes`: the kernel reclaims these pages as soon as the block is dropped.
         self._memory = mmap(-1, starts[-1], flags=MAP_PRIVATE | MAP_ANONYMOUS)
         self._memory[:] = b"".join((_starts.pack(*starts), *events))
 
@@ -66,7 +67,7 @@ class _Origin:
     def __init__(self) -> None:
         self.loose: dict[int, bytes] = {}
         self.loose_counts: dict[int, int] = {}
-        """Stretch -> how many of its events are loose."""
+        """Segment -> how many of its events are loose."""
         self.blocks: dict[int, _Block] = {}
         self.count = 0
 
@@ -92,7 +93,7 @@ class _Origin:
                 return
 
     def add(self, seq: int, packed: bytes) -> bool:
-        """Keep an event; False if it is kept already."""
+        """Store an event. Returns False if it is already stored."""
         number = seq >> BLOCK_BITS
         if seq in self.loose or number in self.blocks:
             return False
@@ -101,7 +102,7 @@ class _Origin:
         return True
 
     def _count_loose(self, number: int, more: int) -> None:
-        """So many more events of this stretch are loose. A complete stretch becomes a block."""
+        """Count ``more`` loose events in this segment. A complete segment becomes a block."""
         self.count += more
         held = self.loose_counts[number] = self.loose_counts.get(number, 0) + more
         if held == BLOCK_EVENTS:
@@ -111,7 +112,7 @@ class _Origin:
             del self.loose_counts[number]
 
     def add_all(self, first: int, packed: Sequence[bytes]) -> None:
-        """Keep consecutive events. A complete stretch is a block at once."""
+        """Store consecutive events. A complete segment is a block at once."""
         place = 0
         while place < len(packed):
             seq = first + place
@@ -131,7 +132,7 @@ class _Origin:
             place += len(part)
 
     def replace(self, seq: int, packed: bytes) -> None:
-        """Keep other bytes of an event that is kept."""
+        """Replace the bytes of a stored event."""
         if seq in self.loose:
             self.loose[seq] = packed
         else:
@@ -140,8 +141,8 @@ class _Origin:
             self.blocks[seq >> BLOCK_BITS] = _Block(events)
 
     def forget(self, upto: int) -> None:
-        """Drop everything up to and with this seq."""
-        cut = (upto + 1) >> BLOCK_BITS  # The stretch of the first seq that stays.
+        """Drop everything up to and including this seq."""
+        cut = (upto + 1) >> BLOCK_BITS  # The segment of the first seq that stays.
         for number in [number for number in self.blocks if number <= cut]:
             block = self.blocks.pop(number)
             self.count -= BLOCK_EVENTS
@@ -156,7 +157,7 @@ class _Origin:
         self.count -= len(dropped)
 
     def seqs(self) -> list[int]:
-        """What is kept, ascending."""
+        """The stored seqs, ascending."""
         blocks = (
             seq
             for number in self.blocks
@@ -174,7 +175,7 @@ class EventLog:
         self.count = 0
 
     def floor(self, origin: ReplicaId) -> int:
-        """Everything of ``origin`` up to and with this seq may be missing here."""
+        """Everything of ``origin`` up to and including this seq may be missing here."""
         return self._floors.get(origin, 0)
 
     def floors(self) -> dict[ReplicaId, int]:
@@ -182,7 +183,7 @@ class EventLog:
         return dict(self._floors)
 
     def add(self, origin: ReplicaId, seq: int, packed: bytes) -> None:
-        """Keep an event; below the floor it is not kept."""
+        """Store an event, unless it is at or below the floor."""
         if seq <= self._floors.get(origin, 0):
             return
         events = self._events.get(origin)
@@ -191,7 +192,7 @@ class EventLog:
         self.count += events.add(seq, packed)
 
     def add_all(self, origin: ReplicaId, first: int, packed: Sequence[bytes]) -> None:
-        """Keep consecutive events, each as `add` does."""
+        """Store consecutive events, each as `add` does."""
         below = max(0, self._floors.get(origin, 0) + 1 - first)
         events = self._events.get(origin)
         if events is None:
@@ -201,7 +202,7 @@ class EventLog:
         self.count += events.count - before
 
     def raise_floor(self, origin: ReplicaId, upto: int) -> bool:
-        """Forget everything of ``origin`` up to ``upto``; False if that is no news."""
+        """Drop the events of ``origin`` up to ``upto``. Returns False if the floor is unchanged."""
         if upto <= self._floors.get(origin, 0):
             return False
         self._floors[origin] = upto
@@ -241,28 +242,28 @@ class EventLog:
                 assert packed is not None
                 yield origin, seq, packed
 
-    def stretches(self) -> list[tuple[ReplicaId, int]]:
-        """(origin, number) of every stretch with events, for `stretch`."""
+    def segments(self) -> list[tuple[ReplicaId, int]]:
+        """(origin, number) of every segment with events, for `segment`."""
         return [
             (origin, number)
             for origin in self.origins()
             for number in (*self._events[origin].blocks, *self._events[origin].loose_counts)
         ]
 
-    def stretch(self, origin: ReplicaId, number: int) -> list[tuple[int, bytes]]:
-        """What is kept of one stretch, as (seq, event)."""
+    def segment(self, origin: ReplicaId, number: int) -> list[tuple[int, bytes]]:
+        """The stored events of one segment, as (seq, event)."""
         events, first = self._events[origin], number << BLOCK_BITS
         seqs = range(first, first + BLOCK_EVENTS)
         return [(seq, packed) for seq in seqs if (packed := events.get(seq)) is not None]
 
     def replace(self, origin: ReplicaId, seq: int, packed: bytes) -> None:
-        """Keep other bytes of an event that is kept."""
+        """Replace the bytes of a stored event."""
         self._events[origin].replace(seq, packed)
 
     def span(
         self, origin: ReplicaId, first: int, last: int, bytes_max: int
     ) -> tuple[Run | None, int]:
-        """Events ``first``..``last`` up to the first hole or the budget; and their bytes."""
+        """Events ``first``..``last`` up to the first gap or the byte limit, and their size."""
         events = self._events.get(origin)
         taken: list[bytes] = []
         size = 0
@@ -278,9 +279,9 @@ class EventLog:
     def missing_runs(
         self, holder: CausalContext, peer: CausalContext, bytes_max: int
     ) -> tuple[tuple[Run, ...], bool, bool]:
-        """What ``peer`` lacks of ``holder``: runs, whether more is left, if the peer is behind.
+        """The events of ``holder`` that ``peer`` lacks, as (runs, more remain, peer is behind).
 
-        Behind: the peer lacks an event that is not in this log (any more). Every origin gets the
+        The peer is behind if it lacks an event that this log does not hold. Every origin gets the
         same share of the budget, so that a busy origin does not starve the others.
         """
         if peer.covers(holder):
@@ -312,6 +313,6 @@ class EventLog:
                     more = True
                     break
         if wanted and not runs:
-            # These events came in a snapshot, above a hole: no later answer would bring them.
+            # These events came in a snapshot, above a gap: no later reply would bring them.
             more, behind = False, True
         return tuple(runs), more, behind

@@ -79,7 +79,7 @@ _ENTRIES: Final = (Enter, Correction)
 _origin: Final = itemgetter(ORIGIN)
 _seq: Final = itemgetter(SEQ)
 
-MANY_EVENTS: Final = 4
+FAST_PATH_EVENTS_MIN: Final = 4
 """The shortest run for which the fast path for plain entries is worth trying."""
 
 
@@ -97,7 +97,7 @@ class Replica:
         self.used_ids = {self.id}
         """Every replica id that this process has had."""
         self.was_join_durable = False
-        """The disk has the join of an earlier one of these ids."""
+        """The disk has the join event of an earlier one of these ids."""
         self.state = LotState(settings.ambiguous_ms)
         self.log = EventLog()
         self.is_id_old = stored.is_id_old
@@ -128,7 +128,7 @@ class Replica:
         self._runs: list[tuple[ReplicaId, int, list[bytes]]] = []
         """(origin, first seq, events) for the next batch, in the order of arrival."""
         self._floors: dict[ReplicaId, int] = {}
-        self._log_erasing = LogErasure()
+        self._log_erasure = LogErasure()
         self._rewritten: list[tuple[ReplicaId, int, bytes]] = []
         self._minted: list[Events] = []
         self._pending_done: list[int] = []
@@ -183,7 +183,7 @@ class Replica:
             try:
                 event = unpack_event_untrusted(origin, seq, packed)
             except WireError:
-                continue  # A later version has changed what this kind may say.
+                continue  # A later version has changed the format of this kind.
             if not isinstance(event.body, Unknown):
                 self.state.apply_unknown(event)
 
@@ -217,7 +217,7 @@ class Replica:
         self.state.clock.limit(physical)
         before = self.state.fullness()
         if isinstance(body, _ENTRIES):
-            self._bring_marks_back(body.plate, physical)
+            self._restamp_future_marks(body.plate, physical)
         event = self._mint(body, physical)
         if self.drafts is not None:
             return event  # `Consensus` writes these registers when the event has taken effect.
@@ -230,7 +230,7 @@ class Replica:
         for key, holds in self.state.fullness_writes(before):
             self._mint(Setting(key, int(holds), None), physical)
 
-    def _bring_marks_back(self, plate: str, physical: int) -> None:
+    def _restamp_future_marks(self, plate: str, physical: int) -> None:
         """Make every mark of this plate earlier than the next time that is minted."""
         marks = self.state.stays.marks_of(plate)
         if not marks:
@@ -321,7 +321,7 @@ class Replica:
         Raises:
             WireError: an event is not valid; all events before it have been applied.
         """
-        if len(run.events) >= MANY_EVENTS and (entered := self._apply_entries(run)):
+        if len(run.events) >= FAST_PATH_EVENTS_MIN and (entered := self._apply_entries(run)):
             return entered
         fresh: list[Event] = []
         origin = run.origin
@@ -478,7 +478,7 @@ class Replica:
         """Replace erased plates in the next slice of the log."""
         if self.state.stays.erased:
             self.state.erase_up_to_now()
-        self._rewritten += self._log_erasing.step(self.log, self.state.stays)
+        self._rewritten += self._log_erasure.step(self.log, self.state.stays)
 
     def _trim(self, origin: ReplicaId, upto: int) -> None:
         if self.log.raise_floor(origin, upto):
