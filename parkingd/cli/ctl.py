@@ -1,8 +1,8 @@
-"""parkingd-ctl: ask a running daemon, and tell it what happens in the car park.
+"""parkingd-ctl: the command-line client of a running daemon.
 
-`main` parses the command line, runs one command and turns what happened into an exit status and
-words. Errors of this program are exceptions of the error tree; failures that the daemon reports are
-values. Anything else is a bug: it is reported in one line with exit status 70, without a traceback.
+`main` parses the command line, runs one command and maps its outcome to an exit status and a
+message. Local errors are `LocalError` exceptions; failures that the daemon reports are values. Any
+other exception is a bug: it is reported in one line with exit status 70, without a traceback.
 """
 
 from __future__ import annotations
@@ -35,8 +35,9 @@ from parkingd.cli.text.streams import replace_closed_streams
 from parkingd.errors import LocalError
 
 COLLECTOR_THRESHOLD: Final = 50_000
-"""The rows of a list are many short-lived objects without cycles. With the usual threshold of 700
-the collector takes an eighth of the time of an import."""
+"""An import allocates many short-lived objects without cycles. With the default threshold of 700,
+garbage collection takes an eighth of its time.
+"""
 
 
 def main(argv: Sequence[str] | None = None) -> int:
@@ -51,7 +52,7 @@ def main(argv: Sequence[str] | None = None) -> int:
         report(sys.stderr, _wants_json(argv), Trouble("usage", str(error), error.hint))
         return EXIT_USAGE
     except BrokenPipeError:
-        # The reader of our output has seen enough.
+        # The reader closed the pipe, as `head` does.
         os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
         return EXIT_DONE
     except OSError as error:
@@ -94,7 +95,7 @@ def _interrupted(session: Session) -> Trouble:
 
 
 def _wants_json(argv: Sequence[str]) -> bool:
-    """Whether errors have to be JSON; works also for a command line that cannot be parsed."""
+    """Whether errors must be JSON. This also works for a command line that cannot be parsed."""
     argv, _ = cut_at_dashes(argv)
     return any(
         word in ("--json", "-ojson", "-ojsonl", "--output=json", "--output=jsonl")

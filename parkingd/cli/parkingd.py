@@ -1,10 +1,9 @@
-"""The command `parkingd`: reads its flags, checks the configuration, runs the daemon.
+"""The `parkingd` command: parses its flags, validates the configuration and runs the daemon.
 
-How it works. argparse only takes the flags apart; all flags come from `config.options`. `config`
-decides what they mean, together with the file and the environment. A mistake that the operator can
-put right ends in one line on standard error, which says what is wrong and what to do, and exit
-status 2. Anything else is a bug: exit status 70, one line, and the traceback in a file that can be
-sent with the report.
+The flags are declared in `config.options`. argparse only splits them; `config` interprets them,
+together with the file and the environment. An error that the operator can fix ends with exit status
+2 and one line on standard error that gives the cause and the remedy. Any other error is a bug: exit
+status 70, one line, and the traceback in a file to attach to the bug report.
 """
 
 from __future__ import annotations
@@ -94,14 +93,14 @@ _log = logging.getLogger("parkingd")
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
-    """Run the command; the exit status. ``arguments``: the words after the program's name."""
+    """Run the command and return its exit status. ``arguments`` excludes the program name."""
     replace_closed_streams()
     with contextlib.ExitStack() as output:
         return _main(sys.argv[1:] if arguments is None else arguments, output)
 
 
 def _main(arguments: Sequence[str], output: contextlib.ExitStack) -> int:
-    """``output`` is closed after the last word has been said."""
+    """``output`` is closed only after the last message has been written."""
     config: Config | None = None
     try:
         given = _parse(arguments)
@@ -131,7 +130,7 @@ def _run(config: Config) -> int:
     for warning in config.warnings:
         _log.warning("configuration_warning", extra={"values": {"warning": warning}})
 
-    # Only after the checks: these load sockets and the database.
+    # Imported after validation: these modules load the sockets and the database.
     from parkingd.cli.text.banner import print_banner, print_found
     from parkingd.cli.text.car_lines import is_wanted, show_cars
     from parkingd.daemon import run_daemon
@@ -150,7 +149,7 @@ def _check(config: Config) -> int:
 
 
 def _check_engine(config: Config) -> None:
-    """Read the password and the certificates for etcd. ConfigError if that is not possible."""
+    """Load the password and the certificates for etcd. Raises ConfigError if that fails."""
     if not config.etcd:
         return
     from parkingd.adapters.etcd.client import tls_context
@@ -176,8 +175,9 @@ def _api_warnings(config: Config) -> tuple[str, ...]:
 
 
 def _cookie_warnings(config: Config) -> tuple[str, ...]:
-    """Read the cookie as the daemon will, but do not make one. Raises ConfigError if the daemon
-    could not start with it."""
+    """Load the cookie as the daemon will, but do not create one. Raises ConfigError if the daemon
+    could not start with it.
+    """
     from parkingd.adapters.secrets.keys import (
         DEFAULT_FILE,
         NAME_A_COOKIE,
@@ -198,7 +198,7 @@ def _cookie_warnings(config: Config) -> tuple[str, ...]:
 
 
 def daemon_parser() -> FlagParser:
-    """The parser of `parkingd`; `config` decides what the values mean."""
+    """The parser of `parkingd`; `config` interprets the values."""
     parser = FlagParser("parkingd", "[flags]", SUMMARY, EXAMPLES, NOTES)
     groups: dict[str, argparse._ArgumentGroup] = {}
     for option in OPTIONS:
@@ -233,7 +233,7 @@ def _parse(arguments: Sequence[str]) -> argparse.Namespace:
 
 
 def _flags(given: argparse.Namespace) -> dict[str, str | bool | list[str]]:
-    """The settings that the command line gives, without those that it does not."""
+    """The settings that were given on the command line."""
     values: Mapping[str, str | bool | list[str] | None] = vars(given)
     flags: dict[str, str | bool | list[str]] = {}
     for option in OPTIONS:
@@ -251,8 +251,8 @@ def help_page() -> HelpPage:
 
 
 def _version_text() -> str:
-    """One line for each part, its name first, so that scripts can read it."""
-    from importlib import metadata  # Only here: it takes 15 ms to load.
+    """One ``name version`` line per component, so that scripts can parse it."""
+    from importlib import metadata  # Imported lazily: it takes 15 ms to load.
 
     libzmq = importlib.import_module("zmq").zmq_version()
     rows = [
@@ -269,11 +269,10 @@ def _version_text() -> str:
 
 
 def config_as_toml(config: Config) -> str:
-    """A configuration file from which `load_config` would read the same values, each with its
-    origin.
+    """The configuration as a TOML file that `load_config` can read, with the origin of each value.
 
-    A setting that nobody gave and that has no fixed default stands there as a comment. So does the
-    cookie, masked.
+    An unset setting without a fixed default is written as a comment. So are the cookie and the
+    invitation, masked.
     """
     lines: list[str] = []
     for option in OPTIONS:
@@ -310,7 +309,7 @@ def _toml(value: object) -> str:
 
 
 def _toml_text(text: str) -> str:
-    """A basic string of TOML: quotes, backslashes and control characters are escaped."""
+    """A TOML basic string, with quotes, backslashes and control characters escaped."""
     escaped = "".join(
         f"\\{char}" if char in '"\\' else char if char.isprintable() else f"\\U{ord(char):08X}"
         for char in text
@@ -323,12 +322,12 @@ def _comment(origin: str) -> str:
 
 
 def _print(text: str) -> int:
-    """Write to standard output. A reader that has gone is no error."""
+    """Write to standard output. A broken pipe is not an error."""
     try:
         sys.stdout.write(text)
         sys.stdout.flush()
     except OSError as error:
-        # Otherwise Python would try to write the rest at exit, and complain.
+        # Otherwise Python would flush the rest at exit and print an error.
         with open(os.devnull, "wb") as nowhere, contextlib.suppress(OSError, ValueError):
             os.dup2(nowhere.fileno(), sys.stdout.fileno())
         if error.errno != errno.EPIPE:
@@ -358,7 +357,7 @@ def _report_bug(error: Exception, config: Config | None) -> int:
 
 
 def _keep(trace: str, config: Config | None) -> Path | None:
-    """Write the report into the data directory; None if there is none or it cannot be written."""
+    """Write the crash report to the data directory. Returns its path, or None if that fails."""
     if config is None or config.data_dir is None:
         return None
     versions = f"parkingd {__version__}, wire {WIRE_VERSION}, Python {platform.python_version()}"

@@ -1,1 +1,1 @@
-"""What each command of parkingd-ctl does."""
+"""The implementations of the parkingd-ctl commands."""

@@ -1,9 +1,9 @@
-"""``completion``: scripts that make bash, zsh and fish complete `parkingd` and `parkingd-ctl`.
+"""``completion``: bash, zsh and fish completion scripts for `parkingd` and `parkingd-ctl`.
 
-shtab writes the scripts from argparse's parsers, so that new commands and flags are completed
-without further work. This module puts the parsers of all commands into one tree and says what each
-value can be: a file, a folder, one of some words, or the name of a daemon that runs here. The shell
-asks for these names when it needs them.
+shtab generates the scripts from the argparse parsers, so new commands and flags complete
+automatically. This module joins the parsers of all commands into one tree and declares what each
+value completes to: a file, a directory, a fixed word, or the name of a local daemon. The shell
+queries the daemon names at completion time.
 
 The script for zsh registers itself only when it is evaluated, not when it is sourced.
 """
@@ -46,7 +46,7 @@ _LITERAL: Final = re.compile(r"[a-z-]+(\|[a-z-]+)*")
 
 
 def run_completion(session: Session, environ: Mapping[str, str]) -> int:
-    """Carry out the command; the exit status."""
+    """Run the command and return the exit status."""
     shell: str = session.args.shell
     if shell == NODES:
         running = find_daemons(places(session.args.runtime_dir, environ), session.args.cluster)
@@ -81,7 +81,7 @@ def _ctl_tree() -> argparse.ArgumentParser:
 
 
 def _add_values(parser: argparse.ArgumentParser) -> None:
-    """Say what each value can be, where that is known."""
+    """Declare the completions of each value for which they are known."""
     for action in parser._actions:
         metavar = str(action.metavar or "")
         if action.choices is not None or action.nargs == 0:

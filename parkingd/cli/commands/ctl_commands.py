@@ -1,4 +1,4 @@
-"""What each command of parkingd-ctl asks the daemon, and which exit status the answer gets."""
+"""Maps each parkingd-ctl command to its requests, and the response to an exit status."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ from parkingd.errors import UsageError
 from parkingd.protocol.api.denials import UNDECIDED, WARNING_UNKNOWN_MODE
 
 START_LOOK_S: Final = 0.1
-"""How often `wait` looks whether a daemon has been started."""
+"""How often `wait` polls for a daemon that has not started yet."""
 
 _DOT: Final = re.compile(r'\[?"?(?P<replica>[0-9a-fA-F]{16})"?[:,] *(?P<seq>[0-9]{1,15})\]?')
 _FENCE: Final = re.compile(
@@ -47,7 +47,7 @@ _FENCE: Final = re.compile(
 
 
 def run(command: str, session: Session) -> int:
-    """Carry out this command; the exit status."""
+    """Run the command and return the exit status."""
     described = COMMANDS[command]
     if not described.verb:
         return _RUNNERS[command](session)
@@ -64,7 +64,7 @@ def _track(session: Session) -> int:
 
 
 def _reading(session: Session) -> dict[str, Any]:
-    """What was read at a gate, and when, if a person says that."""
+    """The request arguments for a plate reading: plate, gate and, with ``--time``, the time."""
     given = session.args
     args: dict[str, Any] = {"plate": session.plate, "gate": given.gate}
     if given.time is not None:
@@ -86,8 +86,9 @@ def _enter(session: Session) -> int:
 
 
 def _exit(session: Session) -> int:
-    """Record the exit first. Which cars inside have a similar plate is asked afterwards, and
-    changes no exit status."""
+    """Record the exit first. If it matched no car, query the similar plates inside afterwards; that
+    query never changes the exit status.
+    """
     answer = session.change("exit", _reading(session))
     if isinstance(answer, Trouble) or answer["matched"] != "none":
         return session.tell(answer)
@@ -211,7 +212,7 @@ def _wait(session: Session) -> int:
 
 
 def _ask_when_there(session: Session, args: dict[str, Any]) -> Document | Trouble:
-    """The answer to `wait`. A daemon that is starting, or will be started, is waited for too."""
+    """Send the `wait` request, retrying until the timeout while no daemon is running."""
     until_s = time.monotonic() + session.timeout_s
     has_said = False
     while True:
@@ -244,7 +245,7 @@ def _join(session: Session) -> int:
 
 def _import(session: Session) -> int:
     from parkingd.cli.commands.importing import (
-        run_import,  # Hashing and dates load only where they are needed.
+        run_import,  # Imported lazily: it loads hashing and date parsing.
     )
 
     return run_import(session)
@@ -257,7 +258,7 @@ def _export(session: Session) -> int:
 
 
 def _top(session: Session) -> int:
-    from parkingd.cli.top.app import run_top  # rich loads only where people look.
+    from parkingd.cli.top.app import run_top  # Imported lazily: it loads rich.
 
     return run_top(session, os.environ)
 
@@ -293,8 +294,9 @@ def _completion(session: Session) -> int:
 
 
 def _version(session: Session) -> int:
-    """Show the version of this command also when no daemon can be asked for its own, or nobody
-    has said which."""
+    """Show the versions. The client's own version is shown even if no daemon is reachable or the
+    target is ambiguous.
+    """
     answer: Document | Trouble
     try:
         answer = session.ask("version", {})
@@ -309,7 +311,7 @@ def _version(session: Session) -> int:
 
 
 def parse_condition(text: str) -> list[str | int | bool]:
-    """As `condition_of`. Raises UsageError, which says what was meant."""
+    """Parse a condition like `condition_of`, but raise UsageError with a suggestion."""
     condition = condition_of(text)
     if condition is not None:
         return condition
@@ -327,8 +329,7 @@ def parse_condition(text: str) -> list[str | int | bool]:
 
 
 def parse_dot(text: str) -> list[int]:
-    """``[replica, seq]`` as the control socket takes it, from ``REPLICA:SEQ`` or JSON. Raises
-    UsageError."""
+    """Parse ``REPLICA:SEQ`` or its JSON form into ``[replica, seq]``. Raises UsageError."""
     found = _DOT.fullmatch(text.strip())
     if found is None:
         raise UsageError(
@@ -338,8 +339,9 @@ def parse_dot(text: str) -> list[int]:
 
 
 def parse_fence(text: str) -> list[int | str]:
-    """``[epoch, score, owner]`` as the control socket takes it, from the JSON of a decision's
-    ``fence`` or from ``EPOCH:SCORE:OWNER``. Raises UsageError."""
+    """Parse ``EPOCH:SCORE:OWNER``, or the JSON ``fence`` of a decision, into ``[epoch, score,
+    owner]``. Raises UsageError.
+    """
     found = _FENCE.fullmatch(text.strip())
     if found is None:
         raise UsageError(

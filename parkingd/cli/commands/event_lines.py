@@ -1,6 +1,6 @@
-"""Events as lines: a table for people, TSV and CSV for other programs, JSON lines for scripts.
+"""Formats events as lines: a table for people, or TSV, CSV or JSON lines for programs.
 
-Events come page by page, so the columns of a table may become wider on the way, and never narrower.
+Events arrive page by page, so the columns of a table may widen during output. They never shrink.
 """
 
 from __future__ import annotations
@@ -20,14 +20,14 @@ from parkingd.protocol.api.event_types import EVENT_TYPES
 COLUMNS: Final = ("seq", "time", "type", "plate", "gate", "member", "detail")
 
 _WIDTHS: Final = (5, 24, 14, 8, 4, 6, 0)
-"""The widths with which the columns of a table begin."""
+"""The initial column widths of a table."""
 
 _TIME: Final = COLUMNS.index("time")
 _TYPE: Final = COLUMNS.index("type")
 
 
 class EventLines:
-    """Makes lines of one form: ``table``, ``tsv``, ``csv`` or ``jsonl``."""
+    """Formats events in one format: ``table``, ``tsv``, ``csv`` or ``jsonl``."""
 
     def __init__(self, form: str, colour: bool = False) -> None:
         self.form = form
@@ -41,8 +41,7 @@ class EventLines:
             yield self._line(head)
 
     def make_room(self, events: Iterable[Document]) -> None:
-        """Make the columns of a table wide enough for these events, before its header is
-        written."""
+        """Widen the table's columns to fit these events. Call it before writing the header."""
         for event in events if self.form == "table" else ():
             cells = self._cells(event)
             pairs = zip(self._widths, map(width_of, cells), strict=True)
@@ -58,7 +57,7 @@ class EventLines:
             yield self._line(self._cells(event))
 
     def _cells(self, event: Document) -> list[str]:
-        """The cells of one event. People see local time, and a mark in empty cells."""
+        """The cells of one event. A table shows local time, and a dash in empty cells."""
         if self.form != "table":
             return cells_of(event, "")
         cells = cells_of(event, "-")
@@ -80,8 +79,9 @@ def cells_of(event: Document, empty: str) -> list[str]:
 
 
 def chosen_types(given: Sequence[str] | None) -> tuple[str, ...]:
-    """The chosen types, each once, in the order of the command line. Raises UsageError for a
-    word that is no type."""
+    """The event types given with ``--type``, in order and without duplicates. Raises UsageError for
+    an unknown type.
+    """
     words = (word.strip().lower() for text in given or () for word in text.split(","))
     chosen = tuple(dict.fromkeys(word for word in words if word))
     for word in chosen:

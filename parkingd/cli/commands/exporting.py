@@ -1,9 +1,9 @@
 """``export``: the vehicles or the event log, page by page, as CSV or JSON lines.
 
-Vehicles are written as ``plate,gate,time``, which ``import`` reads. An event leaves the event log
-when every member has it on its disk. So in a healthy cluster the log is empty after some seconds;
-the command says so and names ``log``, which lists events for longer. Each page is written when it
-comes, so that a million rows take no more memory than one page.
+Vehicles are written as ``plate,gate,time``, which ``import`` reads. An event is dropped from the
+event log once every member has saved it, so in a healthy cluster the log is empty after a few
+seconds. The command then points to ``log``, which keeps events longer. Pages are streamed, so a
+million rows take no more memory than one page.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ _EMPTY_LOG: Final = (
 
 
 def run_export(session: Session) -> int:
-    """Carry out the command; the exit status."""
+    """Run the command and return the exit status."""
     client = session.connect()
     if isinstance(client, Trouble):
         return session.fail(client)

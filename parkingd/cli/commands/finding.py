@@ -1,4 +1,4 @@
-"""Cars by what somebody knows of them: ``where`` with a part of a plate, ``vehicles`` by age."""
+"""Searches for cars: ``where`` with a wildcard, and ``vehicles`` by age."""
 
 from __future__ import annotations
 
@@ -31,8 +31,9 @@ ALIKE_MAX: Final = 5
 
 
 def find_by_part(session: Session) -> int:
-    """Show every car whose plate has these parts, in this order. A plate without a region may be of
-    any. Raises UsageError."""
+    """Show every car whose plate matches the wildcard pattern. A plate without a region matches any
+    ``--region``. Raises UsageError.
+    """
     wanted = session.args.plate
     region = region_of(normalise_plate(f"A{REGION_MARK}{session.args.region or ''}") or "")
     pattern = re.compile(".*".join(map(_letters, wanted.split(ANYTHING))), re.DOTALL)
@@ -51,7 +52,7 @@ def find_by_part(session: Session) -> int:
 
 
 def _letters(part: str) -> str:
-    """The letters and digits between two asterisks, as a pattern; perhaps there are none."""
+    """The regular expression for the text between two asterisks, which may be empty."""
     letters = normalise_plate(part)
     if letters is None and any(map(str.isalnum, part)):
         raise UsageError(f"{part!r} is no part of a plate", "a * stands for what you do not know")
@@ -59,8 +60,9 @@ def _letters(part: str) -> str:
 
 
 def list_older(session: Session) -> int:
-    """List the cars that came before a time, the first of them first: nobody may have seen them
-    leave."""
+    """List the cars that entered before ``--older-than``, oldest first. Their exits may have been
+    missed.
+    """
     before_ms = parse_time("--older-than", session.args.older_than, time.time_ns() // 1_000_000)
     before = rfc3339(before_ms)
     found = session.ask("vehicles", {})
@@ -74,7 +76,7 @@ def list_older(session: Session) -> int:
 
 
 def name_alike(session: Session, plate: str) -> None:
-    """Tell a person which cars inside have a plate like this one, which is not inside."""
+    """Suggest the cars inside whose plates are similar to this one, which was not found."""
     found = session.ask("vehicles", {})
     if isinstance(found, Trouble):
         return

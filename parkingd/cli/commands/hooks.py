@@ -1,13 +1,12 @@
-"""A program that is run once for each event: `watch -- CMD ARG...`.
+"""Hooks: a program that `watch -- CMD ARG...` runs once for each event.
 
-The program finds the event in its environment, field by field and whole, and on its standard input
-as one line of JSON. Runs follow each other in the order of the events and never overlap. A run that
-takes too long is ended, with every process that it has started. Failed runs are reported and
-counted.
+The program receives the event in its environment, both field by field and as JSON, and as one line
+of JSON on its standard input. Runs are sequential, in event order. A run that times out is killed
+with its whole process group. Failed runs are reported and counted.
 
-Invariants: no run outlives this object's `run`, unless the program ended by itself and left a
-process behind on purpose. No variable that is set here configures parkingd or parkingd-ctl, except
-``PARKINGD_CONTROL``, with which a parkingd-ctl in the program asks the watched daemon.
+Invariants: no process outlives `Hook.run`, unless the program exited by itself and deliberately
+left one behind. The only variable set here that configures parkingd or parkingd-ctl is
+``PARKINGD_CONTROL``, which points a parkingd-ctl inside the hook at the watched daemon.
 """
 
 from __future__ import annotations
@@ -27,11 +26,11 @@ from parkingd.cli.text.render import as_json, printable
 from parkingd.errors import UsageError
 
 TERM_S: Final = 1.0
-"""From the request to end (TERM) to the end by force (KILL)."""
+"""The grace period between SIGTERM and SIGKILL."""
 
 
 class Hook:
-    """The program, how often it was run and how often it failed."""
+    """The hook program, with counts of its runs and failures."""
 
     def __init__(
         self,
@@ -40,8 +39,9 @@ class Hook:
         environ: Mapping[str, str],
         say: Callable[[str, str], None],
     ) -> None:
-        """``say`` is called with a code and a sentence. Raises UsageError if there is no such
-        program."""
+        """``say`` receives the code and the message of each failure. Raises UsageError if the
+        program is not found.
+        """
         if shutil.which(program[0], path=environ.get("PATH")) is None:
             raise UsageError(f"there is no program {program[0]!r} to run", "watch -- CMD ARG...")
         self._program = tuple(program)
@@ -52,12 +52,12 @@ class Hook:
         self.failures = 0
 
     def tell_socket(self, socket: Path | None) -> None:
-        """Name the watched daemon to every parkingd-ctl in the program."""
+        """Point every parkingd-ctl inside the hook at the watched daemon."""
         if socket is not None:
             self._environ["PARKINGD_CONTROL"] = f"ipc://{socket}"
 
     def run(self, event: Document) -> bool:
-        """Run the program for one event; whether it ended with status 0."""
+        """Run the program for one event; True if it exited with status 0."""
         self.runs += 1
         complaint = self._run(event)
         if complaint is not None:
@@ -67,7 +67,7 @@ class Hook:
         return complaint is None
 
     def _run(self, event: Document) -> str | None:
-        """What was wrong with this run; None: nothing."""
+        """Run the program. Returns a description of the failure, or None on success."""
         line = as_json(event)
         environment = self._environ | variables_of(event) | {EVENT_VARIABLE: line}
         child = None
@@ -77,7 +77,7 @@ class Hook:
                     self._program,
                     env=environment,
                     stdin=subprocess.PIPE,
-                    process_group=0,  # Ctrl-C reaches only this command, which ends the program.
+                    process_group=0,  # Ctrl-C reaches only this process, which kills the hook.
                 )
             child.communicate(f"{line}\n".encode(), self._run_s_max)
         except OSError as error:
@@ -96,7 +96,7 @@ def _name_of_signal(number: int) -> str:
     try:
         return signal.Signals(number).name
     except ValueError:
-        return f"signal {number}"  # Signals for real time have no names.
+        return f"signal {number}"  # Real-time signals have no names.
 
 
 def variables_of(event: Document) -> dict[str, str]:
@@ -110,8 +110,9 @@ def _text(value: Any) -> str:
 
 @contextmanager
 def _signals_later() -> Iterator[None]:
-    """Signals that would end this command wait until a program has started: it would outlive the
-    command otherwise."""
+    """Defer terminating signals until the hook has started; otherwise it could outlive this
+    process.
+    """
     came: list[int] = []
     before = {
         number: signal.signal(number, lambda came_as, _: came.append(came_as))
@@ -127,7 +128,7 @@ def _signals_later() -> Iterator[None]:
 
 
 def _end(child: subprocess.Popen[bytes]) -> None:
-    """End the whole process group of a program that still runs."""
+    """Terminate the whole process group of a hook that is still running."""
     if child.poll() is not None:
         return
     with suppress(ProcessLookupError):

@@ -45,7 +45,7 @@ _STATES: Final = {
     ),
     "self": ("this node itself listens there", "name the address of another machine"),
 }
-"""What ends the waiting for a node, and what to do: by the state that `discover` shows."""
+"""The `discover` states that end the wait with an error, each with its message and hint."""
 _WAITING: Final = {
     "refused": "nothing listens there: does parkingd run there, and with this port?",
     "timeout": "nothing comes back: is there a firewall, or is the address wrong?",
@@ -53,7 +53,7 @@ _WAITING: Final = {
 
 
 def run_invite(session: Session) -> int:
-    """Print the line that starts a member on another machine; the exit status."""
+    """Print the command that starts a member on another machine; return the exit status."""
     name, valid_s = session.args.node, _seconds(session.args.valid)
     if name is not None:
         check_name("node", name)
@@ -90,7 +90,7 @@ def run_invite(session: Session) -> int:
 
 
 def run_join(session: Session) -> int:
-    """Give the running node a peer, and wait until the two have met; the exit status."""
+    """Add a peer to the running node and wait until they connect; return the exit status."""
     address = peer_address(session.args.address)
     until_s = time.monotonic() + session.timeout_s
     try:
@@ -130,8 +130,7 @@ def _say(session: Session, asked: Document, found: dict[str, Any] | None, state:
 
 
 def _rank(item: dict[str, Any]) -> int:
-    """A name may lead to several addresses: a node that was met counts first, then a node that may
-    still answer."""
+    """Order the addresses of one host name: connected first, then pending, then failed."""
     if item["state"] == "connected":
         return 0
     return 2 if item["state"] in _STATES else 1

@@ -1,7 +1,6 @@
 """`log`: the events in a daemon's journal, as a table, CSV or JSON lines, page by page.
 
-Each page is written when it comes, so that memory holds one page only, or the newest events that
-`--limit` asks for.
+Pages are streamed, so memory holds only one page, or the newest `--limit` events.
 """
 
 from __future__ import annotations
@@ -18,7 +17,7 @@ from parkingd.errors import UsageError
 
 
 def run_log(session: Session) -> int:
-    """Carry out the command; the exit status. Raises UsageError."""
+    """Run the command and return the exit status. Raises UsageError."""
     args = session.args
     now_ms = wall_ms()
     since_ms, until_ms = (
@@ -51,7 +50,7 @@ def run_log(session: Session) -> int:
 
 
 def _list(session: Session, journal: JournalPages, lines: EventLines, last: int) -> Trouble | None:
-    """Write the events up to the number ``last``."""
+    """Write the events up to sequence number ``last``."""
     limit: int | None = session.args.limit
     pages = journal.pages(0, last) if limit is None else journal.newest(limit, last)
     is_table = lines.form == "table"
@@ -59,7 +58,7 @@ def _list(session: Session, journal: JournalPages, lines: EventLines, last: int)
     for page in pages:
         if isinstance(page, Trouble):
             return page
-        if page.missed and page.after:  # Before the first page it is only too old.
+        if page.missed and page.after:  # A gap before the first page is normal expiry.
             session.note("missed", *gap_words(page))
         if not has_header and (page.events or not is_table):
             has_header = True

@@ -1,7 +1,7 @@
-"""``list``: the list of known plates, shown and changed one by one or from a file.
+"""``list``: shows and edits the list of known plates, one plate at a time or from a file.
 
-A file may be imported again whenever it has changed: a plate of which the list says just that is
-skipped. Plates that are not in the file stay on the list.
+Importing is idempotent: a plate whose entry is unchanged is skipped. Plates that are not in the
+file stay on the list.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from parkingd.cli.text.times import local_time, parse_end
 
 
 def run_list(session: Session) -> int:
-    """Carry out the command; the exit status."""
+    """Run the command and return the exit status."""
     given = session.args
     match given.action:
         case "add":
@@ -39,7 +39,7 @@ def run_list(session: Session) -> int:
 
 
 def _said(session: Session) -> dict[str, Any]:
-    """What the flags say of the plate."""
+    """The fields of the list entry that were given as flags."""
     given = session.args
     said = {"group": given.group, "reason": given.reason, "until_ms": _until_ms(session)}
     return {name: value for name, value in said.items() if value is not None}
@@ -94,7 +94,7 @@ def _warnings(known: KnownList) -> list[str]:
 def _with_flags(
     session: Session, row: PlateRow | BadRow, until_ms: int | None
 ) -> PlateRow | BadRow:
-    """The row, with what the flags say where the file says nothing."""
+    """The row, with its missing fields filled in from the flags."""
     if isinstance(row, BadRow):
         return row
     given = session.args
@@ -107,7 +107,7 @@ def _with_flags(
 
 
 def _tell(session: Session, known: KnownList, rows: list[PlateRow | BadRow]) -> None:
-    """Say what was understood, to a person."""
+    """Print the detected format and the first row."""
     count = "1 row" if known.count == 1 else f"{known.count} rows"
     lines = [f"{session.args.file}: {count}, {known.form}"]
     if known.columns:
@@ -125,7 +125,7 @@ def _tell(session: Session, known: KnownList, rows: list[PlateRow | BadRow]) -> 
 
 
 def _send_all(session: Session, rows: list[PlateRow | BadRow], tally: Tally) -> Trouble | None:
-    """Send all rows; the trouble that stopped it, if any."""
+    """Send all rows. Returns the error that stopped the import, if any."""
     for batch in in_batches(map(_sent, tally.good_rows(rows)), _texts_of):
         answer = session.ask("list_rows", {"rows": batch})
         if isinstance(answer, Trouble):
@@ -136,7 +136,7 @@ def _send_all(session: Session, rows: list[PlateRow | BadRow], tally: Tally) -> 
 
 
 def _sent(row: PlateRow) -> SentRow:
-    """The row as the daemon takes it."""
+    """The row in the layout of the control protocol."""
     line, plate, is_denied, until_ms, group, reason = row
     return line, plate, bool(is_denied), until_ms, group or "", reason or ""
 

@@ -1,8 +1,8 @@
-"""``remove``: one car that is not there, or all that came before some time.
+"""``remove --all`` and ``remove --older-than``: removes many cars at once.
 
-After a count by hand, or when a barrier has stood open, many cars are inside by the record only.
-They are looked up first and then removed one by one, each by the dot of its stay: a car that comes
-meanwhile stays. The request ids are made from that of the command, so the command can be repeated.
+After a barrier was left open, or a manual count, many cars that are recorded as inside may be gone.
+They are listed first and then removed one by one, each by the dot of its stay, so a car that enters
+meanwhile is not removed. Request ids are derived from the command's id, so a retry is safe.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from parkingd.protocol.api.outcomes import ErrorCode
 
 
 def remove_many(session: Session) -> int:
-    """Remove all cars, or those that have been inside for longer than a person says."""
+    """Remove all cars, or those that entered before ``--older-than``."""
     given = session.args
     before = None
     if given.older_than is not None:
@@ -40,7 +40,7 @@ def remove_many(session: Session) -> int:
         answer = session.ask("remove", args | ({"reason": given.reason} if given.reason else {}))
         if not isinstance(answer, Trouble):
             closed.append(stay["dot"])
-        elif answer.code != ErrorCode.NOT_INSIDE:  # It has left meanwhile.
+        elif answer.code != ErrorCode.NOT_INSIDE:  # The car has left meanwhile.
             hint = f"{len(closed)} cars were removed; the same command removes the others"
             return session.fail(answer._replace(hint=hint))
     what = "1 car was removed" if len(closed) == 1 else f"{len(closed)} cars were removed"

@@ -1,8 +1,7 @@
 """`report`: entries, exits, denied cars, the peak and the mean stay of each hour or day.
 
-The daemon has counted the cars of each quarter of an hour, for a year longer than it keeps its
-journal. A daemon that counts none is asked for its journal: one of version 0.1.0, or one that keeps
-nothing on the disk.
+The daemon keeps counts per quarter of an hour, for a year longer than its journal. If it has none
+(version 0.1.0, or a daemon without a data directory), the report is computed from its journal.
 """
 
 from __future__ import annotations
@@ -25,7 +24,7 @@ from parkingd.protocol.api.outcomes import ErrorCode
 
 
 def run_report(session: Session) -> int:
-    """Carry out the command; the exit status. Raises UsageError."""
+    """Run the command and return the exit status. Raises UsageError."""
     args = session.args
     now_ms = wall_ms()
     since_ms = parse_time("--since", args.since or ("30d" if args.by == DAY else "today"), now_ms)
@@ -80,8 +79,9 @@ def run_report(session: Session) -> int:
 
 
 def _counts(session: Session, since_ms: int) -> tuple[Quarters, int] | Trouble:
-    """The quarters since then, up to now; and since when the node has counted, 0 if nobody can
-    say."""
+    """The quarter-hour counts from ``since_ms`` to now, and the time at which the node began
+    counting (0 if unknown).
+    """
     gates: list[GateCount] = []
     lot: list[LotCount] = []
     while True:
@@ -99,7 +99,7 @@ def _counts(session: Session, since_ms: int) -> tuple[Quarters, int] | Trouble:
 
 
 def _events(session: Session, since_ms: int) -> list[dict[str, Any]] | Trouble:
-    """Everything since then that a report counts, up to now."""
+    """The journal events from ``since_ms`` to now that a report counts."""
     journal = JournalPages(session, Selection(COUNTED, since_ms=since_ms))
     journal.has_right_times = True
     last = journal.end()

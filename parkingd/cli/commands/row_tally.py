@@ -1,6 +1,6 @@
-"""What became of the rows of a file: counted, and the first that failed with their lines.
+"""Counts the outcomes of imported rows, and keeps the first failures with their line numbers.
 
-Every command that reads a file of rows ends here.
+Both `import` and `list import` report their result through this module.
 """
 
 from __future__ import annotations
@@ -21,12 +21,12 @@ RowT = TypeVar("RowT")
 
 
 class Tally:
-    """What became of the rows so far."""
+    """The outcomes of the rows so far."""
 
     def __init__(self) -> None:
         self.accepted = 0
         self.readable = 0
-        """Rows that were read and, as the command line wanted it, not recorded."""
+        """Valid rows that were not recorded because of ``--dry-run``."""
         self.skipped = 0
         self.failed_count = 0
         self.failed: list[BadRow] = []
@@ -34,13 +34,13 @@ class Tally:
         self.node: str | None = None
 
     def fail(self, row: BadRow) -> None:
-        """This row cannot be recorded."""
+        """Count a row that cannot be recorded."""
         self.failed_count += 1
         if len(self.failed) < FAILURES_SHOWN_MAX:
             self.failed.append(row)
 
     def good_rows(self, rows: Iterable[RowT | BadRow]) -> Iterator[RowT]:
-        """The rows that can be read. Every other row has failed."""
+        """Yield the valid rows and count the others as failed."""
         for row in rows:
             if isinstance(row, BadRow):
                 self.fail(row)
@@ -48,7 +48,7 @@ class Tally:
                 yield row
 
     def add(self, body: dict[str, Any]) -> None:
-        """What a daemon has answered to some rows."""
+        """Add the daemon's response to one batch of rows."""
         self.accepted += body["accepted"]
         self.skipped += body["skipped"]
         for failure in body["failed"]:
@@ -56,7 +56,7 @@ class Tally:
         self.warnings.update(dict.fromkeys(body.get("warnings", ())))
 
     def warn(self, warning: str) -> None:
-        """A person should know this."""
+        """Add a warning; duplicates are dropped."""
         self.warnings[warning] = None
 
     def body(self) -> dict[str, Any]:
@@ -71,7 +71,7 @@ class Tally:
 
 
 def _show_failures(session: Session, tally: Tally) -> None:
-    """Tell a person which rows failed, with their lines."""
+    """Print the failed rows with their line numbers."""
     if session.wants_json:
         return
     for row in sorted(tally.failed):
@@ -82,20 +82,20 @@ def _show_failures(session: Session, tally: Tally) -> None:
 
 
 class Words(NamedTuple):
-    """How the end of an import is told."""
+    """The phrases that differ between the summaries of the two import commands."""
 
     row: str
-    """What a row names."""
+    """The noun for one row."""
     nothing_done: str
-    """What a trial has left undone."""
+    """What a dry run left unchanged."""
     again: str
-    """What becomes of rows that come again."""
+    """What happens to rows that are imported again."""
 
 
 def end(
     session: Session, tally: Tally, body: dict[str, Any], trouble: Trouble | None, words: Words
 ) -> int:
-    """Show what became of a file; the exit status. ``trouble``: why the rest was not sent."""
+    """Print the summary and return the exit status. ``trouble``: the error that stopped it."""
     given = session.args
     if session.wants_json and given.dry_run:
         body |= {"readable": tally.readable}
@@ -106,7 +106,7 @@ def end(
         session.note("dry_run", f"{found} can be read; {words.nothing_done}")
     if trouble is not None:
         hint = f"import the same file again: {words.again}"
-        if trouble.code not in SAID:  # With these the daemon advises to repeat one request.
+        if trouble.code not in SAID:  # For these codes the daemon's hint is about one request.
             hint = f"{trouble.hint}; {hint}".lstrip("; ")
         return session.fail(trouble._replace(hint=hint))
     if not tally.accepted + tally.skipped + tally.readable + tally.failed_count:

@@ -1,10 +1,10 @@
-"""How many cars came and went in each hour or day, made of quarters of an hour.
+"""Aggregates quarter-hour counts into hourly or daily traffic.
 
-A period begins at a full hour or at midnight of this machine's local time. A day on which clocks
-change has 23 or 25 hours, and the hour that comes twice is two periods.
+A period begins at a full hour or at midnight, in this machine's local time. A day on which the
+clocks change has 23 or 25 hours, and the repeated hour is two periods.
 
-The quarters say what changed, and not how many cars were inside before the first of them. So the
-number of cars is counted back from the cars that are inside now.
+The counts hold only changes, not the occupancy before the first quarter. Occupancy is therefore
+computed backwards from the number of cars inside now.
 """
 
 from __future__ import annotations
@@ -35,14 +35,14 @@ class Period:
     exits: int = 0
     denied: int = 0
     peak: int = 0
-    """The greatest number of cars inside in this time."""
+    """The highest occupancy in the period."""
     stays: int = 0
-    """Cars that left in this time and of which it is known how long they had been inside."""
+    """The number of cars that left in the period and whose length of stay is known."""
     stays_s: int = 0
-    """How long all of them had been inside."""
+    """The total length of those stays."""
 
     def add(self, count: GateCount) -> None:
-        """Add what happened in a part of this time."""
+        """Add the counts of one gate in one quarter of an hour."""
         self.entries += count.entries
         self.exits += count.exits
         self.denied += count.denied
@@ -50,8 +50,9 @@ class Period:
         self.stays_s += count.stays_s
 
     def row(self) -> dict[str, Any]:
-        """As JSON and tables show it. The cars inside belong to the whole lot, so a row of one gate
-        does not have them."""
+        """The period as an output row. Occupancy belongs to the whole lot, so a gate's row has no
+        peak.
+        """
         mean_s = round(self.stays_s / self.stays) if self.stays else None
         shown: dict[str, Any] = {"begins": self.begins.isoformat(timespec="minutes")}
         if self.gate is not None:
@@ -71,11 +72,10 @@ def counted(
     until: datetime,
     each_gate: bool = False,
 ) -> list[Period]:
-    """The periods from ``since`` to ``until``, also those in which nothing happened. Of both times
-    the whole quarter of an hour counts.
+    """The periods from ``since`` to ``until``, including empty ones. The quarters of an hour that
+    contain the two bounds count in full.
 
-    ``inside``: the cars that are inside now. The quarters must be all those from ``since`` until
-    now, in any order.
+    ``inside``: the current occupancy. ``quarters`` must cover ``since`` until now, in any order.
     """
     periods: dict[datetime, Period] = {}
     begins = _begin(since, by)
@@ -113,7 +113,7 @@ def counted(
 def _fill(
     periods: Mapping[datetime, Period], by: str, first: datetime, last: datetime, level: int
 ) -> None:
-    """So many cars were inside from ``first`` to ``last``."""
+    """Raise the peak of every period from ``first`` to ``last`` to at least ``level``."""
     begins = _begin(first, by)
     while begins < last:
         periods[begins].peak = max(periods[begins].peak, level)
@@ -126,7 +126,7 @@ def _time(quarter: int) -> datetime:
 
 
 def _begin(time: datetime, by: str) -> datetime:
-    """When the period with this time began."""
+    """The start of the period that contains ``time``."""
     local = time.astimezone()
     if by == DAY:
         return datetime(local.year, local.month, local.day).astimezone()

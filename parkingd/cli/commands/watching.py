@@ -1,7 +1,7 @@
-"""`watch`: the events of a daemon as they happen, as lines or as runs of a program.
+"""`watch`: follows a daemon's events live, printing them or running a hook for each.
 
-It begins with the next event, or with a number that an earlier run has named. A slow reader slows
-nobody down: its events wait in the daemon's journal.
+It starts at the next event, or resumes at the sequence number in ``--from``. A slow reader never
+blocks the daemon: its events wait in the daemon's journal.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ _SIGNALS: Final = (signal.SIGTERM, signal.SIGHUP)
 
 
 def run_watch(session: Session) -> int:
-    """Carry out the command; the exit status."""
+    """Run the command and return the exit status."""
     args = session.args
     chosen = Selection(chosen_types(args.types), args.plate)
     hook = None
@@ -43,13 +43,13 @@ def run_watch(session: Session) -> int:
         session.write(lines.header())
         return follow_lines(session, journal, after, lines, args.count)
     except KeyboardInterrupt:
-        return EXIT_INTERRUPTED  # Ctrl-C is the usual way to leave: nothing has to be said.
+        return EXIT_INTERRUPTED  # Ctrl-C is the normal way to stop, so no message is printed.
 
 
 def follow_lines(
     session: Session, journal: JournalPages, after: int, lines: EventLines, count: int | None = None
 ) -> int:
-    """Write new events at once; the exit status."""
+    """Print new events as they arrive, and return the exit status."""
 
     def tell(events: Sequence[Document]) -> bool:
         session.write(lines.lines(events))
@@ -92,8 +92,8 @@ def _follow(
 ) -> int:
     """Pass new events to ``take`` until it returns False or ``count`` events have come.
 
-    ``tells_gaps``: missed events are passed on as an event of their own; otherwise a note on
-    standard error names them.
+    ``tells_gaps``: missed events are passed on as one synthetic event. Otherwise they are reported
+    on standard error.
     """
     for page in journal.follow(after):
         if isinstance(page, Trouble):
@@ -113,7 +113,7 @@ def _follow(
 
 
 def gap_words(page: Page) -> tuple[str, str]:
-    """Which events were missed, and why."""
+    """The message and the hint for a gap in the journal."""
     first, last = page.after + 1, page.after + page.missed
     return f"missed {page.missed} events, {first} to {last}", "the journal no longer has them"
 

@@ -1,1 +1,1 @@
-"""A day at a car park on this machine, to look at: `parkingd-ctl demo`."""
+"""`parkingd-ctl demo`: replays a day of a real car park on this machine."""

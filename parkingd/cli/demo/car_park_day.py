@@ -1,9 +1,9 @@
-"""A day of a car park, as its operator counted it, turned into entries and exits.
+"""Turns a day of real occupancy readings into entries and exits.
 
-The operator's system reports free spaces every few minutes. Between two reports at least as many
-cars came or went as the figures differ: those are the movements made here. Single cars are not in
-the data: plates, and the cars that leave or come back, are drawn from a seed, so that
-a day is the same whenever it is replayed. Pure: no clock, no socket, no disk but the one file.
+The operator's system reports the free spaces every few minutes. The difference between two readings
+is the minimum number of cars that entered or left, and those movements are generated here. The data
+has no individual cars: plates, and which cars leave or return, are drawn from a seed, so every
+replay is identical. The module is pure, except that it reads the one file.
 """
 
 from __future__ import annotations
@@ -22,14 +22,14 @@ LANE_COMPUTERS: Final = 3
 HOURS: Final = 24
 
 STAY_MIN: Final = timedelta(minutes=15)
-"""Nobody leaves earlier, as long as somebody else can."""
+"""The minimum stay, unless no car inside has stayed that long."""
 
 AWAY_MIN: Final = timedelta(minutes=30)
 RETURNING_SHARE: Final = 0.1
-"""This share of the cars that enter was here before and has been away for at least `AWAY_MIN`."""
+"""The share of entering cars that return after being away for at least `AWAY_MIN`."""
 
 LONGEST_PARKED_SHARE: Final = 0.5
-"""This share of the cars that leave has been there longest; the others are drawn."""
+"""The share of exits made by the longest-parked car; the others are chosen at random."""
 
 UK_SHARE: Final = 0.1
 UK_LETTERS: Final = ascii_uppercase.replace("I", "").replace("Q", "").replace("Z", "")
@@ -42,7 +42,7 @@ class Reading(NamedTuple):
 
     at: datetime
     occupied: int
-    """Spaces less free spaces: above the number of spaces when it reported fewer than none free."""
+    """Capacity minus free spaces; above the capacity if the reported free count was negative."""
 
 
 class Movement(NamedTuple):
@@ -54,7 +54,7 @@ class Movement(NamedTuple):
     lane: int
     """Which lane computer sees it, 0 to `LANE_COMPUTERS` - 1."""
     request: bytes
-    """The id under which it is recorded: repeated under the same id it has one effect."""
+    """The request id, which makes a retry idempotent."""
 
 
 class Step(NamedTuple):
@@ -65,17 +65,17 @@ class Step(NamedTuple):
 
 
 class Hour(NamedTuple):
-    """The steps of one hour. Hour 0 is the opening: what was inside when the day began."""
+    """The steps of one hour. Hour 0 holds the cars that were inside when the day began."""
 
     end: int
     """0 to 24, UTC."""
     steps: tuple[Step, ...]
     operator: int
-    """What the operator reported last, at the end of this hour or before."""
+    """The last occupancy that the operator reported by the end of this hour."""
 
 
 def read_day(path: Path, spaces: int) -> list[Reading]:
-    """The readings of a file, in order of time. Raises ValueError for what is none."""
+    """The readings of a file, in order of time. Raises ValueError for an invalid row."""
     with path.open(newline="", encoding="utf-8") as file:
         return [
             Reading(
@@ -97,7 +97,7 @@ def steps_of(readings: Sequence[Reading], seed: int) -> Iterator[Step]:
 
 
 def hours_of(steps: Sequence[Step]) -> list[Hour]:
-    """The opening and 24 hours. A reading a few seconds past the hour is the one of that hour."""
+    """Hour 0 and the 24 hours of the day. A reading seconds after a full hour counts as on it."""
     by_end: dict[int, list[Step]] = {}
     for step in steps:
         at = step.reading.at
@@ -113,7 +113,7 @@ def hours_of(steps: Sequence[Step]) -> list[Hour]:
 
 
 def plates(rng: Random) -> Iterator[str]:
-    """Plates of 7 or 8 letters and digits as German and, now and then, British cars have them.
+    """Generate plates of 7 or 8 letters and digits: mostly German, some British.
 
     No two are the same when written without their separators.
     """
@@ -151,7 +151,7 @@ class _Traffic:
         self._count = 0
 
     def enter(self, at: datetime) -> Movement:
-        """A car comes: mostly one that was not here today."""
+        """A car enters; usually one that has not been here today."""
         back = self._since(self._away, at - AWAY_MIN)
         if back and self._rng.random() < RETURNING_SHARE:
             plate = self._rng.choice(back)
@@ -162,7 +162,7 @@ class _Traffic:
         return self._moved(plate, enters=True)
 
     def leave(self, at: datetime) -> Movement:
-        """A car goes. There is one: the figures never fall below zero."""
+        """A car leaves. One is always inside, because occupancy is never negative."""
         longest_parked = next(iter(self._inside))
         free_to_go = self._since(self._inside, at - STAY_MIN)
         if free_to_go and self._rng.random() >= LONGEST_PARKED_SHARE:

@@ -1,6 +1,6 @@
-"""Three lane computers: the daemons, a connection to each, and a neighbour when one is down.
+"""A client for three lane computers (daemons) that fails over to a neighbour when one is down.
 
-`replay_day.py` and `demo.py` drive their cars through this.
+The demo and `replay_day.py` send their cars through it.
 """
 
 from __future__ import annotations
@@ -18,36 +18,36 @@ NAMES: Final = ("larry", "gary", "harry")
 
 REQUEST_S_MAX: Final = 15.0
 AGREE_S_MAX: Final = 15.0
-"""Connected nodes become identical within a second; 5 s after one was away."""
+"""Connected nodes converge within a second, or within 5 s after one was down."""
 AGREE_WITHOUT_ONE_S_MAX: Final = 1.5
-"""The same while a node is dead: the others may lack what only that node has recorded."""
+"""The limit while a node is dead: the others may lack events that only that node recorded."""
 MEET_S_MAX: Final = 15.0
 
 
 def flags_of(spaces: int) -> tuple[str, ...]:
-    """What the daemons are started with: one car park, on this machine only."""
+    """The flags of the daemons: one car park, on loopback only."""
     lot = ("--spaces", str(spaces), "--gates", str(GATES))
     return (*lot, "--host", "127.0.0.1", "--no-mdns")
 
 
 class PastMovement(NamedTuple):
-    """A car that came or left so many seconds ago."""
+    """A movement that happened ``ago_s`` seconds ago."""
 
     movement: Movement
     ago_s: float
 
 
 class LaneComputers:
-    """The three daemons, and a connection to each that lives."""
+    """The three daemons, with a connection to each running one."""
 
     def __init__(self, cluster: LocalCluster) -> None:
         self._cluster = cluster
         self._clients: dict[str, ControlClient] = {}
         self.repeated = 0
-        """Requests that a neighbour was asked again, because the node they were sent to died."""
+        """The number of requests retried on a neighbour because their node died."""
 
     def start(self, *names: str) -> None:
-        """Start, and wait until all three see each other and have the same record."""
+        """Start these daemons, and wait until all three are connected and in sync."""
         self.start_alone(*names)
         wanted = [["members", len(NAMES), False], ["synced", 1, True]]
         for name in names:
@@ -56,7 +56,7 @@ class LaneComputers:
                 raise Unexpected(f"{name} has not met the others within {MEET_S_MAX:g} s")
 
     def start_alone(self, *names: str) -> None:
-        """Start, and wait for nothing but an answer."""
+        """Start these daemons, and wait only until their control sockets respond."""
         self._cluster.start(names)
         for name in names:
             client = ControlClient.connect(self._cluster.socket(name), REQUEST_S_MAX)
@@ -65,31 +65,31 @@ class LaneComputers:
             self._clients[name] = client
 
     def kill(self, name: str) -> None:
-        """Kill the daemon, as if somebody pulled its plug."""
+        """Kill the daemon with SIGKILL."""
         self._cluster.kill(name)
         self._clients.pop(name).close()
 
     def close(self) -> None:
-        """End the connections; the daemons live on."""
+        """Close the connections; the daemons keep running."""
         for client in self._clients.values():
             client.close()
 
     @property
     def living(self) -> list[str]:
-        """Names, in their usual order."""
+        """The names of the running daemons, in the order of `NAMES`."""
         return [name for name in NAMES if name in self._clients]
 
     def ask(
         self, name: str, verb: str, args: dict[str, Any], timeout_s: float = REQUEST_S_MAX
     ) -> dict[str, Any]:
-        """One request to one node. Raises Unexpected when the answer is none."""
+        """Send one request to one node. Raises Unexpected if it fails."""
         answer = self._clients[name].call(verb, args, timeout_s)
         if isinstance(answer, Trouble):
             raise Unexpected(f"{name}: {verb}: {answer.code}: {answer.reason}")
         return answer
 
     def import_cars(self, movements: Sequence[Movement]) -> None:
-        """Cars that are inside when all this begins. Raises Unexpected if one is refused."""
+        """Import the cars that are inside at the start. Raises Unexpected if one is refused."""
         rows = [
             [line, movement.plate, movement.gate, None, movement.request]
             for line, movement in enumerate(movements, 1)
@@ -99,7 +99,7 @@ class LaneComputers:
             raise Unexpected(f"{accepted} of {len(rows)} cars were imported")
 
     def import_past(self, movements: Sequence[PastMovement], now_ms: int) -> None:
-        """What happened before all this begins. Raises Unexpected if a car is refused."""
+        """Import the movements before the start. Raises Unexpected if one is refused."""
         rows: list[list[object]] = []
         for line, (movement, ago_s) in enumerate(movements, 1):
             at_ms = now_ms - round(ago_s * 1_000)
@@ -114,9 +114,9 @@ class LaneComputers:
                 raise Unexpected(f"{accepted} of {len(piece)} movements were imported")
 
     def record(self, movements: Sequence[Movement], victim: str | None = None) -> None:
-        """Record all of them, each at its lane, and wait for every acknowledgement.
+        """Record each movement at its lane, and wait for every acknowledgement.
 
-        ``victim`` is killed when everything has been sent and nothing has been answered.
+        ``victim`` is killed after all requests are sent and before any response is read.
         """
         under_way: dict[str, dict[int, Movement]] = {name: {} for name in self.living}
         for movement in movements:
@@ -134,13 +134,13 @@ class LaneComputers:
             self.record(unanswered)
 
     def move(self, movement: Movement) -> dict[str, Any]:
-        """Ask for one car at its lane, as its barrier would; the Decision or the Exit."""
+        """Send one car to its lane's node, as a barrier would. Returns the Decision or the Exit."""
         args = {"plate": movement.plate, "gate": movement.gate, "request": movement.request}
         verb = "enter" if movement.enters else "exit"
         return self.ask(self._responsible(movement), verb, args)
 
     def _responsible(self, movement: Movement) -> str:
-        """The node of that lane, else the next one that lives."""
+        """The node of the movement's lane, or the next running one."""
         lanes = (*NAMES[movement.lane :], *NAMES[: movement.lane])
         return next(name for name in lanes if name in self._clients)
 
@@ -150,7 +150,7 @@ class LaneComputers:
         return self._clients[name].send(verb, args, REQUEST_S_MAX)
 
     def _receive(self, name: str, sent: dict[int, Movement], *, may_die: bool) -> list[Movement]:
-        """Take every answer; returns what was not answered because the node died."""
+        """Read all responses. Returns the movements left unacknowledged because the node died."""
         until_s = time.monotonic() + REQUEST_S_MAX
         while sent:
             reply = self._clients[name].receive(until_s)
@@ -163,9 +163,10 @@ class LaneComputers:
         return list(sent.values())
 
     def lot(self, expected: int, patience_s: float = AGREE_S_MAX) -> dict[str, Any]:
-        """What all living nodes say of the lot, once they say the same. While one is dead that need
-        not be what is expected: its disk may have what it could not tell any more. Each node gets
-        ``patience_s`` to come to what is expected."""
+        """The lot, once all running nodes report the same count. Each node gets ``patience_s`` to
+        reach ``expected``. While a node is dead the count may differ from ``expected``, because
+        that node may have saved events that it never replicated.
+        """
         condition = {"conditions": [["inside", expected, False]]}
         until_s = time.monotonic() + AGREE_S_MAX
         is_whole = len(self.living) == len(NAMES)
@@ -175,8 +176,8 @@ class LaneComputers:
                 self.ask(name, "wait", condition, wait_s)
             lots = {name: self.ask(name, "lot", {}) for name in self.living}
             counts = {name: lot["inside"] for name, lot in lots.items()}
-            # A node may pass the expected count on its way: an exit of one lane has arrived, an
-            # entry of another has not.
+            # A node may reach the expected count only briefly: the exit from one lane has arrived,
+            # but the entry from another has not.
             if len(set(counts.values())) == 1:
                 break
             if time.monotonic() >= until_s:
@@ -197,7 +198,7 @@ class LaneComputers:
                 )
 
     def root(self) -> str:
-        """The one root of all three replicas. Raises Unexpected if they stay different."""
+        """The root (state checksum) of all replicas. Raises Unexpected if they do not converge."""
         until_s = time.monotonic() + AGREE_S_MAX
         while True:
             digest = self.ask(NAMES[0], "digest", {})

@@ -1,12 +1,12 @@
-"""Daemons on this machine, in a folder of their own, that never outlive their script.
+"""A temporary cluster of local daemons that never outlive the script that started them.
 
-Every daemon gets a HOME and a runtime directory inside one temporary folder, and no setting of the
-user's environment, so that neither its cookie nor its data nor its sockets touch what the user has
-running. Leaving the `with` block stops whatever still lives and removes the folder, also after an
-exception, Ctrl-C or SIGTERM.
+Each daemon gets a HOME and a runtime directory inside one temporary folder, and none of the user's
+settings, so its cookie, data and sockets are isolated from the user's own daemons. Leaving the
+`with` block kills the remaining daemons and removes the folder, also after an exception, Ctrl-C or
+SIGTERM.
 
-The examples use this; a program that only wants to talk to a daemon needs `parkingd.connect` and
-nothing from here.
+The demo and the examples use this module. A program that only talks to a daemon needs just
+`parkingd.connect`.
 """
 
 from __future__ import annotations
@@ -26,31 +26,31 @@ from typing import Final, NoReturn
 from parkingd.adapters.client import ControlClient
 
 START_S_MAX: Final = 20.0
-"""From the start of a process to its control socket: half a second, more on a busy machine."""
+"""The timeout for a control socket to appear. That takes half a second on an idle machine."""
 
 STOP_S_MAX: Final = 10.0
-"""A daemon that was asked to stop hands over and leaves within this time."""
+"""The timeout for a daemon to hand over its gates and exit."""
 
 LEAVING: Final = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
-"""What ends a script early, and never before its daemons and their folder are gone."""
+"""The signals that end a script. They are blocked until the daemons and the folder are gone."""
 
 POLL_S: Final = 0.02
 LOG_LINES_SHOWN: Final = 5
 
 
 class Unexpected(Exception):
-    """Something is not as it should be; the text is for people."""
+    """A step or a check of a script failed; the message is for people."""
 
 
 def run_script(main: Callable[[], int]) -> int:
-    """Run an example; its exit status. What ends it early is said in one line, or not at all."""
+    """Run an example and return its exit status. An early end prints one line at most."""
     try:
         return main()
     except Unexpected as error:
         print(f"{Path(sys.argv[0]).stem}: not as it should be: {error}", file=sys.stderr)
         return 1
     except BrokenPipeError:
-        # The reader of our output had enough of it; the rest of the buffer goes nowhere.
+        # The reader closed the pipe; discard the rest of the buffer.
         os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
         return 1
     except KeyboardInterrupt:
@@ -85,7 +85,7 @@ class LocalCluster:
             "PATH": self._search_path,
             "HOME": str(home),
             "XDG_RUNTIME_DIR": str(runtime),
-            # The same place, said outright: parkingd-ctl then looks nowhere else.
+            # The same directory, set explicitly so that parkingd-ctl searches no other.
             "PARKINGD_RUNTIME_DIR": str(runtime / "parkingd"),
         }
         return self
@@ -96,7 +96,7 @@ class LocalCluster:
         error: BaseException | None,
         trace: TracebackType | None,
     ) -> None:
-        # A second Ctrl-C shall not keep us from this: it waits a moment.
+        # Defer a second Ctrl-C until the cleanup is done.
         signal.pthread_sigmask(signal.SIG_BLOCK, LEAVING)
         for process in self.processes.values():
             process.kill()
@@ -114,11 +114,11 @@ class LocalCluster:
         return Path(self.environment["PARKINGD_RUNTIME_DIR"], "default", f"{name}.ctl")
 
     def log(self, name: str) -> Path:
-        """What the daemon of this name wrote, over all its starts."""
+        """The log file of this daemon, across all its restarts."""
         return self.folder / f"{name}.log"
 
     def start(self, names: Iterable[str]) -> None:
-        """Start daemons and wait until each answers on its control socket."""
+        """Start daemons and wait until each responds on its control socket."""
         names = list(names)
         command = self.find("parkingd")
         assert command is not None
@@ -137,13 +137,13 @@ class LocalCluster:
             self._wait_for_socket(name, until_s)
 
     def kill(self, name: str) -> None:
-        """Kill the daemon, as if somebody pulled its plug."""
+        """Kill the daemon with SIGKILL."""
         process = self.processes.pop(name)
         process.kill()
         process.wait()
 
     def stop(self) -> None:
-        """Ctrl-C in every terminal. Raises Unexpected for an exit status other than 0."""
+        """Send SIGINT to every daemon. Raises Unexpected unless all exit with status 0."""
         for process in self.processes.values():
             process.send_signal(signal.SIGINT)
         until_s = time.monotonic() + STOP_S_MAX

@@ -1,10 +1,10 @@
-"""A day at a car park, as fast as you like, on the dashboard: three daemons, one of which dies.
+"""``demo``: an accelerated day at a car park on the dashboard, with daemons killed along the way.
 
-Starts three daemons, tells them of the day before, and lets the cars of a real day (`data/`) in and
-out at their gates, a few hundred times as fast as they came. Now and then a daemon is killed, and
-started again a while later. `parkingd-ctl top` shows it. Nothing is left behind, however it ends.
-Without a terminal, or on one that cannot move its cursor, the demonstration says what happens and
-ends with one frame.
+It starts three daemons, imports the previous day, and replays the cars of a real day (`data/`) a
+few hundred times faster than real time. Periodically one daemon is killed and later restarted.
+`parkingd-ctl top` shows the cluster. Everything is cleaned up, however the demo ends.
+
+Without a terminal that can move its cursor, the demo prints what happens and ends with one frame.
 """
 
 from __future__ import annotations
@@ -28,10 +28,10 @@ from parkingd.cli.session.ctl_session import Session
 
 SHOWN: Final = "larry"
 VICTIMS: Final = tuple(name for name in NAMES if name != SHOWN)
-"""The others: a dashboard of a dead node shows little."""
+"""The daemons to kill. The one on the dashboard is spared: a dead node shows little."""
 
 BEGINS_AT_S: Final = 8 * 3_600
-"""The show begins at this second of the day. Little happens in a shopping street before that."""
+"""The second of the day at which the replay starts. There is little traffic before it."""
 
 DAY_S: Final = 86_400
 
@@ -41,7 +41,7 @@ DOWN_SHARE: Final = 0.4
 TOP_LEAVES_S_MAX: Final = 5.0
 
 INTERRUPTED: Final = 130
-"""The exit status of the dashboard after Ctrl-C, which reaches it and us."""
+"""The exit status of the dashboard after Ctrl-C, which both processes receive."""
 
 
 class Arrival(NamedTuple):
@@ -52,7 +52,7 @@ class Arrival(NamedTuple):
 
 
 class Dashboard:
-    """`parkingd-ctl top` in this terminal; a clock where there is none."""
+    """Runs `parkingd-ctl top` in this terminal. Without a terminal it only keeps time."""
 
     def __init__(self, cluster: LocalCluster) -> None:
         self._cluster = cluster
@@ -72,7 +72,7 @@ class Dashboard:
         error: BaseException | None,
         trace: TracebackType | None,
     ) -> None:
-        """The terminal is given back before anything else is said on it."""
+        """Stop the dashboard, so that the terminal is restored before any other output."""
         if self._top is None:
             return
         self._top.terminate()
@@ -83,7 +83,7 @@ class Dashboard:
             self._top.wait()
 
     def wait(self, seconds: float) -> bool:
-        """Wait so long. False: somebody has left the dashboard before. Raises Unexpected."""
+        """Wait ``seconds``. Returns False if the user quit the dashboard. Raises Unexpected."""
         if self._top is None:
             time.sleep(max(0.0, seconds))
             return True
@@ -98,18 +98,18 @@ class Dashboard:
         return False
 
     def say(self, text: str) -> None:
-        """What the dashboard shows by itself is said where there is none."""
+        """Print a line of commentary if there is no live dashboard."""
         if not self.is_shown:
             print(f"# {text}", flush=True)
 
     def show_once(self) -> None:
-        """One frame, where nobody could look at it all the time."""
+        """Print one frame if there is no live dashboard."""
         if not self.is_shown:
             subprocess.run([*self._command, "--once"], env=self._cluster.environment, check=True)
 
 
 class Show:
-    """The cars, and the daemons that die and come back."""
+    """Replays the cars, and kills and restarts the daemons."""
 
     def __init__(self, nodes: LaneComputers, dashboard: Dashboard, kill_every_s: float) -> None:
         self._nodes = nodes
@@ -127,8 +127,7 @@ class Show:
         self._inside = {each.plate for each in movements}
 
     def run(self, arrivals: Iterator[Arrival], speed: float, seconds: float | None) -> None:
-        """Let the cars come and go until the day or the time is over, or somebody has left the
-        dashboard."""
+        """Replay the cars until the day ends, ``seconds`` have passed or the user quits."""
         began_s = time.monotonic()
         ends_s = float("inf") if seconds is None else began_s + seconds
         for at_s, movement in arrivals:
@@ -138,7 +137,7 @@ class Show:
             self._move(movement)
 
     def _wait_until(self, due_s: float) -> bool:
-        """False when somebody has left. Daemons die and come back meanwhile."""
+        """Wait, killing and restarting daemons on schedule. Returns False if the user quit."""
         while self._incident_s <= due_s:
             if not self._dashboard.wait(self._incident_s - time.monotonic()):
                 return False
@@ -173,7 +172,7 @@ class Show:
             self.turned_away += 1
 
     def summary(self) -> str:
-        """What became of it."""
+        """The closing summary of the replay."""
         root = f"\n# one root on all three: {self._nodes.root()}" if self._down is None else ""
         return (
             f"{self.came:,} cars came, {self.left:,} left, {self.turned_away:,} were turned away;"
@@ -195,7 +194,7 @@ def opening_of(steps: Sequence[Step]) -> list[Movement]:
 
 
 def arrivals_of(steps: Sequence[Step]) -> Iterator[Arrival]:
-    """What comes after that, spread evenly between two of the operator's reports."""
+    """The movements after the start, spread evenly between the operator's readings."""
     for before, step in pairwise(steps):
         begins_s, ends_s = second_of(before), second_of(step)
         if ends_s <= BEGINS_AT_S:
@@ -230,7 +229,7 @@ def second_of(step: Step) -> float:
 
 
 def run_demo(session: Session) -> int:
-    """Carry out the command; the exit status."""
+    """Run the command and return the exit status."""
     return run_script(lambda: _play(session.args))
 
 

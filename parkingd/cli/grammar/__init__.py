@@ -1,1 +1,1 @@
-"""What a command line of parkingd-ctl may say."""
+"""The command-line grammar of parkingd-ctl."""

@@ -1,7 +1,7 @@
-"""Arguments of parkingd-ctl that several commands share, or that need a check.
+"""Arguments of parkingd-ctl that several commands share or that need validation.
 
-Other arguments stand in the row of their command in `commands`. The flags of all commands are in
-`flags`, the arguments of `watch` and `log` in `journal_arguments`.
+Other arguments are declared with their command in `commands`. The global flags are in `flags`, and
+the arguments of `watch`, `log` and `report` in `journal_arguments`.
 """
 
 from __future__ import annotations
@@ -25,21 +25,21 @@ PLATE: Final = "the plate as typed or read; it has 1 to 16 letters or digits"
 _GATE_NUMBER: Final = re.compile(r"[0-9]{1,18}")
 
 NO_PLATE: Final = "NO_PLATE"
-"""What cameras say, and what the daemon is told, of a plate that cannot be read."""
+"""The placeholder for an unreadable plate, as cameras report it and the daemon receives it."""
 GATE_FLAG: Final = "the gate, given by a flag; default: the argument GATE"
 
 INTERVAL_S_MIN: Final = 0.1
 INTERVAL_S_MAX: Final = 3_600.0
-"""How often `top` may ask the daemon. Each time costs the daemon some 2 ms."""
+"""The range of the polling interval of `top`. Each poll costs the daemon about 2 ms."""
 
 GATE_NAME: Final = "gate-name"
 _WORDS: Final = {r.name: r.values for r in RULES.values() if not isinstance(r.values, range)}
-"""The settings whose value is a word: their words, each with its meaning."""
+"""The settings with an enumerated value: for each, its values and their meanings."""
 _NUMBERS: Final = {r.name: r.values for r in RULES.values() if isinstance(r.values, range)}
 SETTINGS: Final = ("spaces", "gates", *THRESHOLDS, *_NUMBERS, GATE_NAME, *_WORDS)
-"""What `set` can change."""
+"""The settings that `set` can change."""
 LIST_ACTIONS: Final = ("add", "remove", "import")
-"""What `list` can do, beside showing the list."""
+"""The subcommands of `list`; without one it shows the list."""
 _SAID: Final = frozenset({"--group", "--until", "--deny", "--reason"})
 _LIST_FLAGS: Final = {
     None: frozenset({"--group"}),
@@ -47,15 +47,15 @@ _LIST_FLAGS: Final = {
     "remove": frozenset({"--region"}),
     "import": _SAID | {"--dry-run", "--dates", "--encoding"},
 }
-"""Which flags go with each of them."""
+"""The flags that each subcommand of `list` accepts."""
 MODES: Final = ("open", "close", "auto")
-"""What `gate` can do with a gate."""
+"""The modes that `gate` can set."""
 
 SHELLS: Final = ("bash", "zsh", "fish")
 """The shells for which `completion` has a script."""
 
 NODES: Final = "nodes"
-"""With this word in the place of a shell the scripts ask which daemons run here."""
+"""Completion scripts pass this word instead of a shell to list the daemons on this machine."""
 
 
 def add_nothing(parser: argparse.ArgumentParser) -> None:
@@ -68,12 +68,12 @@ def argument(name: str, **options: Any) -> AddArguments:
 
 
 def all_of(*parts: AddArguments) -> AddArguments:
-    """These arguments, in this order."""
+    """Combine several argument declarations, in order."""
     return lambda parser: [add(parser) for add in parts]
 
 
 def check_nothing(command: str, given: argparse.Namespace) -> None:
-    """For a command whose parser finds every mistake."""
+    """For a command that needs no validation beyond its parser."""
 
 
 # --- cars ----------------------------------------------------------------------------------------
@@ -128,7 +128,7 @@ def add_reading(parser: argparse.ArgumentParser) -> None:
 
 
 def check_gate_once(command: str, given: argparse.Namespace) -> None:
-    """Put plate and gate into their places, whichever way they were given. Raises UsageError."""
+    """Normalise plate and gate, whether given as arguments or by flags. Raises UsageError."""
     if given.no_plate:
         if given.gate is None and _GATE_NUMBER.fullmatch(given.plate or ""):
             given.plate, given.gate = None, int(given.plate)
@@ -420,7 +420,7 @@ def add_set(parser: argparse.ArgumentParser) -> None:
 
 
 def _number_or_word(text: str) -> int | str:
-    """`check_set` knows which of the two the setting takes."""
+    """Convert digits to a number; `check_set` validates the type for the setting."""
     return int(text) if text.lstrip("-").isdecimal() else text
 
 
@@ -595,7 +595,7 @@ def check_demo(_: str, given: argparse.Namespace) -> None:
 
 
 class _Shells(tuple[str, ...]):
-    """The shells that are offered. `NODES` is accepted beside them."""
+    """The shells offered as choices. `NODES` is also accepted, but not listed."""
 
     __slots__ = ()
 

@@ -1,7 +1,7 @@
-"""The commands of parkingd-ctl: what each takes, and the help for it and for all of them.
+"""The command table of parkingd-ctl: the arguments and the help of each command.
 
-One parser is built, for the command that was typed, with the flags of all commands in it: to build
-the parsers of all commands would take longer than the daemon takes to answer.
+Only the parser of the given command is built, with the global flags added. Building all parsers
+would take longer than the daemon takes to respond.
 """
 
 from __future__ import annotations
@@ -45,14 +45,15 @@ class CommandHelp(NamedTuple):
     examples: tuple[str, ...]
     add_arguments: AddArguments = add_nothing
     check: Callable[[str, argparse.Namespace], None] = check_nothing
-    """What the parser cannot see: which arguments go together. Raises UsageError."""
+    """Validates the combinations of arguments that the parser cannot. Raises UsageError."""
     changes: bool = False
-    """The command takes a request id: repeated under the same id it has one effect."""
+    """The command takes a request id, which makes retries idempotent."""
     verb: str = ""
-    """The command sends this verb and shows the answer. Empty: it has a function in
-    `ctl_commands`."""
+    """The verb that the command sends before it prints the response. Empty if the command has its
+    own function in `ctl_commands`.
+    """
     sends: tuple[str, ...] = ()
-    """The arguments of the command line that go with ``verb``, under the same names."""
+    """The command-line arguments that are sent with ``verb``, under the same names."""
 
 
 _ID: Final = "3f0a9c5e7d214b86a1c2d3e4f5061728"
@@ -381,11 +382,11 @@ COMMANDS: Final = {
 
 
 def parser_of(command: str) -> FlagParser:
-    """The parser of one command, with the global flags in it."""
+    """The parser of one command, including the global flags."""
     described = COMMANDS[command]
     usage = f"{described.arguments} [flags]".lstrip()
     if "[--" in described.arguments.split():
-        usage = f"[flags] {described.arguments}"  # After -- every word is for CMD.
+        usage = f"[flags] {described.arguments}"  # Every word after -- belongs to CMD.
     parser = FlagParser(
         f"{PROGRAM} {command}",
         usage,
@@ -398,7 +399,7 @@ def parser_of(command: str) -> FlagParser:
 
 
 def add_flags(parser: argparse.ArgumentParser, described: CommandHelp) -> None:
-    """Add everything that this command understands."""
+    """Add all arguments and flags that this command accepts."""
     described.add_arguments(parser)
     if described.changes:
         parser.add_argument(
@@ -431,7 +432,7 @@ EXAMPLES: Final = (
 
 
 def overview_page() -> HelpPage:
-    """The help for the command as a whole."""
+    """The top-level help of parkingd-ctl."""
     parser = FlagParser(
         PROGRAM,
         "COMMAND [flags]",

@@ -1,4 +1,4 @@
-"""The flags that every command of parkingd-ctl understands, before it or after it."""
+"""The global flags of parkingd-ctl, accepted before or after any command."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from typing import Final
 PROGRAM: Final = "parkingd-ctl"
 
 GLOBAL_FLAGS: Final = "Flags, before or after the command"
-"""The heading over these flags in every help."""
+"""The heading of these flags on every help page."""
 
 FLAGS_WITH_VALUE: Final = frozenset(
     {
@@ -26,7 +26,7 @@ FLAGS_WITHOUT_VALUE: Final = ("--json", "--version", "-h", "--help")
 
 
 def add_global_flags(parser: argparse.ArgumentParser) -> None:
-    """Add them to the parser of one command."""
+    """Add the global flags to the parser of one command."""
     group = parser.add_argument_group(GLOBAL_FLAGS)
     group.add_argument(
         "--name",

@@ -1,4 +1,4 @@
-"""What `watch` and `log` take, and which values are possible."""
+"""The arguments of `watch`, `log` and `report`, and their valid ranges."""
 
 from __future__ import annotations
 
@@ -9,10 +9,10 @@ from parkingd.errors import UsageError
 
 SECONDS_MAX: Final = 86_400.0
 RECONNECT_S: Final = 60.0
-"""A daemon that is updated or restarted is back within seconds, and a machine within a minute."""
+"""A daemon restarts or upgrades within seconds, and a machine reboots within a minute."""
 
 KILL_AFTER_S: Final = 10.0
-"""A barrier opens and a webhook answers within seconds."""
+"""A barrier opens and a webhook responds within seconds."""
 
 COUNT_MAX: Final = 1_000_000
 SEQ_MAX: Final = 2**63 - 1
@@ -28,8 +28,9 @@ HOOK_FIELDS: Final = (
     "reason",
     "request",
 )
-"""The fields of an event that the program of `watch` finds in variables of its environment. A
-variable is empty where the event does not have the field."""
+"""The event fields that `watch` passes to its hook as environment variables. A variable is empty if
+the event lacks the field.
+"""
 
 EVENT_VARIABLE: Final = "PARKINGD_EVENT"
 

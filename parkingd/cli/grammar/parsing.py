@@ -1,11 +1,11 @@
-"""One command line of parkingd-ctl: which command it names, with which arguments.
+"""Parses a parkingd-ctl command line into a command and its arguments.
 
-Flags may stand before or after the command, so the command word is found first; then the parser
-of that command reads the rest. After `--` no word is a flag, so that a plate or a reason may begin
-with a dash; after `watch --` a program follows.
+Flags may come before or after the command, so the command word is located first and its parser
+reads the rest. No word after `--` is a flag, so a plate or a reason may begin with a dash. In
+`watch`, `--` introduces a program.
 
-Invariants: every misuse is a UsageError with a hint; a line that lets a car in or out never ends
-as a request for help, whatever the camera has read.
+Invariants: every misuse raises a UsageError with a hint; a command line that records an entry or an
+exit is never taken for a request for help, whatever text the camera read.
 """
 
 from __future__ import annotations
@@ -26,11 +26,11 @@ from parkingd.cli.text.flag_parser import (
 from parkingd.errors import UsageError
 
 _CAMERA_COMMANDS: Final = frozenset({"track", "enter", "exit"})
-"""A program types these commands, with a plate that no person has looked at."""
+"""Programs run these commands with unchecked text from a camera as the plate."""
 
 
 def parse(arguments: Sequence[str]) -> tuple[str, argparse.Namespace]:
-    """The command and its arguments; ``--help`` and ``--version`` come back as commands.
+    """The command and its arguments; ``--help`` and ``--version`` are returned as commands.
 
     Raises UsageError.
     """
@@ -47,7 +47,7 @@ def parse(arguments: Sequence[str]) -> tuple[str, argparse.Namespace]:
     if command == "help":
         return parse([*rest, "--help"])
     if command not in COMMANDS:
-        # The word may be the value of a flag that is misspelt.
+        # The word may be the value of a misspelt flag.
         raise _unknown_flag(arguments[: list(arguments).index(command)]) or UsageError(
             f"there is no command {command!r}",
             did_you_mean(command, COMMANDS) or f"{PROGRAM} --help lists them",
@@ -86,7 +86,7 @@ def _split(arguments: Sequence[str]) -> tuple[str | None, list[str]]:
 
 
 def _no_command(flags: list[str]) -> UsageError:
-    """The mistake in a line of flags only: one of them is misspelt, or has no value."""
+    """The error for a line with only flags: a misspelt flag, a missing value or no command."""
     unknown = _unknown_flag(flags)
     if unknown is not None:
         return unknown
@@ -96,8 +96,9 @@ def _no_command(flags: list[str]) -> UsageError:
 
 
 def _unknown_flag(words: Sequence[str]) -> UsageError | None:
-    """The mistake in the first word that looks like a flag and is no flag of all commands.
-    ``-ojson`` is one."""
+    """The error for the first word that looks like a flag but is not a global flag. ``-ojson`` is
+    accepted.
+    """
     known = {*FLAGS_WITH_VALUE, *FLAGS_WITHOUT_VALUE}
     for word in words:
         flag = word.partition("=")[0]

@@ -1,1 +1,1 @@
-"""Lists of cars as people, cameras and parking systems save them."""
+"""Parsers for lists of cars, in the formats that people, cameras and parking systems produce."""

@@ -40,25 +40,25 @@ _LONG_WORD: Final = re.compile(r"[^\W\d_]{5}")
 
 
 class Row(NamedTuple):
-    """A car of the file that came in."""
+    """A row for a car that entered."""
 
     line: int
     plate: str
     gate: int
     since_ms: int | None
-    """None: the file does not say when."""
+    """The entry time; None if the file has none."""
 
 
 class LeftRow(NamedTuple):
-    """A car of the file that has left."""
+    """A row for a car that left."""
 
     line: int
     plate: str
     gate: int
     since_ms: int | None
-    """When it had come; None: the file does not say that."""
+    """The entry time; None if the file has none."""
     left_ms: int | None
-    """None: the file does not say when."""
+    """The exit time; None if the file has none."""
 
 
 class Choices(NamedTuple):
@@ -79,7 +79,7 @@ class Understood(NamedTuple):
     rows: int
     """Lines that may be cars."""
     header: int | None
-    """The line that names the columns."""
+    """The line number of the header."""
     columns: dict[str, str]
     """The column name for each field that is read."""
     unused: tuple[str, ...]
@@ -108,7 +108,7 @@ class CarList:
         self._records, self._text = open_records(source, self._choices.encoding)
         self._columns: dict[tuple[str, ...] | None, Columns | None] = {None: HEADERLESS}
         self._directions = False
-        """A column says whether a car came or left."""
+        """Whether a column distinguishes entries from exits."""
         self._dates = DateOrders(self._choices.dates)
         self._future_ms = time.time() * 1_000 + FUTURE_MS
         self._skipped: list[str] = []

@@ -274,4 +274,4 @@ class Columns(NamedTuple):
 
 
 HEADERLESS: Final = Columns(("plate", "gate", "time"), 0, 1, 2)
-"""The columns of a list in which no line names them."""
+"""The columns of a list without a header."""

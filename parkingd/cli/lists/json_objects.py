@@ -1,4 +1,4 @@
-"""Lists of JSON objects: one a line, or together in an array.
+"""Lists of JSON objects: one per line, or in an array.
 
 The keys of each object are its column names. Nested objects, which cameras send, are ignored.
 """
@@ -31,7 +31,7 @@ def is_comment(line: str) -> bool:
 
 
 class ObjectLines:
-    """One JSON object a line."""
+    """One JSON object per line."""
 
     form = "one JSON object a line"
 

@@ -1,1 +1,1 @@
-"""One command line and the daemon that answers it."""
+"""One invocation of parkingd-ctl and its connection to the daemon."""

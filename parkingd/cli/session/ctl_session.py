@@ -1,7 +1,7 @@
 """One run of parkingd-ctl: its flags, its connection and its two output streams.
 
-Invariants: answers go to standard output, everything else goes to standard error. With JSON an
-error is one object there. Each code of a failure has one exit status.
+Invariants: responses go to standard output, and everything else to standard error. With JSON output
+an error is one JSON object. Each error code maps to one exit status.
 """
 
 from __future__ import annotations
@@ -76,14 +76,14 @@ _EXIT_OF_CODE: Final[Mapping[str, int]] = {
     "not_listed": EXIT_NOT_FOUND,
     CODE_NOT_PERMITTED: EXIT_NOT_PERMITTED,
 }
-"""Every other code means that the daemon has refused, with `EXIT_REFUSED`."""
+"""Any other code is a refusal by the daemon and exits with `EXIT_REFUSED`."""
 
 _NEXT_STEPS: Final[Mapping[str, str]] = {
     CODE_TIMED_OUT: "give it longer with --timeout, or ask another node",
     CODE_DAEMON_STOPPED: "start it again, or ask another node",
     CODE_NO_DAEMON: "start it, or try again in a moment",
 }
-"""What to do about a trouble that came without a hint, by code."""
+"""Default hints by error code, for errors that arrive without one."""
 
 _WARNING_WORDS: Final[Mapping[str, str]] = {
     "missed_exit": "this car was inside already: its exit was missed (missed_exit)",
@@ -105,23 +105,24 @@ _WARNING_WORDS: Final[Mapping[str, str]] = {
     "too_old": "entries were skipped that are older than the exits that are still known; `track`"
     " the cars that are inside (too_old)",
 }
-"""Warnings in words for people; programs read the codes."""
+"""The human-readable text of each warning; programs read the codes."""
 
 _COMMAND: Final = re.compile(rf"\b{PROGRAM} ({'|'.join(COMMANDS)})\b")
-"""The beginning of a command that a text tells people to type."""
+"""Matches the start of a parkingd-ctl command that a message suggests."""
 
 _VERB: Final = re.compile(r"^[a-z_]+: ")
-"""The daemon begins a message with the verb that it could not read. People know the command that
-they typed, so the verb is left out."""
+"""The daemon prefixes a usage error with the verb of the request. Users know which command they
+typed, so the prefix is removed.
+"""
 
 OUTPUTS: Final = ("table", "json", "jsonl", "tsv")
 
 
 class Session:
-    """What all commands use. ``out`` and ``err`` are the standard streams."""
+    """The state that all commands share. ``out`` and ``err`` are the standard streams."""
 
     def __init__(self, command: str, args: Namespace, environ: Mapping[str, str]) -> None:
-        """Raises UsageError for values that make no sense."""
+        """Raises UsageError for an invalid timeout or output format."""
         self._command = command
         self.args = args
         self.out: TextIO = sys.stdout
@@ -133,12 +134,12 @@ class Session:
         self.socket: Path | None = None
         """The control socket of the connected daemon."""
         self.request_id: bytes | None = None
-        """The request id of the change that is being asked for."""
+        """The request id of the change in progress."""
         self.may_have = may_have(command)
-        """What has perhaps happened when the daemon does not answer a change."""
+        """The message that a change without a response may still have taken effect."""
 
     def connect(self) -> ControlClient | Trouble:
-        """The connection to the daemon, made at the first call."""
+        """The connection to the daemon, opened on first use."""
         if self._client is None:
             socket = self.socket or find_socket(self._target(), self._environ)
             if isinstance(socket, Trouble):
@@ -151,18 +152,18 @@ class Session:
         return self._client
 
     def close(self) -> None:
-        """End the connection, if there is one; the next `connect` makes a new one."""
+        """Close the connection, if there is one; the next `connect` opens a new one."""
         if self._client is not None:
             self._client.close()
             self._client = None
 
     def ask(self, verb: str, args: dict[str, Any]) -> Document | Trouble:
-        """Ask the daemon; its answer."""
+        """Send a request to the daemon and return its response."""
         client = self.connect()
         return client if isinstance(client, Trouble) else client.call(verb, args)
 
     def change(self, verb: str, args: dict[str, Any]) -> Document | Trouble:
-        """Ask for a change, under the request id of the command line or a new one; the answer."""
+        """Send a change with the id from `new_request_id` and return the response."""
         return self.ask(verb, args | {"request": self.new_request_id()})
 
     def new_request_id(self) -> bytes:
@@ -175,8 +176,9 @@ class Session:
         return Target(given.name, given.cluster, given.runtime_dir, given.control)
 
     def typable(self, text: str) -> str:
-        """The text, in which each command for this program is meant for the same daemon as the
-        command line was."""
+        """Add this invocation's target flags (such as ``--name``) to each command that the text
+        suggests, so that the command reaches the same daemon.
+        """
         chosen = [
             word
             for flag, value in self._target()._asdict().items()
@@ -190,19 +192,19 @@ class Session:
 
     @property
     def plate(self) -> str:
-        """The plate of the command line with its region, as one text."""
+        """The plate of the command line joined with its region."""
         plate: str = self.args.plate
         return f"{plate}{REGION_MARK}{self.args.region}" if self.args.region else plate
 
     def tell(self, answer: Document | Trouble) -> int:
-        """Show the answer, or say why there is none; the exit status."""
+        """Print the response or the error, and return the exit status."""
         if isinstance(answer, Trouble):
             return self.fail(answer)
         self.show(answer)
         return EXIT_DONE
 
     def show(self, document: Document) -> None:
-        """Write the answer in the chosen form, and its warnings."""
+        """Print the response in the selected format, followed by its warnings."""
         match self.output:
             case "json":
                 self.write([as_json(document)])
@@ -222,22 +224,22 @@ class Session:
         self.out.writelines(f"{line}\n" for line in lines)
 
     def is_read(self) -> bool:
-        """False when the reader of standard output has gone: the pipe or the terminal is closed."""
+        """Whether standard output still has a reader: False once the pipe or terminal is closed."""
         try:
             number = self.out.fileno()
         except OSError:
-            return True  # Standard output is no file.
+            return True  # Standard output is not a file.
         poll = select.poll()
         poll.register(number, 0)
         return not any(found & (select.POLLERR | select.POLLHUP) for _, found in poll.poll(0))
 
     def way_on(self, seq: int) -> str:
-        """How `watch` goes on with the event of this number."""
+        """The hint on how to resume `watch` at this sequence number."""
         return f"to go on from here: --from {seq}"
 
     @property
     def wants_colour(self) -> bool:
-        """Whether to use colours: as the flag says, otherwise on a terminal that has them."""
+        """Whether to use colours: ``--color`` decides, then the environment and the terminal."""
         if self.args.color != "auto":
             return bool(self.args.color == "always")
         if self._environ.get("NO_COLOR"):
@@ -253,7 +255,7 @@ class Session:
             print(f"{PROGRAM}: warning: {message(text)}", file=self.err)
 
     def note(self, code: str, text: str, hint: str = "") -> None:
-        """Write to standard error what is worth knowing and no failure; as one object with JSON."""
+        """Write an informational message to standard error; with JSON output, as one object."""
         if self.wants_json:
             body = {"code": code, "reason": text, "hint": hint}
             print(as_json(local_document("Note", body)), file=self.err, flush=True)
@@ -263,14 +265,14 @@ class Session:
 
     @property
     def wants_json(self) -> bool:
-        """Whether the answer is JSON: one object, or one object a line."""
+        """Whether the output format is ``json`` or ``jsonl``."""
         return self.output in ("json", "jsonl")
 
     def advise(self, hint: str, repeat: bool) -> None:
-        """Write to standard error what to do about this answer; programs find it in the answer.
+        """Write the hint of a response to standard error; JSON output already contains it.
 
-        ``repeat``: the same request may soon have another answer. Only this command knows what has
-        to be typed for that, so it says so itself and leaves out the daemon's hint.
+        ``repeat``: a retry may soon get a different response. The daemon's hint is then replaced,
+        because only this client knows the flags for a retry.
         """
         if repeat:
             hint = f"{self.may_have}; {self._how_to_repeat()}"
@@ -278,7 +280,7 @@ class Session:
             print(f"  {printable(self.typable(hint))}", file=self.err)
 
     def fail(self, trouble: Trouble) -> int:
-        """Say what happened and what to do; the exit status."""
+        """Print the error with a hint, and return the exit status."""
         reason, hint = trouble.reason, trouble.hint
         if trouble.code in UNCERTAIN and self.request_id is not None:
             if trouble.code not in SAID:
@@ -302,17 +304,17 @@ class Session:
 
 
 def local_document(kind: str, body: Document, node: str | None = None) -> Document:
-    """A document that this command has made itself."""
+    """A document that this client builds itself, with the usual envelope."""
     return envelope(kind, node, int(time.time() * 1_000), body)
 
 
 def exit_status(code: str) -> int:
-    """The exit status of this command for a code."""
+    """The exit status for an error code."""
     return _EXIT_OF_CODE.get(code, EXIT_REFUSED)
 
 
 def report(err: TextIO, as_object: bool, trouble: Trouble) -> None:
-    """Write an error to standard error: for people, or as one JSON object."""
+    """Write an error to standard error, as text or as one JSON object."""
     if as_object:
         reason = "\n".join(map(shortened, trouble.reason.splitlines()))
         body = {"code": trouble.code, "reason": reason, "hint": trouble.hint}

@@ -1,1 +1,1 @@
-"""Words, tables and flags for people."""
+"""Text input and output: flag parsing, messages, tables and logs."""

@@ -1,5 +1,4 @@
-"""What a person sees on the terminal when parkingd has started: its name, addresses and
-neighbours."""
+"""The startup banner that parkingd prints on a terminal: its name, addresses and peers."""
 
 from __future__ import annotations
 
@@ -35,6 +34,6 @@ def print_banner(started: Started) -> None:
 
 
 def print_found(found: list[str]) -> None:
-    """Write which nodes answered the first round of discovery."""
+    """Print the nodes that the first round of discovery found."""
     if sys.stdout.isatty():
         print(f"{'found':>18}  {', '.join(found) or 'nobody yet'}")

@@ -1,6 +1,6 @@
-"""One line in the daemon's terminal for each car, so that a person sees that it arrived.
+"""Logs one line per car on the daemon's terminal, so that a user sees events arrive.
 
-Only a terminal gets these lines: a log that is kept has no plates, and here they are masked.
+Only a terminal gets these lines, with the plates masked. A stored log never contains plates.
 """
 
 from __future__ import annotations
@@ -16,18 +16,18 @@ from parkingd.protocol.effects import Occurrence
 
 CAR_EVENTS: Final = frozenset({"admitted", "entered", "denied", "exited", "unmatched_exit"})
 NEWS_MS: Final = 60_000
-"""A node that was away hears of many older events at once, and shows none of them."""
+"""Older events are not shown: a node that catches up receives many of them at once."""
 
 _log = logging.getLogger("parkingd")
 
 
 def is_wanted(log_format: str | None) -> bool:
-    """Whether a person reads this log on a terminal."""
+    """Whether the log is text on a terminal."""
     return log_format != "json" and sys.stderr.isatty()
 
 
 def show_cars(occurrences: Sequence[Occurrence]) -> None:
-    """Write a line for each car that came, left or was denied just now, at any node."""
+    """Log a line for each car that has just entered, left or been denied, at any node."""
     for each in occurrences:
         if each.type in CAR_EVENTS and each.at_ms > time.time() * 1_000 - NEWS_MS:
             plate = None if each.plate is None else mask_plate(each.plate)

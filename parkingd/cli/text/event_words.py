@@ -1,4 +1,4 @@
-"""What an event says beyond its columns, in few words: for `watch`, `log` and the dashboard."""
+"""The ``detail`` column of an event, for `watch`, `log` and the dashboard."""
 
 from __future__ import annotations
 
@@ -12,18 +12,17 @@ _FIELDS: Final = frozenset(
     {"seq", "type", "time", "plate", "gate", "member"}
     | {"request", "dot", "replica", "fence", "code", "api", "kind", "node", "at"}
 )
-"""Fields that have a column of their own, or that tell people nothing."""
+"""Fields that have their own column, or that are only useful to programs."""
 
 _SENTENCES: Final = frozenset({"text", "detail", "reason"})
-"""Fields whose value is a sentence and needs no name before it."""
+"""Fields whose value is a sentence and is shown without the field name."""
 
 
 def detail_of(event: Mapping[str, Any]) -> str:
-    """Everything about the event that people may want to know and no column has; printable, on
-    one line."""
+    """The fields of the event that have no column of their own, as one printable line."""
     rest = {key: value for key, value in event.items() if key not in _FIELDS}
     if event.get("type") != RECOUNTED:
-        rest.pop("more", None)  # For programs that count the cars.
+        rest.pop("more", None)  # Only programs that count cars need it.
     if isinstance(detail := rest.get("detail"), Mapping):
         rest = {key: value for key, value in rest.items() if key != "detail"} | dict(detail)
     return ", ".join(
@@ -34,7 +33,7 @@ def detail_of(event: Mapping[str, Any]) -> str:
 
 
 def _said(key: str, value: object) -> str:
-    """One field of an event, for people."""
+    """Format one field of an event."""
     if key in _SENTENCES:
         return _word(value)
     if key.endswith("_s") and isinstance(value, (int, float)):

@@ -1,11 +1,11 @@
-"""The parser for the command lines of both commands: argparse, with words for people.
+"""The flag parser of both programs: argparse with friendlier errors and help.
 
-argparse takes the flags apart. Its messages are replaced: ours say what was wrong, what was perhaps
-meant, and give an example that works. Its help is replaced too: first the examples, then the usage,
-then every flag. The terminal, the manual and the reference are all made from the same `HelpPage`,
-so that they cannot differ.
+argparse splits the flags. Its error messages are replaced by ones that name the mistake, suggest a
+correction and give a working example. Its help is replaced too: examples first, then the usage,
+then every flag. The terminal help, the man pages and the reference are all generated from the same
+`HelpPage`, so they cannot differ.
 
-Invariants: every misuse is a UsageError with a hint; no flag can be shortened.
+Invariants: every misuse raises a UsageError with a hint; flags cannot be abbreviated.
 """
 
 from __future__ import annotations
@@ -17,35 +17,37 @@ from typing import Any, Final, NamedTuple, NoReturn
 from parkingd.errors import UsageError
 
 WIDTH: Final = 80
-"""The width of the help in characters. A usual terminal has this width."""
+"""The width of the help in characters, that of a standard terminal."""
 
 TEXT_COLUMN_MAX: Final = 28
-"""The text beside the flags begins at most in this column. A longer flag has a line of its own."""
+"""The last column in which a flag's description may start. A longer flag gets its own line."""
 
 PREFIX_LETTERS: Final = 3
-"""A word of at least this many letters may be the beginning of a known word."""
+"""The minimum length of a word that is matched as a prefix of a known word."""
 
 LIKENESS: Final = 0.75
-"""How much alike two spellings have to be for a suggestion, from 0 to 1. At 0.75 two letters of
-a word of four may be swapped; at 0.6 --force would be like --port."""
+"""The minimum similarity for a suggestion, from 0 to 1. At 0.75 two letters of a four-letter word
+may be swapped; at 0.6 --force would match --port.
+"""
 
 DASHES: Final = "--"
-"""After this word nothing is a flag."""
+"""No word after this one is a flag."""
 
 _LITERAL: Final = "\0"
-"""This character stands before a word that begins with a dash and is no flag, while argparse
-sorts the words. No word of a command line can contain it."""
+"""The prefix that stops argparse from taking a word with a leading dash for a flag. No command-line
+argument can contain NUL.
+"""
 
 _MISSING: Final = "the following arguments are required: "
 _NUMBERS: Final = {int: "a whole number", float: "a number"}
 
 
 class Example(NamedTuple):
-    """One command line that can be typed as it stands."""
+    """One command line that works as written."""
 
     command: str
     text: str = ""
-    """What the command does; empty where that is plain."""
+    """What the command does; empty if that is obvious."""
 
 
 class Entry(NamedTuple):
@@ -61,7 +63,7 @@ class Section(NamedTuple):
     title: str
     entries: tuple[Entry, ...]
     text: str = ""
-    """What holds for all flags of the section; mostly empty."""
+    """An introduction that applies to all flags of the section; usually empty."""
 
 
 class HelpPage(NamedTuple):
@@ -72,13 +74,12 @@ class HelpPage(NamedTuple):
     examples: tuple[Example, ...]
     usage: str
     notes: str
-    """Paragraphs between the usage and the flags; mostly none."""
+    """Paragraphs between the usage and the flags; usually empty."""
     sections: tuple[Section, ...]
 
 
 class FlagParser(argparse.ArgumentParser):
-    """An argparse parser that raises UsageError, suggests what was meant, and shows examples
-    first."""
+    """An argparse parser that raises UsageError, suggests corrections and shows examples first."""
 
     def __init__(
         self, program: str, arguments: str, summary: str, examples: Iterable[Example], notes: str
@@ -91,7 +92,7 @@ class FlagParser(argparse.ArgumentParser):
         self._notes = notes
 
     def error(self, message: str) -> NoReturn:
-        """Say in plain words what argparse found wrong."""
+        """Raise argparse's error as a UsageError with a clearer message."""
         if message.startswith(_MISSING):
             what = f"{message.removeprefix(_MISSING)} is missing"
         else:
@@ -105,8 +106,9 @@ class FlagParser(argparse.ArgumentParser):
         raise UsageError(what, self._way_out())
 
     def with_values_joined(self, words: Sequence[str]) -> list[str]:
-        """The words, with each value that begins with a dash tied to its flag. Otherwise
-        argparse would take the value of ``--reason -1+1`` for a flag."""
+        """Join each value that begins with a dash to its flag with ``=``. Otherwise argparse would
+        take the value of ``--reason -1+1`` for a flag.
+        """
         joined: list[str] = []
         waiting = False
         for word in words:
@@ -123,7 +125,7 @@ class FlagParser(argparse.ArgumentParser):
         return word.partition("=")[0] in self._option_string_actions
 
     def misspelt(self, unknown: str) -> NoReturn:
-        """Complain about a word that no argument has taken."""
+        """Raise UsageError for a word that no argument consumed."""
         if unknown.startswith(_LITERAL):
             raise UsageError(f"{_as_typed(unknown)!r} is not expected here", self._way_out())
         if not unknown.startswith("-"):
@@ -182,11 +184,11 @@ class FlagParser(argparse.ArgumentParser):
 
 
 _TITLES: Final = {"positional arguments": "Arguments", "options": "Flags"}
-"""argparse's titles of sections, and the titles that we show."""
+"""Maps argparse's section titles to the titles in the help."""
 
 
 def cut_at_dashes(arguments: Sequence[str]) -> tuple[list[str], list[str] | None]:
-    """The words before the first ``--``, and those after it; None where there is none."""
+    """The words before the first ``--`` and those after it (None if there is no ``--``)."""
     words = list(arguments)
     if DASHES not in words:
         return words, None
@@ -195,7 +197,7 @@ def cut_at_dashes(arguments: Sequence[str]) -> tuple[list[str], list[str] | None
 
 
 def literal(word: str) -> str:
-    """The word as argparse has to see it so that it takes no dash for a flag."""
+    """Escape a word so that argparse does not take its leading dash for a flag."""
     return _LITERAL + word if word.startswith("-") else word
 
 
@@ -204,10 +206,10 @@ def _as_typed(word: str) -> str:
 
 
 def did_you_mean(word: str, known: Iterable[str]) -> str:
-    """A hint that names the known word that was probably meant: it has the same letters, begins
-    with this word, or is spelt much like it. Empty if there is none. Dashes at the beginning do
-    not count."""
-    import difflib  # Only for mistakes: loading it takes longer than most answers.
+    """A hint with the known word that was probably meant: an anagram of ``word``, a word that
+    begins with it, or a close spelling. Empty if there is none. Leading dashes are ignored.
+    """
+    import difflib  # Imported lazily: it takes longer to load than most requests take.
 
     typed = word.lstrip("-")
     names = {name.lstrip("-"): name for name in known}
@@ -220,7 +222,7 @@ def did_you_mean(word: str, known: Iterable[str]) -> str:
 
 def as_text(page: HelpPage) -> str:
     """The help for a terminal."""
-    import textwrap  # Loaded only for people who read the help.
+    import textwrap  # Imported lazily: only the help needs it.
 
     lines = [page.summary, "", "Examples:"]
     for example in page.examples:

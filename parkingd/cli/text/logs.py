@@ -1,4 +1,4 @@
-"""How the daemon's log looks: one event per line, for people on a terminal, else JSON.
+"""Structured logging for the daemon: one event per line, as text on a terminal, otherwise JSON.
 
 How it works. The layers below log with the standard library, the event's name as the message and
 what belongs to it in ``extra``::
@@ -6,11 +6,11 @@ what belongs to it in ``extra``::
     log.warning("mdns_off", extra={"values": {"reason": reason}})
     log.warning("frame_refused", extra={"values": {"reason": reason}, "limit_key": reason})
 
-A record with a ``limit_key`` passes once per interval and key; the next one that passes tells how
-many did not (``suppressed``). One handler serves the whole process, so that what libraries log
-looks the same; their tracebacks shrink to one value unless the level is ``debug``.
+A record with a ``limit_key`` is rate-limited to one per interval and key; the next record that
+passes reports how many were dropped (``suppressed``). One handler serves the whole process, so
+libraries log in the same format. Tracebacks shrink to one value unless the level is ``debug``.
 
-Invariants: one record is one line whatever a stranger put into a value (control characters are
+Invariants: one record is one line, whatever untrusted text a value holds (control characters are
 escaped); writing a log line never raises.
 """
 
@@ -30,12 +30,13 @@ from parkingd.cli.text.queued_output import QueuedStream
 
 LIMIT_INTERVAL_S: Final = 10.0
 LIMIT_KEYS_MAX: Final = 256
-"""Strangers can cause new keys, so their number is bounded: the key that was quiet for longest
-is forgotten first."""
+"""Unauthenticated peers can cause new keys, so their number is bounded. The key that passed least
+recently is evicted first.
+"""
 
 _COLOURS: Final = {"debug": "2", "info": "32", "warning": "33", "error": "31", "critical": "31;1"}
 _QUIET_LIBRARIES: Final = ("zeroconf",)
-"""These libraries warn about what the daemon reports itself, in its own words."""
+"""These libraries warn about conditions that the daemon already reports."""
 
 
 class RateLimit:
@@ -47,12 +48,10 @@ class RateLimit:
         self._interval_s = interval_s
         self._clock_s = clock_s
         self._keys: OrderedDict[str, tuple[float, int]] = OrderedDict()
-        """Key -> when a record last passed, and how many were held back since; the longest quiet
-        key first."""
+        """Key -> when a record last passed, and how many were suppressed since; oldest first."""
 
     def suppressed(self, key: str) -> int | None:
-        """None: hold this record back. Otherwise it passes, and this many were held back before
-        it."""
+        """None if this record must be suppressed; otherwise the number suppressed before it."""
         now_s = self._clock_s()
         passed_s, held_back = self._keys.get(key, (float("-inf"), 0))
         if now_s - passed_s < self._interval_s:
@@ -68,9 +67,9 @@ class RateLimit:
 def configure_logging(level: str, format: str | None, stream: TextIO) -> None:
     """Send every log record of this process to ``stream``, and nowhere else.
 
-    ``level``: the least level of parkingd's own records: debug, info, warning or error. Records of
-    libraries are written from warning on. ``format``: ``text``, ``json``, or None for text on a
-    terminal and JSON elsewhere.
+    ``level``: the minimum level of parkingd's own records: debug, info, warning or error. Libraries
+    log at warning and above. ``format``: ``text``, ``json``, or None for text on a terminal and
+    JSON elsewhere.
     """
     terminal = stream.isatty()
     traces = level == "debug"
@@ -92,7 +91,7 @@ def configure_logging(level: str, format: str | None, stream: TextIO) -> None:
 
 
 def _loss_of(count: int) -> logging.LogRecord:
-    """The record that says how many lines are missing because nobody read them."""
+    """The record that reports how many lines were dropped because the reader was blocked."""
     level = {"levelno": logging.WARNING, "levelname": "WARNING"}
     said = {"name": "parkingd", "msg": "lines_lost", "values": {"count": count}}
     return logging.makeLogRecord(level | said)

@@ -1,4 +1,4 @@
-"""A progress bar on standard error, for people who wait."""
+"""A progress bar on standard error."""
 
 from __future__ import annotations
 
@@ -11,8 +11,7 @@ from rich.progress import BarColumn, DownloadColumn, Progress, TimeRemainingColu
 
 @contextmanager
 def progress_bar(size: int) -> Iterator[Callable[[int], None]]:
-    """A function that is called with the number of bytes just done. The bar disappears
-    afterwards."""
+    """Yield a function that advances the bar by a number of bytes. The bar is erased at the end."""
     columns = (BarColumn(), DownloadColumn(), TimeRemainingColumn())
     with Progress(*columns, console=Console(stderr=True), transient=True) as progress:
         bar = progress.add_task("import", total=size)

@@ -1,12 +1,12 @@
-"""Standard output and standard error of the daemon, written by a thread of their own.
+"""Non-blocking standard output and standard error for the daemon, written by a separate thread.
 
-A paused terminal (Ctrl-S) or a pipe that nobody reads takes no more bytes, and a program that
-writes to it stands still. The daemon's loop must not: it serves gates. So within `queued_output`
-`print` and the log put their text into one queue, and a thread writes it in the same order.
+A write to a paused terminal (Ctrl-S) or an unread pipe blocks. The daemon's event loop serves gates
+and must never block, so within `queued_output` both `print` and the log append to one queue, which
+a thread writes in order.
 
-The queue is bounded. Lines that do not fit are dropped and counted, and the count stands where they
-are missing once half of the queue has been read. At the end everything is written that the readers
-still take.
+The queue is bounded. Lines that do not fit are dropped and counted, and once half of the queue has
+drained, the count is written in their place. At exit the queue is flushed for as long as the
+readers make progress.
 """
 
 from __future__ import annotations
@@ -22,16 +22,17 @@ from contextlib import contextmanager
 from typing import Final, TextIO, cast
 
 QUEUE_BYTES_MAX: Final = 1024 * 1024
-"""Some 5,000 lines of the log: hours of a quiet car park, minutes of a busy one."""
+"""About 5,000 log lines: hours of a quiet car park, minutes of a busy one."""
 
 PATIENCE_S: Final = 2.0
-"""At the end a reader that takes nothing for this long is not waited for any more."""
+"""At exit, the flush is abandoned if a reader makes no progress for this long."""
 
 
 @contextmanager
 def queued_output() -> Iterator[None]:
-    """Replace both standard streams until the end of the block. A stream that is no file, as in
-    tests, stays as it is."""
+    """Replace both standard streams for the duration of the block. A stream without a file
+    descriptor, as in tests, is left unchanged.
+    """
     before = sys.stdout, sys.stderr
     writer = _Writer()
     sys.stdout, sys.stderr = (_queued(stream, writer) for stream in before)
@@ -43,7 +44,7 @@ def queued_output() -> Iterator[None]:
 
 
 class QueuedStream(io.TextIOBase):
-    """A text stream whose `write` never waits."""
+    """A text stream whose `write` never blocks."""
 
     def __init__(self, fd: int, encoding: str, writer: _Writer) -> None:
         super().__init__()
@@ -51,7 +52,7 @@ class QueuedStream(io.TextIOBase):
         self._encoding = encoding
         self._writer = writer
         self._begun = ""
-        """The beginning of a line that has no end yet: `print` writes the end by itself."""
+        """The incomplete last line: `print` writes the newline separately."""
 
     def write(self, text: str) -> int:
         """Queue the lines that are complete."""
@@ -69,11 +70,11 @@ class QueuedStream(io.TextIOBase):
         return os.isatty(self._fd)
 
     def writable(self) -> bool:
-        """A queued stream takes text at any time."""
+        """A queued stream is always writable."""
         return True
 
     def say_of_lost_lines(self, describe: Callable[[int], str]) -> None:
-        """``describe`` makes the line that stands here instead of so many lost ones."""
+        """Set the function that formats the notice for a number of dropped lines."""
         self._writer.loss_line = lambda count: (self._fd, f"{describe(count)}\n".encode())
 
 
@@ -92,10 +93,10 @@ class _Writer:
     def __init__(self) -> None:
         self.loss_line: Callable[[int], tuple[int, bytes]] = lambda count: (2, b"")
         self._queue: deque[tuple[int, bytes]] = deque()
-        """The first is being written."""
+        """The first item is being written."""
         self._bytes = 0
         self._lost = 0
-        """Lines, since the queue was full; nothing is taken until half of it has been read."""
+        """Lines dropped since the queue filled up. New lines are dropped until it is half empty."""
         self._written = 0
         self._is_ending = False
         self._changed = threading.Condition()
@@ -103,7 +104,7 @@ class _Writer:
         self._thread.start()
 
     def put(self, fd: int, lines: bytes) -> None:
-        """Never waits for a reader."""
+        """Queue the lines, or drop them if the queue is full. Never blocks."""
         with self._changed:
             if self._lost or (self._queue and self._bytes + len(lines) > QUEUE_BYTES_MAX):
                 self._lost += lines.count(b"\n")
@@ -111,7 +112,7 @@ class _Writer:
                 self._append(fd, lines)
 
     def close(self) -> bool:
-        """Let the readers have the rest; False if one of them takes nothing."""
+        """Flush the queue and stop the thread; False if a reader is blocked."""
         with self._changed:
             self._is_ending = True
             self._changed.notify()
@@ -145,8 +146,7 @@ class _Writer:
 
 
 def _write(fd: int, lines: bytes) -> None:
-    """Write all lines, and wait for the reader. Lines that no reader can ever get are gone, as on a
-    full disk."""
+    """Write all lines, blocking if necessary. On an error such as a full disk they are dropped."""
     left = memoryview(lines)
     while left:
         try:

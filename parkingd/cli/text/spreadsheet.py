@@ -1,8 +1,8 @@
-"""Text that people open in a spreadsheet: CSV, and TSV that was written into a file.
+"""Guards CSV and TSV output against formula injection in spreadsheets.
 
-A spreadsheet computes a cell that begins like a formula, also one that a person or a camera has
-typed. Such a text gets an apostrophe before it. A text that begins with apostrophes and then like a
-formula gets one more, so that two texts never become one cell.
+A spreadsheet evaluates any cell that begins like a formula, including text from a user or a camera.
+Such a cell is prefixed with an apostrophe. A cell with apostrophes before the formula gets one
+more, so that two different texts never produce the same cell.
 """
 
 from __future__ import annotations
@@ -14,17 +14,18 @@ from collections.abc import Iterable
 from typing import Final
 
 _FORMULA: Final = re.compile(r"(?:^|(?<=;))(?=[ '\"]*[=+\-@\t\r\uff1d\uff0b\uff0d\uff20])")
-"""Where a formula may begin: spreadsheets of some countries also divide a line at each semicolon,
-drop quotes, and know the wide signs of East Asia."""
+"""Where a formula may begin. In some locales spreadsheets also split a line at semicolons, strip
+quotes, and accept the full-width operators of East Asia.
+"""
 
 
 def disarmed(cell: str) -> str:
-    """The same text, which no spreadsheet computes."""
+    """The cell, escaped so that no spreadsheet evaluates it."""
     return _FORMULA.sub("'", cell)
 
 
 def csv_line(cells: Iterable[str]) -> str:
-    """One line of CSV, without its end."""
+    """One line of CSV, without the line terminator."""
     line = io.StringIO()
     csv.writer(line, lineterminator="").writerow(map(disarmed, cells))
     return line.getvalue()

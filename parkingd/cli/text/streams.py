@@ -1,4 +1,4 @@
-"""Standard streams that a supervisor has closed (``>&-``) before it started this process."""
+"""Handles standard streams that a supervisor closed (``>&-``) before starting this process."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ import sys
 
 
 def replace_closed_streams() -> None:
-    """Open them on ``/dev/null``, before a file or a socket can get their numbers."""
+    """Reopen closed streams on ``/dev/null`` before a file or socket reuses their descriptors."""
     if sys.stdin is None:
         sys.stdin = open(os.devnull)  # noqa: SIM115 - open as long as this process lives
     if sys.stdout is None:

@@ -1,9 +1,9 @@
-"""The times that people type after --since and --until, as milliseconds since 1970.
+"""Parses the times in flags such as --since and --until into milliseconds since 1970.
 
-Only a few forms are read: how long ago (``90s``, ``15m``, ``2h``, ``3d``), ``today`` and
-``yesterday`` for the midnight with which that day began, and ISO 8601 dates and times. A time
-without a zone is local time of this machine. A time that ends in ``Z`` or ``+01:00`` has that zone,
-so that a time from a table can be pasted.
+The accepted forms are an age (``90s``, ``15m``, ``2h``, ``3d``), ``today`` and ``yesterday`` (the
+midnight at which that day began), and ISO 8601 dates and times. A time without a zone is in this
+machine's local time. A suffix such as ``Z`` or ``+01:00`` gives the zone, so a time from any output
+can be pasted.
 """
 
 from __future__ import annotations
@@ -27,8 +27,9 @@ FORMS: Final = "15m, 2h, 3d, today, yesterday, 2026-08-01, 2026-08-01T12:30 or 2
 
 
 def local_time(text: str) -> str:
-    """A time of a JSON document, in UTC, as people see it: local time of this machine, in a form
-    that `parse_time` reads. Any other text stays as it is."""
+    """Convert a UTC time of a JSON document to local time, in a form that `parse_time` accepts. Any
+    other text is returned unchanged.
+    """
     if not _UTC.fullmatch(text):
         return text
     try:
@@ -39,8 +40,9 @@ def local_time(text: str) -> str:
 
 
 def parse_end(flag: str, text: str, now_ms: int) -> int:
-    """The time until which something counts, in milliseconds since 1970. A day counts to its end,
-    and ``30d`` lies ahead. Raises UsageError."""
+    """Parse an expiry time into milliseconds since 1970. A date means the end of that day, and
+    ``30d`` means 30 days from now. Raises UsageError.
+    """
     word = text.strip().lower()
     ahead = _AGO.fullmatch(word)
     if ahead is not None:

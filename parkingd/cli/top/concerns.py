@@ -1,8 +1,8 @@
-"""What may not be as it should be: in words, for how long, and what a person can do. Pure.
+"""Health concerns: what looks wrong, for how long, and what an operator can do. Pure.
 
-A car park changes all the time, and most of what looks wrong is over in a moment: a node is started
-again, or a car has not reached every record yet. So a concern first has to last. Only then does it
-ask for somebody, and the dashboard says DEGRADED.
+Most anomalies are transient: a node restarts, or an event has not reached every replica yet. A
+concern therefore has a grace period. Only when it outlasts that period does the dashboard show
+DEGRADED and call for an operator.
 """
 
 from __future__ import annotations
@@ -15,11 +15,12 @@ from parkingd.client.answers import EqualNodes, LotCounts, Member
 from parkingd.protocol.api.node_warnings import SEVERITIES, Severity, WarningKind
 
 LASTS_S: Final = 10.0
-"""A daemon that is started again is back earlier, mostly within 5 s."""
+"""The default grace period. A restarting daemon is usually back within 5 s."""
 
 DIFFER_S: Final = 30.0
-"""Records differ at every other look while cars come all the time. Of 15 looks in a row, one finds
-them equal, unless something is wrong."""
+"""The grace period for differing roots. Under constant traffic they differ in about every second
+poll, so one of 15 consecutive polls finds them equal unless something is wrong.
+"""
 
 _COMMANDS: Final = {
     WarningKind.PLATE_CONFLICT.code: "conflicts",
@@ -29,29 +30,29 @@ _COMMANDS: Final = {
 
 
 class Concern(NamedTuple):
-    """One thing that may not be as it should be."""
+    """One condition that may need attention."""
 
     key: str
-    """The same for the same thing, whatever numbers its text names."""
+    """A stable identity, independent of the numbers in the text."""
     text: str
-    """What it is, for the second line."""
+    """The description, for the second line of the header."""
     todo: str
-    """What a person can do about it, for the first line."""
+    """The advice, for the first line of the header."""
     lasted_s: float | None = None
-    """For how long the concern has lasted; None: since it was noticed first."""
+    """The duration so far; None: measured from when the dashboard first noticed it."""
     lasts_s: float = LASTS_S
-    """After this time somebody should look."""
+    """The grace period, after which the concern needs attention."""
     is_usual: bool = False
-    """Whether it is not worth a word before that."""
+    """Whether the concern is routine, and is hidden during its grace period."""
 
     @property
     def has_lasted(self) -> bool:
-        """Whether somebody should look."""
+        """Whether the concern has outlasted its grace period."""
         return (self.lasted_s or 0.0) >= self.lasts_s
 
 
 def of_node(*, ready: bool, synced: bool) -> Iterator[Concern]:
-    """The node that is asked."""
+    """Concerns about the connected node."""
     if not ready:
         yield Concern("ready", "the node is not ready yet", "see parkingd-ctl status")
     elif not synced:
@@ -59,7 +60,7 @@ def of_node(*, ready: bool, synced: bool) -> Iterator[Concern]:
 
 
 def of_members(members: Sequence[Member]) -> Iterator[Concern]:
-    """Nodes that are not heard."""
+    """Concerns about suspect and dead members."""
     for member in members:
         if member.state in ("suspect", "dead"):
             silent_s = member.last_heard_s
@@ -87,7 +88,7 @@ def of_warnings(
 
 
 def of_records(groups: Sequence[EqualNodes] | None) -> Iterator[Concern]:
-    """Members whose records are not those of the others."""
+    """A concern if the roots of the replicas differ."""
     if groups is not None and len(groups) > 1:
         names = ", ".join(name for group in groups[1:] for name in group.nodes)
         text = f"the record of {names} differs from the others"

@@ -1,4 +1,4 @@
-"""Invented data for ``top --demo`` and for the picture in the README.
+"""Sample data for ``top --demo`` and for the picture in the README.
 
 The documents have the format of a daemon's and pass through the same fold, so the picture shows
 only what the dashboard can show.

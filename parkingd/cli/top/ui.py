@@ -68,7 +68,7 @@ class Ui:
     ended: bool = False
 
     def filter_of(self, panel: Panel) -> str:
-        """The filter of the focused panel, also while it is being typed."""
+        """The filter of this panel, including text that is still being typed."""
         if self.typing is not None and panel is self.focus:
             return self.typing
         return self.filters.get(panel, "")
