@@ -1,16 +1,15 @@
-"""The control socket's client: blocking, small, and quick to say that no daemon is there.
+"""A small blocking client for the control socket that fails fast when no daemon is running.
 
-The client reads from the lock of the daemon whether it lives, before it sends anything and while it
-waits for an answer. So neither a missing nor a dying daemon costs the whole time-out. A daemon that
-was restarted between two such looks is noticed by the end of the connection: it does not know what
-its predecessor was asked. Requests may overlap: call `send` several times, then `receive` until
-every answer has its last page.
+The client checks the daemon's lock file before it sends anything and while it waits, so neither a
+missing nor a dying daemon costs the full timeout. A restart between two checks shows as a closed
+connection; the new process does not know the old one's requests. Requests can be pipelined: call
+`send` several times, then `receive` until every reply has its last page.
 
-What goes wrong is a value, `Trouble`, with the same codes as the daemon's own failures: for a
-program there is no difference between an answer that says no and no answer.
+Errors are returned as `Trouble` values with the same codes as the daemon's own failures, so a
+caller handles an error reply and a missing reply alike.
 
 Invariants: no asyncio, no dataclasses and no libzmq (a one-shot command has 80 ms, and needs most
-of them to load Python and modules); every wait ends; a question to one process of a daemon is never
+of them to load Python and modules); every wait is bounded; a request to one daemon process is never
 answered by another.
 """
 
@@ -47,20 +46,20 @@ from parkingd.adapters.system.rundir import SOCKET_SUFFIX, lock_holder, lock_pat
 from parkingd.errors import UsageError, WireError
 
 GRACE_S: Final = 0.5
-"""The daemon answers ``timed_out`` at the deadline; that answer may take this long to arrive."""
+"""The daemon replies ``timed_out`` at the deadline; that reply may take this long to arrive."""
 
 WATCH_S: Final = 0.25
-"""While waiting, look this often whether the daemon still lives."""
+"""The interval at which a waiting client checks that the daemon is alive."""
 
 START_POLL_S: Final = 0.01
 START_WAIT_S_MAX: Final = 2.0
 """A daemon takes its lock a moment before it binds its socket."""
 
 RECEIVE_FRAMES_MAX: Final = 16
-"""`is_usable` reads at most about so many pages ahead; more wait in the daemon."""
+"""The most socket reads that `is_usable` performs; further pages wait in the daemon."""
 
 PATH_BYTES_MAX: Final = 107 if sys.platform == "linux" else 103
-"""The longest path to which the system connects a socket."""
+"""The operating system's limit on the length of a Unix socket path."""
 
 CODE_NO_DAEMON: Final = "no_daemon"
 CODE_DAEMON_STOPPED: Final = "daemon_stopped"
@@ -70,20 +69,20 @@ CODE_PROTOCOL_VERSION: Final = "protocol_version"
 
 
 class Trouble(NamedTuple):
-    """Why there is no answer, or what the daemon said instead of one."""
+    """An error: either the daemon's error reply, or the reason why no reply arrived."""
 
     code: str
     reason: str
     hint: str = ""
     node: str | None = None
-    """The node that said so; None: no daemon has answered."""
+    """The node that reported the error; None if no daemon replied."""
 
 
 class ControlClient:
-    """A connection to one daemon. Make it with `connect`."""
+    """A connection to one daemon. Create it with `connect`."""
 
     def __init__(self, path: Path, node: str, timeout_s: float) -> None:
-        """Make the client without a look whether a daemon is there: `connect` looks."""
+        """Unlike `connect`, the constructor does not check that a daemon is running."""
         self.node = node
         self._path = path
         self._timeout_s = timeout_s
@@ -91,13 +90,13 @@ class ControlClient:
         self._next_id = 1
         self._pack = new_packer()
         self.is_wanted: Callable[[], bool] = lambda: True
-        """Asked while an answer is awaited. False, as another thread may decide, ends the waiting
-        within `WATCH_S`."""
+        """Polled while waiting for a reply. Returning False cancels the wait within `WATCH_S`,
+        which lets another thread cancel a request."""
         self._connection = Connection(path)
 
     @classmethod
     def connect(cls, path: Path, timeout_s: float) -> ControlClient | Trouble:
-        """A client for the daemon behind this socket path, or why there is none."""
+        """A client for the daemon at this socket path, or the reason why none is reachable."""
         name = path.name.removesuffix(SOCKET_SUFFIX)
         if len(os.fsencode(path)) > PATH_BYTES_MAX:
             raise UsageError(f"{path} is too long for a socket path")
@@ -105,12 +104,12 @@ class ControlClient:
         return trouble if trouble is not None else cls(path, name, timeout_s)
 
     def close(self) -> None:
-        """End the connection. What was not sent is lost."""
+        """Close the connection and discard unsent requests."""
         self._connection.close()
 
     def is_usable(self) -> bool:
-        """False when the daemon that this connection was made to has ended."""
-        for _ in range(RECEIVE_FRAMES_MAX):  # The end of a connection comes after its answers.
+        """False once the connection has closed, as it does when the daemon exits."""
+        for _ in range(RECEIVE_FRAMES_MAX):  # EOF is seen only after the pending replies.
             if not self._connection.exchange(0):
                 break
         return not self._connection.has_ended
@@ -122,11 +121,11 @@ class ControlClient:
         timeout_s: float | None = None,
         first_ms: int | None = None,
     ) -> int:
-        """Ask the daemon; the id that the answer will carry. ``first_ms``: when the same was asked
-        for the first time, by `clock.boot_ms`; None: it was never asked before.
+        """Send a request and return the id that its reply will carry. ``first_ms``: for a retry,
+        the `clock.boot_ms` time of the first attempt.
 
-        Raises UsageError for a request that no frame can carry: text that is not Unicode, a number
-        of more than 64 bits, more than 64 KiB.
+        Raises UsageError if the request cannot be encoded: invalid Unicode, an integer of more than
+        64 bits, or a size above 64 KiB.
         """
         timeout_s = self._timeout_s if timeout_s is None else timeout_s
         deadline_ms = min(max(int(timeout_s * 1_000), 1), DEADLINE_MS_MAX)
@@ -152,15 +151,14 @@ class ControlClient:
         return id_
 
     def receive(self, until_s: float) -> Reply | Trouble:
-        """The next page of any answer. ``until_s`` is a time of `time.monotonic`.
+        """The next page of any reply. ``until_s`` is a `time.monotonic` deadline.
 
-        After `CODE_DAEMON_STOPPED` no answer comes any more, even if the daemon is back: connect
-        again.
+        After `CODE_DAEMON_STOPPED` the client must reconnect, even if the daemon has restarted.
         """
         return _said(self._next_reply(until_s))
 
     def _next_reply(self, until_s: float) -> Reply | Trouble:
-        """The next page, which may say that something went wrong; Trouble if none has come."""
+        """The next page, which may be an error reply; Trouble if none arrives."""
         connection = self._connection
         frame = connection.take()
         while frame is None:
@@ -184,19 +182,19 @@ class ControlClient:
         return reply
 
     def _has_nobody(self) -> bool:
-        """True when no answer can come any more. The lock tells it only before the two sides have
-        met: the last answer of a daemon may still be on its way when its lock is free."""
+        """True if no reply can arrive any more. The lock is consulted only before the handshake:
+        afterwards, a daemon's last reply may still be in transit when its lock is released."""
         if self._connection.has_met:
             return self._connection.has_ended
         return self._has_lock and lock_holder(self._path) is None
 
     def page(self, id_: int, until_s: float) -> Reply | Trouble:
-        """The next page of the answer to this request."""
+        """The next page of the reply to this request."""
         return self.page_of((id_,), until_s)
 
     def page_of(self, ids: Container[int], until_s: float) -> Reply | Trouble:
-        """The next page of the answer to any of these requests. What the daemon says to others,
-        errors included, is dropped: their caller has given up."""
+        """The next page of the reply to any of these requests. Replies to other requests, errors
+        included, are discarded: their callers have given up."""
         while True:
             reply = self._next_reply(until_s)
             if isinstance(reply, Trouble) or reply.id in ids:
@@ -209,8 +207,8 @@ class ControlClient:
         timeout_s: float | None = None,
         first_ms: int | None = None,
     ) -> Document | Trouble:
-        """The whole answer: pages are joined and rows made into items, each page while the
-        daemon makes the next. ``first_ms`` is as for `send`."""
+        """Send a request and return the complete reply. The rows of each page are converted to
+        items while the daemon produces the next page. ``first_ms``: see `send`."""
         timeout_s = self._timeout_s if timeout_s is None else timeout_s
         until_s = time.monotonic() + timeout_s + GRACE_S
         id_ = self.send(verb, args, timeout_s, first_ms)
@@ -227,8 +225,8 @@ class ControlClient:
 
 @contextmanager
 def _no_collection() -> Iterator[None]:
-    """The answer brings hundreds of thousands of new lists and no cycle: to look for one doubles
-    the time."""
+    """Suspend garbage collection. A large reply allocates hundreds of thousands of lists and no
+    cycles, and scanning them doubles the time."""
     was_enabled = gc.isenabled()
     gc.disable()
     try:
@@ -239,12 +237,12 @@ def _no_collection() -> Iterator[None]:
 
 
 def items_of(page: Reply) -> list[Document]:
-    """The items of a page that brings rows; none for an answer without rows."""
+    """The rows of a page as items; empty for a reply without rows."""
     return page_items(page.kind, page.body)
 
 
 def document_of(page: Reply, items: list[Document]) -> Document:
-    """The whole answer, from its last page and the items of all its pages."""
+    """The complete reply, built from its last page and the items of all its pages."""
     body = dict(page.body)
     for column in SPARSE_COLUMNS:
         body.pop(column, None)
@@ -254,18 +252,18 @@ def document_of(page: Reply, items: list[Document]) -> Document:
 
 
 def _said(reply: Reply | Trouble) -> Reply | Trouble:
-    """The same, but Trouble where the daemon answered with an error."""
+    """Convert an error reply to Trouble; return anything else unchanged."""
     return trouble_of(reply) if isinstance(reply, Reply) and reply.kind == "Error" else reply
 
 
 def trouble_of(reply: Reply) -> Trouble:
-    """What the daemon said instead of an answer."""
+    """The daemon's error reply as Trouble."""
     code, reason, hint = (str(reply.body.get(key, "")) for key in ("code", "reason", "hint"))
     return Trouble(code, reason, hint, reply.node)
 
 
 def _find(path: Path, name: str, until_s: float) -> Trouble | None:
-    """None when a daemon lives there and this user may use its socket."""
+    """None if a daemon is running at this path and this user may use its socket."""
     not_permitted = Trouble(
         CODE_NOT_PERMITTED,
         f"the control socket {path} belongs to another user",
@@ -293,7 +291,7 @@ def _find(path: Path, name: str, until_s: float) -> Trouble | None:
 
 
 def _socket_file(path: Path) -> tuple[int, int, int] | None:
-    """Which file this socket is; None if there is none."""
+    """The identity of the socket file (device, inode, ctime); None if there is no socket."""
     try:
         found = path.stat()
     except (FileNotFoundError, NotADirectoryError):

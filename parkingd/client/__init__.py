@@ -1,6 +1,6 @@
-"""The Python interface: `parkingd.connect`, `parkingd.connect_async`, and what they give.
+"""The Python interface: `parkingd.connect`, `parkingd.connect_async` and their types.
 
-`import parkingd` loads nothing of it before it is used: `parkingd-ctl` could not afford that.
+`import parkingd` loads this package lazily, to keep the startup of `parkingd-ctl` fast.
 """
 
 from __future__ import annotations
@@ -38,11 +38,11 @@ def connect(
     control: str | None = None,
     timeout: float | None = None,
 ) -> CarPark:
-    """The car park, as the daemon of this name on this machine knows it.
+    """Connect to the car park through the local daemon with this name.
 
-    The daemon is found as by ``parkingd-ctl``: by these arguments, which are its flags, by the
-    ``PARKINGD_...`` variables, or because only one runs. ``timeout``: how many seconds a call may
-    take; 5 unless told otherwise. Raises `NoAnswer` if there is no such daemon.
+    The daemon is selected as in ``parkingd-ctl``: by these arguments, which match its flags, by the
+    ``PARKINGD_...`` variables, or as the only one running. ``timeout``: the timeout of each call in
+    seconds, 5 by default. Raises `NoAnswer` if there is no such daemon.
     """
     return CarPark(*_found(Target(name, cluster, runtime_dir, control), timeout))
 
@@ -55,18 +55,20 @@ def connect_async(
     control: str | None = None,
     timeout: float | None = None,
 ) -> AsyncCarPark:
-    """As `connect`, for asyncio. It is no coroutine: only the methods have to be awaited."""
+    """Like `connect`, for asyncio. Only the methods are coroutines; this function is not."""
     return AsyncCarPark(*_found(Target(name, cluster, runtime_dir, control), timeout))
 
 
 def _found(given: Target, timeout: float | None) -> tuple[Connections, float]:
-    """The connections to the daemon that is meant, and for how long a call may take."""
+    """The connection pool for the selected daemon, and the timeout of a call."""
     environ = trimmed(os.environ)
     try:
         seconds = timeout_s(timeout, environ)
         socket = find_socket(given, environ)
     except LocalError as error:
-        hint = error.hint.replace("--", "").replace("runtime-dir", "runtime_dir")  # Arguments here.
+        hint = error.hint.replace("--", "").replace(
+            "runtime-dir", "runtime_dir"
+        )  # Flags to arguments.
         raise NoAnswer("usage", str(error), hint) from None
     if isinstance(socket, Trouble):
         raise error_of(socket)

@@ -73,7 +73,7 @@ class Stay:
     dot: Dot
     conflict: bool
     text: str | None = None
-    """The plate as it was typed, if it has other letters than ``plate``."""
+    """The plate as it was typed, if its letters differ from those of ``plate``."""
     settle: str | None = None
     """The command that removes this stay, if the stay may be wrong."""
 
@@ -491,7 +491,7 @@ class Lot(LotCounts):
 
 @dataclass(frozen=True, slots=True)
 class PastCar:
-    """A car that came at ``time``, left at ``exit_time``, or both: for `import_cars`."""
+    """A car that entered at ``time``, left at ``exit_time``, or both: for `import_cars`."""
 
     plate: str
     gate: int
@@ -501,7 +501,7 @@ class PastCar:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Invitation(Answer):
-    """The answer of `invite`. It holds the cookie."""
+    """The answer of `invite`. It contains the cluster's secret cookie."""
 
     invitation: str = field(repr=False)
     cluster: str

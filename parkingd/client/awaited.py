@@ -1,7 +1,7 @@
-"""The car park for programs with asyncio: the same methods, each to be awaited.
+"""The asyncio client: the methods of `CarPark` as coroutines.
 
-Every call runs in a thread, on a connection of its own. So calls overlap, a long list does not stop
-the loop, and what `CarPark` keeps to is kept here too.
+Each call runs in a worker thread on its own connection. Calls can therefore overlap, a long list
+does not block the event loop, and all guarantees of `CarPark` apply.
 """
 
 from __future__ import annotations
@@ -20,8 +20,8 @@ from parkingd.client.connections import Connections
 from parkingd.client.events import Events
 
 THREADS_MAX: Final = 32
-"""Calls at a time; others wait for their turn. A reader of events that waits is a call, too. Each
-has a connection, which takes one file descriptor."""
+"""The limit on concurrent calls, including event readers that are waiting; further calls queue.
+Each call holds a connection, which uses one file descriptor."""
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -55,7 +55,7 @@ def _iterated(
 
 
 class AsyncCarPark(Requests):
-    """As `CarPark`. `log` and `watch` are for ``async for``, and begin with its first step."""
+    """Like `CarPark`. `log` and `watch` are async iterators that start on their first iteration."""
 
     def __init__(self, connections: Connections, timeout_s: float) -> None:
         """Programs call `parkingd.connect_async` instead."""
@@ -75,12 +75,12 @@ class AsyncCarPark(Requests):
         self.close()
 
     def close(self) -> None:
-        """End the connections, and every call that waits."""
+        """Close the connections and abort all pending calls."""
         self._connections.close()
         self._threads.shutdown(wait=False)
 
     def _begin(self) -> _Call:
-        """What one call needs."""
+        """The context of a new call."""
         return _Call(self._connections, self._timeout_s, self._threads)
 
     log = _iterated(CarPark.log)
@@ -93,7 +93,7 @@ for _name, _method in vars(Requests).items():
 
 
 class _Call:
-    """One call. When its task is cancelled, its thread stops waiting, too."""
+    """One call. Cancelling its task also cancels the wait in its worker thread."""
 
     def __init__(
         self, connections: Connections, timeout_s: float, threads: ThreadPoolExecutor
@@ -114,5 +114,5 @@ class _Call:
         self._is_over.set()
 
     async def run(self, act: Callable[[], T]) -> T:
-        """Do it in a thread."""
+        """Run a function in a worker thread."""
         return await asyncio.get_running_loop().run_in_executor(self._threads, act)

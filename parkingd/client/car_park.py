@@ -1,7 +1,7 @@
-"""The car park as an object: one method for each thing that a program asks or tells a daemon.
+"""The blocking client: one method for each request that a program can send to a daemon.
 
-A change has a request id, made here unless the program gives its own. Under one id it has one
-effect, however often and on whichever node it is repeated.
+A write carries a request id, generated here unless the caller supplies one. It is an idempotency
+key: the write takes effect once, however often and on whichever node it is retried.
 """
 
 from __future__ import annotations
@@ -57,7 +57,7 @@ from parkingd.client.events import Events, coming_events, past_events
 from parkingd.errors import UsageError
 
 RECONNECT_S: Final = 60.0
-"""A daemon that is updated or restarted is back within seconds, and a machine within a minute."""
+"""A daemon restarts within seconds, and a machine reboots within a minute."""
 
 INVITATION_TIME: Final = timedelta(hours=1)
 
@@ -100,17 +100,16 @@ class Requests:
     def track(
         self, plate: str, gate: int, *, time: datetime | None = None, request: str | None = None
     ) -> Entry:
-        """Record a car that has come in, now or at an earlier ``time``."""
+        """Record that a car has entered, now or at an earlier ``time``."""
         return self._change(Entry, "track", request, plate=plate, gate=gate, time_ms=_ms(time))
 
     @_request
     def enter(
         self, plate: str, gate: int, *, seen: Fence | None = None, request: str | None = None
     ) -> Decision:
-        """Ask whether a car may come in. The answer is true if it was admitted, and false if a node
-        has denied it.
+        """Request admission for a car. The result is true if it was admitted, false if denied.
 
-        ``seen``: the greatest fence that the barrier has seen, if it has refused a smaller one.
+        ``seen``: the highest fencing token that the barrier has seen, if it rejected a lower one.
         """
         fence = None if seen is None else [seen[0], _number(seen[1]), seen[2]]
         return self._change(Decision, "enter", request, plate=plate, gate=gate, seen=fence)
@@ -124,8 +123,7 @@ class Requests:
 
     @_request
     def import_cars(self, cars: Iterable[PastCar]) -> ImportResult:
-        """Record cars of the past. A car that comes again is the same entry or exit, so a list may
-        be imported again at any time."""
+        """Record past entries and exits. Idempotent: a list can be imported again at any time."""
         try:
             rows = [
                 sent_row(line, car.plate, car.gate, _ms(car.time), _ms(car.exit_time))
@@ -152,12 +150,12 @@ class Requests:
 
     @_request
     def where(self, plate: str) -> Vehicle:
-        """One car. The answer is true if it is inside."""
+        """Look up one car. The result is true if it is inside."""
         return self._ask(Vehicle, "where", plate=plate)
 
     @_request
     def correct(self, old: str, new: str, *, request: str | None = None) -> Change:
-        """Repair a misread plate."""
+        """Correct a misread plate."""
         return self._change(Change, "correct", request, old=old, new=new)
 
     @_request
@@ -175,7 +173,7 @@ class Requests:
         reason: str = "",
         request: str | None = None,
     ) -> Change:
-        """Take a car out of the record that is not there: all its stays, the stay with this
+        """Remove a car that is recorded as inside but is not: all its stays, the stay with this
         ``dot``, or the stays that an unmatched ``exit`` has ended."""
         named = {"dot": _pair(dot), "exit": _pair(exit), "reason": reason or None}
         return self._change(Change, "remove", request, plate=plate, **named)
@@ -200,7 +198,7 @@ class Requests:
 
     @_request
     def lot(self) -> Lot:
-        """Spaces, cars inside, state."""
+        """The lot's spaces, occupancy and state."""
         return self._ask(Lot, "lot")
 
     @_request
@@ -225,11 +223,11 @@ class Requests:
         reason: str = "",
         request: str | None = None,
     ) -> Change:
-        """Change a setting, as ``parkingd-ctl set`` does; with ``current`` only if that is its
-        value now.
+        """Change a setting, like ``parkingd-ctl set``. With ``current`` it is a compare-and-set:
+        the change is made only if the setting has that value.
 
-        ``clear``: of ``almost-full`` and ``full``, the percentage below which the word goes again.
-        ``group``: of ``spaces``, the group of known plates for which they are kept.
+        ``clear``: for ``almost-full`` and ``full``, the percentage below which the state clears.
+        ``group``: for ``spaces``, the group of known plates for which they are reserved.
         """
         try:
             verb, args = setting_of(what, value, group)
@@ -247,14 +245,14 @@ class Requests:
         reason: str = "",
         request: str | None = None,
     ) -> Change:
-        """Hold a gate ``open`` or ``closed``, or let the usual rules hold again: ``auto``."""
+        """Hold a gate ``open`` or ``closed``, or return it to normal operation with ``auto``."""
         return self._set("set_mode", request, reason, gate=gate, mode=mode, current=current)
 
     @_request
     def name_gate(
         self, gate: int, name: str, *, reason: str = "", request: str | None = None
     ) -> Change:
-        """Give a gate the name by which people know it."""
+        """Set the display name of a gate."""
         return self._set("name_gate", request, reason, gate=gate, name=name)
 
     # --- known plates ----------------------------------------------------------------------------
@@ -274,39 +272,38 @@ class Requests:
         deny: bool = False,
         reason: str = "",
     ) -> Change:
-        """Put a plate on the list, or change what the list says of it. With ``until`` the entry
-        counts until that time."""
+        """Add a plate to the list, or update its entry. The entry expires at ``until``."""
         access = "deny" if deny else "allow"
         args = {"group": group, "until_ms": _ms(until), "reason": reason or None}
         return self._ask(Change, "list_add", plate=plate, access=access, **args)
 
     @_request
     def unlist_plate(self, plate: str) -> Change:
-        """Take a plate off the list."""
+        """Remove a plate from the list."""
         return self._ask(Change, "list_remove", plate=plate)
 
     # --- the nodes -------------------------------------------------------------------------------
 
     @_request
     def status(self) -> Status:
-        """How the node and its cluster are."""
+        """The status of the node and its cluster."""
         return self._ask(Status, "status")
 
     @_request
     def members(self) -> MemberList:
-        """The nodes."""
+        """The members of the cluster."""
         return self._ask(MemberList, "members")
 
     @_request
     def discover(self) -> CandidateList:
-        """The addresses where nodes were looked for, and what became of each."""
+        """The addresses that discovery found, with the state of each."""
         return self._ask(CandidateList, "discover")
 
     @_request
     def join(self, address: str) -> Join:
-        """Let the node look for another one at ``HOST[:PORT]``. `wait` tells when they have met,
-        and `discover` why they have not."""
-        from parkingd.adapters.secrets.invitation import peer_address  # It takes long to load.
+        """Make the node connect to a peer at ``HOST[:PORT]``. Use `wait` to wait for the
+        connection, and `discover` to see why it failed."""
+        from parkingd.adapters.secrets.invitation import peer_address  # Slow to import.
 
         try:
             peer = peer_address(address)
@@ -316,18 +313,18 @@ class Requests:
 
     @_request
     def invite(self, valid: timedelta = INVITATION_TIME) -> Invitation:
-        """What a new machine has to be told. Its ``command("lane-2")`` is the line to type there.
-        Everybody who reads the line has the cookie."""
+        """Create an invitation for a new machine. Its ``command("lane-2")`` is the command to run
+        there. Keep it secret: it contains the cookie."""
         return self._ask(Invitation, "invite", valid_s=round(valid.total_seconds()))
 
     @_request
     def forget_member(self, name: str) -> Change:
-        """Let a dead node go that will not come back, so that nobody waits for it."""
+        """Decommission a dead node that will not return, so that no node waits for it."""
         return self._ask(Change, "forget_member", name=name)
 
     @_request
     def leave(self) -> Left:
-        """Let the node hand over and its daemon stop. Returns when its files are free."""
+        """Make the node hand over and its daemon stop. Returns when its files are released."""
         left = self._once(Left, "leave")
         self._connections.await_end()
         return left
@@ -339,17 +336,17 @@ class Requests:
 
     @_request
     def digest(self) -> Digest:
-        """Which nodes hold equal records."""
+        """Which nodes have equal states."""
         return self._ask(Digest, "digest")
 
     @_request
     def version(self) -> Version:
-        """Which software answers."""
+        """The daemon's software and wire protocol versions."""
         return self._ask(Version, "version")
 
     @_request
     def wait(self, *conditions: str, timeout: float = LONGER_TIMEOUTS_S["wait"]) -> Wait:
-        """Wait until all these are met, or ``timeout`` seconds. The answer is true if they were.
+        """Wait up to ``timeout`` seconds for all conditions. The result is true if they were met.
 
         The conditions are those of ``parkingd-ctl wait``: ``members=3``, ``inside>=1``, ``synced``.
         """
@@ -361,7 +358,7 @@ class Requests:
         args = {"conditions": wanted}
         return answer_of(Wait, self._connections.ask("wait", args, timeout, self._is_wanted))
 
-    # --- how it is asked -------------------------------------------------------------------------
+    # --- sending requests ------------------------------------------------------------------------
 
     def _ask(self, kind: type[AnswerT], verb: str, **args: Any) -> AnswerT:
         given = {key: value for key, value in args.items() if value is not None}
@@ -369,7 +366,7 @@ class Requests:
         return answer_of(kind, document)
 
     def _once(self, kind: type[AnswerT], verb: str, **args: Any) -> AnswerT:
-        """As `_ask`, for what takes longer and must not be repeated."""
+        """Like `_ask`, for slow requests that must not be retried."""
         timeout_s = max(self._timeout_s, LONGER_TIMEOUTS_S[verb])
         return answer_of(
             kind, self._connections.ask(verb, args, timeout_s, self._is_wanted, once=True)
@@ -387,10 +384,10 @@ class Requests:
 
 
 class CarPark(Requests):
-    """A car park, as one of its daemons knows it. Any thread may use it.
+    """A client for a car park, connected to one of its daemons. Thread-safe.
 
-    Every method raises `parkingd.Refused` or `parkingd.NoAnswer`. The argument ``request`` of a
-    change is its request id, 32 hexadecimal digits or a UUID; None: a new one.
+    Every method can raise `parkingd.Refused` or `parkingd.NoAnswer`. The ``request`` argument of a
+    write is its request id, 32 hexadecimal digits or a UUID; None generates a new one.
     """
 
     def __init__(
@@ -399,8 +396,7 @@ class CarPark(Requests):
         timeout_s: float,
         is_wanted: Callable[[], bool] = lambda: True,
     ) -> None:
-        """Programs call `parkingd.connect` instead. Calls end when ``is_wanted`` is no longer
-        true."""
+        """Programs call `parkingd.connect` instead. Calls abort when ``is_wanted`` is false."""
         self._connections = connections
         self._timeout_s = timeout_s
         self._is_wanted = is_wanted
@@ -420,7 +416,7 @@ class CarPark(Requests):
         self.close()
 
     def close(self) -> None:
-        """End the connections. A call that waits in another thread ends, too."""
+        """Close the connections. This also aborts calls that are pending in other threads."""
         self._connections.close()
 
     def log(
@@ -432,7 +428,7 @@ class CarPark(Requests):
         until: datetime | None = None,
         limit: int | None = None,
     ) -> Events:
-        """What has happened, oldest first; with ``limit`` the newest events only."""
+        """Past events, oldest first; with ``limit``, only that many of the newest."""
         chosen = Selection(tuple(types), plate, _ms(since), _ms(until))
         return past_events(self._connections, self._timeout_s, self._is_wanted, chosen, limit)
 
@@ -444,8 +440,8 @@ class CarPark(Requests):
         plate: str | None = None,
         reconnect: float = RECONNECT_S,
     ) -> Events:
-        """What happens from now on, or after the event with this ``seq``, for as long as the car
-        park is open. A daemon that stops is waited for, ``reconnect`` seconds at most."""
+        """Follow new events, or those after the ``seq`` given as ``after``, until `close`. If the
+        daemon stops, the iterator tries to reconnect for up to ``reconnect`` seconds."""
         chosen = Selection(tuple(types), plate)
         return coming_events(
             self._connections, self._timeout_s, self._is_wanted, chosen, after, reconnect
@@ -461,7 +457,7 @@ def _ms(time: datetime | None) -> int | None:
 
 
 def _pair(dot: Dot | None) -> list[int] | None:
-    """A dot as the control socket takes it."""
+    """A dot in the form of the control socket."""
     if dot is None:
         return None
     replica, seq = dot
@@ -469,7 +465,7 @@ def _pair(dot: Dot | None) -> list[int] | None:
 
 
 def _number(digits: str) -> int:
-    """The number that an answer shows as 16 hexadecimal digits. Raises Refused."""
+    """Parse the 16 hexadecimal digits of a replica id or score. Raises Refused."""
     try:
         return int(digits, 16)
     except ValueError:

@@ -1,16 +1,16 @@
-"""The connections of a program to one daemon, and what becomes of a request on them.
+"""The connection pool for one daemon, and the retry policy.
 
-A connection is made when one is needed, and used again. While a request waits, no other uses its
-connection, so any thread may ask at any time.
+Connections are opened on demand and reused. A request has exclusive use of its connection, so the
+pool is thread-safe.
 
-While the daemon is restarted, is too busy or cannot write to its disk, a request is repeated until
-its time is up. Every repeat of a change has the same request id, so the change has one effect.
+While the daemon is restarting, overloaded or unable to write to its disk, a request is retried with
+backoff until its timeout. Every retry of a write has the same request id, so it is idempotent.
 
-A program may also repeat a request itself, after an exception. What was asked for the first time
-long ago is recorded as of then.
+A program may also retry a request itself, after an exception. If the first attempt was long ago,
+the request is recorded with the time of that attempt.
 
-Invariants: every wait ends, at the latest when `close` is called; what goes wrong is one of the two
-families of exceptions.
+Invariants: every wait ends, at the latest when `close` is called; every error is raised as
+`Refused` or `NoAnswer`.
 """
 
 from __future__ import annotations
@@ -50,7 +50,7 @@ _PASSING: Final = frozenset(
         *UNDECIDED,
     }
 )
-"""After one of these codes the same request may soon have another answer."""
+"""The codes of transient errors, after which a request is retried."""
 
 _UNANSWERED: Final = frozenset(
     {
@@ -69,27 +69,26 @@ _NEXT_STEPS: Final = {
     CODE_DAEMON_STOPPED: "start it again, or ask another node",
     CODE_NO_DAEMON: "start it, or ask another node",
 }
-"""What to do about a trouble that came without a hint, by code."""
+"""The default hint for each code, for errors that have none."""
 
 UNANSWERED_MAX: Final = 1_000
-"""Of so many requests without an answer a program knows when it first asked. The oldest are
-forgotten, and count as of their next repeat."""
+"""The number of unanswered requests whose first attempt is remembered. The oldest are evicted, and
+their next retry counts as a first attempt."""
 
 PAUSE_S_MIN: Final = 0.05
 PAUSE_S_MAX: Final = 0.5
-"""The pause between two attempts. It doubles each time."""
+"""The bounds of the exponential backoff between attempts."""
 
 
 class Connections:
-    """All connections to the daemon behind one control socket."""
+    """A pool of connections to one control socket."""
 
     def __init__(self, socket: Path) -> None:
         self._socket = socket
         self._idle: list[ControlClient] = []
         self._lock = threading.Lock()
         self._first: dict[bytes, int] = {}
-        """Request id -> when it was asked for the first time, by `clock.boot_ms`; only those
-        without an answer."""
+        """Unanswered request id -> the time of its first attempt, by `clock.boot_ms`."""
         self.is_closed = False
 
     @property
@@ -98,11 +97,11 @@ class Connections:
         return self._socket.stem
 
     def await_end(self) -> None:
-        """Wait until the process of a daemon that has left is gone, some seconds at most."""
+        """After `leave`, wait up to a few seconds for the daemon's process to exit."""
         await_end(self._socket)
 
     def take(self, timeout_s: float) -> ControlClient | Trouble:
-        """A connection that nobody else uses until it is given back."""
+        """Check out a connection for exclusive use."""
         with self._lock:
             if self.is_closed:
                 return CLOSED
@@ -114,7 +113,7 @@ class Connections:
         return ControlClient.connect(self._socket, timeout_s)
 
     def give_back(self, client: ControlClient) -> None:
-        """Let others use it."""
+        """Return a connection to the pool."""
         with self._lock:
             if not self.is_closed:
                 self._idle.append(client)
@@ -122,7 +121,7 @@ class Connections:
         client.close()
 
     def close(self) -> None:
-        """End them all. A request that waits ends a moment later."""
+        """Close all connections. Pending requests abort shortly afterwards."""
         with self._lock:
             self.is_closed = True
             idle, self._idle = self._idle, []
@@ -138,10 +137,10 @@ class Connections:
         *,
         once: bool = False,
     ) -> Document:
-        """The answer. Raises Refused and NoAnswer.
+        """Send a request, with retries, and return the reply. Raises Refused or NoAnswer.
 
-        ``is_wanted``: asked again and again while the answer is awaited; False ends the waiting.
-        ``once``: never ask again, as a repeat could do the same a second time.
+        ``is_wanted``: polled while waiting for the reply; False cancels the wait.
+        ``once``: do not retry, because the request is not idempotent.
         """
         until_s = time.monotonic() + timeout_s
         request = args.get("request", b"")
@@ -168,7 +167,7 @@ class Connections:
             pause_s = min(2 * pause_s, PAUSE_S_MAX)
 
     def _first_ms(self, request: bytes) -> int:
-        """When this program has asked for this the first time, by `clock.boot_ms`."""
+        """The time of this program's first attempt at this request, by `clock.boot_ms`."""
         if not request:
             return boot_ms()
         with self._lock:
@@ -194,13 +193,13 @@ class Connections:
             return answer if isinstance(answer, Trouble) else _undecided(answer) or answer
         finally:
             if isinstance(answer, Trouble) and answer.node is None:
-                client.close()  # The answer may still come, and nobody would read it.
+                client.close()  # A late reply may still arrive on this connection.
             else:
                 self.give_back(client)
 
 
 def _undecided(answer: Document) -> Trouble | None:
-    """A decision that no node has taken in time is no answer."""
+    """Treat a denial that only means "no node decided in time" as an error."""
     if answer["kind"] != "Decision" or WARNING_UNKNOWN_MODE in answer["warnings"]:
         return None
     if answer["reason"] not in (*UNDECIDED, Denial.DRAINING):
@@ -210,12 +209,12 @@ def _undecided(answer: Document) -> Trouble | None:
 
 
 def senseless(error: LocalError) -> Refused:
-    """The exception for what could not even be asked."""
+    """The exception for an invalid request that was never sent."""
     return Refused("usage", str(error), error.hint)
 
 
 def error_of(trouble: Trouble, request: bytes | None = None, doubt: str = "") -> Error:
-    """The exception for this trouble. ``doubt``: what may have happened all the same."""
+    """The exception for this error. ``doubt``: describes the effect the request may have had."""
     code, reason, hint, node = trouble
     id_ = None if request is None else request.hex()
     if code not in _UNANSWERED:

@@ -1,4 +1,4 @@
-"""The exceptions of the Python interface, in two families: the daemon said no, or said nothing."""
+"""The exceptions of the Python interface: a request was either rejected or not answered."""
 
 from __future__ import annotations
 
@@ -6,9 +6,9 @@ from parkingd.errors import ParkingdError
 
 
 class Error(ParkingdError):
-    """The base of both families. ``str()`` is the reason and the next step."""
+    """The base class of `Refused` and `NoAnswer`. ``str()`` gives the reason and the hint."""
 
-    __module__ = "parkingd"  # Where programs find it, and what a traceback names.
+    __module__ = "parkingd"  # The public import path, as shown in tracebacks.
 
     def __init__(
         self,
@@ -18,31 +18,31 @@ class Error(ParkingdError):
         node: str | None = None,
         request: str | None = None,
     ) -> None:
-        super().__init__(code, reason, hint, node, request)  # All of them: so it can be pickled.
+        super().__init__(code, reason, hint, node, request)  # All arguments, for pickling.
         self.code = code
-        """What happened, as a word for programs: a ``code`` of the JSON interface."""
+        """The machine-readable error code: a ``code`` of the JSON interface."""
         self.reason = reason
-        """What happened, for people."""
+        """A human-readable description of the error."""
         self.hint = hint
-        """The next step, for people."""
+        """A human-readable suggestion of what to do next."""
         self.node = node
-        """The node that said so; None: no daemon has answered."""
+        """The node that reported the error; None if no daemon replied."""
         self.request = request
-        """The request id of a change: to repeat the change under this id is always safe."""
+        """The request id of a write. Retrying the write with this id is always safe."""
 
     def __str__(self) -> str:
         return f"{self.reason}; {self.hint}" if self.hint else self.reason
 
 
 class Refused(Error):
-    """The request was not carried out, and will not be as it is: no such gate, no such car, a value
-    that makes no sense. Ask for something else."""
+    """The request was rejected, and retrying it unchanged will not help: for example, an unknown
+    gate, an unknown car or an invalid value."""
 
     __module__ = "parkingd"
 
 
 class NoAnswer(Error):
-    """No daemon was reached, or none could carry out the request in time. A change may have been
-    recorded all the same: repeat it with ``request=error.request``."""
+    """No daemon was reachable, or the request did not complete in time. A write may still have been
+    recorded: retry it with ``request=error.request``."""
 
     __module__ = "parkingd"

@@ -1,7 +1,6 @@
-"""The journal of a daemon as typed events: what it has, and what comes.
+"""A daemon's journal as typed events, past and future.
 
-A reader holds a connection only while it waits for a page, so a reader that is left alone costs
-nothing.
+A reader holds a connection only while it waits for a page, so an abandoned reader costs nothing.
 """
 
 from __future__ import annotations
@@ -21,7 +20,7 @@ _log: Final = logging.getLogger("parkingd.client")
 
 
 class Events(Iterator[Event]):
-    """Events, one after another."""
+    """An iterator over journal events."""
 
     def __init__(self, pages: Iterator[list[Event]]) -> None:
         self._pages = pages
@@ -33,12 +32,12 @@ class Events(Iterator[Event]):
         return self._page.popleft()
 
     def next_page(self) -> list[Event] | None:
-        """The next events, as many as came together; None: no more will come."""
+        """The next page of events; None at the end."""
         return next(self._pages, None)
 
 
 class _Reader:
-    """What `JournalPages` needs of a program."""
+    """Adapts the connection pool to the interface that `JournalPages` needs."""
 
     def __init__(
         self, connections: Connections, timeout_s: float, is_wanted: Callable[[], bool]
@@ -59,27 +58,27 @@ class _Reader:
         return self._client
 
     def rest(self) -> None:
-        """The page is here: others may use the connection."""
+        """Return the connection to the pool after a page has arrived."""
         if self._client is not None:
             self._connections.give_back(self._client)
             self._client = None
 
     def close(self) -> None:
-        """The page will not come on this connection."""
+        """Close the connection instead of returning it to the pool."""
         if self._client is not None:
             self._client.close()
             self._client = None
 
     def note(self, code: str, text: str, hint: str = "") -> None:
-        """The program's log says what is no failure."""
+        """Write a notice to the program's log."""
         _log.warning("%s: %s; %s", code, text, hint)
 
     def is_read(self) -> bool:
-        """False when the program has closed the car park, or has given up waiting."""
+        """False once the program has closed the client or cancelled the call."""
         return not self._connections.is_closed and self._is_wanted()
 
     def way_on(self, seq: int) -> str:
-        """How to go on with this event."""
+        """A hint on how to resume at this event."""
         return f"to go on from here: watch(after={seq - 1})"
 
 
@@ -90,8 +89,7 @@ def past_events(
     chosen: Selection,
     limit: int | None,
 ) -> Events:
-    """What the journal has now, oldest first; with a limit, the newest of it. Raises as `ask`
-    does."""
+    """The journal's events, oldest first, or its ``limit`` newest. Raises Refused or NoAnswer."""
     reader = _Reader(connections, timeout_s, is_wanted)
     journal = JournalPages(reader, chosen)
     last = _end(reader, journal)
@@ -107,7 +105,7 @@ def coming_events(
     after: int | None,
     reconnect_s: float,
 ) -> Events:
-    """What happens after this event, or from now on, for ever. Raises as `ask` does."""
+    """The events after ``after``, or new events, indefinitely. Raises Refused or NoAnswer."""
     reader = _Reader(connections, timeout_s, is_wanted)
     journal = JournalPages(reader, chosen, reconnect_s)
     begin = _end(reader, journal) if after is None else after
@@ -130,7 +128,7 @@ def _end(reader: _Reader, journal: JournalPages) -> int:
 
 
 def _told(reader: _Reader, pages: Iterable[Page | Trouble]) -> Iterator[list[Event]]:
-    """The events of each page. It ends with the journal, or when nobody reads any more."""
+    """The events of each page, until the pages end or the reader is closed."""
     try:
         for page in pages:
             if isinstance(page, Trouble):
@@ -138,7 +136,7 @@ def _told(reader: _Reader, pages: Iterable[Page | Trouble]) -> Iterator[list[Eve
                     raise error_of(page)
                 return
             reader.rest()
-            # Before the first page, events are only too old.
+            # A reader that starts at 0 has missed nothing: older events have merely expired.
             gone = [missed_event(page)] if page.missed and page.after else []
             yield [event_of(each) for each in (*gone, *page.events)]
     except BrokenPipeError:

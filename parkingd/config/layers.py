@@ -1,4 +1,4 @@
-"""What the configuration file and the environment say, before the values are looked at.
+"""Reads the raw, unvalidated values of the configuration file and the environment.
 
 A variable that is set but empty counts as unset.
 """
@@ -19,11 +19,11 @@ from parkingd.config.values import quoted
 from parkingd.errors import ConfigError
 
 FILE_BYTES_MAX: Final = 64 * 1024
-"""Twice what the longest list of peers takes, with comments."""
+"""Twice the size of the longest list of peers, with comments."""
 
 KEY_PARTS_MAX: Final = 64
-"""The time and the memory that tomllib takes grow with the square of the parts of a key, as in
-``a.b.c = 1``. Every key of ours has one part; a name in the DNS inside of a text has up to 34."""
+"""tomllib needs time and memory quadratic in the parts of a dotted key, as in ``a.b.c = 1``. Every
+option's key has one part, but a DNS name inside a string has up to 34."""
 
 _KEY_PART: Final = r"""(?:[\w-]++|"[^"\n]*+"|'[^'\n]*+')[ \t]*+"""
 _LONG_KEY: Final = re.compile(rf"(?<![\w-]){_KEY_PART}(?:\.[ \t]*+{_KEY_PART}){{{KEY_PARTS_MAX}}}")
@@ -31,15 +31,15 @@ _LONG_KEY: Final = re.compile(rf"(?<![\w-]){_KEY_PART}(?:\.[ \t]*+{_KEY_PART}){{
 _ERROR_LINE: Final = re.compile(r"at line (\d+)")
 _TYPED_QUOTES: Final = frozenset("\u201c\u201d\u201e\u00ab\u00bb\u2018\u2019\u201a")
 _UNSEEN_SPACES: Final = frozenset("\u00a0\u2007\u202f\u200b\ufeff")
-"""Text that was copied from a page or a letter brings them."""
+"""Smart quotes and invisible spaces come with text copied from a web page or a document."""
 
 _SERVICE_LINK: Final = re.compile(r"PARKINGD_(SERVICE|PORT)_[A-Z0-9_]+")
-"""Kubernetes puts such variables into every container when a Service is called parkingd. It also
-sets a PARKINGD_PORT that reads tcp://10.0.0.1:7744."""
+"""Kubernetes injects these variables into every container if a Service is named parkingd. It also
+sets PARKINGD_PORT to a value such as tcp://10.0.0.1:7744."""
 
 
 def environment_layer(environ: Mapping[str, str]) -> tuple[dict[str, str], list[str]]:
-    """What the environment sets, and warnings about variables that set nothing."""
+    """The settings in the environment, and warnings about ignored variables."""
     by_variable = {option.environment: option.key for option in OPTIONS}
     known = (*by_variable, *OTHER_VARIABLES)
     layer: dict[str, str] = {}
@@ -61,7 +61,7 @@ def environment_layer(environ: Mapping[str, str]) -> tuple[dict[str, str], list[
 
 
 def file_layer(path: str, environ: Mapping[str, str]) -> tuple[dict[str, object], dict[str, str]]:
-    """The settings of the TOML file, and the line of each; every key is known."""
+    """The settings of the TOML file, and the location of each. Rejects unknown keys."""
     text = _text(path, _read(path, environ.get("HOME")))
     if _LONG_KEY.search(text):
         raise ConfigError(f"file {path} has a key of more than {KEY_PARTS_MAX} parts", "correct it")
@@ -100,7 +100,7 @@ def _text(path: str, data: bytes) -> str:
 
 
 def _correction(text: str, error: Exception) -> str:
-    """What to correct in the line that the error names."""
+    """A hint on how to fix the line that the error names."""
     found = _ERROR_LINE.search(str(error))
     lines = text.split("\n")
     number = int(found[1]) if found is not None else 0
@@ -113,8 +113,8 @@ def _correction(text: str, error: Exception) -> str:
 
 
 def cookie_warnings(path: str, home: str | None) -> list[str]:
-    """A warning if somebody else can read the configuration file, which gives the cookie."""
-    # Only here, because it loads sockets and few files hold a cookie.
+    """A warning if other users can read the configuration file, which contains the cookie."""
+    # Imported late: the module loads sockets, and few files contain a cookie.
     from parkingd.adapters.secrets.keys import others_bits
 
     found = os.stat(_full(path, home))

@@ -1,10 +1,10 @@
-"""In which line of a TOML file a key stands. tomllib names the line of bad syntax, but not of a
-wrong value.
+"""Finds the line of each top-level key in a TOML file. tomllib reports line numbers only for syntax
+errors, not for values.
 
-One pass goes over the tokens of a file that tomllib has accepted. A statement begins at the start
-of a line, outside of every bracket and of text over several lines. Its first word is a key of the
-root as long as no table has begun; the header of a table names a key of the root by its first word.
-So a key of the same name in another table, in a text or in a comment is not mistaken for it.
+The scanner makes one pass over a file that tomllib has accepted. A statement begins at the start of
+a line, outside brackets and multi-line strings. Its first word is a top-level key if it precedes
+all tables; so is the first word of a table header. A key with the same name inside a table, a
+string or a comment is therefore ignored.
 
 Source: TOML 1.0.0, sections "Keys", "String" and "Table".
 """
@@ -27,11 +27,11 @@ _TOKEN: Final = re.compile(
     ''',
     re.VERBOSE | re.DOTALL,
 )
-"""A text of several lines may end in two quotes of its own."""
+"""A multi-line string may end with up to two quotes before its closing delimiter."""
 
 
 def key_lines(text: str) -> dict[str, int]:
-    """The line, counted from 1, in which each key of the root first stands."""
+    """The 1-based line number of the first occurrence of each top-level key."""
     lines: dict[str, int] = {}
     number, depth, counted = 1, 0, 0
     is_first, is_header, is_root = True, False, True
@@ -55,7 +55,7 @@ def key_lines(text: str) -> dict[str, int]:
 
 
 def _key(token: str) -> str:
-    """The key itself, from the way it is written."""
+    """The key without its quotes and escapes."""
     if token[0] == '"':
         written: str = tomllib.loads(f"key = {token}")["key"]
         return written

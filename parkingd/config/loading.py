@@ -1,8 +1,8 @@
 """Loads the configuration from its layers, and validates it.
 
-How it works. `options` names every setting once; the help, the flags and the file all use it.
-`load_config` lays the layers over each other, remembers the origin of each value, and turns the
-values into a checked, frozen `Config`. A list in a higher layer replaces the list of a lower one.
+`options` declares every setting once, for the help, the flags and the file. `load_config` merges
+the layers, records the origin of each value, and builds a validated, frozen `Config`. A list in a
+higher layer replaces the list of a lower one.
 
 Invariant: nothing here writes to the disk or opens a socket.
 """
@@ -36,7 +36,7 @@ if TYPE_CHECKING:
     from parkingd.adapters.api.cameras import Camera
 
 PORT_MAX: Final = 65_534
-"""PUB listens on the port after this one."""
+"""The PUB socket listens on the next port, so 65,535 is not usable."""
 
 JOURNAL_DAYS_MAX: Final = 3_650
 """Ten years; a greater number is a mistake."""
@@ -48,10 +48,10 @@ _IDLE_WITHOUT: Final = {
     "etcd_password_file": ("etcd_user",),
     "api_cert": ("api_cert_key",),
 }
-"""Setting -> settings that do nothing without it, which is an error."""
+"""Setting -> the settings that depend on it. Giving them without it is an error."""
 
 _UNUSED_WITHOUT: Final = {"srv": ("dns",), "api": ("api_tokens", "api_cert")}
-"""Setting -> settings that are not used without it, which is a warning."""
+"""Setting -> the settings that are ignored without it. Giving them causes a warning."""
 
 LOG_LEVELS: Final = ("debug", "info", "warning", "error")
 LOG_FORMATS: Final = ("text", "json")
@@ -59,7 +59,7 @@ LOG_FORMATS: Final = ("text", "json")
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Config:
-    """All settings of the daemon, checked."""
+    """The validated settings of the daemon."""
 
     name: str
     cluster: str
@@ -70,12 +70,12 @@ class Config:
     home: Path | None
     """HOME. Never None if neither ``cookie`` nor ``cookie_file`` is given."""
     join: Invitation | None = field(default=None, repr=False)
-    """What another machine has told this one."""
+    """The invitation from another machine."""
     spaces: int
     gates: int
     admission: str
     almost_full: int
-    """Percent of the spaces; so are the next three."""
+    """A percentage of the spaces, like the next three fields."""
     almost_full_clear: int
     full: int
     full_clear: int
@@ -87,11 +87,11 @@ class Config:
     """The hosts may be names."""
     mdns: bool
     srv: str | None
-    """Full DNS name without the last dot."""
+    """A DNS name without the trailing dot."""
     dns: Address | None
     """The name server for ``srv``; None: the system's."""
     etcd: tuple[EtcdAddress, ...] = ()
-    """Where a majority is asked. Never empty if ``admission`` is ``strong``, else empty."""
+    """The etcd endpoints. Non-empty if and only if ``admission`` is ``strong``."""
     etcd_ca: Path | None = None
     etcd_cert: Path | None = None
     etcd_cert_key: Path | None = None
@@ -116,15 +116,15 @@ class Config:
     """None: plain HTTP."""
     api_cert_key: Path | None
     cameras: tuple[Camera, ...]
-    """Cameras that post in a format of their own."""
+    """The cameras that post in a vendor-specific format."""
     origins: Mapping[str, str] = field(repr=False)
     """Key of every setting -> ``default``, ``file PATH, line N``, a variable or a flag."""
     warnings: tuple[str, ...] = ()
-    """Settings that are allowed and still deserve a warning, one line each."""
+    """One-line warnings about settings that are valid but questionable."""
 
     @property
     def thresholds(self) -> Thresholds:
-        """From where on the lot is almost full and full, if this node founds it."""
+        """The thresholds for almost full and full, used if this node founds the lot."""
         return Thresholds(self.almost_full, self.almost_full_clear, self.full, self.full_clear)
 
     @property
@@ -140,10 +140,10 @@ def load_config(
     config_file: str | None = None,
     host_name: str | None = None,
 ) -> Config:
-    """Lay the layers over each other and check the result.
+    """Merge the layers and validate the result.
 
-    ``flags``: key of `OPTIONS` -> what was given, absent if it was not. ``config_file``: what
-    ``--config`` said. ``host_name``: for the default name; None asks the system.
+    ``flags``: key of `OPTIONS` -> value, for the flags that were given. ``config_file``: the value
+    of ``--config``. ``host_name``: the source of the default name; None uses the system's.
     Raises ConfigError.
     """
     environ = trimmed(environ)
@@ -234,7 +234,7 @@ def _checked(settings: Settings, host_name: str | None, warnings: tuple[str, ...
 
 
 def _etcd(settings: Settings, admission: str) -> tuple[EtcdAddress, ...]:
-    """Where a majority is asked. ConfigError if something is missing, or would do nothing."""
+    """The etcd endpoints. Raises ConfigError if a related setting is missing or has no effect."""
     addresses = settings.engine()
     if admission == STRONG and not addresses:
         chosen = settings.get("admission")
@@ -259,7 +259,7 @@ def _etcd(settings: Settings, admission: str) -> tuple[EtcdAddress, ...]:
 
 
 def _refuse_idle(settings: Settings, *, has_engine: bool) -> None:
-    """ConfigError for a setting that does nothing because another one is missing."""
+    """Raise ConfigError for a setting that has no effect because another one is missing."""
     for needed, keys in _IDLE_WITHOUT.items():
         is_missing = not has_engine if needed == "etcd" else settings.get(needed) is None
         for key in keys:
@@ -283,7 +283,7 @@ def _unused(settings: Settings, *, has_cameras: bool) -> Iterator[str]:
 
 
 def _api(settings: Settings) -> Address | None:
-    """Where the API listens. ConfigError if nobody could use it."""
+    """The address of the API. Raises ConfigError if there is no token file."""
     given = settings.get("api")
     if given is not None and settings.get("api_tokens") is None:
         raise ConfigError(
@@ -297,14 +297,14 @@ def _cameras(settings: Settings) -> tuple[Camera, ...]:
     tables = settings.get(CAMERAS)
     if tables is None:
         return ()
-    # Only here, because few nodes have such cameras.
+    # Imported late, because few nodes have such cameras.
     from parkingd.adapters.api.camera_tables import read_cameras
 
     return read_cameras(tables.raw, tables.origin)
 
 
 def _default_name(host_name: str | None) -> str:
-    """The host's name up to the first dot, other characters turned into dashes."""
+    """The host name up to the first dot, with invalid characters replaced by dashes."""
     given = socket.gethostname() if host_name is None else host_name
     short = re.sub(r"[^A-Za-z0-9._-]", "-", given.split(".")[0]).lstrip("._-")
     if not valid_name(short[:NAME_LENGTH_MAX]):
@@ -313,7 +313,7 @@ def _default_name(host_name: str | None) -> str:
 
 
 def _thresholds(settings: Settings) -> Thresholds:
-    """A threshold without its own `clear` ends as far below itself as the default one does."""
+    """The thresholds. One that has no `clear` value keeps the default hysteresis."""
     usual = DEFAULT_THRESHOLDS
     almost = _or(settings.whole("almost_full", 1, PERCENT_MAX), usual.almost_full)
     almost_clear = _or(
@@ -331,8 +331,7 @@ def _thresholds(settings: Settings) -> Thresholds:
 
 
 def _cookie(settings: Settings) -> tuple[str | None, Path | None]:
-    """The secret, or the file that holds it: the higher layer decides. Neither is given: two
-    None."""
+    """The cookie or its file, whichever the higher layer gives; (None, None) if neither is set."""
     text, path = settings.text("cookie"), settings.path("cookie_file")
     from_text, from_file = settings.get("cookie"), settings.get("cookie_file")
     if from_text is not None and from_file is not None:
@@ -355,7 +354,7 @@ def _cookie(settings: Settings) -> tuple[str | None, Path | None]:
 
 
 def _renamed_host(data_dir: Path, name: str) -> tuple[str, ...]:
-    """A warning for a node without a record on a machine that has one under another name."""
+    """A warning if this node has no data directory but one exists under another node name."""
     others = [] if data_dir.exists() else names_beside(data_dir)
     if not others:
         return ()

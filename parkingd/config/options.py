@@ -1,4 +1,4 @@
-"""Every setting of the daemon, said once: its key, flag, variable, default and help text."""
+"""The table of the daemon's settings: key, flag, variable, default and help text of each."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from typing import Final
 
 DEFAULT: Final = "default"
-"""The origin of a value that nobody has set."""
+"""The origin of a value that was not set."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -24,7 +24,7 @@ class Option:
     group: str
     help: str
     default: str
-    """The default in words, for people."""
+    """A description of the default, for the help."""
 
 
 OPTIONS: Final = (
@@ -136,7 +136,7 @@ OPTIONS: Final = (
 )  # fmt: skip
 
 CAMERAS: Final = "cameras"
-"""The one table of the file: what cameras send that post in a format of their own."""
+"""The key of the file's only table, which configures cameras with vendor-specific formats."""
 
 BY_KEY: Final = {option.key: option for option in OPTIONS}
 
@@ -149,7 +149,7 @@ OTHER_VARIABLES: Final = (
     "PARKINGD_TIMEOUT",
     "PARKINGD_OUTPUT",
 )
-"""Variables that are known and set nothing in the daemon."""
+"""Known variables that are not settings of the daemon."""
 
 
 def suggestion(word: str, known: Iterable[str]) -> str:

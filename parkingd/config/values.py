@@ -1,7 +1,7 @@
-"""A value of any layer, read as what it should be.
+"""Parses and validates raw configuration values from any layer.
 
-Invariants: a value that is not possible is a `ConfigError` that says key, value, origin and what
-is allowed; the text of the cookie appears in no message.
+Invariants: an invalid value raises a `ConfigError` that gives its key, value and origin and what is
+allowed; the cookie never appears in a message.
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ _FALSE: Final = ("0", "false", "no", "off")
 _HOST_NAME: Final = re.compile(r"[\w.-]{1,253}", re.ASCII)
 
 DNS_NAME_LENGTH_MAX: Final = 253
-"""The length without the last dot; RFC 1035 section 2.3.4 also counts the lengths of the labels."""
+"""Without the trailing dot. The limit of RFC 1035 section 2.3.4 also counts the length bytes."""
 DNS_PORT: Final = 53
 
 _DNS_NAME: Final = re.compile(
@@ -52,16 +52,16 @@ class Value:
     raw: object
     origin: str
     depth: int
-    """The depth of its layer; the greater depth wins."""
+    """The precedence of its layer; the greater depth wins."""
 
     def wrong(self, what: str, allowed: str) -> ConfigError:
-        """The error for this value; a secret is not quoted."""
+        """The error for this value. Secrets are redacted."""
         shown = "..." if self.key in ("cookie", "join") else quoted(self.raw)
         return ConfigError(f"{self.key} = {shown} (from {self.origin}) {what}", allowed)
 
 
 class Settings:
-    """The winning values, each read as what it should be."""
+    """Typed accessors for the effective value of each setting."""
 
     def __init__(self, values: Mapping[str, Value], environ: Mapping[str, str]) -> None:
         self._values = values
@@ -70,7 +70,7 @@ class Settings:
         self.home = Path(home).absolute() if home else None
 
     def get(self, key: str) -> Value | None:
-        """The value as it was given; None: nobody has set it."""
+        """The raw value; None if it is not set."""
         return self._values.get(key)
 
     def origins(self) -> dict[str, str]:
@@ -81,7 +81,7 @@ class Settings:
         }
 
     def text(self, key: str) -> str | None:
-        """A text that is not empty; None: nobody has set it."""
+        """A non-empty string; None if it is not set."""
         value = self.get(key)
         if value is None:
             return None
@@ -111,7 +111,7 @@ class Settings:
         return text
 
     def whole(self, key: str, smallest: int, largest: int) -> int | None:
-        """A whole number in this range."""
+        """An integer in this inclusive range."""
         value = self.get(key)
         if value is None:
             return None
@@ -134,7 +134,7 @@ class Settings:
         return number
 
     def switch(self, key: str, default: bool) -> bool:
-        """A switch, on or off."""
+        """A boolean."""
         value = self.get(key)
         match value and value.raw:
             case None:
@@ -149,7 +149,7 @@ class Settings:
         raise self._values[key].wrong("is neither on nor off", allowed)
 
     def path(self, key: str) -> Path | None:
-        """An absolute path; a leading ``~/`` is the home."""
+        """An absolute path; a leading ``~/`` expands to the home directory."""
         text = self.text(key)
         if text is None:
             return None
@@ -168,7 +168,7 @@ class Settings:
             return read_invitation(text)
         try:
             with open(0 if text == "-" else text, "rb", closefd=text != "-") as stream:
-                # A person pastes one line, and does not end the input after it.
+                # Read only one line from standard input: a person who pastes it sends no EOF.
                 content = (stream.readline if text == "-" else stream.read)(TEXT_BYTES_MAX)
         except OSError as error:
             what = f"is no invitation, and no file that can be read: {error.strerror}"
@@ -178,7 +178,7 @@ class Settings:
         return read_invitation(content.decode(encoding_of(content), errors="replace"))
 
     def peers(self) -> tuple[Address, ...]:
-        """The addresses to connect to, each once."""
+        """The peer addresses, without duplicates."""
         value = self.get("peers")
         if value is None:
             return ()
@@ -186,7 +186,7 @@ class Settings:
         return tuple(dict.fromkeys(_peer(value, item) for item in items))
 
     def engine(self) -> tuple[EtcdAddress, ...]:
-        """The addresses of etcd, each once."""
+        """The etcd endpoints, without duplicates."""
         value = self.get("etcd")
         if value is None:
             return ()
@@ -194,7 +194,7 @@ class Settings:
         return tuple(dict.fromkeys(_engine_address(value, item) for item in items))
 
     def _items(self, value: Value, example: str) -> list[object]:
-        """The parts of a list. Only the file writes it as one; elsewhere commas part them."""
+        """The items of a list: an array in the file, a comma-separated string elsewhere."""
         key = value.key
         match value.raw:
             case str(text):
@@ -212,7 +212,7 @@ class Settings:
         return items
 
     def dns_name(self, key: str) -> str | None:
-        """A name in the DNS, without its last dot."""
+        """A DNS name, without its trailing dot."""
         text = self.text(key)
         if text is None:
             return None
@@ -236,7 +236,7 @@ class Settings:
         return Address(host, DNS_PORT if port is None else port)
 
     def listener(self, key: str) -> Address | None:
-        """A port to listen on, of loopback unless an IP address stands before it; 0: any."""
+        """A listen address, ``[ADDR:]PORT``. The default address is loopback; port 0 means any."""
         value = self.get(key)
         if value is None:
             return None
@@ -280,6 +280,6 @@ def _engine_address(value: Value, item: object) -> EtcdAddress:
 
 
 def quoted(raw: object) -> str:
-    """The value as people would write it, short and on one line."""
+    """The repr of a value, truncated to 80 characters."""
     shown = repr(raw)
     return shown if len(shown) <= 80 else f"{shown[:77]}..."

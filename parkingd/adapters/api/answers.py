@@ -1,4 +1,4 @@
-"""Answers of the HTTP API: JSON objects of the control socket, and errors with their status."""
+"""HTTP API responses: the control socket's JSON documents, and errors with their HTTP status."""
 
 from __future__ import annotations
 
@@ -20,15 +20,14 @@ from parkingd.errors import UsageError
 from parkingd.protocol.api.outcomes import ErrorCode
 
 ANSWER_S: Final = 5.0
-"""The node has so much time to answer, beside what a reader of the journal wants to wait."""
+"""The timeout of a request to the node, in addition to the long-poll time of `journal`."""
 
 JSON: Final = "application/json"
 TRY_AGAIN: Final = (("Retry-After", "1"),)
 
 
 class Answers:
-    """What one node answers. Every method may be called in any thread. A method that asks the node
-    waits for it."""
+    """Builds the responses of one node. Thread-safe; methods that call the node block."""
 
     def __init__(self, node: str, control: Path) -> None:
         """``control``: the path of the daemon's control socket."""
@@ -36,7 +35,7 @@ class Answers:
         self._control = control
 
     def call(self, verb: str, args: dict[str, object]) -> Document | Trouble:
-        """Ask the control socket. A change without a request id gets one."""
+        """Send a request to the control socket. A write without a request id gets a random one."""
         if "request" not in args and VERBS[verb].takes_key:
             args = {**args, "request": os.urandom(REQUEST_ID_BYTES)}
         wait_s = args.get("wait")
@@ -57,7 +56,7 @@ class Answers:
             client.close()
 
     def ask(self, verb: str, args: dict[str, object]) -> Response:
-        """Ask the control socket, and pass on what it says."""
+        """Send a request to the control socket and convert its reply to an HTTP response."""
         found = self.call(verb, args)
         if not isinstance(found, Trouble):
             return document(found, (CLOSE,) if verb == "leave" else ())
@@ -75,14 +74,13 @@ class Answers:
         headers: tuple[tuple[str, str], ...] = (),
         more: Mapping[str, object] | None = None,
     ) -> Response:
-        """An answer with an object of kind Error. ``more``: what the object has besides."""
+        """A response with an object of kind Error. ``more``: additional fields."""
         status = status_of(why)
         headers += TRY_AGAIN if status == 503 else ()
         return Response(status, _text({**self.error(why), **(more or {})}), JSON, headers)
 
     def note(self, code: str, reason: str, more: Mapping[str, object]) -> Response:
-        """An object of kind Note: nothing was done, and nothing is wrong. ``more``: what it has
-        besides."""
+        """A response of kind Note: no action and no error. ``more``: additional fields."""
         body = {"code": code, "reason": reason, "hint": "", **more}
         return document(self._object("Note", body))
 
@@ -91,12 +89,12 @@ class Answers:
 
 
 def document(found: Mapping[str, object], headers: tuple[tuple[str, str], ...] = ()) -> Response:
-    """The answer to a request that was understood."""
+    """A 200 response with this document."""
     return Response(200, _text(found), JSON, headers)
 
 
 def status_of(why: Trouble) -> int:
-    """The status of HTTP for this trouble."""
+    """The HTTP status for this error."""
     return STATUS_OF_CODE.get(why.code, 500)
 
 
@@ -105,6 +103,6 @@ def _text(found: Mapping[str, object]) -> bytes:
 
 
 def wrong_role(role: str, roles: tuple[str, ...]) -> Trouble:
-    """Why a token is of no use here."""
+    """The error for a token that lacks the required role."""
     reason = f"a token of the role {role} may not do this"
     return Trouble("forbidden", reason, f"use a token of the role {' or '.join(roles)}")

@@ -1,8 +1,7 @@
-"""Arguments of the HTTP API: what a client writes, what the control socket takes, and the schema.
+"""HTTP API arguments: their schemas, and their conversion to control socket arguments.
 
-JSON objects of parkingd have times as RFC 3339 and replicas and scores as hexadecimal digits. The
-control socket takes numbers. Bounds and lengths are checked behind the control socket, in one place
-for all clients.
+The JSON API uses RFC 3339 for times and hexadecimal digits for replica ids and scores, where the
+control socket uses integers. The daemon checks bounds and lengths, in one place for all clients.
 """
 
 from __future__ import annotations
@@ -36,12 +35,12 @@ Schema = dict[str, Any]
 
 
 class Parameter(NamedTuple):
-    """One argument of one verb, as the HTTP API has it."""
+    """One argument of one verb in the HTTP API."""
 
     name: str
     schema: Schema
     read: Callable[[str, object], object]
-    """Name and value as they were given, to the value for the control socket. Raises UsageError."""
+    """Converts (name, client value) to the control socket's value. Raises UsageError."""
     wire: str
     """The name on the control socket."""
     is_required: bool
@@ -49,7 +48,7 @@ class Parameter(NamedTuple):
 
 @cache
 def parameters_of(verb: Verb) -> tuple[Parameter, ...]:
-    """The arguments of this verb that the HTTP API has."""
+    """The arguments of this verb that the HTTP API exposes."""
     return tuple(_parameter(argument) for argument in verb.arguments if argument.about)
 
 
@@ -109,7 +108,7 @@ def _tuple(*items: Schema) -> Schema:
 
 
 def wire_arguments(given: dict[str, object], known: Iterable[Parameter]) -> dict[str, object]:
-    """The arguments for the control socket. Raises UsageError for what cannot be meant."""
+    """The arguments for the control socket. Raises UsageError for invalid input."""
     left = {name: value for name, value in given.items() if value is not None}
     found: dict[str, object] = {}
     for argument in known:
@@ -125,7 +124,7 @@ def wire_arguments(given: dict[str, object], known: Iterable[Parameter]) -> dict
 
 
 def _text(name: str, value: object) -> object:
-    """A number is taken as its digits: a plate may have only those."""
+    """An integer is accepted as a string, because a plate may consist of digits only."""
     if isinstance(value, int) and not isinstance(value, bool):
         return str(value)
     if not isinstance(value, str):
@@ -136,7 +135,7 @@ def _text(name: str, value: object) -> object:
 def _number(name: str, value: object) -> object:
     if isinstance(value, str) and value.isascii() and value.isdecimal() and len(value) < 20:
         return int(value)
-    if isinstance(value, float) and value.is_integer():  # JSON has one kind of numbers.
+    if isinstance(value, float) and value.is_integer():  # JSON has a single number type.
         return int(value)
     if not isinstance(value, int) or isinstance(value, bool):
         raise UsageError(f"{name} is not an integer")
@@ -176,7 +175,7 @@ def _rows(name: str, value: object) -> object:
 
 
 def _row(line: int, row: object) -> object:
-    """A row of `ROW` as the control socket takes it."""
+    """Convert an object with the fields of `ROW` to a control socket row."""
     if not isinstance(row, dict):
         raise UsageError(f"row {line} is not an object")
     try:

@@ -1,6 +1,6 @@
-"""Takes the messages of cameras: each is read as its camera is configured, and passed on.
+"""The camera webhook: parses each message as its camera is configured, and forwards it to the node.
 
-What keeps a camera from being understood is one line in the log, and not one for each car.
+A recurring problem with a camera is logged once, not once per car.
 """
 
 from __future__ import annotations
@@ -28,11 +28,10 @@ class CameraEndpoint:
         self._answers = answers
         self._cameras = {camera.name: camera for camera in cameras}
         self._problems: dict[str, str] = {}
-        """Name of a camera -> the problem that the log has told, until the camera is understood
-        again."""
+        """Camera name -> the problem last logged. Cleared by the camera's next good message."""
 
     def find(self, name: str) -> Camera | Trouble:
-        """The camera with this name, as it stands in an address."""
+        """The camera with this URL-encoded name."""
         camera = self._cameras.get(unquote(name))
         if camera is not None:
             return camera
@@ -40,11 +39,11 @@ class CameraEndpoint:
         return Trouble("unknown_path", "no camera has this name", hint)
 
     def take(self, camera: Camera, request: Request) -> Response:
-        """Do what a message asks for, car by car. Waits for the answers of the node.
+        """Record each car of a message. Blocks until the node has replied.
 
-        One car: the answer is that of the node. Several: it is the first one, or that of a car that
-        could not be recorded; a failure that may pass goes before others, because the camera sends
-        the message again after it. ``cars`` then has every answer.
+        With one car, the response is the node's reply. With several, it is the first reply, or an
+        error if a car could not be recorded; a transient error takes precedence, because it makes
+        the camera retry. ``cars`` then lists every reply.
         """
         try:
             messages = read_messages(request.headers.get("content-type", ""), request.body)
@@ -68,7 +67,7 @@ class CameraEndpoint:
         return document({**chosen, **camera.answer, **more})
 
     def _outcome(self, car: CarSeen | UsageError) -> tuple[Document | Trouble, str]:
-        """What has become of a car, and what the log is to say of that."""
+        """The reply for one car, and the problem to log (empty if none)."""
         if isinstance(car, UsageError):
             told = f"{car}; {car.hint}" if car.hint else str(car)
             return Trouble("usage", str(car), car.hint), told

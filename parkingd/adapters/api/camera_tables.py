@@ -1,4 +1,4 @@
-"""The cameras of the configuration: a table for each, checked and completed by its format."""
+"""Parses the ``[cameras.NAME]`` configuration tables, with defaults from each camera's format."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ KEYS: Final = (
 
 
 def read_cameras(tables: object, origin: str) -> tuple[Camera, ...]:
-    """The cameras of the configuration. ``origin``: where they stand. Raises ConfigError."""
+    """The configured cameras. ``origin``: the source of the tables. Raises ConfigError."""
     if not isinstance(tables, dict):
         raise ConfigError(f"cameras (from {origin}) is no table", "write [cameras.NAME]")
     return tuple(
@@ -75,14 +75,14 @@ def _camera(name: str, table: object, where: str) -> Camera:
 
 
 class _Table:
-    """The table of one camera, each value checked when it is read."""
+    """The table of one camera. Each value is validated when it is read."""
 
     def __init__(self, table: dict[str, object], where: str) -> None:
         self._table = table
         self._where = where
 
     def value(self, key: str, *kinds: type) -> Any:
-        """A value of one of these kinds; None: it was not given."""
+        """The value, which must have one of these types; None if the key is absent."""
         value = self._table.get(key)
         if value is None or type(value) in kinds:
             return value
@@ -91,7 +91,7 @@ class _Table:
         raise ConfigError(f"{self._where}: {key} = {value!r} is not possible", f"give {wanted}")
 
     def needed(self, key: str, value: str | None, hint: str) -> str:
-        """The value of a key that a camera cannot do without."""
+        """The value of a required key."""
         if not value:
             raise ConfigError(f"{self._where}: {key} is missing", hint)
         return value
@@ -107,7 +107,7 @@ class _Table:
         return self.needed("gate", gate, hint)
 
     def format(self) -> Format:
-        """What the messages look like; empty where the table says it all."""
+        """The named message format; an empty one if the table names none."""
         name = self.value("format", str)
         if name is None or name in FORMATS:
             return FORMATS.get(name, Format())
@@ -115,7 +115,7 @@ class _Table:
         raise ConfigError(what, f"give {', '.join(FORMATS)}, or leave it out and name the values")
 
     def id(self) -> tuple[str, ...]:
-        """The paths of what is the id of a message together."""
+        """The paths of the values that together identify a message."""
         given = self._table.get("id", [])
         paths = [given] if isinstance(given, str) else given
         if isinstance(paths, list) and all(isinstance(path, str) for path in paths):
@@ -125,7 +125,7 @@ class _Table:
         )
 
     def texts(self, key: str, allowed: tuple[str, ...] = ()) -> dict[str, str] | None:
-        """A table of texts; None: it was not given."""
+        """A table of strings; None if the key is absent."""
         given = self._table.get(key)
         if given is None:
             return None

@@ -1,15 +1,15 @@
-"""Cameras that post in a format of their own: which of its values says what.
+"""Maps the fields of a camera's vendor-specific message to a request.
 
-A value of a message is named by its *path*: the names on the way to it, with dots between them, as
-in ``ANPR.licensePlate``. ``A|B`` is A, or B where there is no A.
+A value in a message is addressed by a dotted *path*, as in ``ANPR.licensePlate``. ``A|B`` means A,
+or B if A is absent.
 
-A list on the way to the plate has a car in each item, and every other value is then looked up with
-that item alone in the list. Of a list within it the first item is meant. A number in a path means
-one item.
+If the path of the plate passes through a list, each item is one car, and the other paths are
+resolved with only that item in the list. In a nested list the first item is used. A number in a
+path is an index.
 
-The id of a message becomes the request id. So a camera that repeats a message, because no answer
-reached it, records the car once. Cars of one message that have one id are numbered. A camera that
-has two nodes to post to has one name at both.
+The request id is derived from the message id, so a camera's retry is idempotent. Cars that share an
+id within one message are numbered. A camera that posts to two nodes must have the same name on
+both.
 """
 
 from __future__ import annotations
@@ -28,18 +28,17 @@ from parkingd.core.time.ids import REQUEST_ID_BYTES
 from parkingd.errors import UsageError
 
 LATE_S: Final = 60.0
-"""A message that is older tells of the past. The clock of a camera may differ by so much."""
+"""An older message is recorded as a past event. This is also the tolerated camera clock skew."""
 
 CARS_MAX: Final = 16
-"""The cars in one message. No camera sees more at a time, and all are recorded before the answer
-goes."""
+"""The most cars in one message. No camera sees more, and all are recorded before the response."""
 
 WAYS: Final = {"in": "track", "out": "exit"}
-"""From the direction of a car to the verb that records it."""
+"""Maps the direction of a car to the verb that records it."""
 
 
 class CarSeen(NamedTuple):
-    """What a message asks for."""
+    """The request that a message translates to."""
 
     verb: str
     args: dict[str, object]
@@ -53,22 +52,22 @@ class Camera:
     name: str
     plate: str
     gate: int | str
-    """The number, or the path to it."""
+    """The gate number, or the path to it."""
     direction: str
     """``in``, ``out``, or the path to it."""
     directions: Mapping[str, str]
-    """From the words of the camera, in small letters, to ``in`` and ``out``."""
+    """Maps the camera's direction values, in lower case, to ``in`` and ``out``."""
     id: tuple[str, ...]
     time: str
-    """Empty: cars come and go when the message arrives."""
+    """The path of the timestamp. Empty: use the time at which the message arrives."""
     confidence: str
     confidence_min: float
     only: Mapping[str, str]
     ask: bool
-    """Whether a car that comes in needs leave."""
+    """Whether an entering car needs admission (``enter`` instead of ``track``)."""
     answer: Mapping[str, object]
     given: Mapping[str, object] = field(repr=False)
-    """The table itself."""
+    """The raw configuration table."""
 
     def read_all(
         self, messages: Iterable[Message], now_s: float
@@ -95,8 +94,8 @@ class Camera:
         return found
 
     def read(self, message: Message, now_s: float) -> CarSeen | str:
-        """What to do about a message, or why it tells of no car. Raises UsageError when it does not
-        fit the configuration. No text has a plate in it."""
+        """The request for a message, or the reason why it reports no car. Raises UsageError if the
+        message does not match the configuration. Reasons and errors never contain a plate."""
         for path, wanted in self.only.items():
             found = _text(message, path)
             if found is None or wanted not in ("*", found):
@@ -162,7 +161,7 @@ def _hash(text: str) -> bytes:
 
 
 def _each_car(message: Message, plate: str) -> list[Message]:
-    """The message once for each car, without the others."""
+    """One copy of the message per car, each without the other cars."""
     for path in plate.split("|"):
         found: list[Message] = _each_item(message, path.split("."))
         if len(found) > 1:
@@ -171,8 +170,8 @@ def _each_car(message: Message, plate: str) -> list[Message]:
 
 
 def _each_item(value: Any, names: list[str]) -> list[Any]:
-    """The value once for each item of the outermost list on this way, and that item alone in it.
-    Of a list with too many items, one item more than `CARS_MAX`."""
+    """One copy of the value per item of the outermost list on this path, with only that item in the
+    list. Returns at most `CARS_MAX` + 1 copies."""
     if isinstance(value, list):
         is_chosen = bool(names) and names[0].isdecimal()
         return [value] if is_chosen else [[item] for item in value[: CARS_MAX + 1]]
@@ -183,7 +182,7 @@ def _each_item(value: Any, names: list[str]) -> list[Any]:
 
 
 def _shown(text: str) -> str:
-    """A word of the camera, unless it could be a plate."""
+    """A camera's value for use in a message, redacted if it could be a plate."""
     return repr(text) if text.isalpha() and len(text) <= 32 else "something else"
 
 
@@ -210,13 +209,13 @@ def _text(message: Message, path: str) -> str | None:
                 value = None
         value = _first(value)
         if isinstance(value, str | int | float):
-            # JSON can name half a surrogate pair, which no encoding can carry.
+            # JSON can contain a lone surrogate, which cannot be encoded.
             return str(value).strip().encode("utf-8", "replace").decode()
     return None
 
 
 def _first(value: Any) -> Any:
-    """The first item of a list, or of the list that is its first item; any other value itself."""
+    """The first item of a list, descending into nested lists; any other value is unchanged."""
     while isinstance(value, list):
         value = value[0] if value else None
     return value

@@ -1,4 +1,4 @@
-"""What cameras of known products send: which value of a message says what.
+"""The message formats of known camera products.
 
 The paths are explained in `cameras`.
 """
@@ -12,22 +12,22 @@ from typing import Final
 
 @dataclass(frozen=True, slots=True)
 class Format:
-    """What the messages of one product look like."""
+    """The field paths in the messages of one product."""
 
     plate: str = ""
     id: tuple[str, ...] = ()
-    """Together they are another one for each car, and the same when a message is repeated."""
+    """Together these values are unique per car, and unchanged when a message is retried."""
     time: str = ""
     confidence: str = ""
     only: Mapping[str, str] = field(default_factory=dict)
-    """The messages that tell of a car have these values; ``*``: any."""
+    """A message reports a car only if it has these values; ``*`` matches any value."""
     answer: Mapping[str, object] = field(default_factory=dict)
-    """What the camera wants to find in the answer."""
+    """Fields that the camera expects in the response."""
 
 
 FORMATS: Final = {
-    # AXIS License Plate Verifier tells of one car several times: when it comes (new), when more is
-    # known of it (update), and when it has gone (lost).
+    # AXIS License Plate Verifier reports each car several times: on arrival (new), with more
+    # details (update), and when it is out of sight (lost).
     "axis": Format(
         plate="plateUTF8|plateText|plateASCII",
         id=("carID", "capture_timestamp|datetime"),
@@ -35,7 +35,7 @@ FORMATS: Final = {
         confidence="plateConfidence",
         only={"carState": "new"},
     ),
-    # ITSAPI. The camera repeats a message until the answer has a Result.
+    # ITSAPI. The camera retries a message until the response has a Result.
     "dahua": Format(
         plate="Picture.Plate.PlateNumber|Plate.PlateNumber",
         id=(
@@ -55,7 +55,7 @@ FORMATS: Final = {
         confidence="ANPR.confidenceLevel",
         only={"eventType": "ANPR"},
     ),
-    # The groups of the agent, now Rekor Scout.
+    # The plate groups of the OpenALPR agent, now Rekor Scout.
     "openalpr": Format(
         plate="best_plate_number",
         id=("best_uuid",),
@@ -72,4 +72,4 @@ FORMATS: Final = {
         only={"data.results.plate": "*"},
     ),
 }
-"""The formats by the names that the configuration has for them."""
+"""The formats by their names in the configuration."""

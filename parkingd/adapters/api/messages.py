@@ -1,12 +1,10 @@
-"""What a camera posts, in whatever form, as objects of names and values: mostly one.
+"""Parses the body of a camera's POST into dictionaries, usually a single one.
 
-Cameras send JSON, XML or the fields of a form, alone or in one part of a multipart message beside
-the pictures. The form is told by the body itself, because the headers of cameras are often wrong.
-Pictures are passed over.
+Cameras send JSON, XML or form fields, alone or as one part of a multipart body with images. The
+encoding is detected from the body, because camera headers are often wrong. Images are skipped.
 
-XML is read without entities: they need a DOCTYPE, which is refused. Names lose their namespace, and
-the outermost element its name. An element that occurs several times becomes a list. A JSON array is
-several messages.
+XML entities are not supported: they need a DOCTYPE, which is rejected. Namespaces and the name of
+the root element are dropped. A repeated element becomes a list. A JSON array is several messages.
 """
 
 from __future__ import annotations
@@ -24,21 +22,20 @@ Message = dict[str, Any]
 PARTS_MAX: Final = 32
 FIELDS_MAX: Final = 256
 DEPTH_MAX: Final = 32
-"""Elements of XML within each other."""
+"""The maximum nesting depth of XML elements."""
 
 FIELD_BYTES_MAX: Final = 64 * 1024
-"""A part without a message in it is a field of a form if it is no longer; otherwise it is a picture
-without a type."""
+"""A part that is neither JSON nor XML is a form field up to this size, else an untyped image."""
 
 _BOUNDARY: Final = re.compile(r'boundary="?([^";,]{1,70})"?', re.IGNORECASE)
 _NAME: Final = re.compile(rb'[; ]name="?([^";\r\n]*)"?', re.IGNORECASE)
 _PICTURE: Final = re.compile(rb"^content-type: *(image|video)/", re.IGNORECASE | re.MULTILINE)
 _EMPTY: Final = b" \t\r\n\0\xef\xbb\xbf"
-"""White space, the zero that ends a text in C, and the byte order mark of UTF-8."""
+"""White space, the NUL terminator of a C string, and the UTF-8 byte order mark."""
 
 
 def read_messages(content_type: str, body: bytes) -> list[Message]:
-    """The names and values of each message. Raises UsageError for what is none."""
+    """The messages in the body. Raises UsageError if the body cannot be parsed."""
     if content_type.lower().startswith("multipart/"):
         return _multipart(content_type, body)
     text = body.strip(_EMPTY)
@@ -52,7 +49,7 @@ def read_messages(content_type: str, body: bytes) -> list[Message]:
 
 
 def _structured(text: bytes) -> list[Message] | None:
-    """What is JSON or XML; None: neither of them."""
+    """Parse JSON or XML; None if the text is neither."""
     if text[:1] in (b"{", b"["):
         return _json(text)
     return [_xml(text)] if text[:1] == b"<" else None
@@ -78,7 +75,7 @@ def _form(text: bytes) -> Message:
 
 
 def _inner(fields: Message) -> list[Message]:
-    """What is in one of the fields, if it is JSON or XML; otherwise the fields."""
+    """The JSON or XML embedded in a form field, if any; otherwise the fields themselves."""
     for value in fields.values():
         if isinstance(value, str) and value[:1] in ("{", "<"):
             return _structured(value.encode()) or [fields]
@@ -129,26 +126,26 @@ def _refuse_doctype(*_: object) -> None:
 
 
 class _Tree:
-    """Elements as they begin and end."""
+    """Builds nested dictionaries from expat's callbacks."""
 
     def __init__(self) -> None:
         self.open: list[Message] = [{}]
-        """The elements that have not ended, from the document inwards."""
+        """The stack of open elements, outermost first."""
         self._texts: list[list[str]] = [[]]
 
     def begin(self, _name: str, _attributes: dict[str, str]) -> None:
-        """An element begins."""
+        """Open an element."""
         if len(self.open) > DEPTH_MAX:
             raise UsageError(f"the message has more than {DEPTH_MAX} elements within each other")
         self.open.append({})
         self._texts.append([])
 
     def say(self, text: str) -> None:
-        """Text in the innermost element."""
+        """Append text to the innermost element."""
         self._texts[-1].append(text)
 
     def end(self, name: str) -> None:
-        """The innermost element ends, and becomes a value of the one around it."""
+        """Close the innermost element and store it in its parent."""
         value = self.open.pop() or "".join(self._texts[-1]).strip()
         self._texts.pop()
         around, key = self.open[-1], name.rpartition(":")[2]

@@ -1,4 +1,4 @@
-"""The description of the HTTP API for programs (OpenAPI 3.1), made from the table of verbs."""
+"""The OpenAPI 3.1 description of the HTTP API, generated from the verb table."""
 
 from __future__ import annotations
 
@@ -48,13 +48,12 @@ STATUS_OF_CODE: Final = {
     "not_answered": 504,
     "timed_out": 504,
 }
-"""From the code of an error to the status of HTTP. After 503 and 504 the same request may be
-repeated under the same key."""
+"""Maps error codes to HTTP statuses. After 503 and 504 a client may retry with the same key."""
 
 KEY_PATTERN: Final = "^([0-9a-fA-F]{32}|[0-9a-fA-F]{8}-([0-9a-fA-F]{4}-){3}[0-9a-fA-F]{12})$"
 
 EVENT_ID_PATTERN: Final = "^[0-9a-f]{16}-[0-9]{1,18}$"
-"""The name of a journal, and the number of a line in it."""
+"""A journal id and the sequence number of a line in that journal."""
 
 _WARNING_CODES: Final = {
     "type": "array",
@@ -64,7 +63,7 @@ _WARNING_CODES: Final = {
 
 
 def openapi() -> dict[str, Any]:
-    """The document."""
+    """The OpenAPI document."""
     return {
         "openapi": "3.1.0",
         "info": {
@@ -93,8 +92,7 @@ def openapi() -> dict[str, Any]:
 
 
 def security(roles: tuple[str, ...]) -> list[dict[str, list[str]]]:
-    """A client with a token of one of these roles may use the path. OpenAPI 3.1 lets every scheme
-    name roles, not only OAuth."""
+    """Require a token with one of these roles. OpenAPI 3.1 allows roles in every scheme."""
     return [{"token": [role]} for role in roles]
 
 
@@ -173,7 +171,7 @@ def _operation(verb: Verb) -> dict[str, Any]:
 
 
 def _parameters(verb: Verb) -> list[dict[str, Any]]:
-    """What stands in the address and the headers of a request."""
+    """The query and header parameters of a request."""
     if verb.changes:
         return [_KEY] if verb.takes_key else []
     return [
@@ -198,7 +196,7 @@ _KEY: Final = {
 
 
 def _body(verb: Verb) -> dict[str, Any]:
-    """The JSON object of a request that changes something."""
+    """The JSON body of a write request."""
     fields = {each.name: _field(each) for each in parameters_of(verb)}
     needed = [each.name for each in parameters_of(verb) if each.is_required]
     if verb.names_node:
@@ -214,7 +212,7 @@ def _body(verb: Verb) -> dict[str, Any]:
 
 
 def _field(argument: Parameter) -> dict[str, Any]:
-    """In a JSON object null counts as not given."""
+    """In a JSON body, null is equivalent to an absent field."""
     if argument.is_required:
         return argument.schema
     return {"anyOf": [argument.schema, {"type": "null"}]}

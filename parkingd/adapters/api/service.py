@@ -1,9 +1,9 @@
-"""The HTTP API of one daemon: checks who asks, and passes the request to the control socket.
+"""The HTTP API server: authenticates each request and proxies it to the control socket.
 
-How it works. Each request is checked in the daemon's loop, which takes microseconds. Then a thread
-asks the daemon's own control socket, as `parkingd-ctl` does, and writes the answer as JSON. So
-deadlines, bounds and documents are those of every other client, and a list of a hundred thousand
-cars does not stop the loop.
+Each request is validated on the daemon's event loop, which takes microseconds. A worker thread then
+calls the daemon's own control socket, as `parkingd-ctl` does, and encodes the reply as JSON.
+Deadlines, bounds and documents are therefore the same for all clients, and a list of a hundred
+thousand cars does not block the loop.
 """
 
 from __future__ import annotations
@@ -35,30 +35,30 @@ from parkingd.protocol.api.commands import Verb
 from parkingd.protocol.wire.messages import Address
 
 CLIENTS_MAX: Final = 64
-"""Connections at a time, and threads: readers of the journal wait for up to 30 s. Streams of events
-have as many for themselves, so that nobody has to wait for one of them."""
+"""The limit on connections and on worker threads; a journal long poll holds one for up to 30 s.
+Event streams have a separate pool of the same size, so they never delay other requests."""
 
 BODY_BYTES_MAX: Final = 16 * 1024
-"""The largest request has a reason of an operator in it."""
+"""The largest ordinary request is one that carries an operator's reason."""
 
 ROWS_BYTES_MAX: Final = 64 * 1024
-"""As many rows as one request to the control socket may have."""
+"""The body limit of `import_rows`: the size of one control socket request."""
 
 CAMERA_BYTES_MAX: Final = 8 * 1024 * 1024
-"""The largest message of a camera: three pictures of 2 MB, each a third longer as text."""
+"""The largest camera message: three images of 2 MB, each a third larger in base64."""
 
 CAMERA_S: Final = 15.0
-"""The time that such a message has to arrive, over a slow network."""
+"""The timeout for receiving a camera message, allowing for a slow network."""
 
 LAST_ANSWER_S: Final = 2.0
-"""The time for telling a client that the node has left, before its process ends."""
+"""How long shutdown waits for the response to `leave` to be sent."""
 
 FIELDS_MAX: Final = 16
 PATHS: Final = {f"/v1/{verb.name}": verb for verb in (*VERBS.values(), EVENTS)}
 
 
 class ApiService:
-    """Binds at once; ConfigError when that cannot be done."""
+    """Binds its address on construction. Raises ConfigError if that fails."""
 
     def __init__(
         self,
@@ -74,7 +74,7 @@ class ApiService:
         self._node = node
         self._is_private = tls is not None or is_loopback(address.host)
         self._leaving: set[asyncio.Task[Any]] = set()
-        """The clients that have asked the node to leave."""
+        """The client tasks with a pending `leave` request."""
         self._answers = Answers(node, control)
         self._cameras = CameraEndpoint(self._answers, cameras)
         self._tokens = tokens
@@ -97,12 +97,12 @@ class ApiService:
         """The address where this service listens. The port is never 0."""
 
     def start(self, loop: asyncio.AbstractEventLoop) -> None:
-        """Answer from now on."""
+        """Start serving requests."""
         self._server.start(loop)
 
     async def stop(self) -> None:
-        """Drop every client, except clients that wait to hear that the node has left. Threads that
-        still wait end with the control socket."""
+        """Send pending `leave` responses, then disconnect all clients. Worker threads that are
+        still blocked end when the control socket closes."""
         if self._leaving:
             await asyncio.wait(self._leaving, timeout=LAST_ANSWER_S)
         await self._server.stop()
@@ -142,7 +142,7 @@ class ApiService:
         return await self._answer_verb(verb, request, query)
 
     async def _answer_verb(self, verb: Verb, request: Request, query: str) -> Response:
-        """The answer to a client who may use this path."""
+        """Serve a request that has passed authorization."""
         refuse = self._answers.refusal
         if verb.is_secret and not self._is_private:
             hint = "give --api-cert, or ask on the machine of the node with --api on loopback"
@@ -197,7 +197,7 @@ class ApiService:
 
 
 def _given(verb: Verb, query: str, body: bytes) -> dict[str, Any]:
-    """The arguments as the client wrote them. Raises UsageError."""
+    """The raw arguments of the request. Raises UsageError."""
     if not verb.changes:
         if body:
             raise UsageError("a GET has no body", "write the arguments into the address")
@@ -214,7 +214,7 @@ def _given(verb: Verb, query: str, body: bytes) -> dict[str, Any]:
 
 
 def _fields(query: str) -> dict[str, Any]:
-    """The arguments in an address. Raises UsageError."""
+    """The arguments in a query string. Raises UsageError."""
     try:
         return dict(parse_qsl(query, keep_blank_values=True, max_num_fields=FIELDS_MAX))
     except ValueError:
@@ -232,7 +232,7 @@ def _key(verb: Verb, text: str) -> bytes:
 
 
 def load_certificate(certificate: Path, key: Path | None) -> ssl.SSLContext:
-    """What a server with this certificate needs for TLS. Raises ConfigError."""
+    """A server-side TLS context with this certificate. Raises ConfigError."""
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     try:
         # Without a password, Python would ask for one on the terminal.

@@ -1,12 +1,12 @@
-"""The journal as server-sent events, for programs that follow what happens.
+"""Streams the journal as server-sent events.
 
-How it works. The stream asks the journal again and again, each time from where the last answer
-ended, and writes each event as one block. The id of a block names the journal and the number of the
-event. A client that comes back says the last id that it has seen (``Last-Event-ID``), so it misses
-nothing, and the node remembers nothing of it.
+The stream long-polls the journal, each time from the end of the previous page, and writes each
+event as one block. A block's id is the journal id and the event's sequence number. A reconnecting
+client sends its last id (``Last-Event-ID``), so it misses nothing and the node keeps no state for
+it.
 
-While nothing happens, a block with an id and no data keeps the connection alive. It also spares the
-next connection the events that this client does not want.
+While there are no events, a block with an id and no data serves as a keepalive. It also advances
+the client's position past the events that its filter excludes.
 
 Source: HTML Standard, section "Server-sent events".
 """
@@ -27,21 +27,21 @@ from parkingd.errors import UsageError
 CONTENT_TYPE: Final = "text/event-stream"
 
 WAIT_S: Final = 10
-"""A client that has gone is noticed when something is written to it."""
+"""The long-poll time. A disconnected client is detected at the next write."""
 
 RETRY: Final = b"retry: 1000\n\n"
-"""A client comes back after so many milliseconds."""
+"""Sets the client's reconnection delay, in milliseconds."""
 
 Ask = Callable[[dict[str, object]], Awaitable[Document | Trouble]]
-"""Asks the verb `journal`."""
+"""Sends a `journal` request."""
 
 
 class EventStream:
     """The events that one client follows."""
 
     def __init__(self, ask: Ask, args: dict[str, object], last_id: str | None) -> None:
-        """``args``: which events, and after which number; None: from now on. ``last_id``: what the
-        client has seen. Raises UsageError."""
+        """``args``: the filters and the start position ``after`` (absent: only new events).
+        ``last_id``: the client's Last-Event-ID. Raises UsageError."""
         self._ask = ask
         self._args = args
         self._journal = ""
@@ -53,12 +53,12 @@ class EventStream:
             args["after"] = int(after)
 
     async def open(self) -> Trouble | None:
-        """Ask for what there is already, or say why that cannot be told."""
+        """Fetch the first page. Returns the error, if any."""
         page = await self._page(0)
         if isinstance(page, Page) and (
             self._journal not in ("", page.journal) or page.last < page.after
         ):
-            self._args["after"] = 0  # The journal was begun anew.
+            self._args["after"] = 0  # The journal was reset.
             page = await self._page(0)
         if isinstance(page, Trouble):
             return page
@@ -66,11 +66,11 @@ class EventStream:
         return None
 
     async def blocks(self) -> AsyncGenerator[bytes, None]:
-        """What the client reads, for as long as the node answers."""
+        """The body of the stream. Ends at the first error from the node."""
         page: Page | Trouble | None = self._first
         yield RETRY
         while isinstance(page, Page):
-            # Before the first event there is nothing to miss: it is only too old.
+            # A client that starts at 0 has missed nothing: older events have merely expired.
             events = [missed_event(page)] if page.missed and page.after else []
             blocks = [_block(page.journal, each) for each in (*events, *page.events)]
             blocks.append(f"id: {page.journal}-{page.next_after}\n\n")

@@ -1,7 +1,6 @@
 """The tokens of the HTTP API: a file with a role and a token on each line.
 
-Only digests are kept, and a token is compared by its digest. So neither a traceback nor the time of
-an answer tells anything of a token.
+Only digests are stored and compared, so neither a traceback nor response timing leaks a token.
 """
 
 from __future__ import annotations
@@ -18,7 +17,7 @@ from parkingd.errors import ConfigError
 from parkingd.protocol.api.commands import LANE, ROLES
 
 TOKEN_LENGTH_MIN: Final = 16
-"""Characters: a shorter token can be guessed, and the API does not count guesses."""
+"""In characters. A shorter token could be guessed, as the API does not rate-limit attempts."""
 
 FILE_BYTES_MAX: Final = 64 * 1024
 NEW_TOKEN: Final = "`openssl rand -hex 32` makes one"
@@ -26,7 +25,7 @@ HINT: Final = f"write lines such as 'lane TOKEN'; the roles are {', '.join(ROLES
 
 
 class Tokens:
-    """Which token has which role."""
+    """Maps token digests to roles."""
 
     def __init__(self, roles: dict[bytes, str], warnings: tuple[str, ...] = ()) -> None:
         self._roles = roles
@@ -34,7 +33,7 @@ class Tokens:
 
     @classmethod
     def load(cls, path: Path) -> Tokens:
-        """Read the file. Raises ConfigError, which never has a token in it."""
+        """Read the file. Raises ConfigError, whose message never contains a token."""
         try:
             found = path.stat()
             if not path.is_file() or found.st_size > FILE_BYTES_MAX:
@@ -64,16 +63,16 @@ class Tokens:
         return cls(roles, (warning,) if is_open else ())
 
     def role(self, authorization: str) -> str | None:
-        """The role of a client with this header; None: nobody whom the file knows."""
+        """The role for this Authorization header; None if it has no known bearer token."""
         scheme, _, token = authorization.partition(" ")
         return self._roles.get(_digest(token.strip())) if scheme.lower() == "bearer" else None
 
     def role_of_camera(self, authorization: str, query: str) -> str | None:
-        """As `role`, for a client that may know less of HTTP.
+        """Like `role`, for cameras, which may not support bearer tokens.
 
-        Its token may also be a password, with any user name, or ``token`` in the address. Addresses
-        are written into the logs of proxies, so only a token for lanes is taken from there. A
-        header of digest authentication proves nothing here, as that needs the token in clear.
+        The token may also be a basic-auth password with any user name, or the query parameter
+        ``token``. Proxies log URLs, so only lane tokens are accepted in the query. A digest-auth
+        header is ignored, because verifying it would need the plaintext token.
         """
         scheme, _, rest = authorization.partition(" ")
         if scheme.lower() == "basic":

@@ -1,14 +1,15 @@
-"""A client's connection to the control socket. To the daemon this is a DEALER of ZeroMQ.
+"""A client's connection to the control socket. To the daemon it is a ZeroMQ DEALER.
 
-It is not libzmq's DEALER: to load that library takes a quarter of the time of a one-shot command,
-and its thread has to be woken twice for each request.
+It does not use libzmq: loading that library takes a quarter of the run time of a one-shot command,
+and its I/O thread must be woken twice per request.
 
-There is no thread here, so bytes move only during a call. `Connection.send` therefore waits a
-moment for a daemon that does not take a request at once. Requests to a daemon that stands still for
-longer go out with a later call.
+There is no background thread, so I/O happens only during a call. `Connection.send` therefore blocks
+briefly if the daemon is not reading. If the daemon stalls for longer, a later call sends the
+request.
 
-A connection that ends before the two sides have met is made again, and nothing is lost: a daemon
-that was frozen drops the clients that were connecting. No request is sent before they have met.
+A connection that closes before the handshake completes is reopened, because a daemon that was
+paused drops the clients that were connecting. Nothing is lost: requests are sent only after the
+handshake.
 """
 
 from __future__ import annotations
@@ -24,20 +25,20 @@ from parkingd.adapters.control.zmtp import CLIENT_HELLO, Conversation, message
 from parkingd.errors import WireError
 
 READ_BYTES: Final = 65_536
-"""Bytes in one read. The allocator asks the kernel for each buffer of twice the size."""
+"""Bytes per read. At twice this size, the allocator would make a system call for each buffer."""
 
 RECONNECT_S: Final = 0.05
-"""The pause before another attempt to connect."""
+"""The delay between connection attempts."""
 
 SEND_WAIT_S: Final = 0.25
-"""A daemon that takes no byte for so long stands still, and `Connection.send` stops waiting."""
+"""How long `Connection.send` blocks before it considers the daemon stalled."""
 
 NO_SIGNAL: Final = int(getattr(socket, "MSG_NOSIGNAL", 0))
-"""With this flag, to write to a closed connection is an error and no signal."""
+"""With this flag, a write to a closed connection fails instead of raising SIGPIPE."""
 
 
 class Connection:
-    """Begins to connect at once. Raises OSError when the process has no room for a socket."""
+    """Starts connecting on construction. Raises OSError if no socket can be created."""
 
     def __init__(self, path: Path) -> None:
         self._path = path
@@ -46,20 +47,20 @@ class Connection:
         self._poll = select.poll()
         self._unsent = bytearray()
         self._is_stalled = False
-        """The daemon has not taken `_unsent` within `SEND_WAIT_S`."""
+        """The daemon did not read `_unsent` within `SEND_WAIT_S`."""
         self._connect_s = 0.0
         """The monotonic time of the next attempt to connect."""
         self.has_ended = False
-        """The two sides have met, and the connection is over. `take` may still have answers."""
+        """The connection closed after the handshake. `take` may still return buffered replies."""
         self._connect()
 
     @property
     def has_met(self) -> bool:
-        """Whether the daemon has answered the greeting."""
+        """Whether the handshake has completed."""
         return self._said.is_ready
 
     def send(self, frame: bytes) -> None:
-        """Send one request. After the end of the connection the request is dropped."""
+        """Send one request. If the connection has closed, the request is dropped."""
         if self.has_ended:
             return
         self._unsent += message((frame,))
@@ -71,13 +72,13 @@ class Connection:
             self._is_stalled = bool(self._unsent)
 
     def take(self) -> bytes | None:
-        """The next answer that `exchange` has read; None if there is none."""
+        """The next reply that `exchange` has read; None if there is none."""
         messages = self._said.messages
         return messages.popleft() if messages else None
 
     def exchange(self, wait_s: float) -> bool:
-        """Connect, write and read, each at most once; wait at most so long for the daemon. Returns
-        whether any bytes have come."""
+        """Connect, write and read, each at most once, blocking for at most ``wait_s``. Returns
+        whether any bytes were received."""
         if self.has_ended:
             return False
         if self._socket is None:
@@ -93,7 +94,7 @@ class Connection:
         return has_read
 
     def close(self) -> None:
-        """End the connection. What was not sent is lost."""
+        """Close the connection and discard unsent requests."""
         self.has_ended = True
         self._unsent.clear()
         self._hang_up()
@@ -142,7 +143,7 @@ class Connection:
         except BlockingIOError:
             return
         except OSError:
-            self._unsent.clear()  # The daemon has hung up. Its last answers can still be read.
+            self._unsent.clear()  # The daemon has closed; its last replies can still be read.
         self._is_stalled = False
 
     def _hang_up(self) -> None:

@@ -1,14 +1,14 @@
-"""The control socket's frames: MessagePack maps, the same module on both sides.
+"""The control socket's frames: MessagePack maps. Client and daemon share this module.
 
-A request is ``{v, id, verb, args, deadline_ms, until_ms, first_ms}``: for how long the client
-waits, until when by `clock.boot_ms`, and when it asked the same for the first time. Version 0.1.0
-sends neither ``until_ms`` nor ``first_ms``. A reply is
-``{v, id, last, kind, node, at, body}``; ``at`` is wall milliseconds, ``last`` is false while more
-pages of the same answer follow. One frame holds one request or one reply.
+A request is ``{v, id, verb, args, deadline_ms, until_ms, first_ms}``. The last three are the
+client's timeout, its absolute deadline by `clock.boot_ms`, and the time of its first attempt.
+Version 0.1.0 sends neither ``until_ms`` nor ``first_ms``. A reply is ``{v, id, last, kind, node,
+at, body}``; ``at`` is wall-clock milliseconds, and ``last`` is false while more pages follow. One
+frame holds one request or one reply.
 
-Both sides ignore fields that they do not know, so that a field can be added at any time. ``v``
-rises only when an older daemon would misunderstand a request: it then refuses the request with
-``protocol_version``. A client reads every reply that has the fields above, whatever its ``v``.
+Both sides ignore unknown fields, so a field can be added at any time. ``v`` is incremented only
+when an older daemon would misinterpret a request; that daemon then rejects it with
+``protocol_version``. A client accepts every reply that has the fields above, whatever its ``v``.
 
 Invariants: `decode_request_untrusted` and `decode_reply` return a checked value or raise WireError,
 whatever the bytes; requests are at most 64 KiB, so that the worst of them decodes in a few
@@ -30,13 +30,13 @@ CONTROL_VERSION: Final = 1
 
 REQUEST_BYTES_MAX: Final = FRAME_BYTES_MAX
 REPLY_BYTES_MAX: Final = 16 * 1024 * 1024
-"""A page of stays has about 100 KiB, a member list of 200 nodes 40; a daemon is trusted more
-than its callers, but not without a bound."""
+"""A page of stays is about 100 KiB and a list of 200 members 40 KiB. A daemon is trusted more than
+its clients, but its replies are still bounded."""
 
 ID_MAX: Final = 2**63 - 1
 VERB_LENGTH_MAX: Final = 32
 DEADLINE_MS_MAX: Final = 24 * 3600 * 1000
-"""A day: ``wait`` is the only one that may take long."""
+"""One day. Only ``wait`` can take that long."""
 
 Packer: TypeAlias = Callable[[object], bytes]
 
@@ -47,21 +47,21 @@ _REPLY_TYPES: Final = (int, bool, str, str, int, dict)
 
 
 class Request(NamedTuple):
-    """What a client asks."""
+    """A client's request."""
 
     id: int
     verb: str
     args: dict[object, object]
     deadline_ms: int
-    """For how long the client waits; 1 to `DEADLINE_MS_MAX`."""
+    """The client's timeout; 1 to `DEADLINE_MS_MAX`."""
     until_ms: int | None = None
-    """Until when, by `clock.boot_ms`; None: a client of version 0.1.0 does not say."""
+    """The absolute deadline by `clock.boot_ms`; None from clients of version 0.1.0."""
     first_ms: int | None = None
-    """When the client asked this for the first time, by `clock.boot_ms`; None: now."""
+    """The time of the client's first attempt by `clock.boot_ms`; None: now."""
 
 
 class Reply(NamedTuple):
-    """One page of an answer; most have only one."""
+    """One page of a reply. Most replies have a single page."""
 
     id: int
     last: bool
@@ -72,7 +72,7 @@ class Reply(NamedTuple):
 
 
 class BadRequest(NamedTuple):
-    """A frame that asks for nothing we can do, but says which id to answer."""
+    """An invalid request that has a valid id, so it can get an error reply."""
 
     id: int
     code: str
@@ -80,7 +80,7 @@ class BadRequest(NamedTuple):
 
 
 def new_packer() -> Packer:
-    """To make a packer takes as long as to pack a frame. Only one thread may use it at a time."""
+    """A reusable packer: creating one costs as much as packing a frame. Not thread-safe."""
     return cast(Packer, msgpack.Packer().pack)
 
 
@@ -92,8 +92,8 @@ def encode_request(
     request: tuple[int, str, dict[object, object], int, int | None, int | None],
     pack: Packer = msgpack.packb,
 ) -> bytes:
-    """The frame of a `Request`, or of its fields; ValueError when its text is not valid Unicode,
-    OverflowError past 64 bits."""
+    """Encode a `Request` or a tuple of its fields. Raises ValueError for invalid Unicode and
+    OverflowError for an integer of more than 64 bits."""
     id_, verb, args, deadline_ms, until_ms, first_ms = request
     fields = {
         "v": CONTROL_VERSION,
@@ -110,7 +110,7 @@ def encode_request(
 
 
 def decode_request_untrusted(frame: bytes) -> Request | BadRequest:
-    """Raises WireError when there is not even an id to answer."""
+    """Raises WireError if the frame has no valid id to reply to."""
     fields = _unpack_map(frame, REQUEST_BYTES_MAX)
     try:
         version, id_, verb, args, deadline_ms, until_ms, first_ms = _request_values(fields)
@@ -136,7 +136,7 @@ def decode_request_untrusted(frame: bytes) -> Request | BadRequest:
 
 
 def encode_reply(reply: tuple[int, bool, str, str, int, dict[str, Any]]) -> bytes:
-    """The frame of a `Reply`, or of its fields."""
+    """Encode a `Reply` or a tuple of its fields."""
     id_, last, kind, node, at_ms, body = reply
     fields = {
         "v": CONTROL_VERSION,
@@ -150,7 +150,7 @@ def encode_reply(reply: tuple[int, bool, str, str, int, dict[str, Any]]) -> byte
     try:
         return _pack_reply(fields)
     except UnicodeEncodeError:
-        # A path or a system's message with bytes that are no text: the rest is still worth saying.
+        # A path or an OS error message contains undecodable bytes: replace them, keep the rest.
         return cast(bytes, msgpack.packb(fields, unicode_errors="replace"))
 
 

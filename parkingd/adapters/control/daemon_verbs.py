@@ -1,4 +1,4 @@
-"""Answers to the requests that concern the disk and the software of a daemon, and not its node."""
+"""Handles the verbs that the daemon serves without its node, such as `version` and `backup`."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ from parkingd.protocol.wire.messages import WIRE_VERSION, Address
 
 
 class DaemonVerbs:
-    """Answers each request once, through the control server that it came from."""
+    """Replies to each request exactly once, through the control server."""
 
     def __init__(
         self,
@@ -43,7 +43,7 @@ class DaemonVerbs:
         invite: Callable[[int], Invitation],
         search: Search,
     ) -> None:
-        """``invite``: an invitation to this node, from the seconds that it is valid."""
+        """``invite``: creates an invitation to this node, given its validity in seconds."""
         self._loop = loop
         self._control = control
         self._journal = journal
@@ -52,7 +52,7 @@ class DaemonVerbs:
         self._search = search
 
     def ask(self, handle: int, verb: Direct) -> None:
-        """Answer now, or when the disk has done its part."""
+        """Handle a request. The reply is sent at once, or when the disk I/O completes."""
         match verb:
             case Version():
                 body = {"version": __version__, "wire": WIRE_VERSION}
@@ -92,7 +92,7 @@ class DaemonVerbs:
 
     def _counted(self, handle: int, found: Counts | StorageError) -> None:
         """Called by the writer thread."""
-        with contextlib.suppress(RuntimeError):  # As below.
+        with contextlib.suppress(RuntimeError):  # The event loop has closed.
             self._loop.call_soon_threadsafe(self._reply_counts, handle, found)
 
     def _reply_counts(self, handle: int, found: Counts | StorageError) -> None:
@@ -104,9 +104,7 @@ class DaemonVerbs:
 
     def _backed_up(self, handle: int, path: str, error: StorageError | None) -> None:
         """Called by the writer thread."""
-        with contextlib.suppress(
-            RuntimeError
-        ):  # The loop has ended, and so has the wait of the client.
+        with contextlib.suppress(RuntimeError):  # The event loop has closed.
             self._loop.call_soon_threadsafe(self._reply_backup, handle, path, error)
 
     def _reply_backup(self, handle: int, path: str, error: StorageError | None) -> None:

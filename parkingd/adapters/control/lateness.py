@@ -1,15 +1,15 @@
-"""Whether a client still waits for the answer when the daemon reads its request.
+"""Deadline propagation: detects requests whose client gave up before the daemon read them.
 
-A process that stood still (SIGSTOP, a machine asleep, a busy loop) finds requests in its socket
-whose clients gave up long ago and repeated them at another node. To perform such a request now
-would undo what has happened since: an exit would remove a car that has come back.
+After a pause (SIGSTOP, a suspended machine, a busy loop), the socket may hold requests whose
+clients timed out long ago and retried on another node. Executing one now could undo later events:
+an exit would remove a car that has since come back.
 
-A client says until when it waits, in milliseconds of the clock that all processes of one machine
-share. A client of version 0.1.0 says only for how long. From that time the longest wait that is
-possible is subtracted: the request came after the socket was last seen to be empty.
+A client sends its absolute deadline on the clock that all processes of a machine share. A client of
+version 0.1.0 sends only a timeout, from which the worst-case queueing delay is subtracted: the time
+since the socket was last seen empty.
 
-A client also says when it asked the same for the first time. What it repeats for long is recorded
-as of then: the car may be back by now.
+A client also sends the time of its first attempt. A request that has been retried for a long time
+is recorded with that time, because the car may have come back since.
 """
 
 from __future__ import annotations
@@ -20,29 +20,29 @@ from parkingd.adapters.control.control_wire import Request
 from parkingd.protocol.limits import REQUEST_MEMORY_MS
 
 AGE_MS_MAX: Final = REQUEST_MEMORY_MS
-"""A request is remembered for so long. Nobody repeats it later."""
+"""The deduplication window. Clients do not retry a request for longer."""
 
 LOOK_MS: Final = 250
-"""The server looks into its socket about this often, also when nothing comes."""
+"""The interval at which the server polls its socket, even when idle."""
 
 STANDSTILL_MS: Final = 1_000
-"""Two looks that are farther apart than this mean that the process stood still. A shorter wait in
-the socket counts as none."""
+"""A longer gap between two polls means that the process was paused. Shorter queueing delays are
+ignored."""
 
 SETTLE_MS: Final = 500
-"""A client that has connected during a standstill sends its request only after the handshake. Until
-then a socket that looks empty may not be."""
+"""A client that connected during a pause sends its request only after the handshake, so for this
+long after a pause an empty socket proves nothing."""
 
 
 def asked_ms(request: Request, now_ms: int) -> int:
-    """When the client asked this for the first time, by `clock.boot_ms`."""
+    """The time of the client's first attempt, by `clock.boot_ms`."""
     if request.first_ms is None or request.first_ms >= now_ms:
         return now_ms
     return max(request.first_ms, now_ms - AGE_MS_MAX)
 
 
 class Lateness:
-    """How long a request may have waited in the socket. All times are of `clock.boot_ms`."""
+    """Bounds the time that a request was queued in the socket. Times are `clock.boot_ms`."""
 
     def __init__(self, now_ms: int) -> None:
         self._looked_ms = self._empty_ms = self._settled_ms = now_ms
@@ -54,12 +54,12 @@ class Lateness:
         self._looked_ms = now_ms
 
     def found_empty(self, now_ms: int) -> None:
-        """The server has read everything that was in its socket."""
+        """The server has drained its socket."""
         if now_ms >= self._settled_ms:
             self._empty_ms = now_ms
 
     def time_left_ms(self, request: Request, now_ms: int) -> int:
-        """For how long the client still waits; 0 or less when it may have given up."""
+        """The time until the client's deadline; 0 or less if the client may have given up."""
         if request.until_ms is not None:
             return min(request.deadline_ms, request.until_ms - now_ms)
         waited_ms = now_ms - self._empty_ms

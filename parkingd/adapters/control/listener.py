@@ -1,12 +1,12 @@
-"""The control socket's file and its connections. To a client this is a ROUTER of ZeroMQ.
+"""The control socket's file and its connections. To a client it is a ZeroMQ ROUTER.
 
-It is not libzmq's ROUTER, for two reasons. libzmq 4.3.5 aborts the process when a client connects
-to an ``ipc://`` socket and no descriptor is left (zeromq/libzmq 1306). And its thread has to be
-woken twice for each request.
+It does not use libzmq, for two reasons. libzmq 4.3.5 aborts the process when a client connects to
+an ``ipc://`` socket and no descriptor is left (zeromq/libzmq 1306). And its I/O thread must be
+woken twice per request.
 
-All sockets stand behind one descriptor, which is readable while any of them has something to do.
-Nothing blocks before `Listener.close`. A client is read only when its last requests were taken, so
-a flood waits in the kernel. New clients wait there too, while descriptors are scarce.
+All sockets are multiplexed behind one descriptor, which is readable while any of them is ready.
+Only `Listener.close` blocks. For backpressure, a client is read only after its earlier requests
+were taken, so a flood queues in the kernel. So do new clients while descriptors are scarce.
 """
 
 from __future__ import annotations
@@ -27,20 +27,20 @@ from parkingd.adapters.system.descriptors import are_descriptors_scarce
 from parkingd.errors import WireError
 
 READ_BYTES: Final = 65_536
-"""Bytes of one client in one turn: the largest request, or some 500 small requests."""
+"""Bytes read from one client per turn: the largest request, or about 500 small ones."""
 
 UNSENT_BYTES_MAX: Final = 262_144
-"""A client gets no further message while so many bytes wait for it here: the answers to a thousand
-entries, or three pages of stays."""
+"""The limit of a client's send buffer: the replies to a thousand entries, or three pages of stays.
+No further message is accepted while the buffer is this full."""
 
 ACCEPTED_PER_TURN: Final = 64
 BACKLOG: Final = 1_024
 
 HANDSHAKE_S: Final = 2.0
-"""A client that connects and says nothing is disconnected after this time."""
+"""A client that has not completed the handshake within this time is disconnected."""
 
 FILE_LOOK_S: Final = 1.0
-"""How often the listener looks whether its file is still there."""
+"""How often the listener checks that its socket file still exists."""
 
 
 class Client:
@@ -53,21 +53,21 @@ class Client:
         self.said = Conversation()
         self.unsent = bytearray()
         self.is_gone = False
-        """No answer can reach this client any more."""
+        """The client can no longer receive replies."""
 
 
 class Listener:
-    """Binds the path at once, in the place of a file that is there. Raises OSError."""
+    """Binds the path on construction, replacing any existing file. Raises OSError."""
 
     def __init__(self, path: Path, counters: Counter[str]) -> None:
-        """``counters``: gets the reason why a client was disconnected."""
+        """``counters``: counts disconnections by reason."""
         self._path = path
         self._counters = counters
         self._clients: set[Client] = set()
         self._greeted: deque[tuple[float, Client]] = deque()
-        """New clients, each with the time by which its handshake has to be over."""
+        """New clients, each with its handshake deadline."""
         self._asking: deque[Client] = deque()
-        """Clients with requests that were read and not taken, in the order of their turns."""
+        """Clients with buffered requests, in round-robin order."""
         self._is_accepting = False
         self._file_due_s = 0.0
         self.is_closed = False
@@ -84,7 +84,7 @@ class Listener:
         return self._selector.fileno()
 
     def exchange(self) -> bool:
-        """Accept, read and write as far as the kernel allows. True: all that had come is read."""
+        """Accept, read and write without blocking. True if all pending input was read."""
         is_all = True
         for key, events in self._selector.select(0):
             client: Client | None = key.data
@@ -98,7 +98,7 @@ class Listener:
         return is_all
 
     def take(self) -> tuple[Client, bytes | None] | None:
-        """The next request that was read, from each client in turn: see `Conversation.messages`."""
+        """The next buffered request, round-robin over clients: see `Conversation.messages`."""
         if not self._asking:
             return None
         client = self._asking.popleft()
@@ -108,12 +108,12 @@ class Listener:
         return client, messages.popleft()
 
     def send(self, client: Client, parts: Sequence[bytes]) -> bool:
-        """Send one message. False: the client has not read enough of the earlier messages."""
+        """Send one message. False if the client's send buffer is full."""
         return self._write(client, message(parts))
 
     def keep_house(self) -> None:
-        """Disconnect clients that never spoke, and try again to accept. Make the file anew when
-        somebody has deleted it, as cleaners of temporary folders do."""
+        """Disconnect clients whose handshake timed out, and resume accepting. Recreate the socket
+        file if it was deleted, for example by a cleaner of temporary directories."""
         now_s = time.monotonic()
         while self._greeted and self._greeted[0][0] < now_s:
             _, client = self._greeted.popleft()
@@ -134,7 +134,7 @@ class Listener:
             self._counters["bound_again"] += 1
 
     def close(self, linger_s: float) -> None:
-        """Send what waits, for at most this long. The path is free when this returns."""
+        """Flush the send buffers for at most ``linger_s``, then close and remove the socket."""
         self.is_closed = True
         self._asking.clear()
         self._selector.close()
@@ -219,8 +219,8 @@ class Listener:
 
 
 def _give(client: Client, data: bytes | bytearray) -> int:
-    """Give the kernel as many of these bytes as it takes, and return their number. A client that
-    has hung up takes all of them: what it sent before is still read."""
+    """Write as many bytes as the kernel accepts, and return their number. If the client has closed,
+    all bytes count as written, and its earlier requests are still read."""
     try:
         return client.socket.send(data, NO_SIGNAL)
     except BlockingIOError:
@@ -231,7 +231,7 @@ def _give(client: Client, data: bytes | bytearray) -> int:
 
 
 def _bind(path: Path) -> socket.socket:
-    """A socket that listens at this path, for this user only."""
+    """A listening socket at this path, accessible to this user only."""
     listening = socket.socket(socket.AF_UNIX)
     umask = os.umask(0o177)
     try:

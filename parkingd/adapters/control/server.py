@@ -1,25 +1,24 @@
-"""The control socket's server: requests in and answers out, in the daemon's loop.
+"""The control socket's server, which runs on the daemon's event loop.
 
-A frame is decoded and parsed, and becomes a call of ``on_command`` (for the node) or ``on_direct``
-(for the daemon) with a new handle. The called part answers with `reply` or `reply_document` under
-that handle, in one page or several, at once or later. A request whose client may have given up is
-refused instead, see `lateness`.
+Each request frame is decoded, parsed and passed with a new handle to ``on_command`` (for the node)
+or ``on_direct`` (for the daemon). The handler calls `reply` or `reply_document` with that handle,
+once per page, immediately or later. A request whose deadline may have passed is rejected instead:
+see `lateness`.
 
 Each turn of the loop does a bounded part of the work, so that a flood delays the node by
 milliseconds at most. `listener` has the connections.
 
-The answers of one moment go to their client as one message, a part each. A client reads the parts
-one by one, as if each had come alone.
+Replies that are ready together go to their client as one multipart message. The client reads each
+part as a separate reply.
 
-Pages wait as outcomes and are encoded a few per turn, as the client takes them. So a hundred
-thousand stays neither block the loop nor fill the socket. A client that does not read gets
-`PAGES_MAX` pages for at most its deadline; then everything that it asked for is forgotten.
+The pages of a long reply are queued and encoded a few per turn, as the client reads them, so a
+hundred thousand stays neither block the loop nor fill the socket. For a client that stops reading,
+at most `PAGES_MAX` pages are queued, at most until its deadline; then all its requests are dropped.
 
-Invariants: nothing that a client sends raises here or makes memory grow without a bound; a handle
-is forgotten with its last page, or one second after its deadline; every refusal is counted.
+Invariants: no client input raises an exception here or causes unbounded memory growth; a handle is
+released with its last page, or one second after its deadline; every rejection is counted.
 
-The caller that makes a server holds the `rundir.ControlLock` of its path until `close` has
-returned.
+The owner of a server must hold the `rundir.ControlLock` of its path until `close` returns.
 """
 
 from __future__ import annotations
@@ -50,33 +49,33 @@ from parkingd.protocol.api.outcomes import TOO_LATE, ErrorCode, Failure, Outcome
 ENTRANCE: Final = "control socket"
 
 IN_FLIGHT_MAX: Final = 1_024
-"""Requests that wait for an answer, over all clients."""
+"""The limit on requests that await a reply, over all clients."""
 
 FRAMES_PER_TURN: Final = 128
 TURN_MS: Final = 10
-"""Requests taken in one turn of the loop: some 6 ms for small requests; imports take longer."""
+"""Limits on the requests of one loop turn. Small ones total about 6 ms; imports take longer."""
 
 TOGETHER_BYTES_MAX: Final = 65_536
-"""Answers that travel together have at most so many bytes, or one more answer."""
+"""A batch of replies is sent as soon as it reaches this size."""
 
 PAGES_PER_TURN: Final = 4
 """Pages with rows encoded in one turn: 2,000 stays take about a millisecond."""
 
 ANSWERS_PER_PAGE: Final = 16
-"""So many answers without rows take as long as a page with them."""
+"""This many replies without rows cost as much to encode as one page with rows."""
 
 PAGES_MAX: Final = 512
-"""Pages that wait for clients to read, over all clients: the stays of a million cars."""
+"""The limit on queued pages, over all clients: enough for the stays of a million cars."""
 
 PAGES_WAIT_S_MAX: Final = 30.0
-"""A client takes its next page within this time, however far away its deadline is."""
+"""A client must read its next page within this time, whatever its deadline."""
 
 FORGET_AFTER_S: Final = 1.0
-"""An answer that is later than this has no reader: the client has given up at its deadline."""
+"""A request is dropped this long after its deadline, since its client has given up."""
 
 
 _InFlight: TypeAlias = tuple[Client, int, int]
-"""The client, its id of the request, and the deadline by `clock.boot_ms`."""
+"""The client, its request id, and the deadline by `clock.boot_ms`."""
 
 _Page: TypeAlias = tuple[_InFlight, str, dict[str, Any], bool]
 """The request, the kind and the body of the page, and whether the page is the last."""
@@ -84,16 +83,16 @@ _Page: TypeAlias = tuple[_InFlight, str, dict[str, Any], bool]
 
 @dataclass(slots=True)
 class _Queue:
-    """Pages that one client has not taken yet."""
+    """The pages queued for one client."""
 
     taken_ms: int
     pages: deque[_Page] = field(default_factory=deque)
     frame: bytes | None = None
-    """The first page, encoded, when the socket had no room for it."""
+    """The first page, already encoded, if the send buffer was full."""
 
 
 class ControlServer:
-    """Binds the socket at once. Raises ConfigError when that is not possible."""
+    """Binds the socket on construction. Raises ConfigError if that fails."""
 
     def __init__(
         self,
@@ -105,9 +104,9 @@ class ControlServer:
         node: str,
         on_taken: Callable[[], None] = lambda: None,
     ) -> None:
-        """``on_command(handle, command, until_ms)`` and ``on_direct(handle, verb)`` may answer
-        before they return; the client waits ``until_ms`` of `clock.boot_ms`. ``on_taken`` is called
-        after the requests of a turn. ``node`` is the name in every answer."""
+        """``on_command(handle, command, until_ms)`` and ``on_direct(handle, verb)`` may reply
+        before they return; ``until_ms`` is the client's deadline by `clock.boot_ms`. ``on_taken``
+        is called after each turn's requests. ``node`` is the node name in every reply."""
         self._loop = loop
         self._on_command = on_command
         self._on_direct = on_direct
@@ -122,7 +121,7 @@ class ControlServer:
         self._next_look: asyncio.TimerHandle | None = None
         self._lateness = Lateness(self._looked_ms)
         self.counters: Counter[str] = Counter()
-        """The number of ``requests``, and of refusals and losses by reason."""
+        """The number of ``requests``, and of rejections and drops by reason."""
         try:
             self._listener = Listener(path, self.counters)
         except OSError as error:
@@ -135,20 +134,20 @@ class ControlServer:
 
     @property
     def in_flight(self) -> int:
-        """Requests that wait for an answer."""
+        """The number of requests that await a reply."""
         return len(self._in_flight)
 
     @property
     def pages_waiting(self) -> int:
-        """Pages that clients have not taken yet."""
+        """The number of queued pages."""
         return self._pages
 
     def reply(self, handle: int, outcome: Outcome, last: bool = True) -> None:
-        """Answer; an unknown handle (late, or its client gone) is counted and forgotten."""
+        """Send a reply. If the handle has expired or its client is gone, count and discard it."""
         self.reply_all(((handle, outcome, last),))
 
     def reply_all(self, answers: Iterable[tuple[int, Outcome, bool]]) -> None:
-        """Answer many requests at once, each as `reply` does."""
+        """The batch form of `reply`."""
         together: dict[Client, list[_Page]] = {}
         for handle, outcome, last in answers:
             if (request := self._asked(handle, last)) is not None:
@@ -164,20 +163,20 @@ class ControlServer:
     def reply_document(
         self, handle: int, kind: str, body: Mapping[str, Any], last: bool = True
     ) -> None:
-        """Answer with a body that is already made of strings, numbers, lists and maps."""
+        """Reply with a body that already consists of strings, numbers, lists and maps."""
         if (request := self._asked(handle, last)) is not None:
             self._answer(request[0], [(request, kind, dict(body), last)])
 
     def _asked(self, handle: int, last: bool) -> _InFlight | None:
-        """The request that gets a page under this handle; None if its client waits no more."""
+        """The request with this handle; None if its client is no longer waiting."""
         request = self._in_flight.pop(handle, None) if last else self._in_flight.get(handle)
         if request is None:
             self.counters["late"] += 1
         return request
 
     def _answer(self, client: Client, pages: Iterable[_Page]) -> None:
-        """Send these pages to their client. Those of long answers wait in a queue, as do all for a
-        client that has not taken its last ones."""
+        """Send these pages to their client. Multi-page replies are queued, and so is every reply to
+        a client that already has queued pages."""
         together: list[_Page] = []
         frames: list[bytes] = []
         size, at_ms = 0, wall_ms()
@@ -197,14 +196,14 @@ class ControlServer:
         self._send_together(client, together, frames)
 
     def _send_together(self, client: Client, pages: list[_Page], frames: list[bytes]) -> None:
-        """Send these pages, which are encoded, or let them wait for room in the socket."""
+        """Send these encoded pages as one message, or queue them if the send buffer is full."""
         if pages and not self._send(client, *frames):
             self._enqueue(pages[0], frames[0])
             for page in pages[1:]:
                 self._enqueue(page, None)
 
     def close(self, linger_ms: int = 200) -> None:
-        """Send the last answers, for at most this long; the path is free when this returns."""
+        """Flush replies for at most ``linger_ms``, then close and remove the socket."""
         if self._listener.is_closed:
             return
         self._loop.remove_reader(self._fd)
@@ -222,7 +221,7 @@ class ControlServer:
         self._pump()
 
     def _pump(self) -> None:
-        """Take requests and hand out pages, a bounded number of each."""
+        """Dispatch requests and send queued pages, a bounded number of each."""
         if self._listener.is_closed:
             return
         now_ms = boot_ms()
@@ -239,7 +238,7 @@ class ControlServer:
             self._on_taken()
 
     def _take_requests(self) -> bool:
-        """As many as one turn allows; True if more may be waiting."""
+        """Dispatch one turn's worth of requests. True if more may be waiting."""
         until_ms = (now_ms := boot_ms()) + TURN_MS
         for _ in range(FRAMES_PER_TURN):
             asked = self._listener.take()
@@ -292,7 +291,7 @@ class ControlServer:
         return handle
 
     def _refuse(self, client: Client, id_: int, failure: Failure) -> None:
-        """Answer without a handle. Never queued: a flood of nonsense must not make pages wait."""
+        """Reply without a handle. Never queued, so a flood of bad requests cannot delay pages."""
         self.counters[failure.code] += 1
         kind, body = to_wire(failure)
         if not self._send(client, self._encode(id_, kind, body, wall_ms())):
@@ -308,8 +307,8 @@ class ControlServer:
             return encode_reply((id_, True, kind, self._node, at_ms, body))
 
     def _send(self, client: Client, *frames: bytes) -> bool:
-        """Send these frames as one message. False when the socket has no room for this client; a
-        client that is gone is forgotten."""
+        """Send these frames as one message; False if the client's send buffer is full. A client
+        that has disconnected is dropped."""
         has_room = self._listener.send(client, frames)
         if client.is_gone:
             self._drop(client, "gone")
@@ -327,7 +326,7 @@ class ControlServer:
             self._drop(slowest, "unread")
 
     def _hand_out(self) -> bool:
-        """Send waiting pages, in turn from every client; True if some could go out at once."""
+        """Send queued pages, round-robin over clients. True if more could be sent right now."""
         ready = deque(self._queues)
         budget = PAGES_PER_TURN * ANSWERS_PER_PAGE
         while ready and budget > 0:
@@ -340,12 +339,12 @@ class ControlServer:
                 budget -= ANSWERS_PER_PAGE if "rows" in body else 1
             if self._hand_out_first(client, queue):
                 ready.append(client)
-                # The client goes to the end of the line, also for the next turn.
+                # The client moves to the back of the queue, for the next turn too.
                 self._queues[client] = self._queues.pop(client)
         return bool(ready)
 
     def _hand_out_first(self, client: Client, queue: _Queue) -> bool:
-        """True if the client took its first page and has more."""
+        """Send the client's first queued page. True if it was sent and more remain."""
         if queue.frame is None:
             (_, id_, _), kind, body, last = queue.pages[0]
             queue.frame = self._encode(id_, kind, body, wall_ms(), last)
@@ -360,7 +359,7 @@ class ControlServer:
         return bool(queue.pages)
 
     def _drop(self, client: Client, reason: str) -> None:
-        """Forget everything that this client asked for."""
+        """Discard all requests and queued pages of this client."""
         self.counters[reason] += 1
         queue = self._queues.pop(client, None)
         if queue is not None:
@@ -369,8 +368,8 @@ class ControlServer:
             del self._in_flight[handle]
 
     def look(self) -> None:
-        """Look after the socket and what waits for it. The owner calls this about every `LOOK_MS`
-        or more often, when it is awake anyway: to wake up costs more than to look."""
+        """Poll the socket and expire overdue requests. The owner calls this at least about every
+        `LOOK_MS`, when it is awake anyway: a wakeup costs more than a poll."""
         now_ms = boot_ms()
         if self._listener.is_closed or now_ms - self._looked_ms < LOOK_MS // 2:
             return
@@ -378,11 +377,11 @@ class ControlServer:
         self._listener.keep_house()
         if self._in_flight or self._queues:
             self._forget_overdue(now_ms)
-        if not self._pump_planned:  # Else this turn would take requests for the third time.
+        if not self._pump_planned:  # Otherwise this turn would dispatch requests a third time.
             self._pump()
 
     def keep_looking(self) -> None:
-        """Call `look` until the server is closed: for an owner that has no timer."""
+        """Call `look` periodically until the server closes, for an owner without its own timer."""
         self._next_look = self._loop.call_later(LOOK_MS / 1_000, self._look_again)
 
     def _look_again(self) -> None:

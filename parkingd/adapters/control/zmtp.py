@@ -1,11 +1,11 @@
-"""The bytes of one connection to the control socket: ZMTP 3.1 (RFC 37) with the mechanism NULL.
+"""The control socket's framing: ZMTP 3.1 (ZeroMQ RFC 37) with the NULL mechanism.
 
 Each side sends a greeting of 64 bytes, then the command READY, then frames. A frame is one byte of
-flags, a length of one or eight bytes, and a body. The daemon plays a ROUTER, and a client a
-DEALER. This module has no socket.
+flags, a length of one or eight bytes, and a body. The daemon acts as a ROUTER and a client as a
+DEALER. This module does no I/O.
 
-Invariant: `Conversation.hear` returns or raises WireError, whatever the bytes, and keeps at most
-one unfinished frame: of `REQUEST_BYTES_MAX` at the daemon, of `REPLY_BYTES_MAX` at a client.
+Invariant: for any input, `Conversation.hear` returns or raises WireError. It buffers at most one
+partial frame, of up to `REQUEST_BYTES_MAX` in the daemon and `REPLY_BYTES_MAX` in a client.
 """
 
 from __future__ import annotations
@@ -42,7 +42,7 @@ def _framed(body: bytes, flags: int) -> bytes:
 
 
 CLIENT_HELLO: Final = GREETING + _framed(_READY + _AS_DEALER, _COMMAND)
-"""All that a client says before its first request."""
+"""Everything that a client sends before its first request."""
 
 
 def message(parts: Sequence[bytes]) -> bytes:
@@ -54,7 +54,7 @@ def message(parts: Sequence[bytes]) -> bytes:
 
 
 class Conversation:
-    """What the other side of one connection has said so far."""
+    """The incremental parser and handshake state of one connection."""
 
     __slots__ = ("_has_greeted", "_has_parts", "_is_client", "_unfinished", "is_ready", "messages")
 
@@ -62,16 +62,16 @@ class Conversation:
         """``is_client``: this side is the client, and the other side is the daemon."""
         self._is_client = is_client
         self.messages: deque[bytes | None] = deque()
-        """Whole messages, for the caller to take. None: a request had more than one part. Each part
-        of a message of the daemon is an answer of its own."""
+        """Complete messages for the caller to take. None marks a request with more than one part.
+        Each part of a daemon's message is a separate reply."""
         self.is_ready = False
-        """The handshake is over."""
+        """The handshake has completed."""
         self._has_greeted = False
         self._has_parts = False
         self._unfinished = b""
 
     def hear(self, data: bytes) -> bytes:
-        """Take the next bytes of the other side. Returns what the protocol answers itself."""
+        """Parse the next bytes from the peer. Returns the bytes to send back (READY or PONG)."""
         data = self._unfinished + data
         at, size, answer = 0, len(data), b""
         if not self._has_greeted:
@@ -104,8 +104,8 @@ class Conversation:
         return answer
 
     def _obey(self, flags: int, command: bytes) -> bytes:
-        """The answer to a command. The daemon's READY comes after the client's: a client that has
-        seen it counts on being heard."""
+        """The response to a ZMTP command. The daemon sends READY only after the client's, so a
+        client that has received it knows that its requests will be read."""
         if self.is_ready:
             is_ping = command.startswith(_PING)
             return _framed(_PONG + command[_PING_CONTEXT], _COMMAND) if is_ping else b""

@@ -1,1 +1,1 @@
-"""What `parkingd-ctl` and the Python interface share as clients of a daemon."""
+"""Client code shared by `parkingd-ctl` and the Python interface."""

@@ -1,8 +1,7 @@
-"""What every program keeps to that asks a daemon: request ids, time-outs, names of conditions and
-settings, and after which answers nobody knows what has happened.
+"""Conventions for all clients of a daemon: request ids, timeouts, the names of conditions and
+settings, and the error codes that leave the outcome unknown.
 
-`parkingd-ctl` and the Python interface share this module, so it imports nothing that takes time to
-load.
+`parkingd-ctl` and the Python interface share this module, so it has no slow imports.
 """
 
 from __future__ import annotations
@@ -17,9 +16,9 @@ from parkingd.errors import UsageError
 
 STORAGE_FAILED: Final = "storage_failed"
 SAID: Final = frozenset({STORAGE_FAILED, "no_majority", "internal_error"})
-"""With one of these codes the daemon has said itself that the outcome is not known."""
+"""The codes with which the daemon itself reports an unknown outcome."""
 UNCERTAIN: Final = frozenset({CODE_TIMED_OUT, CODE_DAEMON_STOPPED, *SAID})
-"""After one of these codes no program can know whether its request was recorded."""
+"""After one of these codes, the client cannot know whether its request was recorded."""
 
 TIMEOUT_S: Final = 5.0
 TIMEOUT_S_MAX: Final = 86_400.0
@@ -29,8 +28,8 @@ LONGER_TIMEOUTS_S: Final[Mapping[str, float]] = {
     "backup": 60.0,
     "report": 30.0,
 }
-"""A leaving node waits up to 8 s for others; a copy takes as long as the disk needs. After an
-upgrade, the first report waits until the cars of the whole journal are counted."""
+"""A leaving node waits up to 8 s for its peers, and a backup depends on the disk. After an upgrade,
+the first report waits until the cars of the whole journal are counted."""
 
 REQUEST_ID_DIGITS: Final = 32
 _REQUEST_ID: Final = re.compile(rf"[0-9a-fA-F]{{{REQUEST_ID_DIGITS}}}")
@@ -38,16 +37,16 @@ _UUID: Final = re.compile(r"[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}")
 
 COUNTED: Final = ("members", "gates", "inside")
 FLAGS: Final = ("synced", "ready")
-"""What `wait` can wait for: numbers, and what is true or not."""
+"""The conditions of `wait`: numeric and boolean."""
 
 THRESHOLDS: Final = ("almost-full", "full")
-"""The settings of the lot that are a percentage with a second one, below which the word goes."""
+"""The lot settings with hysteresis: one percentage sets the state, a lower one clears it."""
 
 _CONDITION: Final = re.compile(r"(?P<key>[a-z]+)(?:(?P<relation>>=|=)(?P<value>[0-9]{1,9}))?")
 
 
 def may_have(verb: str) -> str:
-    """What has perhaps happened when nobody knows how this request has ended."""
+    """Describes the possible effect of a request whose outcome is unknown."""
     return (
         "the car may have been admitted"
         if verb == "enter"
@@ -56,8 +55,7 @@ def may_have(verb: str) -> str:
 
 
 def request_id(given: str | None) -> bytes:
-    """The request id as the control socket takes it; a new one if none was given. Raises
-    UsageError."""
+    """The request id as bytes; a random one if none was given. Raises UsageError."""
     if given is None:
         return os.urandom(REQUEST_ID_DIGITS // 2)
     digits = given.replace("-", "") if _UUID.fullmatch(given) else given
@@ -70,7 +68,7 @@ def request_id(given: str | None) -> bytes:
 
 
 def timeout_s(given: float | None, environ: Mapping[str, str], default: float = TIMEOUT_S) -> float:
-    """For how long to wait: as given, else as ``PARKINGD_TIMEOUT`` says. Raises UsageError."""
+    """The timeout: ``given``, else ``PARKINGD_TIMEOUT``, else ``default``. Raises UsageError."""
     chosen = given
     if chosen is None and environ.get("PARKINGD_TIMEOUT"):
         try:
@@ -90,8 +88,7 @@ def timeout_s(given: float | None, environ: Mapping[str, str], default: float = 
 
 
 def condition_of(text: str) -> list[str | int | bool] | None:
-    """``[key, value, at_least]`` for ``members=3``, ``inside>=1``, ``synced``; None for what is no
-    condition."""
+    """Parse ``members=3``, ``inside>=1`` or ``synced`` to ``[key, value, at_least]``, else None."""
     found = _CONDITION.fullmatch(text.replace(" ", ""))
     if found is not None and found["key"] in COUNTED and found["relation"] is not None:
         return [found["key"], int(found["value"]), found["relation"] == ">="]
@@ -103,8 +100,8 @@ def condition_of(text: str) -> list[str | int | bool] | None:
 def setting_of(
     what: str, value: int | str, group: str | None = None
 ) -> tuple[str, dict[str, int | str]]:
-    """The verb that changes this setting, as `set` names it, and the argument with its value.
-    ``group``: the group that has the spaces. Raises UsageError for another setting of a group."""
+    """The verb and arguments that change a setting, given by its name in `set`. ``group``: the
+    group whose spaces are set. Raises UsageError for any other setting of a group."""
     if group is not None:
         if what != "spaces":
             raise UsageError(f"{what} is no setting of a group", "only spaces are")

@@ -1,8 +1,7 @@
-"""Cars of the past as the control socket takes them: rows, each with its request id. Rows of every
-kind go in batches.
+"""Builds the rows of an import, each with its request id, and splits rows into batches.
 
-The request id is a hash of what the row says. So a row that comes again, in another file, from a
-program or by the HTTP API, is the same entry or exit.
+The request id is a hash of the row's content, so imports are idempotent: the same row from another
+file, a program or the HTTP API is the same entry or exit.
 """
 
 from __future__ import annotations
@@ -20,12 +19,12 @@ from parkingd.errors import UsageError
 from parkingd.protocol.limits import IMPORT_ROWS_MAX
 
 SentRow = tuple[object, ...]
-"""Line, plate, gate, when the car came, request id; and when it left, if it did."""
+"""Line, plate, gate, entry time and request id, followed by the exit time if the car has left."""
 
 BATCH_BYTES_MAX: Final = 48 * 1024
 """The size of the rows in one request; leaves room in a frame of 64 KiB."""
 ROW_BYTES: Final = 58
-"""The greatest size of a row without its texts."""
+"""The maximum encoded size of a row, excluding its strings."""
 
 _new_hash: Final = hashlib.blake2b(digest_size=REQUEST_ID_BYTES).copy
 _plate_of: Final = itemgetter(1)
@@ -34,7 +33,7 @@ _plate_of: Final = itemgetter(1)
 def sent_row(
     line: int, plate: str, gate: int, since_ms: int | None, left_ms: int | None
 ) -> SentRow:
-    """A row that says when the car came or left. Raises UsageError if it says neither."""
+    """A row with an entry time, an exit time or both. Raises UsageError if it has neither."""
     when = since_ms if left_ms is None else left_ms
     if when is None:
         raise UsageError(f"row {line}: time is missing", "say when the car came or left")
@@ -46,8 +45,8 @@ def sent_row(
 def row_request(
     plate: str, gate: int, since_ms: int | None, when: int | str, *, has_left: bool
 ) -> bytes:
-    """``since_ms``: when the car came, if the row says so. ``when``: the time at which the row
-    counts, or the day if the row has no time."""
+    """The request id of a row. ``since_ms``: the entry time, if known. ``when``: the time of the
+    row's event, or the day if the row has no time."""
     key = normalise_plate(plate) or plate
     hashed = _new_hash()
     hashed.update(f"({key!r}, {gate}, {since_ms}, {int(has_left)}, {when!r})".encode())
@@ -57,8 +56,7 @@ def row_request(
 def in_batches(
     rows: Iterable[SentRow], text_of: Callable[[SentRow], Any] = _plate_of
 ) -> Iterator[list[SentRow]]:
-    """The rows, as many together as one request can have. ``text_of``: all texts of a row as one
-    text."""
+    """Split rows into batches that fit one request. ``text_of`` concatenates a row's strings."""
     rows = iter(rows)
     batch: list[SentRow] = []
     while batch := batch + list(islice(rows, IMPORT_ROWS_MAX - len(batch))):
@@ -72,5 +70,5 @@ def in_batches(
 
 
 def _size_of(text: str) -> int:
-    """The bytes of a text. Half a surrogate pair has a size too; the client refuses to send it."""
+    """The size in UTF-8. Lone surrogates are counted here; the client rejects them later."""
     return len(text.encode("utf-8", "surrogatepass"))

@@ -1,16 +1,15 @@
-"""The daemon's journal as `watch`, `log` and programs read it: page after page.
+"""Cursor-based pagination of the daemon's journal, for `watch`, `log` and programs.
 
-Each question is one request, which says up to which event the reader has come. So a reader costs
-the daemon nothing between two questions. A slow reader holds nobody up: the daemon tells it how
-many events are gone. A reader that follows the journal asks with a wait, and the daemon answers
-when something has happened.
+Each request carries the reader's cursor, so the daemon keeps no state between requests. A slow
+reader delays no one: the daemon reports how many events it has missed. A reader that follows the
+journal long-polls, and the daemon replies when there is a new event.
 
-When the daemon stops, the reader waits for it, at most for `reconnect_s`, and then asks for the
-next event: the numbers go on through restarts. They do not go on where the data directory is a new
-one (then the journal has another name) or was restored from an older copy (then the last event that
-was read is another one). The reader says so and begins with the first event.
+When the daemon stops, the reader retries for up to `reconnect_s` and then resumes at its cursor,
+because sequence numbers survive restarts. They do not survive a new data directory (the journal id
+changes) or a restore from an older backup (the last event read no longer matches). The reader then
+reports a reset and starts from the first event.
 
-Invariants: every wait ends; numbers only grow between two notes that say otherwise.
+Invariants: every wait is bounded; sequence numbers increase unless a reset is reported.
 """
 
 from __future__ import annotations
@@ -33,29 +32,27 @@ from parkingd.adapters.documents.document_values import API, Document, rfc3339
 from parkingd.adapters.documents.right_times import right_times
 
 PAGE_EVENTS: Final = 500
-"""Some 100 KiB: enough to read a month in seconds, and little memory."""
+"""About 100 KiB: enough to read a month in seconds, with little memory."""
 
 WAIT_S: Final = 20
-"""For how long the daemon may wait for the next event before it answers."""
+"""The long-poll time: how long the daemon may wait for an event before it replies."""
 
 LOOK_S: Final = 0.25
-"""While nothing happens, look this often whether anybody still reads."""
+"""How often an idle reader checks that its output is still being read."""
 
 RETRY_S_MIN: Final = 0.1
 RETRY_S_MAX: Final = 0.5
-"""The pause between two attempts to reach a daemon that has stopped. It doubles each time."""
+"""The bounds of the exponential backoff between attempts to reach a stopped daemon."""
 
 WINDOW_EVENTS: Final = 1_000
 WINDOW_GROWTH: Final = 4
-"""The newest events are looked for among this many last numbers, then among four times as many,
-and so on."""
+"""The search for the newest events starts with this window, which grows by this factor."""
 
 _COMES_BACK: Final = (CODE_DAEMON_STOPPED, CODE_NO_DAEMON, CODE_TIMED_OUT)
 
 
 class Selection(NamedTuple):
-    """Which events a command wants. Times are wall milliseconds; None and an empty tuple stand
-    for all."""
+    """An event filter. Times are wall-clock milliseconds; None and an empty tuple match all."""
 
     types: tuple[str, ...] = ()
     plate: str | None = None
@@ -64,60 +61,60 @@ class Selection(NamedTuple):
 
 
 class Page(NamedTuple):
-    """One answer of the daemon. ``missed`` events before the first of these are no longer kept."""
+    """One reply from the daemon. ``missed`` counts the expired events before its first one."""
 
     events: list[Document]
     after: int
-    """The question was for events with greater numbers than this."""
+    """The cursor of the request: the page has events with greater sequence numbers."""
     next_after: int
     missed: int
     last: int
-    """The greatest number that the journal has given so far."""
+    """The highest sequence number that the journal has assigned."""
     journal: str
-    """The name of the journal. A number is of use only in the journal that gave it."""
+    """The journal id. A sequence number is meaningful only within its journal."""
     node: str | None = None
     at: str = ""
     """The node that answered, and when."""
 
 
 class Connecting(Protocol):
-    """What the pages need of their reader: its connection, and a place for notes."""
+    """What `JournalPages` needs from its reader: a connection and a sink for notices."""
 
     timeout_s: float
 
     def connect(self) -> ControlClient | Trouble:
-        """The connection to the daemon, made anew if there is none."""
+        """The connection to the daemon, opened if necessary."""
 
     def close(self) -> None:
-        """End the connection, if there is one."""
+        """Close the connection, if there is one."""
 
     def note(self, code: str, text: str, hint: str = "") -> None:
-        """Say what is worth knowing and no failure."""
+        """Report a notice that is not an error."""
 
     def is_read(self) -> bool:
-        """Whether anybody still reads what the pages bring."""
+        """Whether the output is still being read."""
 
     def way_on(self, seq: int) -> str:
-        """How the reader goes on with the event of this number another time."""
+        """A hint on how to resume later at this sequence number."""
 
 
 class JournalPages:
-    """The pages of the journal that one reader asks for."""
+    """Fetches journal pages for one reader."""
 
     def __init__(self, session: Connecting, selection: Selection, reconnect_s: float = 0) -> None:
         self._session = session
         self._selection = selection
         self._reconnect_s = reconnect_s
         self.watches_output = True
-        """End with BrokenPipeError as soon as nobody reads any more."""
+        """Whether to raise BrokenPipeError as soon as the output is no longer read."""
         self.has_right_times = False
-        """Give events that a wrong clock had dated their right times. Not for a reader that follows
-        the journal: it knows the journal again by the time of the last event."""
+        """Whether to correct the timestamps that came from a wrong clock. Must be off when
+        following the journal, because a restore is detected by the timestamp of the last event."""
         self._followed: str | None = None
-        """The name of the journal that the numbers belong to; None: not known yet."""
+        """The id of the journal that the cursor refers to; None if not yet known."""
 
     def end(self) -> int | Trouble:
-        """The last number that the journal has given so far; 0 for none."""
+        """The highest sequence number that the journal has assigned; 0 if none."""
         page = self._ask(None, 1, 0)
         if isinstance(page, Trouble):
             return page
@@ -125,8 +122,7 @@ class JournalPages:
         return page.last
 
     def pages(self, after: int, last: int) -> Iterator[Page | Trouble]:
-        """The pages with the numbers above ``after`` and up to ``last``. After a Trouble no page
-        follows."""
+        """The pages with sequence numbers in (``after``, ``last``]. A Trouble ends the sequence."""
         while True:
             page = self._ask(after, PAGE_EVENTS, 0)
             if isinstance(page, Trouble):
@@ -140,7 +136,7 @@ class JournalPages:
     def newest(self, count: int, last: int) -> Iterator[Page | Trouble]:
         """The newest ``count`` events up to ``last``, as one page.
 
-        Holds no more events than these, and looks among the last numbers first.
+        Holds at most ``count`` matches in memory, and searches the end of the journal first.
         """
         window = max(WINDOW_EVENTS, count)
         while True:
@@ -157,13 +153,12 @@ class JournalPages:
             window *= WINDOW_GROWTH
 
     def follow(self, after: int) -> Iterator[Page | Trouble]:
-        """The pages with new events, for ever. After a Trouble no page follows."""
-        wait_s = 0  # The first answer comes at once: it shows whether the numbers still fit.
+        """Yield pages of new events indefinitely. A Trouble ends the sequence."""
+        wait_s = 0  # The first request returns at once, to validate the cursor.
         outage = _Outage(self._session, self._reconnect_s)
         seen: Document | None = None
         while True:
-            # A daemon that was away is asked for the last event again, to see whether it was
-            # restored.
+            # After an outage, fetch the last event again to detect a restore from backup.
             known = seen if outage.is_on else None
             page = self._ask(known["seq"] - 1 if known else after, PAGE_EVENTS, wait_s)
             if isinstance(page, Trouble):
@@ -221,8 +216,7 @@ class JournalPages:
 
 
 class _Outage:
-    """The time in which a daemon does not answer: from the first failed question to the next
-    answer."""
+    """Tracks a daemon outage, from the first failed request to the next reply."""
 
     def __init__(self, session: Connecting, patience_s: float) -> None:
         self._session = session
@@ -231,10 +225,10 @@ class _Outage:
         self._retry_s = RETRY_S_MIN
         self.is_on = False
         self.verdict = Trouble("", "")
-        """What is said when the reader gives up."""
+        """The error to report if the reader gives up."""
 
     def is_over(self, trouble: Trouble, after: int) -> bool:
-        """Whether the reader gives up because of this trouble. The first trouble is announced."""
+        """Whether the reader gives up after this error. Reports the start of an outage."""
         resume = self._session.way_on(after + 1)
         self.verdict = trouble._replace(hint=trouble.hint or resume)
         if trouble.code not in _COMES_BACK or self._patience_s <= 0:
@@ -249,26 +243,26 @@ class _Outage:
         return now_s >= self._until_s
 
     def pause(self) -> None:
-        """Wait a little longer each time."""
+        """Sleep, with exponential backoff."""
         time.sleep(self._retry_s)
         self._retry_s = min(2 * self._retry_s, RETRY_S_MAX)
 
     def end(self, after: int) -> None:
-        """The daemon has answered."""
+        """Record that the daemon has replied."""
         if self.is_on:
             self._session.note("reconnected", "it is back", f"going on with event {after + 1}")
         self.is_on, self._retry_s = False, RETRY_S_MIN
 
 
 def _continued(page: Page, after: int, known: Document | None) -> Page | None:
-    """The events of this page above ``after``; None if the journal was begun anew or restored.
+    """The page reduced to events above ``after``; None if the journal was reset or restored.
 
-    ``known``: the last event that was read. The page was asked to begin with it.
+    ``known``: the last event that was read, with which the page should begin.
     """
     if page.last < after:
         return None
     missed = max(0, page.after + page.missed - after)
-    if known is not None and not page.missed:  # Otherwise the known event is no longer kept.
+    if known is not None and not page.missed:  # Otherwise the known event has expired.
         first = page.events[0] if page.events else {}
         if (first.get("seq"), first.get("time")) != (known["seq"], known["time"]):
             return None
@@ -287,10 +281,9 @@ def _page_of(reply: Reply, items: Iterable[Document], after: int) -> Page:
 
 
 def missed_event(page: Page) -> Document:
-    """The event that a reader of JSON gets in the place of events that are gone.
+    """The placeholder event that stands for expired events in JSON output.
 
-    Its ``seq`` is the number of the last missed event, so that a reader can go on with the next
-    number.
+    Its ``seq`` is that of the last missed event, so a reader can resume with the next number.
     """
     first, seq = page.after + 1, page.after + page.missed
     gone = {"type": "missed", "seq": seq, "first": first, "count": page.missed}

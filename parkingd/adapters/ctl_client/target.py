@@ -1,9 +1,8 @@
-"""Which daemon a command line or a program means.
+"""Selects the daemon that a command line or a program addresses.
 
-The first of these decides: ``--control``, ``--name``, ``PARKINGD_CONTROL``, ``PARKINGD_NAME``, the
-only daemon that runs. A daemon runs when its lock beside the control socket is held. The locks are
-looked for in the directory that was named, otherwise in all directories that daemons of this user
-and of the system use.
+The order of precedence is ``--control``, ``--name``, ``PARKINGD_CONTROL``, ``PARKINGD_NAME``, then
+the only running daemon. A daemon is running if the lock file beside its control socket is held. The
+search covers the given runtime directory, or else all those of this user and of the system.
 """
 
 from __future__ import annotations
@@ -25,7 +24,7 @@ from parkingd.errors import UsageError
 
 
 class Target(NamedTuple):
-    """What was said about the daemon; None: nothing."""
+    """The options that select a daemon; None: not given."""
 
     name: str | None = None
     cluster: str | None = None
@@ -68,7 +67,7 @@ def find_socket(given: Target, environ: Mapping[str, str]) -> Path | Trouble:
 
 
 def places(runtime_dir: str | None, environ: Mapping[str, str]) -> list[Path]:
-    """The directories in which to look for daemons."""
+    """The directories to search for daemons."""
     chosen = runtime_dir or environ.get("PARKINGD_RUNTIME_DIR")
     return [Path(chosen).absolute()] if chosen else search_dirs(environ)
 

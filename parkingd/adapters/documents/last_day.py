@@ -57,7 +57,7 @@ class LastDay:
 
     @property
     def has_begun(self) -> bool:
-        """Whether it is known when the journal begins."""
+        """Whether the start time of the journal is known."""
         return self._begun_ms is not None
 
     def begin(self, oldest: Mapping[str, Any], now_ms: int) -> None:
@@ -73,7 +73,7 @@ class LastDay:
         return first * self.slot_ms
 
     def take(self, page: Mapping[str, Any]) -> bool:
-        """Count the events of the next page of the journal. False: there is more to read."""
+        """Count the events of the next journal page. Returns False if more pages remain."""
         for event in right_times(page):
             self._count(event)
         self.position = page["next"]

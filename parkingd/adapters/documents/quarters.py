@@ -17,7 +17,7 @@ from parkingd.adapters.documents.right_times import wall_ms_of
 
 
 class GateCount(NamedTuple):
-    """What happened at one gate. Quarters are numbered since 1970."""
+    """The traffic of one gate in one quarter. Quarters are numbered since 1970."""
 
     quarter: int
     gate: int

@@ -1,1 +1,1 @@
-"""The ops port: health, status and metrics over HTTP, made in the daemon's own loop."""
+"""The ops port: health checks, status and metrics over HTTP, served on the daemon's event loop."""

@@ -1,7 +1,7 @@
-"""The last 24 hours by quarter of an hour: cars inside, and cars in and out by gate.
+"""Occupancy and per-gate traffic of the last 24 hours, in 15-minute slots.
 
-Everything is counted from the node's journal, when a client asks: `Day` remembers how far it has
-read, and reads only what is new. `LastDay` says what can be known.
+The counts come from the node's journal and are updated on request: `Day` keeps a cursor and reads
+only new events. `LastDay` explains from when the occupancy is known.
 """
 
 from __future__ import annotations
@@ -16,19 +16,19 @@ from parkingd.adapters.documents.last_day import COUNTED, LastDay
 from parkingd.protocol.api.commands import LineFilter, ReadJournal
 
 QUARTER_MS: Final = 15 * 60 * 1_000
-"""Every time zone is a whole number of quarters from UTC, so a client can add up its own hours."""
+"""Every UTC offset is a multiple of 15 minutes, so a client can sum slots into local hours."""
 
 PAGE_LINES: Final = 500
-"""Lines in one answer of the journal: counting them takes some 3 ms of the daemon's loop."""
+"""Lines per journal page. Counting them blocks the event loop for about 3 ms."""
 
 READ_S: Final = 0.8
-"""One request reads the journal for this long. The next request goes on from there."""
+"""The time budget of one request for reading the journal. The next request resumes the scan."""
 
 ReadLines = Callable[[ReadJournal], Awaitable[Document]]
 
 
 class Day:
-    """What this node's journal tells of the last 24 hours."""
+    """The last 24 hours according to this node's journal."""
 
     def __init__(self, read_lines: ReadLines) -> None:
         self._read_lines = read_lines
@@ -36,7 +36,7 @@ class Day:
         self._cars = LastDay(QUARTER_MS)
 
     async def follow(self, now_ms: int) -> bool:
-        """Count what is new. False: there is more to read. Raises what ``read_lines`` raises."""
+        """Count new events; False if more remain. Propagates exceptions from ``read_lines``."""
         async with self._reading:
             until_s = time.monotonic() + READ_S
             cars = self._cars
@@ -51,7 +51,7 @@ class Day:
                     return False
 
     def document(self, inside: int, now_ms: int) -> Document:
-        """The quarters, the oldest first. ``inside``: the cars that are inside now."""
+        """The slots, oldest first. ``inside``: the current occupancy."""
         items: list[Document] = []
         numbers, grown = self._cars.numbers(now_ms), self._cars.grown(now_ms)
         for number, since_then in zip(numbers, grown, strict=True):

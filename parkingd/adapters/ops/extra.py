@@ -12,7 +12,7 @@ PACKAGES: Final = ("h11", "prometheus_client")
 
 
 def require_extra(flag: str = "--ops") -> None:
-    """ConfigError with the line that installs it, if something is missing."""
+    """Raise ConfigError, with the command to install the extra, if a package is missing."""
     missing = [package for package in PACKAGES if importlib.util.find_spec(package) is None]
     if missing:
         are = "is" if len(missing) == 1 else "are"

@@ -1,15 +1,14 @@
-"""Whether the daemon lives, is ready, and is whole: three answers to three questions.
+"""Liveness and readiness probes, and the degraded states.
 
-    live      its loop runs. If it does not, a service manager may restart the process.
-    ready     it is in its lot, has received what the other nodes had, and is not leaving:
-              `Node.is_ready`. And if it was told where other nodes are, it has met one of them at
-              some time: else a rollout would go on with nodes that do not find each other. This
-              never depends on the presence of other nodes later: a gate has to work while its cable
-              is cut.
-    degraded  it serves, but something is missing: other nodes, its disk, an owner of some gate.
+    live      The event loop is running. If it is not, a service manager may restart the process.
+    ready     The node has joined its lot, has caught up and is not leaving (`Node.is_ready`). If
+              peers are configured, it must also have reached one of them at least once, or a
+              rollout would proceed with nodes that cannot find each other. After that, readiness
+              never depends on other nodes: a gate must keep working during a partition.
+    degraded  The node is serving, but lacks other nodes, its disk, or an owner for some gate.
 
-A failing disk makes no node dead or unready: it goes on reading and hands its gates over, and
-starting it anew would mend nothing.
+A failing disk affects neither liveness nor readiness: the node still serves reads and hands over
+its gates, and a restart would not help.
 """
 
 from __future__ import annotations
@@ -38,22 +37,21 @@ DEGRADATIONS: Final = {
 
 @dataclass(frozen=True, slots=True)
 class Check:
-    """The result of one check. ``problem`` is empty if all is well."""
+    """The result of one check. ``problem`` is empty if the check passed."""
 
     name: str
     problem: str = ""
 
 
 def live_checks(daemon: DaemonView) -> list[Check]:
-    """These checks run in the loop itself, so any answer already shows that the loop runs."""
+    """The liveness checks. They run on the event loop, so any response shows that it runs."""
     still_ms = daemon.now.mono_ms - daemon.ticked_ms
     stood_still = f"the node's timer did not fire for {still_ms / 1000:.1f} s"
     return [Check("loop", stood_still if still_ms > LOOP_STILL_MS_MAX else "")]
 
 
 def ready_checks(daemon: DaemonView, status: Status) -> list[Check]:
-    """The checks for "ready". Without "met", none of them has a problem if and only if
-    ``status.ready``."""
+    """The readiness checks. Apart from "met", they all pass if and only if ``status.ready``."""
     checks = [
         Check("discovery", "" if daemon.is_discovered else "the first look around has not ended"),
         Check("lot", "" if status.lot is not None else "it has neither joined nor founded a lot"),
@@ -72,7 +70,7 @@ def ready_checks(daemon: DaemonView, status: Status) -> list[Check]:
 
 
 def degradations(status: Status) -> list[str]:
-    """Which of `DEGRADATIONS` hold."""
+    """The keys of `DEGRADATIONS` that currently apply."""
     counts = dict(status.members)
     holds = {
         "alone": counts.get(MemberState.ALIVE.value, 0) <= 1,
@@ -88,7 +86,7 @@ def degradations(status: Status) -> list[str]:
 
 
 def report(checks: Sequence[Check], degraded: Sequence[str], *, of: str) -> str:
-    """For people, one line each: ``[+]lot ok``, ``[-]lot failed: why``."""
+    """A readable report with one line per check: ``[+]lot ok``, ``[-]lot failed: why``."""
     lines = [
         f"[-]{check.name} failed: {check.problem}" if check.problem else f"[+]{check.name} ok"
         for check in checks

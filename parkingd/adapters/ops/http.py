@@ -1,21 +1,20 @@
-"""A small HTTP/1.1 server in the daemon's loop, bounded in size, time and clients.
+"""A small HTTP/1.1 server on the daemon's event loop, with limits on size, time and clients.
 
-How it works. h11 parses and frames; this module only carries bytes. One task accepts, and each
-connection has one of its own, which reads a head, asks `answer` for the response and writes it,
-again and again while the client keeps the connection. Requests that were sent ahead are answered
-one after another, and every other task has its turn in between.
+h11 does the parsing and framing; this module does the I/O. One task accepts connections. Each
+connection has its own task, which reads a request, calls `answer` and writes the response, for as
+long as the client keeps the connection alive. Pipelined requests are served in order, yielding to
+other tasks in between.
 
-When there are more connections than `CLIENTS_MAX`, the one that has been quiet for the longest is
-closed. A client that sends its request at once has its answer within milliseconds. So idle and slow
-clients cannot keep a probe from being answered, and no client has to wait until their time is up.
+Beyond `CLIENTS_MAX` connections, the least recently active one is evicted. A client that sends its
+request promptly is served within milliseconds, so idle or slow clients cannot starve a probe, and
+no client has to wait for their timeouts.
 
-A server takes bodies of requests, and other methods than GET and HEAD, only if it is made with
-``room``.
+Request bodies, and methods other than GET and HEAD, are accepted only if ``room`` is given.
 
-Invariants: nothing that a client sends raises here or grows memory without a bound; a client that
-is slow to ask or to read is let go. Having no descriptor left for one more connection is waited
-out. An unexpected exception while a client is served costs that client its request (status 500) and
-its connection; only a failure of the listener ends the server.
+Invariants: no client input raises an exception here or causes unbounded memory growth; a client
+that is slow to send or to read is disconnected. When descriptors run out, accepting is retried. An
+unexpected exception fails only that request (status 500) and its connection; only a failure of the
+listener stops the server.
 
 Source: RFC 9112.
 """
@@ -44,44 +43,42 @@ from parkingd.protocol.api.outcomes import Failure
 from parkingd.protocol.wire.messages import Address
 
 CLIENTS_MAX: Final = 16
-"""Connections at a time: a few probes, two Prometheus servers and a person with a browser."""
+"""Concurrent connections: a few probes, two Prometheus servers and a browser."""
 
 BACKLOG: Final = 128
-"""Connections that the kernel holds until they are taken. A client that finds no room there tries
-again only after a second."""
+"""The length of the kernel's accept queue. If it is full, a client retries only after a second."""
 
 HEAD_BYTES_MAX: Final = 8 * 1024
-"""Request line and headers that may be incomplete. A probe sends 200 bytes, and a browser 1 KiB, or
-more where it has cookies of other services on the same host."""
+"""The buffer limit for an incomplete request head. A probe sends 200 bytes; a browser sends 1 KiB,
+or more with the cookies of other services on the same host."""
 
 READ_BYTES: Final = 4 * 1024
 HEAD_S: Final = 2.0
-"""The longest time from the first byte of a head to the last, and from the connection to the first
-request."""
+"""The timeout for a request head from its first byte, and for a connection's first request."""
 
 BODY_S: Final = 5.0
-"""A body arrives within this time after its head."""
+"""The timeout for a request body, counted from the end of the head."""
 
 IDLE_S: Final = 90.0
-"""A kept connection waits this long for its next request: Prometheus asks once a minute."""
+"""The keep-alive timeout. Prometheus scrapes once a minute."""
 
 WRITE_S: Final = 5.0
-"""A client takes an answer within this time."""
+"""The timeout for writing a response."""
 
 LINGER_S: Final = 1.0
 LINGER_BYTES_MAX: Final = 64 * 1024
-"""What is still read and dropped after the last answer: closing on unread bytes would reset the
-connection and could take the answer from the client."""
+"""Limits of the lingering close, which discards input after the last response. Closing with unread
+input would reset the connection, and the client could lose the response."""
 
 _QUOTED: Final = re.compile(r""":? (bytearray\()?b['"].*""", re.DOTALL)
-"""How h11 ends its errors: with the bytes that it means, as Python writes them."""
+"""Matches the repr of the offending bytes at the end of an h11 error message."""
 
 ACCEPT_PAUSE_S: Final = 0.5
-"""The pause after a connection could not be taken because no descriptor was left."""
+"""The delay before accepting again, for example after descriptors ran out."""
 
 NO_LISTENER: Final = (errno.EBADF, errno.EINVAL, errno.ENOTSOCK)
-"""Errors after which no connection can be taken any more. Every other error concerns one connection
-that was closed at once, or a lack of descriptors or memory that may pass."""
+"""Errors that mean the listener is unusable. Any other accept error is transient: an aborted
+connection, or a shortage of descriptors or memory."""
 
 ANY_IPV6: Final = "::"
 METHODS: Final = ("GET", "HEAD")
@@ -91,47 +88,47 @@ TEXT: Final = "text/plain; charset=utf-8"
 
 @dataclass(frozen=True, slots=True)
 class Response:
-    """What a client gets."""
+    """An HTTP response."""
 
     status: int
     body: bytes
     content_type: str = TEXT
     headers: tuple[tuple[str, str], ...] = ()
     stream: AsyncGenerator[bytes, None] | None = None
-    """What follows the body, piece by piece, for as long as it takes."""
+    """Chunks that are streamed after the body, without a limit on the duration."""
 
 
 @dataclass(frozen=True, slots=True)
 class Request:
-    """What a client asks for."""
+    """An HTTP request."""
 
     method: str
     target: str
     """Path and query as they were sent."""
     headers: Mapping[str, str]
-    """The headers by their names in small letters."""
+    """The headers, keyed by lower-case name."""
     body: bytes = b""
     has_body: bool = False
-    """Whether there is one, also if this server takes none."""
+    """Whether the request has a body, even if this server accepts none."""
 
 
 @dataclass(frozen=True, slots=True)
 class Room:
-    """How large and how slow the body of a request may be."""
+    """The size limit and the timeout for a request body."""
 
     bytes_max: int
     seconds: float = BODY_S
     is_kept: bool = True
-    """Whether the body is handed on. Otherwise it is only read, so that the client gets its answer
-    and not a broken connection."""
+    """Whether the handler gets the body. Otherwise the body is read and discarded, so that the
+    client receives a response instead of a connection reset."""
 
 
 Answer = Callable[[Request], Awaitable[Response]]
-"""Returns the response to a request; the server leaves out the body of an answer to a HEAD."""
+"""A request handler. For HEAD, the server omits the body of the response."""
 
 
 class HttpServer:
-    """Binds at once; ConfigError when that cannot be done."""
+    """Binds its address on construction. Raises ConfigError if that fails."""
 
     def __init__(
         self,
@@ -145,11 +142,10 @@ class HttpServer:
         tls: ssl.SSLContext | None = None,
         failed: Callable[[Failure], Response] = lambda failure: _refusal(500, failure.reason),
     ) -> None:
-        """``ended`` is called when the task that accepts connections ends. ``failed`` makes the
-        response to a request that raised an exception.
-        ``flag``: what asked for this server, for error messages. ``room``: how large a body may be,
-        from the head of its request; None: no request may have one, and only GET and HEAD are
-        answered."""
+        """``ended`` is called when the accept task ends. ``failed`` builds the response to a
+        request that raised an exception. ``flag``: the option that enabled this server, for error
+        messages. ``room``: returns the body limits for a request head; None: bodies are rejected,
+        and only GET and HEAD are served."""
         self._listener = listen(address, flag)
         self._clients_max = clients_max
         self._room = room
@@ -159,7 +155,7 @@ class HttpServer:
         self._answer = answer
         self._ended = ended
         self._clients: dict[asyncio.Task[None], float] = {}
-        """The task of each connection -> since when its client is quiet, in the loop's time."""
+        """Connection task -> the loop time of its client's last activity."""
         self._accepting: asyncio.Task[None] | None = None
 
     @property
@@ -169,16 +165,16 @@ class HttpServer:
 
     @property
     def clients(self) -> int:
-        """How many connections there are."""
+        """The number of open connections."""
         return len(self._clients)
 
     def start(self, loop: asyncio.AbstractEventLoop) -> None:
-        """Take connections from now on."""
+        """Start accepting connections."""
         self._accepting = loop.create_task(self._accept(loop), name="ops")
         self._accepting.add_done_callback(self._ended)
 
     async def stop(self) -> None:
-        """Take no more connections and drop those there are; the port is free afterwards."""
+        """Stop accepting, close all connections and release the port."""
         tasks = set(self._clients)
         if self._accepting is not None:
             tasks.add(self._accepting)
@@ -215,7 +211,7 @@ class HttpServer:
             fail_request(self._flag, error)  # A part of the response may have been sent.
 
     def _is_busy(self) -> None:
-        """The client of the running task has asked something, or has taken its answer."""
+        """Record activity by the client of the current task, which defers its eviction."""
         client = asyncio.current_task()
         if client in self._clients:
             self._clients[client] = asyncio.get_running_loop().time()
@@ -224,18 +220,18 @@ class HttpServer:
         try:
             reader, writer = await _opened(connection, self._tls)
         except (OSError, TimeoutError):
-            return  # The client has closed the connection at once, or speaks no TLS.
-        writer.transport.set_write_buffer_limits(high=0)  # Written is what the client's side has.
+            return  # The client closed the connection at once, or the TLS handshake failed.
+        writer.transport.set_write_buffer_limits(high=0)  # So `drain` waits for an empty buffer.
         try:
             await self._talk(reader, writer)
             await _linger(reader, writer)
         except (OSError, TimeoutError):
-            return  # The client is gone, or so slow that it may as well be.
+            return  # The client disconnected or timed out.
         finally:
             writer.transport.abort()
 
     async def _talk(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        """Answer until either side has had enough. OSError or TimeoutError: the client is gone."""
+        """Serve requests until either side closes. Raises OSError or TimeoutError."""
         wire = h11.Connection(h11.SERVER, max_incomplete_event_size=HEAD_BYTES_MAX)
         wait_s = HEAD_S
         while True:
@@ -290,7 +286,7 @@ class HttpServer:
 async def _opened(
     connection: socket.socket, tls: ssl.SSLContext | None
 ) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
-    """The two ends of an accepted connection, after the handshake of TLS if there is one."""
+    """The streams of an accepted connection, after the TLS handshake if TLS is enabled."""
     if tls is None:
         return await asyncio.open_connection(sock=connection, limit=READ_BYTES)
     loop = asyncio.get_running_loop()
@@ -305,9 +301,9 @@ async def _opened(
 async def _next_request(
     wire: h11.Connection, reader: asyncio.StreamReader, wait_s: float
 ) -> Request | None:
-    """The next head, all of it; None when the client has closed or has asked nothing.
+    """The next request head; None if the client closed the connection or stayed idle.
 
-    RemoteProtocolError for what is no request, and for one that takes too long.
+    Raises RemoteProtocolError if the head is malformed or times out.
     """
     has_begun = bool(wire.trailing_data[0])
     try:
@@ -344,7 +340,7 @@ async def _with_body(
     writer: asyncio.StreamWriter,
     room: Room,
 ) -> Request:
-    """The request with its body. RemoteProtocolError if that is too large or too slow."""
+    """The request with its body. Raises RemoteProtocolError if the body is too large or slow."""
     if wire.they_are_waiting_for_100_continue:
         writer.write(wire.send(h11.InformationalResponse(status_code=100, headers=[])) or b"")
     body, size = bytearray(), 0
@@ -392,16 +388,16 @@ async def _write(
 
 
 async def _send(wire: h11.Connection, writer: asyncio.StreamWriter, *events: h11.Event) -> None:
-    """Write this, and wait until the client's side has it."""
+    """Write these events and wait until the write buffer has drained."""
     writer.write(b"".join(wire.send(event) or b"" for event in events))
     async with asyncio.timeout(WRITE_S):
         await writer.drain()
 
 
 async def _linger(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-    """Say that nothing more comes, and drop what the client still sends."""
+    """Lingering close: send EOF, then discard whatever the client still sends."""
     if not writer.can_write_eof():
-        writer.close()  # TLS has a word of its own for that.
+        writer.close()  # TLS has no half-close; this sends close_notify.
         async with asyncio.timeout(LINGER_S):
             await writer.wait_closed()
         return
@@ -413,7 +409,7 @@ async def _linger(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) ->
 
 
 def listen(address: Address, flag: str = "--ops") -> socket.socket:
-    """A listening socket that does not block. ConfigError when there cannot be one."""
+    """A non-blocking listening socket. Raises ConfigError if the address cannot be bound."""
     is_ipv6 = ":" in address.host
     try:
         listener = socket.create_server(

@@ -1,12 +1,11 @@
-"""The metrics, made anew for every scrape from one look at the node.
+"""The Prometheus metrics, built for every scrape from a snapshot of the node.
 
-Names follow the practices of Prometheus: base units, ``_total`` for counters. Labels come from
-bounded sets only: gates of the lot, members, groups that have spaces of their own, words of this
-program. Never a plate. What every node knows of the one lot (``lot_...``, ``cluster_members``) is
-to be looked at with ``max``; what each node did itself is to be summed; ``gate_owned`` summed by
-gate is 1 in a healthy car park.
+Names follow Prometheus conventions: base units, ``_total`` for counters. Label cardinality is
+bounded: values are gates, members, groups with reserved spaces, or fixed keywords, never plates.
+Aggregate replicated values (``lot_...``, ``cluster_members``) with ``max``, and per-node activity
+with ``sum``. In a healthy car park, ``gate_owned`` sums to 1 for each gate.
 
-No registry is shared with anything: each scrape has its own.
+Each scrape uses its own registry.
 """
 
 from __future__ import annotations
@@ -61,7 +60,7 @@ _SYNC_RESULTS: Final = {"pulls_answered": "served", "pulls_unanswered": "unanswe
 
 
 def exposition(look: MetricsInput) -> bytes:
-    """The text format, version 0.0.4."""
+    """The metrics in the Prometheus text format, version 0.0.4."""
     registry = CollectorRegistry(auto_describe=False)
     registry.register(_Look(look))
     return generate_latest(registry)
@@ -91,7 +90,7 @@ def families(look: MetricsInput) -> Iterator[Metric]:
 
 
 Rows = Iterable[tuple[tuple[str, ...], float]]
-"""Values of the labels, and the value."""
+"""Samples: the label values and the metric value of each."""
 
 
 def _gauge(name: str, text: str, value: float) -> Metric:
@@ -266,7 +265,7 @@ def _replication(look: MetricsInput) -> Iterator[Metric]:
 
 
 def _majority(look: MetricsInput) -> Iterator[Metric]:
-    """Only for a lot of the mode `strong`."""
+    """The quorum metrics, which exist only in the admission mode `strong`."""
     majority, counters = look.status.majority, dict(look.status.counters)
     if majority is None:
         return

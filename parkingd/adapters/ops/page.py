@@ -1,8 +1,8 @@
-"""The page for browsers: one file, which loads nothing and asks only the port that it came from.
+"""The status page for browsers: one self-contained file that queries only its own origin.
 
-Its policy lets the browser run the one script and apply the one style sheet that are in the file,
-named by their hashes, and nothing else. So a text of a user could not become a script even if the
-page wrote it as markup, which it never does.
+Its Content Security Policy allows only the file's inline script and style sheet, identified by
+their hashes. User-supplied text therefore could not run as a script even if the page inserted it as
+markup, which it never does.
 """
 
 from __future__ import annotations
@@ -21,14 +21,13 @@ HTML: Final = "text/html"
 
 
 def wants_page(accept: str) -> bool:
-    """Whether a client with this ``Accept`` is a browser that shows a page to a person. Probes,
-    scrapers and curl take anything, and do not name HTML."""
+    """Whether this ``Accept`` header is a browser's. Probes, scrapers and curl do not name HTML."""
     return HTML in accept.lower()
 
 
 @cache
 def load_page() -> Response:
-    """The page, with the policy that fits it."""
+    """The page, with its Content Security Policy."""
     text = files("parkingd.adapters.ops").joinpath("page.html").read_text("utf-8")
     policy = "; ".join(
         (

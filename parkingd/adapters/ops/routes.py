@@ -1,9 +1,9 @@
-"""The paths of the ops port, and the document under each.
+"""The routes of the ops port.
 
-``/`` is a page for browsers; every other client gets the list of the paths there.
+``/`` serves the status page to browsers, and the list of paths to other clients.
 
-Every document is made of the node's own reports at the moment it is asked for, and none has a
-plate in it: people who may see the health of a car park need not know which cars are inside.
+Every document is built on request from the node's own reports. None contains a plate: people who
+may see the health of a car park need not know which cars are inside.
 """
 
 from __future__ import annotations
@@ -46,7 +46,7 @@ OutcomeT = TypeVar("OutcomeT", bound=Outcome)
 
 
 class Unanswered(Exception):
-    """The node has refused to answer, or has not answered in time."""
+    """The node rejected a query or did not reply in time."""
 
     def __init__(self, failure: Failure) -> None:
         super().__init__(failure.reason)
@@ -54,27 +54,27 @@ class Unanswered(Exception):
 
 
 class Desk(Protocol):
-    """What the routes need to ask the node and the daemon."""
+    """The interface through which the routes query the node and the daemon."""
 
     @property
     def node(self) -> str:
         """The name of this node."""
 
     def daemon(self) -> DaemonView:
-        """What the daemon itself knows."""
+        """The daemon's own state."""
 
     async def ask(self, command: Command, kind: type[OutcomeT]) -> OutcomeT:
-        """Ask the node one question and return its answer. Raises Unanswered."""
+        """Send a command to the node and return its reply. Raises Unanswered."""
 
     async def read_lines(self, asked: ReadJournal) -> Document:
-        """Ask the journal one question. Raises Unanswered."""
+        """Read one page of the journal. Raises Unanswered."""
 
     async def look(self) -> MetricsInput:
-        """All that the metrics show. Raises Unanswered."""
+        """Collect the input for the metrics. Raises Unanswered."""
 
 
 class Routes:
-    """The paths of one daemon."""
+    """The ops routes of one daemon."""
 
     def __init__(self, desk: Desk) -> None:
         self._desk = desk
@@ -91,7 +91,7 @@ class Routes:
         }
 
     async def answer(self, request: Request) -> Response:
-        """The response to a GET of a path, maybe with ``?verbose``."""
+        """The response to a GET request, which may have the query ``?verbose``."""
         path, _, query = request.target.partition("?")
         if path == "/" and wants_page(request.headers.get("accept", "")):
             return self._page
@@ -152,14 +152,13 @@ def _written(document: Document, code: int) -> Response:
 
 
 def not_answered(timeout_s: float) -> Failure:
-    """The node had no answer within this time: its disk is slow, or it takes over a record."""
+    """The failure for a query that timed out, as during slow disk I/O or a snapshot transfer."""
     reason = f"no answer within {timeout_s:g} s"
     return Failure(ErrorCode.TIMED_OUT, reason, "see `parkingd-ctl status`")
 
 
 def _health(of: str, checks: list[Check], degraded: list[str], *, is_verbose: bool) -> Response:
-    """The response: one word if all is well. Every check if there is a problem, or if the client
-    asked for all checks."""
+    """The probe response: ``ok``, or every check if one failed or the request is verbose."""
     is_well = not any(check.problem for check in checks)
     text = "ok\n" if is_well and not is_verbose else report(checks, degraded, of=of)
     headers = ((DEGRADED_HEADER, ", ".join(degraded)),) if degraded else ()

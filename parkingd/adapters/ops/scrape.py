@@ -1,4 +1,4 @@
-"""What one look into the daemon shows: everything that health and metrics are made of."""
+"""The snapshot of the daemon from which health checks and metrics are computed."""
 
 from __future__ import annotations
 
@@ -15,14 +15,14 @@ from parkingd.protocol.node import Node
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class DaemonView:
-    """What the daemon itself knows, at this moment."""
+    """The daemon's own state at one instant."""
 
     node: Node
     now: Now
     ticked_ms: int
-    """When the node's timer last fired, own monotonic milliseconds."""
+    """When the node's timer last fired, in monotonic milliseconds."""
     is_discovered: bool
-    """Every source of discovery has ended its first round."""
+    """Every discovery source has completed its first round."""
     started_s: float
     """Wall time, seconds since 1970."""
     network: Counters
@@ -31,7 +31,7 @@ class DaemonView:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class MetricsInput:
-    """A look at the node, for the metrics: values only."""
+    """The values from which one scrape's metrics are built."""
 
     status: Status
     members: tuple[MemberRow, ...]
@@ -40,10 +40,10 @@ class MetricsInput:
     """Empty while there is no lot to read."""
     candidates: tuple[CandidateRow, ...]
     clock_offsets_s: tuple[tuple[str, float], ...]
-    """How far ahead the wall clock of each living member is."""
+    """How far each alive member's wall clock is ahead of this node's."""
     exit_marks: int
     log_unsaved: int
-    """Own events that are not on the disk yet."""
+    """The number of this node's events that are not yet durable."""
     daemon: DaemonView
     tally: Tally
 
@@ -54,7 +54,7 @@ class MetricsInput:
 
 
 def clock_offsets_s(daemon: DaemonView) -> tuple[tuple[str, float], ...]:
-    """How far ahead the clock of each living member is, as the node judges it."""
+    """The node's estimate of how far each alive member's clock is ahead of its own."""
     own_ms = daemon.now.wall_ms - daemon.now.mono_ms
     return tuple(
         (member.name, (member.clock_offset_ms - own_ms) / 1000)

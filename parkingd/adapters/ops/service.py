@@ -1,9 +1,9 @@
-"""The ops port as the daemon sees it: one object that is told what passes, and answers clients.
+"""The daemon's interface to the ops port: it counts the daemon's activity and serves clients.
 
-How it works. A route asks the node by the same commands as a client of the control socket, under
-handles below zero, and awaits the reply that the daemon hands back when it executes the node's
-effects. So an answer over HTTP has gone the whole way through the loop and the node. The journal is
-asked directly: its lines belong to the daemon.
+A route queries the node with the same commands as a control socket client, using negative handles,
+and awaits the reply that the daemon passes back when it executes the node's effects. An HTTP
+response has therefore made a full round trip through the event loop and the node. The journal
+belongs to the daemon and is read directly.
 
 Call `extra.require_extra` before you import this module.
 """
@@ -40,20 +40,20 @@ from parkingd.protocol.effects import Reply
 from parkingd.protocol.wire.messages import Address
 
 FIRST_HANDLE: Final = -1_000
-"""The handles of questions go down from here; those above belong to the daemon itself."""
+"""This service's handles count down from here; higher ones belong to the daemon itself."""
 
 QUESTION_MS: Final = 1_000
-"""A node that cannot answer for now says so after this time: probes wait one or two seconds."""
+"""The deadline of a query to the node. Probes time out after one or two seconds."""
 
 ANSWER_S: Final = 1.5
-"""A read may wait for the disk; after this time the client hears that there was no answer."""
+"""A read may wait for the disk; after this time the client gets a timeout error."""
 
 LINES_S: Final = 4.0
 """The journal searches for up to 2 s, and the disk may have to finish a commit first."""
 
 
 class OpsService:
-    """Binds at once; ConfigError when that cannot be done."""
+    """Binds its address on construction. Raises ConfigError if that fails."""
 
     def __init__(
         self,
@@ -65,8 +65,8 @@ class OpsService:
         daemon: Callable[[], DaemonView],
         ended: Callable[[asyncio.Task[None]], None],
     ) -> None:
-        """``submit(handle, command, deadline_ms)`` asks the node, and ``journal(handle,
-        question, answers)`` the journal; ``ended``: see `HttpServer`."""
+        """``submit(handle, command, deadline_ms)`` queries the node, and ``journal(handle, query,
+        answers)`` queries the journal. ``ended``: see `HttpServer`."""
         self.node = name
         self.tally = Tally()
         self.daemon = daemon
@@ -79,11 +79,11 @@ class OpsService:
         """The address where this service listens. The port is never 0."""
 
     def start(self, loop: asyncio.AbstractEventLoop) -> None:
-        """Answer from now on."""
+        """Start serving requests."""
         self._server.start(loop)
 
     async def stop(self) -> None:
-        """Drop every client; the port is free afterwards."""
+        """Disconnect all clients and release the port."""
         await self._server.stop()
 
     def is_asked(self, handle: int) -> bool:
@@ -91,13 +91,13 @@ class OpsService:
         return handle <= FIRST_HANDLE
 
     def reply(self, reply: Reply) -> None:
-        """Take the node's answer. It is dropped if its client no longer waits."""
+        """Deliver the node's reply, or discard it if its client is no longer waiting."""
         question = self._questions.pop(reply.handle, None)
         if question is not None and not question.done():
             question.set_result(reply.outcome)
 
     async def ask(self, command: Command, kind: type[OutcomeT]) -> OutcomeT:
-        """Ask the node one question and return its answer. Raises Unanswered."""
+        """Send a command to the node and return its reply. Raises Unanswered."""
         outcome = await self._ask(command)
         if isinstance(outcome, Failure):
             raise Unanswered(outcome)
@@ -118,7 +118,7 @@ class OpsService:
             self._questions.pop(handle, None)
 
     async def read_lines(self, asked: ReadJournal) -> Document:
-        """Ask the journal one question and return its answer. Raises Unanswered."""
+        """Read one page of the journal. Raises Unanswered."""
         answer = _LinesAnswer(asyncio.get_running_loop().create_future())
         try:
             async with asyncio.timeout(LINES_S):
@@ -135,7 +135,7 @@ class OpsService:
         return self._next_handle + 1
 
     async def look(self) -> MetricsInput:
-        """All that the metrics show. Raises Unanswered."""
+        """Collect the input for the metrics. Raises Unanswered."""
         status = await self.ask(ReadStatus(), Status)
         members = await self.ask(ReadMembers(), MemberList)
         candidates = await self.ask(ReadCandidates(), CandidateList)
@@ -156,17 +156,17 @@ class OpsService:
 
 
 class _LinesAnswer:
-    """Takes the answer of the journal to one question, unless its client no longer waits."""
+    """Resolves a future with the journal's reply, unless the client is no longer waiting."""
 
     def __init__(self, future: asyncio.Future[Document | Failure]) -> None:
         self.future = future
 
     def reply(self, handle: int, outcome: Failure) -> None:
-        """There is none."""
+        """Deliver a failure."""
         if not self.future.done():
             self.future.set_result(outcome)
 
     def reply_document(self, handle: int, kind: str, body: Document) -> None:
-        """The lines."""
+        """Deliver the page."""
         if not self.future.done():
             self.future.set_result(body)

@@ -1,12 +1,11 @@
-"""What has passed through the daemon, counted for the metrics from effects and messages.
+"""The counters and histograms behind the metrics, derived from messages and effects.
 
-How it works. The daemon shows every message and every batch of effects; everything is counted
-from those, once, where it happens, so that sums over nodes are right: a car is counted by the node
-that answered its client, whichever node owns the gate.
+The daemon passes in every message and every batch of effects. Everything is counted on exactly one
+node, so sums over nodes are correct: a car is counted by the node that replied to its client,
+whichever node owns the gate.
 
-Invariant: the keys of all counters come from bounded sets. A client may name a gate above the
-greatest possible one: that counts as gate 0. No plate is ever kept, and no names but those of
-members.
+Invariant: the keys of all counters come from bounded sets. A gate number above the maximum counts
+as gate 0. No plate is stored, and no names except those of members.
 """
 
 from __future__ import annotations
@@ -24,15 +23,15 @@ from parkingd.protocol.members import Member, MemberState
 from parkingd.protocol.wire.messages import Message
 
 LAG_BOUNDS_S: Final = (0.001, 0.005, 0.02, 0.1, 0.5, 1.5)
-"""How late the loop's timer may be. Over 0.5 s a node accuses no other node, over 1.5 s it stops
-its gates."""
+"""Buckets of event loop lag. After more than 0.5 s a node suspects no other node, and after more
+than 1.5 s it stops serving its gates."""
 
 STAY_BOUNDS_S: Final = (900, 3_600, 7_200, 14_400, 28_800, 86_400)
-"""A quarter of an hour to a day."""
+"""Buckets of stay length, from 15 minutes to a day."""
 
 
 class Histogram:
-    """How many values were at most each bound."""
+    """A histogram with inclusive upper bounds, as in Prometheus."""
 
     def __init__(self, bounds: Sequence[float]) -> None:
         self.bounds = bounds
@@ -45,7 +44,7 @@ class Histogram:
         self.sum += value
 
     def buckets(self) -> list[tuple[str, int]]:
-        """(bound, how many were no greater), the last one ``+Inf``."""
+        """The cumulative buckets as (upper bound, count); the last bound is ``+Inf``."""
         rows, total = [], 0
         for bound, count in zip((*map(str, self.bounds), "+Inf"), self._counts, strict=True):
             total += count
@@ -54,7 +53,7 @@ class Histogram:
 
 
 class Tally:
-    """Counts since the daemon started, over every node it has been."""
+    """Counts since the daemon started. They survive a replacement of its `Node`."""
 
     def __init__(self) -> None:
         self.received: Counter[str] = Counter()
@@ -72,21 +71,21 @@ class Tally:
         """Admissions by gate, decision and reason."""
         self.imported = 0
         self.failures: Counter[str] = Counter()
-        """Requests that were not carried out, by code."""
+        """Failed requests by error code."""
         self.storage_failures = 0
         self.stays = Histogram(STAY_BOUNDS_S)
         self.lag = Histogram(LAG_BOUNDS_S)
         self._members: dict[str, tuple[int, MemberState]] = {}
-        """Member name -> its incarnation and state at the last look."""
+        """Member name -> its incarnation and state at the last tick."""
 
     def heard(self, message: Message) -> None:
-        """A valid message of another node."""
+        """Count a valid message from another node."""
         self.received[type(message).__name__] += 1
 
     def ticked(self, late_ms: int, members: Iterable[Member]) -> None:
-        """The loop's timer fired, so much later than it should have; these are the members now.
+        """Record the lag of a timer tick, and count the members' state changes since the last.
 
-        They are compared with what they were: some changes of state make no notice.
+        States are compared directly, because some transitions produce no notice.
         """
         self.lag.add(max(0, late_ms) / 1000)
         before = self._members
@@ -100,7 +99,7 @@ class Tally:
             self.flaps += was_dead and shown[1] is MemberState.ALIVE
 
     def did(self, effects: Effects) -> None:
-        """Count what these effects of the node show."""
+        """Count the messages, replies and storage failures in these effects."""
         for outgoing in effects.outgoing:
             if isinstance(outgoing, Publish | Send):
                 self.sent[type(outgoing.message).__name__] += 1
@@ -110,7 +109,7 @@ class Tally:
     def _count_replies(self, replies: Iterable[Reply]) -> None:
         for reply in replies:
             if reply.handle < 0:
-                continue  # Asked by the daemon itself.
+                continue  # The daemon's own request.
             match reply.outcome:
                 case Entry(gate=gate, warnings=warnings) if WARNING_REPEATED not in warnings:
                     self.entries[_bounded(gate)] += 1
