@@ -165,12 +165,12 @@ def make_sources(
     *,
     network: Callable[[], OwnNetwork],
     is_alone: Callable[[], bool],
-    is_anybody_missing: Callable[[], bool],
+    needs_discovery: Callable[[], bool],
 ) -> Iterator[Source]:
     """The sources, not started. What mDNS and SRV need is imported only if they are used.
 
     ``network``: how this machine is connected now. ``is_alone``: whether no member is alive.
-    ``is_anybody_missing``: whether it is worth while to search for other nodes.
+    ``needs_discovery``: whether it is worth while to search for other nodes.
     """
     here = config.host if config.host is not None else LOOPBACK
     fingerprint = own.keys.fingerprint
@@ -196,7 +196,7 @@ def make_sources(
             own.pub_port,
             fingerprint,
         )
-        yield MdnsSource(announcement, network, is_anybody_missing)
+        yield MdnsSource(announcement, network, needs_discovery)
 
 
 def describe_start(

@@ -388,9 +388,9 @@ class Daemon:
             self._endpoint(keys),
             network=lambda: self._network,
             is_alone=self._is_alone,
-            is_anybody_missing=lambda: self._node.is_anybody_missing,
+            needs_discovery=lambda: self._node.needs_discovery,
         )
-        await self._search.start(sources, patient=is_patient(self._config))
+        await self._search.start(sources, has_peers=is_patient(self._config))
         await asyncio.sleep(FOUND_WAIT_S)
         self._announce_found([f"{m.name} at {m.address}" for m in self._node.members])
 
@@ -444,9 +444,9 @@ class Daemon:
         self._node.receive(sender, decoded.message, read_now())
         if self._ops is not None:
             self._ops.tally.heard(decoded.message)
-        if self._node.is_calm:
+        if self._node.is_idle:
             return
-        if not (isinstance(decoded.message, Delta) and self._node.is_patient):
+        if not (isinstance(decoded.message, Delta) and self._node.can_defer_effects):
             self._plan_pump()
         elif has_gathered(decoded.message):
             self._pump_gathered()

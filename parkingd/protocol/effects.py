@@ -46,7 +46,7 @@ class Occurrence(NamedTuple):
 CORRECTED: Final = "corrected"
 """The type of a line that has a second plate in its details, under `WAS`."""
 WAS: Final = "was"
-TOLD_BY_PEOPLE: Final = frozenset({"removed", "listed", "unlisted"})
+FREE_TEXT_REASON_TYPES: Final = frozenset({"removed", "listed", "unlisted"})
 """The types of lines about cars whose reason is free text, which may contain the plate."""
 
 
@@ -99,7 +99,7 @@ class ErasedLines(NamedTuple):
             return line
         until = dict(self.until)
         if line.plate is not None and line.at_ms <= until.get(erased_key(line.plate), -1):
-            reason = None if line.type in TOLD_BY_PEOPLE else line.reason
+            reason = None if line.type in FREE_TEXT_REASON_TYPES else line.reason
             line = line._replace(plate=None, request=None, reason=reason)
         for name, value in line.detail if line.type == CORRECTED else ():
             if name == WAS and line.at_ms <= until.get(erased_key(str(value)), -1):
@@ -256,7 +256,8 @@ class Stop:
 class Consult(NamedTuple):
     """A compare-and-swap in etcd: if the agreed log ends with ``end``, append ``run``.
 
-    `facts.Consulted` or `facts.Unanswered` follows. Only a lot in the mode `strong` has this log.
+    `facts.Consulted` or `facts.ConsultFailed` follows. Only a lot in the mode `strong` has this
+    log.
     """
 
     number: int

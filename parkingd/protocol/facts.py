@@ -96,7 +96,7 @@ class DiscoveryReady:
     """Sockets are bound and every source has finished its first round: the founding timer
     starts."""
 
-    patient: bool
+    has_peers: bool
     """Peers were given by address or SRV record, so the founding timeout is 5 s, not 1.5 s."""
 
 
@@ -149,7 +149,7 @@ class Consulted(NamedTuple):
     `Consult`."""
 
 
-class Unanswered(NamedTuple):
+class ConsultFailed(NamedTuple):
     """The request to etcd failed or timed out. Its run may still be committed."""
 
     number: int
@@ -170,5 +170,5 @@ Fact: TypeAlias = (
     | OwnAddressChanged
     | DescriptorsScarce
     | Consulted
-    | Unanswered
+    | ConsultFailed
 )

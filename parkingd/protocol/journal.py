@@ -51,7 +51,7 @@ from parkingd.core.events.records import EXTRA_FLAGS, ORIGIN, Stay
 from parkingd.core.lot.groups import shown_setting
 from parkingd.core.lot.levels import is_level_key
 from parkingd.core.lot.metadata import FOUNDING_KEYS
-from parkingd.core.lot.registers import HELD_KEYS, is_recount_key, let_go_of
+from parkingd.core.lot.registers import HELD_KEYS, decommissioned_id, is_recount_key
 from parkingd.core.time.hybrid import AHEAD_MS_MAX as CLOCKS_DIFFER_MS
 from parkingd.core.time.hybrid import COUNTER_BITS, physical_ms
 from parkingd.core.time.ids import Dot, HybridTime, Now, ReplicaId, replica_hex
@@ -108,7 +108,7 @@ GROWTH: Final = {"entered": 1, "admitted": 1, "exited": -1} | dict.fromkeys(
 """Line types that may change the number of cars -> the default change."""
 
 
-def cars_more(line: Occurrence) -> int:
+def count_change(line: Occurrence) -> int:
     """The change in the number of cars inside that this line represents."""
     return _more(line.type, line.detail)
 
@@ -270,7 +270,7 @@ class Journal:
         if place is None:
             return  # The next line about a car carries the difference.
         line = lines[place]
-        right = cars_more(line) + inside - self._inside
+        right = count_change(line) + inside - self._inside
         detail = tuple(each for each in line.detail if each[0] != MORE)
         lines[place] = line._replace(detail=((MORE, right), *detail))
         self._inside = inside
@@ -345,7 +345,7 @@ class Journal:
         self._forget_before = before_ms
 
     @property
-    def has_news(self) -> bool:
+    def has_unsaved(self) -> bool:
         """Whether the journal has anything to write."""
         is_saved = self._erased == self._replica.state.stays.erased
         return bool(self._new or self._moved) or not is_saved or self._forget_before is not None
@@ -443,7 +443,7 @@ def _line_fields(body: Body, time: HybridTime) -> _LineFields:  # noqa: C901 - o
         case Setting(key=key, value=value) if key in HELD_KEYS:
             word = "almost_full" if key == HELD_KEYS[0] else "full"
             return (f"lot_{word}" if value else f"lot_{word}_ended"), None, None, None, ()
-        case Setting(key=key, value=value) if (replica := let_go_of(key)) is not None:
+        case Setting(key=key, value=value) if (replica := decommissioned_id(key)) is not None:
             what = "forgotten" if value else "returned"
             return f"replica_{what}", None, None, None, ((what, replica_hex(replica)),)
         case Setting(key=key, value=int(value), old=int(old)) if is_recount_key(key):

@@ -52,7 +52,7 @@ class Member:
     last_heard_ms: int
     """Local monotonic milliseconds."""
     clock_offset_ms: int
-    """The member's wall clock minus our monotonic clock, as `hear_clock` estimates it."""
+    """The member's wall clock minus our monotonic clock, as `sample_clock` estimates it."""
     level: int = FIRST_LEVEL
     """The feature level of its software: see `core.lot.levels`."""
     is_clock_wrong: bool = False
@@ -61,7 +61,7 @@ class Member:
     beat: int = 0
     head: int = 0
     """The highest seq of its own events that the member reports as durable."""
-    told: int = 0
+    announced_seq: int = 0
     """The same, as announced by its hellos and by earlier processes of this replica."""
     rtt_ms: float | None = None
     root: bytes | None = None
@@ -83,7 +83,7 @@ class Member:
     holds_own_seq: int = 0
     """The highest of our own seqs that the member is known to hold, on disk or not. Its report
     counts only once we hold every event that the member itself had minted by then."""
-    says_held: tuple[int, int] = (0, 0)
+    reported_held: tuple[int, int] = (0, 0)
     """The member's last report: (the highest of our seqs that it holds, its own head then)."""
     beat_ms: int = 0
     """Local monotonic milliseconds at which its last heartbeat arrived."""
@@ -98,7 +98,7 @@ class Member:
     """When the first roll call since its last message required a reply: see `failure_detector`."""
     calls: int = 0
     """The number of the last roll call that the member has seen, from its last heartbeat."""
-    accuses: dict[tuple[str, int], Suspicion] = field(default_factory=dict)
+    suspicions: dict[tuple[str, int], Suspicion] = field(default_factory=dict)
     """The nodes that its last heartbeat suspects, by name and incarnation."""
     accused_ms: dict[tuple[str, int], int] = field(default_factory=dict)
     """Since when this member has suspected each of these nodes."""
@@ -111,15 +111,15 @@ class Member:
     def renew(self, replica: ReplicaId) -> None:
         """Switch to the new replica id that the same process has taken."""
         if is_later_replica_id(replica, self.replica):  # Otherwise the message is stale.
-            self.replica, self.head, self.told = replica, 0, 0
-            self.says_held = (self.says_held[0], 0)
+            self.replica, self.head, self.announced_seq = replica, 0, 0
+            self.reported_held = (self.reported_held[0], 0)
 
     @property
     def last_announced(self) -> Dot:
         """The latest of its own events that the member has announced to this node."""
-        return self.replica, max(self.head, self.told, self.says_held[1])
+        return self.replica, max(self.head, self.announced_seq, self.reported_held[1])
 
-    def hear_clock(self, wall_ms: int, now: Now) -> None:
+    def sample_clock(self, wall_ms: int, now: Now) -> None:
         """Update the clock offset from the member's wall time. Delay can only lower a sample.
 
         A higher offset is therefore accepted at once, and a lower one only if nothing higher

@@ -7,10 +7,10 @@
     next_deadline()                            when `tick` is due, in monotonic ms
     take_effects()                             what has to happen (see `effects`)
 
-`is_calm`, `is_patient` and `is_disk_awaited` tell the daemon which work it may skip or delay. No
-call blocks, reads a clock or raises for anything a peer can do. Work per call is bounded: long
-responses and snapshot joins run in slices, one for each `tick`. The same object runs in the daemon
-and in the simulator.
+`is_idle`, `can_defer_effects` and `is_disk_awaited` tell the daemon which work it may skip or
+delay. No call blocks, reads a clock or raises for anything a peer can do. Work per call is bounded:
+long responses and snapshot joins run in slices, one for each `tick`. The same object runs in the
+daemon and in the simulator.
 """
 
 from __future__ import annotations
@@ -37,6 +37,7 @@ from parkingd.protocol.facts import (
     Candidate,
     ConnectionFailed,
     Consulted,
+    ConsultFailed,
     DescriptorsScarce,
     DiscoveryReady,
     Fact,
@@ -47,7 +48,6 @@ from parkingd.protocol.facts import (
     StorageFailed,
     StorageRecovered,
     StorageSlow,
-    Unanswered,
 )
 from parkingd.protocol.members import LEFT, Member
 from parkingd.protocol.node_context import NodeContext
@@ -192,7 +192,7 @@ class Node:
         return self._shared.members.all()
 
     @property
-    def is_anybody_missing(self) -> bool:
+    def needs_discovery(self) -> bool:
         """Whether discovery should keep searching: this node is alone, or a member that did not
         leave gracefully is not alive."""
         return not self._shared.members.alive() or bool(self._peering.book.missing())
@@ -236,7 +236,7 @@ class Node:
             return
         if isinstance(sender.link, Route) and sender.link.host != member.address.host:
             self._peering.heard_elsewhere(member, sender.link.host, now)
-            self._schedule.look_at_deadlines()
+            self._schedule.invalidate_deadline()
         match message:
             case Heartbeat():
                 self._heartbeat(member, sender.replica, message, now)
@@ -290,7 +290,7 @@ class Node:
             return  # Stale or duplicate.
         member.beat, member.head, member.leaving = beat.beat, beat.head, beat.leaving
         member.gates = beat.gates
-        member.hear_clock(beat.wall_ms, now)
+        member.sample_clock(beat.wall_ms, now)
         member.is_clock_wrong = beat.is_clock_wrong
         if self._failure_detector.heartbeat(member, beat, now):
             self._schedule.wake()
@@ -301,14 +301,14 @@ class Node:
             news = self._claims.on_heartbeat(member, now)
             if news is not None:
                 self._gates.on_heartbeat(news)
-                self._schedule.look_at_deadlines()
+                self._schedule.invalidate_deadline()
         if is_of_lot:
             if beat.contested:
                 self._claims.disputes.on_heartbeat(member.name, beat.contested, now)
-                self._schedule.is_eventful = True
+                self._schedule.may_have_effects = True
             is_behind = self._replication.heard_head(member.replica, beat.head, now)
             if is_behind:
-                self._schedule.look_at_deadlines()
+                self._schedule.invalidate_deadline()
 
     def _from_non_member(self, sender: Sender, message: Message, now: Now) -> None:
         """Handle a message from a non-member. A new incarnation of a member is sent a hello. A
@@ -371,7 +371,7 @@ class Node:
         if self._intake.waiting or self._entering.waiting or self._shared.is_strong:
             self._schedule.wake()
         else:  # The replies wait for the disk, and no timer is needed.
-            self._schedule.is_eventful = True
+            self._schedule.may_have_effects = True
 
     # --- observe -------------------------------------------------------------------------
 
@@ -407,12 +407,12 @@ class Node:
                 shared.advertised = advertised
                 self._peering.greet_members(now)
             case Consulted():
-                if shared.is_cut_off:
+                if shared.is_quorum_lost:
                     self._gates.on_recovery(now)
                 self._consensus.consulted(fact, now)
                 self._entering.has_news = True
                 self._gates.majority_answered()
-            case Unanswered():
+            case ConsultFailed():
                 self._consensus.unanswered(fact, now)
             case _:
                 assert_never(fact)
@@ -441,7 +441,7 @@ class Node:
                 shared.clear_warnings(WarningKind.STORAGE_FAILED)
                 shared.outbox.notice(Level.WARNING, "storage_recovered")
             case StorageSlow(commit_ms=commit_ms):
-                shared.disk_is_slow(commit_ms)
+                shared.note_commit_latency(commit_ms)
             case DescriptorsScarce(is_scarce=True):
                 warning = shared.warn(WarningKind.FEW_DESCRIPTORS.of())
                 shared.outbox.notice(Level.WARNING, "few_descriptors", reason=warning.text)
@@ -479,7 +479,7 @@ class Node:
         shared = self._shared
         self._decide_own_id(now)
         for member, before in self._failure_detector.judge(now):
-            self._reactions.on_judged(member, before, now)
+            self._reactions.on_state_changed(member, before, now)
         self._peering.tick(now)
         if shared.replica.lot is None and self._peering.table.in_handshake(now):
             self._founding.wait_for_handshake(now)
@@ -572,13 +572,13 @@ class Node:
         return self._replication.full_exchanges > 0
 
     @property
-    def is_calm(self) -> bool:
+    def is_idle(self) -> bool:
         """Whether there are no effects to take, and the next deadline is the same as before. This
         holds after most heartbeats."""
-        return self._schedule.is_calm and not (self._intake.waiting or self._waits.waiting)
+        return self._schedule.is_idle and not (self._intake.waiting or self._waits.waiting)
 
     @property
-    def is_patient(self) -> bool:
+    def can_defer_effects(self) -> bool:
         """Whether the only pending work is to save remote events about cars. No client waits for
         that, so the daemon may delay taking the effects to batch more events."""
         replica, replication = self._shared.replica, self._replication
@@ -603,9 +603,9 @@ class Node:
 
     def take_effects(self) -> Effects:
         """The effects accumulated since the last call, in execution order."""
-        if not (self._schedule.is_eventful or self._intake.waiting or self._waits.waiting):
+        if not (self._schedule.may_have_effects or self._intake.waiting or self._waits.waiting):
             return NOTHING
-        self._schedule.is_eventful = False
+        self._schedule.may_have_effects = False
         if not self._is_lot_announced():
             self._announce_lot()
         if self._intake.waiting:
@@ -623,7 +623,7 @@ class Node:
         replica, journal = self._shared.replica, self._shared.journal
         if replica.has_minted:
             journal.events(replica.take_minted(), self._now)
-        if not (journal.has_news or replica.has_changed):
+        if not (journal.has_unsaved or replica.has_changed):
             return None
         lines, moved, erased, before_ms = journal.take()
         batch = replica.take_batch(lines, moved, erased, before_ms)

@@ -55,11 +55,11 @@ class NodeContext:
         """Whether every read and write about cars needs a quorum."""
         self.admission_modes = tuple(m for m in ADMISSION_MODES if (m == STRONG) == self.is_strong)
         """The admission modes that this node supports."""
-        self.is_cut_off = False
+        self.is_quorum_lost = False
         """The quorum has been unreachable for so long that this node must not serve gates."""
-        self.majority_ms = 0
+        self.quorum_confirmed_ms = 0
         """When the last request that a quorum answered was sent, in monotonic milliseconds."""
-        self.is_majority_wanted = False
+        self.is_quorum_wanted = False
         """A part of the node is waiting for a quorum round that starts after this moment."""
         self.advertised: str | None = None
         self.configured: frozenset[str] = frozenset()
@@ -121,12 +121,12 @@ class NodeContext:
         self.clock_offsets.note(now, wall_ms, self.journal.used_seq + 1)
         return wall_ms
 
-    def hear_times(self, now: Now) -> None:
+    def limit_clock_advance(self, now: Now) -> None:
         """Call before applying remote events: it limits how far they can advance the local
         clock."""
         self.replica.state.clock.limit(self.clock.cluster_time_ms(now))
 
-    def disk_is_slow(self, commit_ms: int) -> None:
+    def note_commit_latency(self, commit_ms: int) -> None:
         """Record that a commit takes ``commit_ms``; 0: the disk is fast again."""
         self.replica.is_stalling = commit_ms >= STALL_MS
         if self.replica.is_stalling:

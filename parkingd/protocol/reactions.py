@@ -33,7 +33,7 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
 
     def on_hello(self, sender: Sender, hello: Hello, now: Now) -> None:
         """See `PeeringListener`."""
-        self._parts.own_id.on_context(sender.name, from_wire(hello.context), hello.told)
+        self._parts.own_id.on_context(sender.name, from_wire(hello.context), hello.last_announced)
         if not self._parts.shared.is_strong:
             self._parts.meeting.noticed(sender, hello, now)
         self._parts.founding.meet(sender, hello, now)
@@ -59,7 +59,7 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
         """See `PeeringListener`."""
         self._parts.own_id.give_up(reason)
 
-    def on_judged(self, member: Member, before: MemberState, now: Now) -> None:
+    def on_state_changed(self, member: Member, before: MemberState, now: Now) -> None:
         """The failure detector has changed this member's state from ``before``."""
         parts = self._parts
         shared = parts.shared

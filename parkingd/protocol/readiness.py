@@ -61,7 +61,7 @@ class Readiness:
             return False
         return self.is_discovered
 
-    def may_lack_news(self) -> bool:
+    def may_be_catching_up(self) -> bool:
         """Whether this node has just started, and others may have recorded something meanwhile."""
         parts = self._parts
         if parts.shared.is_strong:
@@ -73,7 +73,7 @@ class Readiness:
         """Whether a member may have recorded something that this node has not received."""
         if self._parts.shared.is_strong:
             return False
-        return bool(self._parts.peering.book.missing()) or self.may_lack_news()
+        return bool(self._parts.peering.book.missing()) or self.may_be_catching_up()
 
     def is_ready(self) -> bool:
         """Whether discovery has ended a round, the node has caught up or no node has answered, and
@@ -98,7 +98,7 @@ class Readiness:
         long pause it needs an exchange first."""
         return not self._parts.gates.is_stopped
 
-    def may_tidy(self, now: Now) -> bool:
+    def may_mint_unprompted(self, now: Now) -> bool:
         """Whether this node may mint events that no client requested."""
         return not self._parts.leaving.is_leaving and self.may_mint(now)
 

@@ -23,7 +23,7 @@ class Schedule:
         self._parts = parts
         self._due_ms = now.mono_ms
         self._is_due_known = False
-        self.is_eventful = True
+        self.may_have_effects = True
         """Whether any input other than a routine heartbeat has arrived since the last effects."""
         peers: tuple[NextDeadline, ...] = (
             parts.peering.table.next_deadline,
@@ -51,16 +51,16 @@ class Schedule:
     def wake(self) -> None:
         """Invalidate the cached deadline, and mark effects as pending."""
         self._is_due_known = False
-        self.is_eventful = True
+        self.may_have_effects = True
 
-    def look_at_deadlines(self) -> None:
+    def invalidate_deadline(self) -> None:
         """Invalidate the cached deadline, because a part may be due earlier."""
         self._is_due_known = False
 
     @property
-    def is_calm(self) -> bool:
+    def is_idle(self) -> bool:
         """Whether the cached deadline is valid and no effects are pending."""
-        return self._is_due_known and not self.is_eventful
+        return self._is_due_known and not self.may_have_effects
 
     def next_deadline(self, now_ms: int) -> int:
         """The earliest deadline of all parts."""

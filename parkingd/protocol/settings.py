@@ -136,7 +136,7 @@ class NodeSettings:
     hello_retry_ms_max: int = 5_000
     founding_ms: int = 1_500
     """A node that finds no lot for this long founds one."""
-    founding_patient_ms: int = 5_000
+    founding_peers_ms: int = 5_000
     """The same when peers were named by address or SRV record: they exist and may only be slow."""
     orphan_ms: int = 10_000
     """A node that joined a lot and gets no record of it for this long starts without one: the only

@@ -46,7 +46,7 @@ def wire(shared: NodeContext, now: Now) -> tuple[Parts, Reactions, Readiness]:
     reactions, readiness = Reactions(parts), Readiness(parts)
     parts.shared = shared
     parts.founding = Founding(shared)
-    parts.meeting = Meeting(shared, readiness.may_tidy)
+    parts.meeting = Meeting(shared, readiness.may_mint_unprompted)
     parts.own_id = OwnId(shared)
     parts.failure_detector = FailureDetector(shared, now)
     parts.claims = Claims(shared, parts.failure_detector)
@@ -54,24 +54,24 @@ def wire(shared: NodeContext, now: Now) -> tuple[Parts, Reactions, Readiness]:
     gate_rows = GateRows(shared, parts.claims, parts.gates)
     parts.peering = Peering(shared, reactions, now)
     parts.replication = Replication(shared, reactions)
-    parts.decommissioning = Decommissioning(shared, readiness.may_tidy)
-    parts.exit_marks = ExitMarks(shared, readiness.may_tidy)
-    parts.restamping = Restamping(shared, readiness.may_tidy)
+    parts.decommissioning = Decommissioning(shared, readiness.may_mint_unprompted)
+    parts.exit_marks = ExitMarks(shared, readiness.may_mint_unprompted)
+    parts.restamping = Restamping(shared, readiness.may_mint_unprompted)
     parts.snapshots = Snapshots(shared, reactions)
     parts.pausing = Pausing(shared, parts.failure_detector, parts.gates, parts.replication)
     parts.leaving = Leaving(shared, parts.replication, parts.gates, parts.decommissioning)
-    parts.own_level = OwnLevel(shared, readiness.may_tidy)
+    parts.own_level = OwnLevel(shared, readiness.may_mint_unprompted)
     parts.heartbeat_sender = HeartbeatSender(
         shared, parts.failure_detector, parts.claims, parts.gates, parts.leaving, now
     )
     parts.consensus = Consensus(
         shared, parts.founding, parts.replication, lambda: not parts.snapshots.is_joining, now
     )
-    parts.open_spaces = OpenSpaces(shared, parts.consensus, readiness.may_tidy)
+    parts.open_spaces = OpenSpaces(shared, parts.consensus, readiness.may_mint_unprompted)
     parts.recounting = Recounting(
         shared,
         parts.consensus,
-        readiness.may_tidy,
+        readiness.may_mint_unprompted,
         lambda: readiness.may_lack_events() or not parts.replication.is_complete,
     )
     local = LocalAdmission(shared, parts.replication.pull, parts.gates.claimants)
@@ -85,7 +85,7 @@ def wire(shared: NodeContext, now: Now) -> tuple[Parts, Reactions, Readiness]:
         parts.failure_detector,
         gate_rows,
         local.kept.listed,
-        readiness.may_lack_news,
+        readiness.may_be_catching_up,
         lambda: parts.consensus.majority(parts.intake.late_exits.count),
         now,
     )

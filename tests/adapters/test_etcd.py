@@ -11,7 +11,7 @@ from parkingd.adapters.etcd import client as etcd
 from parkingd.adapters.etcd.access import EtcdAccess, EtcdAddress
 from parkingd.adapters.etcd.client import Etcd
 from parkingd.protocol.effects import Consult
-from parkingd.protocol.facts import Consulted, LogRun, Unanswered
+from parkingd.protocol.facts import Consulted, ConsultFailed, LogRun
 from tests.adapters.etcd_fake import EtcdFake
 from tests.polling import until_async
 
@@ -29,11 +29,11 @@ def fake() -> Iterator[EtcdFake]:
 
 def ask(
     *questions: Consult, fakes: tuple[EtcdFake, ...], is_tls: bool = False, **more: str
-) -> list[Consulted | Unanswered]:
+) -> list[Consulted | ConsultFailed]:
     """The answers, one question after the other, of one client."""
 
-    async def run() -> list[Consulted | Unanswered]:
-        facts: list[Consulted | Unanswered] = []
+    async def run() -> list[Consulted | ConsultFailed]:
+        facts: list[Consulted | ConsultFailed] = []
         failures: list[BaseException] = []
 
         def ended(task: asyncio.Task[None]) -> None:
@@ -112,7 +112,7 @@ def test_the_next_address_is_asked_after_one_that_is_silent(fake: EtcdFake) -> N
     frozen = EtcdFake()
     frozen.trouble = 0.8
     first, second, third = ask(found(1), found(2), found(3), fakes=(frozen, fake))
-    assert isinstance(first, Unanswered)
+    assert isinstance(first, ConsultFailed)
     assert first.reason.endswith(f"{frozen.port}: no answer in time")
     assert second == Consulted(2, True)
     assert isinstance(third, Consulted)
@@ -135,14 +135,14 @@ def test_what_is_no_answer_says_why(
 ) -> None:
     fake.trouble = trouble
     (fact,) = ask(found(), fakes=(fake,))
-    assert isinstance(fact, Unanswered)
+    assert isinstance(fact, ConsultFailed)
     assert reason in fact.reason
     assert not fact.is_full
 
 
 def test_an_engine_without_a_certificate_is_asked_for_none(fake: EtcdFake) -> None:
     (fact,) = ask(found(), fakes=(fake,), is_tls=True)
-    assert isinstance(fact, Unanswered)
+    assert isinstance(fact, ConsultFailed)
     assert fact.reason.endswith("it has no certificate: write http:// in --etcd")
 
 
@@ -155,13 +155,13 @@ def test_an_engine_that_is_always_slow_is_waited_for(fake: EtcdFake) -> None:
 def test_an_engine_that_does_not_run_is_named_in_few_words(fake: EtcdFake) -> None:
     fake.close()
     (fact,) = ask(found(), fakes=(fake,))
-    assert fact == Unanswered(1, f"http://127.0.0.1:{fake.port}: Connection refused")
+    assert fact == ConsultFailed(1, f"http://127.0.0.1:{fake.port}: Connection refused")
 
 
 def test_a_run_for_which_there_is_no_space_is_refused(fake: EtcdFake) -> None:
     fake.trouble = 429, b'{"error": "etcdserver: mvcc: database space exceeded", "code": 8}'
     (fact,) = ask(found(), fakes=(fake,))
-    assert isinstance(fact, Unanswered)
+    assert isinstance(fact, ConsultFailed)
     assert fact.is_full
 
 
@@ -170,7 +170,7 @@ def test_a_user_signs_in_again_when_the_token_is_too_old(fake: EtcdFake) -> None
     assert ask(found(), fakes=(fake,), user="larry", password="secret") == [Consulted(1, True)]
     assert fake.bodies[0] == {"name": "larry", "password": "secret"}
     (fact,) = ask(found(), fakes=(fake,))
-    assert isinstance(fact, Unanswered)
+    assert isinstance(fact, ConsultFailed)
     assert "invalid auth token" in fact.reason
 
 

@@ -109,7 +109,7 @@ class Crowd:
         self.node = Node(settings, stored, now=self._now, seed=size)
         self.cpu_s = 0.0
         self.heard = self.sent = self.heard_bytes = self.sent_bytes = 0
-        self._do(self.node.observe, DiscoveryReady(patient=False))
+        self._do(self.node.observe, DiscoveryReady(has_peers=False))
 
     # --- time --------------------------------------------------------------------------------
 
@@ -142,7 +142,7 @@ class Crowd:
         begun_s = time.thread_time()
         verb(*values, self._now)
         effects = None
-        if not self.node.is_calm:
+        if not self.node.is_idle:
             effects = self.node.take_effects()
             self.node.next_deadline()
         self.cpu_s += time.thread_time() - begun_s

@@ -223,7 +223,7 @@ def test_remembered_requests_come_back_as_they_were(
 
 @given(st.lists(events, max_size=5))
 def test_small_events_come_back_with_their_dots(held: list[ev.Event]) -> None:
-    assert codec.unpack_small_untrusted(codec.pack_small(held)) == held
+    assert codec.unpack_metadata_untrusted(codec.pack_metadata(held)) == held
 
 
 @given(context_parts)
@@ -236,7 +236,7 @@ def test_a_context_comes_back_as_it_was(
 
 UNPACKERS: dict[str, Callable[[bytes], object]] = {
     "event": lambda packed: codec.pack_event(codec.unpack_event_untrusted(5, 6, packed)),
-    "small": lambda packed: codec.pack_small(codec.unpack_small_untrusted([packed])),
+    "small": lambda packed: codec.pack_metadata(codec.unpack_metadata_untrusted([packed])),
     "record": lambda packed: pack_record(codec.unpack_record_untrusted(packed)),
     "rows": lambda packed: codec.unpack_rows_untrusted([packed]),
     "records": lambda packed: codec.pack_records(codec.unpack_records_untrusted(packed)),
@@ -247,7 +247,7 @@ UNPACKERS: dict[str, Callable[[bytes], object]] = {
 
 SOURCES: dict[str, st.SearchStrategy[bytes]] = {
     "event": (events | unknown_events()).map(codec.pack_event),
-    "small": events.map(lambda event: codec.pack_small([event])[0]),
+    "small": events.map(lambda event: codec.pack_metadata([event])[0]),
     "record": records.map(pack_record),
     "rows": records.map(pack_record),
     "records": record_lists.map(codec.pack_records),

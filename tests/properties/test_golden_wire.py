@@ -94,7 +94,7 @@ LATER: dict[str, msg.Message] = {
     "message/Heartbeat/every": msg.Heartbeat(
         4_001, 300, WALL_MS, 2, False, (), ((1, 4),), (), False, 10, ("hoek", "larry"), 7
     ),
-    "message/Refused/held": msg.let_go(REPLICA, CONTEXT),
+    "message/Refused/held": msg.forgotten_refusal(REPLICA, CONTEXT),
     "message/EnterAsk/wall": msg.EnterAsk(
         15, "mü-kr 1", 3, CAUSE, 4, "hoek", 4_900, FencingToken(6, OTHER, "gary"), WALL_MS
     ),
@@ -130,7 +130,7 @@ LATER: dict[str, msg.Message] = {
         True,
         (),
         level=2,
-        told=(OTHER, 12),
+        last_announced=(OTHER, 12),
     ),
 }
 """With a field that came later; the lines of `MESSAGES` are without."""
@@ -179,7 +179,7 @@ def current_lines() -> dict[str, bytes]:
         lines[f"event/{type(body).__name__}"] = codec.pack_event(event)
     for label, body in LATER_BODIES.items():
         lines[label] = codec.pack_event(ev.Event(REPLICA, 8, TIME, body))
-    lines["small"] = codec.pack_small([ev.Event(REPLICA, 8, TIME, BODIES[0])])[0]
+    lines["small"] = codec.pack_metadata([ev.Event(REPLICA, 8, TIME, BODIES[0])])[0]
     lines["record/stay"] = pack_record(STAY)
     lines["record/mark"] = pack_record(MARK)
     lines["record/unread"] = pack_record(UNREAD)
@@ -237,7 +237,7 @@ def test_golden_records_still_mean_the_same() -> None:
     assert codec.unpack_records_untrusted(golden["records/unread"]) == [*records, UNREAD]
     assert codec.unpack_effects_untrusted([golden["request"]]) == [EFFECT]
     assert codec.unpack_requests_untrusted(golden["requests"]) == [(CAUSE, EFFECT)]
-    assert codec.unpack_small_untrusted([golden["small"]]) == [
+    assert codec.unpack_metadata_untrusted([golden["small"]]) == [
         ev.Event(REPLICA, 8, TIME, BODIES[0])
     ]
     assert codec.unpack_context_untrusted(golden["context"]) == [

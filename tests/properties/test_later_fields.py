@@ -96,8 +96,8 @@ def test_an_event_with_one_field_more_is_read(kind: type) -> None:
 
 def test_what_is_small_with_one_field_more_is_read() -> None:
     event = ev.Event(REPLICA, 8, TIME, BODIES[0])
-    (packed,) = codec.pack_small([event])
-    assert codec.unpack_small_untrusted([longer(packed)]) == [event]
+    (packed,) = codec.pack_metadata([event])
+    assert codec.unpack_metadata_untrusted([longer(packed)]) == [event]
 
 
 @pytest.mark.parametrize("record", [STAY, PLAIN_STAY, MARK], ids=["stay", "plain stay", "mark"])

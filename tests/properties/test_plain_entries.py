@@ -17,7 +17,7 @@ from parkingd.protocol.api.commands import ImportRows
 from parkingd.protocol.api.list_arguments import ImportRow
 from parkingd.protocol.api.outcomes import ImportResult
 from parkingd.protocol.effects import StoredState
-from parkingd.protocol.journal import MORE, Journal, cars_more
+from parkingd.protocol.journal import MORE, Journal, count_change
 from parkingd.protocol.replica.replica import Replica
 from parkingd.protocol.settings import NodeSettings
 from parkingd.protocol.wire import codec
@@ -189,7 +189,7 @@ def told(box: Box) -> tuple[list[tuple[object, ...]], int]:
         (it.type, it.plate, it.gate, it.request, [each for each in it.detail if each[0] != MORE])
         for it in box.told
     ]
-    return lines, sum(map(cars_more, box.told))
+    return lines, sum(map(count_change, box.told))
 
 
 @settings(max_examples=30, deadline=None)

@@ -197,7 +197,7 @@ class Cluster:
             elif self.options.told_later_ms:
                 later_ms = 1 + int(self._dice.expovariate(1 / self.options.told_later_ms))
                 self.at(self.time_ms + later_ms, self._tell_address, machine, process, other)
-        self.observe(machine, process, DiscoveryReady(patient=False))
+        self.observe(machine, process, DiscoveryReady(has_peers=False))
 
     def _tell_address(self, machine: Machine, process: int, other: Machine) -> None:
         self.observe(machine, process, Candidate(other.address, "static", other.name))
@@ -290,7 +290,7 @@ class Cluster:
         if type(message) is Heartbeat and message.suspicions:
             self.checkers.deaths.accused(machine, sender, message)
         node.receive(sender, message, machine.clock.now(self.time_ms))
-        if node.is_calm and machine.due_ms is not None and not self.options.turns:
+        if node.is_idle and machine.due_ms is not None and not self.options.turns:
             self.checkers.after_heartbeat(machine, node)  # The daemon does nothing more either.
         else:
             self._settle(machine)

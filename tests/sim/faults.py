@@ -249,7 +249,7 @@ def a_list_tells_what_is_now() -> Iterator[None]:
     def now(*rest: Any, **more: Any) -> None:
         return None
 
-    with replaced(imports, "time_told", now):
+    with replaced(imports, "backdated_time", now):
         yield
 
 

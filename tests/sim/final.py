@@ -47,7 +47,7 @@ def convergence(cluster: Cluster) -> str | None:
 def _unfinished(name: str, node: Node) -> str | None:
     if node.lot is None:
         return f"{name} has no lot"
-    if not node.state.is_whole():
+    if not node.state.is_contiguous():
         return f"{name} has holes: {node.state.context.intervals}"
     if not node.is_synced():
         return f"{name} says that it is not in sync"

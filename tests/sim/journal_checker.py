@@ -6,7 +6,7 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from parkingd.protocol.effects import Occurrence, Persist
-from parkingd.protocol.journal import GROWTH, cars_more
+from parkingd.protocol.journal import GROWTH, count_change
 from parkingd.protocol.node import Node
 from tests.sim.history import Violation
 from tests.sim.machine import Machine
@@ -40,7 +40,7 @@ class Tellings:
         lines = [line for batch in batches for line in batch.journal if line.type in GROWTH]
         if not lines:
             return
-        told = known[1] + sum(map(cars_more, lines))
+        told = known[1] + sum(map(count_change, lines))
         self._inside[machine.index] = node, told
         if told != inside and not is_joining(node):
             raise Violation("count", f"{machine.name} has {inside} cars, and its lines tell {told}")

@@ -31,7 +31,7 @@ from parkingd.protocol.api.commands import AskToEnter, Command, ReadLot, RecordE
 from parkingd.protocol.api.outcomes import Decision, Failure, Lot, Outcome, Vehicle
 from parkingd.protocol.api.outcomes import Exit as ExitTold
 from parkingd.protocol.effects import Consult
-from parkingd.protocol.facts import Unanswered
+from parkingd.protocol.facts import ConsultFailed
 from parkingd.protocol.replica.replica import head_after
 from parkingd.protocol.requests.changes.late_exits import CLOCK_WAIT_MS
 from parkingd.protocol.settings import STRONG, NodeSettings
@@ -113,14 +113,14 @@ class World(Stage):
     def consulted(self, box: Box, asked: Consult) -> None:
         """A question leaves this node: it may be lost, late or doubled, and so may the answer."""
         dice, process = self.dice, box.process
-        give_up = partial(self.tell, box, process, Unanswered(asked.number, "no answer in time"))
+        give_up = partial(self.tell, box, process, ConsultFailed(asked.number, "no answer in time"))
         if box.name in self.deaf_to_engine:
             self.after(ANSWER_MS, give_up)
             return
         fate = "well" if self.is_calm or dice.random() < 0.85 else dice.choice(FATES)
         self.counts[fate] += 1
         if fate == "full" and asked.run is not None:
-            full = Unanswered(asked.number, "no space", is_full=True)
+            full = ConsultFailed(asked.number, "no space", is_full=True)
             self.after(dice.randrange(1, 9), partial(self.tell, box, process, full))
         elif fate in ("well", "twice", "full"):
             self.after(dice.expovariate(1 / 4), partial(self.arrive, box, process, asked, True))
@@ -314,9 +314,9 @@ class AskingBox(Box):
         """By handle: the requests of this process without an answer."""
         self._is_commit_planned = False
 
-    def start(self, *, knows: Iterable[str] = (), patient: bool = False) -> Box:
+    def start(self, *, knows: Iterable[str] = (), has_peers: bool = False) -> Box:
         self.asking = {}
-        return super().start(knows=knows, patient=patient)
+        return super().start(knows=knows, has_peers=has_peers)
 
     def submit_for(self, asked: Asked) -> None:
         """A client asks, and gives up a little after the deadline."""
@@ -331,7 +331,7 @@ class AskingBox(Box):
         self.world.after(WAIT_MS + 200, give_up)
 
     def take(self) -> None:
-        if self.runs and self.node.is_calm:
+        if self.runs and self.node.is_idle:
             return  # A heartbeat has said nothing new.
         super().take()
         if not self.runs:

@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Final
 
 from parkingd.protocol.api.commands import Command, ForgetMember, Leave, SetGates, Track
 from parkingd.protocol.effects import Reply
-from parkingd.protocol.wire.messages import Sender, let_go
+from parkingd.protocol.wire.messages import Sender, forgotten_refusal
 from tests.sim.disk import Image
 from tests.sim.links import Links
 from tests.sim.options import FAULTS_MS
@@ -324,7 +324,9 @@ class Nemesis:
         """A node is told that its id was let go, as a member of version 0.1.0 tells it."""
         machine = dice.choice(self.cluster.machines)
         if machine.node is not None:
-            self.cluster.deliver(machine, Sender("old", 1, 1, None), let_go(machine.replica, ()))
+            self.cluster.deliver(
+                machine, Sender("old", 1, 1, None), forgotten_refusal(machine.replica, ())
+            )
 
     def _jump(self, dice: random.Random) -> None:
         self._deviate(self.cluster.machines[-1], dice.randrange(-600_000, 600_000))

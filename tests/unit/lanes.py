@@ -74,7 +74,7 @@ class Lane:
 
     def found(self) -> Lane:
         """Nobody is there."""
-        self.founding.discovery_ready(DiscoveryReady(patient=False), self.now)
+        self.founding.discovery_ready(DiscoveryReady(has_peers=False), self.now)
         self.clock.ms += 2_000
         self.founding.tick(self.now, is_receiving=False)
         self.commit()

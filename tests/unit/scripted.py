@@ -112,7 +112,7 @@ class Box:
 
     # --- process -------------------------------------------------------------------------
 
-    def start(self, *, knows: Iterable[str] = (), patient: bool = False) -> Box:
+    def start(self, *, knows: Iterable[str] = (), has_peers: bool = False) -> Box:
         """Load the disk, make the node, and end its first round of discovery."""
         self.stop()
         now = self.now
@@ -129,7 +129,7 @@ class Box:
         self.take()
         for name in knows:
             self.observe(Candidate(self.stage.boxes[name].address, "static", name))
-        self.observe(DiscoveryReady(patient=patient))
+        self.observe(DiscoveryReady(has_peers=has_peers))
         return self
 
     def stop(self, *, keep: bool = True) -> None:

@@ -76,7 +76,7 @@ class MdnsSource:
         self,
         own: Announcement,
         network: Callable[[], OwnNetwork],
-        is_anybody_missing: Callable[[], bool] = lambda: False,
+        needs_discovery: Callable[[], bool] = lambda: False,
     ) -> None:
         """``network``: the addresses and adapters of this machine now."""
         self.problem: str | None = None
@@ -86,7 +86,7 @@ class MdnsSource:
         """Announcements beyond the number that is remembered."""
         self._own = own
         self._network = network
-        self._is_anybody_missing = is_anybody_missing
+        self._is_anybody_missing = needs_discovery
         self._used = network()
         """The network for which the sockets were opened."""
         self._services: dict[str, tuple[Candidate, ...]] = {}

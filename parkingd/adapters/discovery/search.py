@@ -43,13 +43,13 @@ class Search:
         """Whether every source has proposed what it knew at the start."""
         return self._ready is not None
 
-    async def start(self, sources: Iterable[Source], *, patient: bool) -> None:
-        """Start the sources, and wait until all have proposed what they know. ``patient``: see
-        `DiscoveryReady`."""
+    async def start(self, sources: Iterable[Source], *, has_peers: bool) -> None:
+        """Start the sources, and wait until all have proposed what they know.
+        ``has_peers``: see `DiscoveryReady`."""
         first = list(sources)
         self._sources += first
         await asyncio.gather(*(source.start(self._found) for source in first))
-        self._ready = DiscoveryReady(patient=patient)
+        self._ready = DiscoveryReady(has_peers=has_peers)
         self._on_fact(self._ready)
 
     def look_at(self, address: Address) -> bool:

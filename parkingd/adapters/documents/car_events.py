@@ -16,7 +16,7 @@ MOVES: Final = (*ENTRIES, *EXITS, "removed", RECOUNTED)
 """The event types that change the occupancy or report an entry or exit."""
 
 
-def cars_more(event: Mapping[str, Any]) -> int:
+def count_change(event: Mapping[str, Any]) -> int:
     """The change in occupancy that this event caused."""
     kind = event["type"]
     if "more" in event:

@@ -18,7 +18,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any, Final
 
-from parkingd.adapters.documents.car_events import ENTRIES, EXITS, MOVES, cars_more
+from parkingd.adapters.documents.car_events import ENTRIES, EXITS, MOVES, count_change
 from parkingd.adapters.documents.right_times import right_times, wall_ms_of
 
 DAY_MS: Final = 24 * 3_600 * 1_000
@@ -86,7 +86,7 @@ class LastDay:
             return
         self._begun_ms = min(self._begun_ms or at_ms, at_ms)
         slot = self._slots.setdefault(at_ms // self.slot_ms, Slot())
-        slot.more += cars_more(event)
+        slot.more += count_change(event)
         if event["type"] in ENTRIES:
             slot.entries[event["gate"]] += 1
         elif event["type"] in EXITS:

@@ -12,7 +12,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import Any, NamedTuple
 
-from parkingd.adapters.documents.car_events import DENIED, ENTRIES, EXITS, QUARTER_MS, cars_more
+from parkingd.adapters.documents.car_events import DENIED, ENTRIES, EXITS, QUARTER_MS, count_change
 from parkingd.adapters.documents.right_times import wall_ms_of
 
 
@@ -58,6 +58,6 @@ def quarters_of(events: Iterable[Mapping[str, Any]]) -> Quarters:
         if any(counts):
             gates.append(GateCount(quarter, event.get("gate") or 0, *counts, stay_s or 0))
         _, more, rise = lot.get(quarter) or (quarter, 0, 0)
-        more += cars_more(event)
+        more += count_change(event)
         lot[quarter] = LotCount(quarter, more, max(rise, more))
     return Quarters(gates, list(lot.values()))

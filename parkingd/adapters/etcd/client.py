@@ -25,7 +25,7 @@ from parkingd.adapters.etcd.access import EtcdAccess
 from parkingd.adapters.etcd.gateway import Gateway
 from parkingd.errors import ConfigError
 from parkingd.protocol.effects import Consult
-from parkingd.protocol.facts import Consulted, LogRun, Unanswered
+from parkingd.protocol.facts import Consulted, ConsultFailed, LogRun
 from parkingd.protocol.replica.saved_values import framed, unframed
 
 ANSWER_S: Final = 0.5
@@ -70,7 +70,7 @@ class Etcd:
         self,
         access: EtcdAccess,
         cluster: str,
-        observe: Callable[[Consulted | Unanswered], None],
+        observe: Callable[[Consulted | ConsultFailed], None],
         ended: Callable[[asyncio.Task[None]], None],
     ) -> None:
         """``ended`` is told of each task that is done. Raises ConfigError."""
@@ -118,7 +118,7 @@ class Etcd:
             async with self._lock:
                 await self._trim(run.last - KEPT_EVENTS)
 
-    async def _answer(self, question: Consult) -> Consulted | Unanswered:
+    async def _answer(self, question: Consult) -> Consulted | ConsultFailed:
         """What the first address says; if it does not answer, the next one is the first then."""
         gateway = self._gateways[0]
         begun_s = asyncio.get_running_loop().time()
@@ -132,11 +132,11 @@ class Etcd:
             is_full = error.code == _FULL and question.run is not None
             if not is_full:
                 self._turn()
-            return Unanswered(question.number, f"{gateway.address}: {error}", is_full)
+            return ConsultFailed(question.number, f"{gateway.address}: {error}", is_full)
         except (OSError, TimeoutError, ValueError, LookupError, TypeError) as error:
             self._turn()
             self._late += isinstance(error, TimeoutError)
-            return Unanswered(question.number, f"{gateway.address}: {_reason(error)}")
+            return ConsultFailed(question.number, f"{gateway.address}: {_reason(error)}")
 
     def _turn(self) -> None:
         """Ask the next address from now on."""

@@ -56,7 +56,7 @@ _OCCUPANCY_CHANGE: Final = f"""ifnull(CASE
     WHEN type IN ({_sql_strings(ENTRIES)}) THEN 1
     WHEN type = 'exited' THEN -1
     WHEN type = 'removed' THEN -json_extract(detail, '$.closed') END, 0)"""
-"""`car_events.cars_more` in SQL: the change in occupancy that a line causes."""
+"""`car_events.count_change` in SQL: the change in occupancy that a line causes."""
 
 _GATES: Final = f"""
 INSERT INTO gate_count

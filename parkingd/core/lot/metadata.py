@@ -46,10 +46,10 @@ from parkingd.core.lot.registers import (
     Band,
     Thresholds,
     clamped,
+    decommissioned_id,
     gate_key,
     gate_of,
     is_recount_key,
-    let_go_of,
     named_gate_of,
 )
 from parkingd.core.time.hybrid import physical_ms
@@ -187,7 +187,7 @@ class LotMetadata:
         return self._forgotten.get(replica, False)
 
     def _set(self, key: str, value: int | str) -> None:
-        replica = let_go_of(key)
+        replica = decommissioned_id(key)
         if replica is not None:
             self._forgotten[replica] = value == 1
             self._recompute_released()

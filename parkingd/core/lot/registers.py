@@ -100,7 +100,7 @@ CLOSED: Final = "closed"
 MODES: Final = (OPEN, CLOSED, AUTO)
 """The modes of a gate: every car is let in, no car is let in, or the normal rules apply."""
 
-_LET_GO: Final = "x"
+_DECOMMISSION: Final = "x"
 """The key prefix of the register that decommissions a replica. The replica id follows."""
 
 _RECOUNT: Final = "c"
@@ -155,7 +155,7 @@ class Thresholds(NamedTuple):
             Band(_cars(spaces, self.full), _cars(spaces, self.full_clear)),
         )
 
-    def wrong_pair(self) -> str:
+    def validation_error(self) -> str:
         """An error message if a clear value exceeds its threshold; empty if both pairs are
         valid."""
         for name, at, clear in (
@@ -186,17 +186,17 @@ def is_key(text: str) -> bool:
     return _KEY.fullmatch(text) is not None
 
 
-def let_go_key(replica: ReplicaId) -> str:
+def decommission_key(replica: ReplicaId) -> str:
     """The register that decommissions this replica: 1, or 0 after the replica has returned.
 
     The id is written in base 32, as 16 hexadecimal digits would leave no room for the first letter.
     """
-    return _LET_GO + replica_base32(replica)
+    return _DECOMMISSION + replica_base32(replica)
 
 
-def let_go_of(key: str) -> ReplicaId | None:
+def decommissioned_id(key: str) -> ReplicaId | None:
     """The replica that this register is about; None for every other register."""
-    return replica_of_base32(key[1:]) if key[:1] == _LET_GO else None
+    return replica_of_base32(key[1:]) if key[:1] == _DECOMMISSION else None
 
 
 def recount_key(replica: ReplicaId) -> str:

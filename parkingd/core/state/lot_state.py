@@ -328,7 +328,7 @@ class LotState:
             if band.clear < band.at and band.holds(inside, was) != held
         ]
 
-    def is_whole(self) -> bool:
+    def is_contiguous(self) -> bool:
         """Whether the context has no gap, except for events that were lost with a disk.
 
         A gap in the events of a released replica may be permanent, because no member has them.

@@ -97,7 +97,7 @@ class LocalAdmission:
         heard of the admissions before it."""
         self._unheard = deque([1] * len(self._unheard))
         for member in self._shared.members.all():
-            member.holds_own_seq, member.says_held = 0, (0, member.says_held[1])
+            member.holds_own_seq, member.reported_held = 0, (0, member.reported_held[1])
 
     def _other_owners(self, now: Now) -> list[Member]:
         settings = self._shared.settings
@@ -135,7 +135,7 @@ class LocalAdmission:
         """A member's statement "I have your admissions" counts only when this node has every event
         that the member had made by then. Otherwise all owners could confirm each other, and none
         would have counted all cars."""
-        held, head = member.says_held
+        held, head = member.reported_held
         if self._shared.replica.state.context.upto(member.replica) >= head:
             member.holds_own_seq = max(member.holds_own_seq, held)
 

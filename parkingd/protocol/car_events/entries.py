@@ -27,7 +27,7 @@ from parkingd.protocol.replica.replica import Replica
 from parkingd.protocol.wire.plain_entries import NewCar
 
 
-def time_told(
+def backdated_time(
     reported_ms: int | None, physical_ms: int, *, is_exit: bool = False
 ) -> HybridTime | None:
     """The hybrid time for ``reported_ms``; None if that is absent or not before ``physical_ms``.

@@ -37,7 +37,7 @@ from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import ErrorCode, Failure, Majority
 from parkingd.protocol.consensus.requests import Act, Decided, Request, is_alone, subjects
 from parkingd.protocol.effects import Consult, Level
-from parkingd.protocol.facts import Consulted, LogRun, Unanswered
+from parkingd.protocol.facts import Consulted, ConsultFailed, LogRun
 from parkingd.protocol.lifecycle.founding import Founding
 from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.replica.replica import head_after
@@ -149,7 +149,7 @@ class Consensus:
         """Why this node refuses everything about cars now; None: it does not."""
         if self._failure is not None and self._failure.code == ErrorCode.ENGINE_LOST:
             return self._failure
-        return no_majority() if self._shared.is_cut_off else None
+        return no_majority() if self._shared.is_quorum_lost else None
 
     def majority(self, exits_waiting: int) -> Majority | None:
         """What people are shown of the engine."""
@@ -165,10 +165,10 @@ class Consensus:
         """The next question, if it is time for one. To be called at the end of each turn."""
         if self._round is not None or now.mono_ms < self._next_ms or not self._may_ask():
             return None
-        is_wanted = self.waiting or self._shared.is_majority_wanted
+        is_wanted = self.waiting or self._shared.is_quorum_wanted
         if not is_wanted and now.mono_ms < self._look_ms:
             return None
-        self._shared.is_majority_wanted = False
+        self._shared.is_quorum_wanted = False
         replica = self._shared.replica
         self._expire(now)
         asked = tuple(islice(self.waiting, REQUESTS_MAX))
@@ -272,9 +272,9 @@ class Consensus:
         self._silent_since_ms = None
         self._look_ms = now.mono_ms + LOOK_MS
         self.round_ms = now.mono_ms - asked.asked_ms
-        self._shared.majority_ms = asked.asked_ms
-        if self._shared.is_cut_off:
-            self._shared.is_cut_off = False
+        self._shared.quorum_confirmed_ms = asked.asked_ms
+        if self._shared.is_quorum_lost:
+            self._shared.is_quorum_lost = False
             self._shared.clear_warnings(WarningKind.NO_QUORUM)
             self._shared.outbox.notice(Level.WARNING, "majority_heard")
 
@@ -402,7 +402,7 @@ class Consensus:
         finally:
             replies.is_agreed = False
 
-    def unanswered(self, fact: Unanswered, now: Now) -> None:
+    def unanswered(self, fact: ConsultFailed, now: Now) -> None:
         """Nobody knows what became of the question: rule 6."""
         asked = self._round
         if asked is None or fact.number != asked.number:
@@ -410,7 +410,7 @@ class Consensus:
         self._shared.counters["engine_unanswered"] += 1
         self._why = fact.reason
         self._round = None
-        self._next_ms = now.mono_ms + (BEHIND_MS if self._shared.is_cut_off else AGAIN_MS)
+        self._next_ms = now.mono_ms + (BEHIND_MS if self._shared.is_quorum_lost else AGAIN_MS)
         self._look_ms = min(self._look_ms, self._next_ms)
         if self._silent_since_ms is None:
             self._silent_since_ms = now.mono_ms
@@ -430,10 +430,14 @@ class Consensus:
         if not shared.is_strong:
             return
         if self._round is not None and now.mono_ms - self._round.asked_ms >= ANSWER_MS:
-            self.unanswered(Unanswered(self._round.number, "lost"), now)
+            self.unanswered(ConsultFailed(self._round.number, "lost"), now)
         since_ms = self._silent_since_ms
-        if since_ms is not None and now.mono_ms - since_ms >= SILENT_MS and not shared.is_cut_off:
-            shared.is_cut_off = True
+        if (
+            since_ms is not None
+            and now.mono_ms - since_ms >= SILENT_MS
+            and not shared.is_quorum_lost
+        ):
+            shared.is_quorum_lost = True
             shared.warn(WarningKind.NO_QUORUM.of(reason=self._why))
             shared.outbox.notice(Level.ERROR, "majority_silent", reason=self._why)
             self._refuse(list(self.waiting), no_majority())
@@ -459,7 +463,7 @@ class Consensus:
         if self._round is not None:
             due_ms.append(self._round.asked_ms + ANSWER_MS)
         elif self._may_ask():
-            is_wanted = self.waiting or self._shared.is_majority_wanted
+            is_wanted = self.waiting or self._shared.is_quorum_wanted
             due_ms.append(max(self._next_ms, 0 if is_wanted else self._look_ms))
         return min(due_ms, default=None)
 

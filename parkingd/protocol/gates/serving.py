@@ -102,7 +102,7 @@ class Gates:
             and not self.is_stopped
             and not self.is_leaving
             and not shared.replica.failing
-            and not shared.is_cut_off
+            and not shared.is_quorum_lost
             and not shared.has_name_conflict
             and shared.knows_admission
             and self._may_claim(now)
@@ -118,7 +118,7 @@ class Gates:
     def _is_barred(self) -> bool:
         shared = self._shared
         is_barred = self.is_stopped or shared.has_name_conflict or shared.replica.failing
-        return is_barred or shared.is_cut_off or not shared.knows_admission
+        return is_barred or shared.is_quorum_lost or not shared.knows_admission
 
     def _is_served(self, claim: Claim) -> bool:
         is_held = claim.phase == PHASE_OWNED and self._claims.is_own(claim)
@@ -434,8 +434,8 @@ class Gates:
         shared = self._shared
         if not shared.is_strong:
             return True
-        is_heard = shared.majority_ms >= self._view_ms
-        self._awaits_majority = shared.is_majority_wanted = not is_heard
+        is_heard = shared.quorum_confirmed_ms >= self._view_ms
+        self._awaits_majority = shared.is_quorum_wanted = not is_heard
         return is_heard and now.mono_ms - self._recovered_ms >= UNSERVED_MS
 
     def _may_receive(self, name: str, now: Now) -> bool:

@@ -48,7 +48,7 @@ class Founding:
         settings = self._shared.settings
         if self._ready_ms is None:
             self._ready_ms = now.mono_ms
-            self._window_ms = settings.founding_patient_ms if fact.patient else settings.founding_ms
+            self._window_ms = settings.founding_peers_ms if fact.has_peers else settings.founding_ms
 
     # --- meeting -------------------------------------------------------------------------
 

@@ -82,7 +82,7 @@ class FailureDetector:
             if member.state in (ALIVE, SUSPECT):
                 member.last_heard_ms = max(member.last_heard_ms, credit_ms)
                 member.called_ms = 0
-                member.accuses.clear()
+                member.suspicions.clear()
                 member.accused_ms.clear()
         self._strangers.stood_still(now)
         self._shared.counters["pauses"] += 1
@@ -103,18 +103,18 @@ class FailureDetector:
         is_called = beat.calls > self.calls
         if is_called:
             self._call(beat.calls, now)
-        had = member.accuses
+        had = member.suspicions
         if not (had or beat.suspicions):
             return is_called
         # The dead are named in every heartbeat: only what was not said, or was too old, is news.
         is_news = passed_ms > fresh_ms
         if tuple(had.values()) != beat.suspicions:
-            member.accuses = {(each.name, each.incarnation): each for each in beat.suspicions}
+            member.suspicions = {(each.name, each.incarnation): each for each in beat.suspicions}
             since_ms = member.accused_ms
-            member.accused_ms = {key: since_ms.get(key, now.mono_ms) for key in member.accuses}
-            is_news |= had != member.accuses
+            member.accused_ms = {key: since_ms.get(key, now.mono_ms) for key in member.suspicions}
+            is_news |= had != member.suspicions
         self._is_due |= is_news
-        for key, suspicion in member.accuses.items():
+        for key, suspicion in member.suspicions.items():
             if suspicion.name == shared.settings.name:
                 self._refute(suspicion, member, now)
                 continue
@@ -320,7 +320,7 @@ class FailureDetector:
         self, witness: Member, name: str, incarnation: int, refutation: int, now: Now
     ) -> Suspicion | None:
         """What this witness has said lately about this very (incarnation, refutation)."""
-        suspicion = witness.accuses.get((name, incarnation))
+        suspicion = witness.suspicions.get((name, incarnation))
         if suspicion is None:
             return None
         fresh_ms = self._shared.settings.suspicion_fresh_ms + witness.pause_ms

@@ -260,7 +260,7 @@ class Peering:
                 member.lot, news = hello.lot, True
             member.address, member.pub_port = address, hello.pub_port
             member.last_heard_ms = now.mono_ms  # `FailureDetector` judges next whether it lives.
-            member.hear_clock(hello.wall_ms, now)
+            member.sample_clock(hello.wall_ms, now)
         else:
             member = Member(
                 sender.name,
@@ -275,11 +275,11 @@ class Peering:
                 hello.wall_ms - now.mono_ms,
                 hello.level,
             )
-            if known is not None:  # The same machine, the same clock: see `Member.hear_clock`.
+            if known is not None:  # The same machine, the same clock: see `Member.sample_clock`.
                 member.clock_offset_ms = known.clock_offset_ms
-                member.hear_clock(hello.wall_ms, now)
+                member.sample_clock(hello.wall_ms, now)
                 if known.replica == member.replica:
-                    _, member.told = known.last_announced
+                    _, member.announced_seq = known.last_announced
             self._listener.on_member_admitted(member, known, now)
             shared.members.put(member)
             shared.journal.note_member("member_joined", member, now)
@@ -287,7 +287,7 @@ class Peering:
                 Level.INFO, "member_found", member=sender.name, address=str(address)
             )
         own_seq = from_wire(hello.context).highest(member.replica)
-        member.told = max(member.told, own_seq)
+        member.announced_seq = max(member.announced_seq, own_seq)
         shared.outbox.outgoing.append(Subscribe(address.host, hello.pub_port))
         self.book.note(member)
         for peer in hello.peers:

@@ -46,7 +46,7 @@ from parkingd.protocol.replica.saved_values import (
     META_JOIN_KNOWN,
     META_LATE_EXITS,
     META_LOT,
-    META_SMALL,
+    META_LOT_METADATA,
     OPAQUE_KEYS,
     PackedLot,
     load_meta,
@@ -666,5 +666,5 @@ class Replica:
         if self._floors:
             meta.append((META_FLOORS, pack_floors(self.log.floors())))
         if state.metadata.changed:
-            meta.append((META_SMALL, self._packed_lot.pack(state.metadata)))
+            meta.append((META_LOT_METADATA, self._packed_lot.pack(state.metadata)))
         return tuple(meta)

@@ -17,15 +17,15 @@ from parkingd.protocol.limits import INTERVALS_MAX
 from parkingd.protocol.replica.event_log import EventLog
 from parkingd.protocol.wire.codec import (
     pack_context,
-    pack_small,
+    pack_metadata,
     pack_vector,
     unpack_context_untrusted,
-    unpack_small_untrusted,
+    unpack_metadata_untrusted,
 )
 
 META_CONTEXT = "context"
 META_HYBRID = "hybrid_high"
-META_SMALL = "small"
+META_LOT_METADATA = "small"
 META_EARLY = "early"
 META_FLOORS = "floors"
 META_LOT = "lot"
@@ -37,16 +37,16 @@ META_AGREED = "agreed"
 """The head of the local copy of the agreed log: see `core.lot.agreed_log`."""
 META_LATE_EXITS = "late_exits"
 """Exits that wait for a quorum: see `requests.changes.late_exits`."""
-META_TRUSTED_TIME = "trusted_time"
+META_TIME_LOWER_BOUND = "trusted_time"
 """A lower bound of the current time: see `clock.source.lower_bound`."""
-META_DATING = "dating"
+META_CLOCK_OFFSETS = "dating"
 """The clock offsets under which events were recorded, saved with them: see
 `clock.source.offsets`."""
 META_JOIN_KNOWN = "join_known"
 """The replica id whose join a member is known to hold."""
 
 BATCH_STARTING_KEYS = (META_ADDRESS_BOOK, META_KEPT_SPACES, META_LATE_EXITS)
-OPAQUE_KEYS = (*BATCH_STARTING_KEYS, META_DATING, META_TRUSTED_TIME)
+OPAQUE_KEYS = (*BATCH_STARTING_KEYS, META_CLOCK_OFFSETS, META_TIME_LOWER_BOUND)
 """The keys of `Replica.saved_values`. A change of one of `BATCH_STARTING_KEYS` causes a commit; the
 other values are saved with the next commit that happens anyway."""
 
@@ -61,8 +61,8 @@ def load_meta(meta: dict[str, bytes], state: LotState, log: EventLog) -> None:
     if META_FLOORS in meta:
         for origin, upto, _ in unpack_context_untrusted(meta[META_FLOORS]):
             log.raise_floor(origin, upto)
-    if META_SMALL in meta:
-        state.join_metadata(unpack_small_untrusted(unframed(meta[META_SMALL])))
+    if META_LOT_METADATA in meta:
+        state.join_metadata(unpack_metadata_untrusted(unframed(meta[META_LOT_METADATA])))
 
 
 def pack_held(context: CausalContext) -> bytes:
@@ -93,7 +93,7 @@ class PackedLot:
         before, packed = self._packed, dict[Key, tuple[Event, bytes]]()
         for key, event in record.events.items():
             cached, part = before.get(key, (None, b""))
-            packed[key] = event, part if cached is event else framed(pack_small([event]))
+            packed[key] = event, part if cached is event else framed(pack_metadata([event]))
         self._packed = packed
         return b"".join([part for _, part in packed.values()])
 

@@ -13,7 +13,7 @@ from collections.abc import Callable
 from typing import Final
 
 from parkingd.core.events.kinds import Setting
-from parkingd.core.lot.registers import let_go_key
+from parkingd.core.lot.registers import decommission_key
 from parkingd.core.time.ids import Dot, Now, ReplicaId, replica_hex
 from parkingd.protocol.api.outcomes import Change, ErrorCode, Failure, Outcome
 from parkingd.protocol.effects import Level
@@ -70,7 +70,8 @@ class Decommissioning:
     def _wait(self, replica: ReplicaId, is_waited_for: bool, now: Now) -> Dot:
         shared = self._shared
         event = shared.replica.mint(
-            Setting(let_go_key(replica), int(not is_waited_for), None), shared.event_time_ms(now)
+            Setting(decommission_key(replica), int(not is_waited_for), None),
+            shared.event_time_ms(now),
         )
         name = shared.replica.state.metadata.name_of(replica)
         notice = "member_waited_for" if is_waited_for else "member_forgotten"

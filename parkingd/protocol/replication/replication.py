@@ -159,7 +159,7 @@ class Replication:
     def take(self, runs: Iterable[Run], now: Now) -> int:
         """Apply the events that are new here, and return their number."""
         shared = self._shared
-        shared.hear_times(now)
+        shared.limit_clock_advance(now)
         count = 0
         for run in runs:
             try:
@@ -268,7 +268,7 @@ class Replication:
 
     def _root(self) -> bytes | None:
         replica = self._shared.replica
-        return replica.shown_root() if replica.state.is_whole() else None
+        return replica.shown_root() if replica.state.is_contiguous() else None
 
     def receive_pull(self, sender: Sender, pull: Pull, now: Now) -> None:
         """A peer asks for the events that it lacks."""
@@ -410,7 +410,7 @@ class Replication:
         member = self._shared.members.get(sender.name)
         if member is not None and root is not None:
             held, head = theirs.upto(self._shared.replica_id), theirs.upto(member.replica)
-            member.says_held = (held, head)
+            member.reported_held = (held, head)
 
     def _heard_context(
         self, sender: Sender, theirs: CausalContext, durable: ContextWire | None
@@ -499,7 +499,7 @@ class Replication:
     def is_complete(self) -> bool:
         """Whether no event is known to be missing here."""
         context = self._shared.replica.state.context
-        if self._gaps or not self._shared.replica.state.is_whole():
+        if self._gaps or not self._shared.replica.state.is_contiguous():
             return False
         return all(m.head <= context.upto(m.replica) for m in self._shared.peers_in_lot())
 

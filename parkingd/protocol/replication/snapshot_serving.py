@@ -24,7 +24,7 @@ from parkingd.protocol.limits import (
     EARLY_MAX,
 )
 from parkingd.protocol.node_context import NodeContext, to_wire
-from parkingd.protocol.wire.codec import pack_records, pack_requests, pack_small
+from parkingd.protocol.wire.codec import pack_metadata, pack_records, pack_requests
 from parkingd.protocol.wire.messages import (
     Route,
     Sender,
@@ -134,7 +134,7 @@ class SnapshotServer:
             to_wire(state.context.copy()),
             tuple(state.stays.early),
             state.clock.last,
-            pack_small(state.metadata.events.values()),
+            pack_metadata(state.metadata.events.values()),
             len(records),
         )
         payloads = _payloads(records, requests)

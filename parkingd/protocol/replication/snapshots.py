@@ -27,9 +27,9 @@ from parkingd.protocol.members import ALIVE, GONE, Member
 from parkingd.protocol.node_context import NodeContext, from_wire
 from parkingd.protocol.replication.snapshot_serving import SnapshotServer
 from parkingd.protocol.wire.codec import (
+    unpack_metadata_untrusted,
     unpack_records_untrusted,
     unpack_requests_untrusted,
-    unpack_small_untrusted,
 )
 from parkingd.protocol.wire.messages import (
     Delta,
@@ -224,7 +224,7 @@ class Snapshots:
         assert trailer is not None
         state = self._shared.replica.state
         context = from_wire(header.context)
-        metadata = list(unpack_small_untrusted(header.metadata))
+        metadata = list(unpack_metadata_untrusted(header.metadata))
         if not receiving.streams:
             yield from self._checked(receiving, header.records)
             joining = self._repaired if receiving.repair else self._merged
@@ -329,7 +329,7 @@ class Snapshots:
             return
         if receiving.slices is not None:
             try:
-                self._shared.hear_times(now)
+                self._shared.limit_clock_advance(now)
                 next(receiving.slices)
             except StopIteration:
                 self._finish(receiving, now)

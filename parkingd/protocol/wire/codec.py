@@ -194,13 +194,13 @@ def unpack_entries_untrusted(
         return None
 
 
-def pack_small(events: Iterable[Event]) -> tuple[bytes, ...]:
+def pack_metadata(events: Iterable[Event]) -> tuple[bytes, ...]:
     """Each event with its dot in front, for the header of a snapshot."""
     return tuple(_pack((event.origin, event.seq, pack_event(event))) for event in events)
 
 
-def unpack_small_untrusted(metadata: Iterable[bytes]) -> list[Event]:
-    """The inverse of `pack_small`."""
+def unpack_metadata_untrusted(metadata: Iterable[bytes]) -> list[Event]:
+    """The inverse of `pack_metadata`."""
     events = []
     for packed in metadata:
         fields = checks.fields(_unpack(packed), 3, "small")

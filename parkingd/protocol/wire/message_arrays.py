@@ -66,7 +66,7 @@ LAYOUTS: Final[dict[int, Layout[messages.Message]]] = {
         context=CONTEXT, ephemeral=BOOLEAN, version=TEXT, founded=BOOLEAN,
         peers=array(parts.address, HELLO_PEERS_MAX, lambda peer: (peer.host, peer.port)),
         level=integer(1, LEVEL_MAX), away=array(parts.whereabouts, HELLO_PEERS_MAX),
-        told=optional(checked(parts.last_dot)),
+        last_announced=optional(checked(parts.last_dot)),
     ),
     2: layout(messages.Refused, 2, reason=CODE, detail=TEXT, held=CONTEXT),
     3: cast("Layout[messages.Message]", HEARTBEAT),

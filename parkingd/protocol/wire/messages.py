@@ -123,7 +123,7 @@ class Hello(NamedTuple):
     away: tuple[Whereabouts, ...] = ()
     """The other members that the sender knows. So two members find each other that were never up at
     the same time, also when the sender is down. Version 0.1.0 ignores them."""
-    told: Dot | None = None
+    last_announced: Dot | None = None
     """The last own event that the receiver has announced to the sender, whether or not the sender
     holds that event."""
 
@@ -139,7 +139,7 @@ class Refused:
     the replica is sealed."""
 
 
-def let_go(replica: ReplicaId, held: ContextWire) -> Refused:
+def forgotten_refusal(replica: ReplicaId, held: ContextWire) -> Refused:
     """The refusal of a replica that was forgotten. It names the replica, because it may arrive
     late."""
     return Refused(REFUSED_FENCED, f"{replica:016x}", held)

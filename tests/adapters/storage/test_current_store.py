@@ -11,7 +11,7 @@ from parkingd.adapters.storage import current_store
 from parkingd.adapters.storage.current_store import CurrentStore
 from parkingd.protocol.effects import Persist
 from parkingd.protocol.facts import Fact, Persisted
-from parkingd.protocol.replica.saved_values import META_AGREED, META_CONTEXT, META_SMALL
+from parkingd.protocol.replica.saved_values import META_AGREED, META_CONTEXT, META_LOT_METADATA
 from parkingd.protocol.wire.messages import Run
 from tests.polling import until_async
 
@@ -104,7 +104,7 @@ def test_what_a_majority_agreed_to_waits_like_what_others_recorded() -> None:
 
 def test_a_change_of_the_lot_does_not_wait() -> None:
     async def scene(storing: Storing) -> None:
-        storing.of_others(((META_SMALL, b""),))
+        storing.of_others(((META_LOT_METADATA, b""),))
         assert await storing.kept_now() == [1]
 
     play(scene)

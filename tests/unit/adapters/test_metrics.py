@@ -314,7 +314,7 @@ def test_a_failing_disk_degrades_and_makes_nothing_unready(ops: OpsOnStage) -> N
 def test_a_node_without_a_lot_shows_no_lot_and_no_gates() -> None:
     stage = Stage()
     box = stage.box("gary", 1)
-    box.start(patient=True)
+    box.start(has_peers=True)
     with OpsOnStage(box) as ops:
         values = scrape(ops)
         assert values["ready"][()] == values["synced"][()] == 0

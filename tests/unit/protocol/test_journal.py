@@ -15,7 +15,7 @@ from parkingd.protocol.api.commands import (
 )
 from parkingd.protocol.api.event_types import EVENT_TYPES
 from parkingd.protocol.api.outcomes import Change, Decision, Lot
-from parkingd.protocol.journal import cars_more
+from parkingd.protocol.journal import count_change
 from parkingd.protocol.requests.queries.warning_monitor import CALM_MS, FORGET_MS
 from parkingd.protocol.wire.messages import Delta
 from tests.unit.scripted import Box, Stage
@@ -83,7 +83,7 @@ def test_the_lines_add_up_to_the_cars_that_are_inside() -> None:
     assert [each.get("more") for each in detail(a, "entered")] == [None, None, 0]
     a.exit("KA1")
     a.exit("KC3")
-    assert sum(map(cars_more, a.told)) == a.ask(ReadLot(), Lot).inside == 1
+    assert sum(map(count_change, a.told)) == a.ask(ReadLot(), Lot).inside == 1
 
 
 def test_the_same_event_has_the_same_dot_and_time_in_every_journal() -> None:

@@ -7,7 +7,7 @@ import pytest
 from parkingd.protocol.api.commands import AskToEnter, SetGates, Track
 from parkingd.protocol.api.outcomes import Decision, Entry
 from parkingd.protocol.facts import StorageFailed
-from parkingd.protocol.readiness import PATIENCE_MS
+from parkingd.protocol.readiness import FIRST_EXCHANGE_TIMEOUT_MS
 from parkingd.protocol.wire.messages import PullReply
 from tests.unit.scripted import Box, Stage
 
@@ -26,7 +26,7 @@ def test_a_restarted_node_works_beside_a_member_whose_disk_fails() -> None:
     b.commits = False
     b.observe(StorageFailed("disk full"))
     a.start(knows=["b"])
-    stage.pass_ms(3_000 + PATIENCE_MS)
+    stage.pass_ms(3_000 + FIRST_EXCHANGE_TIMEOUT_MS)
     assert a.heard("replica_renewed")
     assert {a.track("KB1")} == a.shown("KB1")
     assert admits(a, "KB2")
@@ -59,7 +59,7 @@ def test_restarted_nodes_serve_the_gates_when_none_of_their_exchanges_ends(names
         box.stop()
     for box in boxes:
         box.start(knows=names.replace(box.name, ""))
-    stage.pass_ms(3_000 + PATIENCE_MS)
+    stage.pass_ms(3_000 + FIRST_EXCHANGE_TIMEOUT_MS)
     assert sum(len(box.node._gates.served()) for box in boxes) == 1
     assert all(admits(box, f"KB{box.name.upper()}") for box in boxes)
 
@@ -85,5 +85,5 @@ def test_a_node_that_serves_gates_without_an_exchange_claims_its_share_of_new_ga
     stage.pass_ms(6_000)
     assert a.node._gates.served()
     b.submit(SetGates(20, None))
-    stage.pass_ms(2 * PATIENCE_MS)
+    stage.pass_ms(2 * FIRST_EXCHANGE_TIMEOUT_MS)
     assert sorted(a.node._gates.served() + b.node._gates.served()) == list(range(1, 21))

@@ -16,7 +16,7 @@ from parkingd.protocol.wire.messages import (
     Hello,
     SnapshotHeader,
     SnapshotRequest,
-    let_go,
+    forgotten_refusal,
 )
 from tests.properties.strategies import pack_record
 from tests.sim.disk import Image
@@ -176,10 +176,10 @@ def test_a_node_that_version_0_1_0_has_let_go_takes_another_id_and_keeps_its_car
     stage = Stage()
     a, b = stage.found("a", "b", gates=1)
     entry, before = b.track("KB1"), b.replica
-    b.receive(a.sender(a.address), let_go(b.replica + 1, ()))
+    b.receive(a.sender(a.address), forgotten_refusal(b.replica + 1, ()))
     stage.pass_ms(1_000)
     assert b.replica == before
-    b.receive(a.sender(a.address), let_go(before, ()))
+    b.receive(a.sender(a.address), forgotten_refusal(before, ()))
     stage.pass_ms(3_000)
     assert b.replica != before
     assert a.shown("KB1") == b.shown("KB1") == {entry}

@@ -29,7 +29,7 @@ from parkingd.core.events.records import (
 )
 from parkingd.core.time.hybrid import from_ms, physical_ms
 from parkingd.core.time.ids import Dot, HybridTime, Now
-from parkingd.protocol.car_events.entries import time_told
+from parkingd.protocol.car_events.entries import backdated_time
 from parkingd.protocol.clock.repair.corrected_times import CorrectedTimes
 from parkingd.protocol.clock.source.cluster_clock import STEADY_MS
 from parkingd.protocol.clock.source.offsets import Period
@@ -180,7 +180,7 @@ class Restamping:
         told_ms = told.pop(dot_of(record), None)
         if told_ms is not None:
             is_exit = len(record) != STAY_FIELDS
-            time = time_told(told_ms, physical_ms(time), is_exit=is_exit) or time
+            time = backdated_time(told_ms, physical_ms(time), is_exit=is_exit) or time
 
         def moved_since_ms(since_ms: int | None) -> int:
             """The beginning of a stay moves along if this clock has dated it, too."""

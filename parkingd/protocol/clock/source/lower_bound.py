@@ -17,7 +17,7 @@ from typing import Final
 
 from parkingd.core.lot.metadata import founded_ms
 from parkingd.protocol.replica.replica import Replica
-from parkingd.protocol.replica.saved_values import META_TRUSTED_TIME
+from parkingd.protocol.replica.saved_values import META_TIME_LOWER_BOUND
 from parkingd.protocol.settings import DAY_MS
 
 LEAP_MS_MAX: Final = 7 * DAY_MS
@@ -45,8 +45,8 @@ class TimeLowerBound:
         self._trusted_ms, self._doubted_ms = 0, 0
         self._probation_ms = 0 if recorded_ms else DOUBT_MS
         """How much of the probation is left."""
-        if len(replica.saved_values[META_TRUSTED_TIME]) == _SAVED.size:
-            saved = _SAVED.unpack(replica.saved_values[META_TRUSTED_TIME])
+        if len(replica.saved_values[META_TIME_LOWER_BOUND]) == _SAVED.size:
+            saved = _SAVED.unpack(replica.saved_values[META_TIME_LOWER_BOUND])
             self._trusted_ms, self._doubted_ms, self._probation_ms = saved
         self._looked_ms: int | None = None
         self._trusted_ms = self._trusted_ms or recorded_ms
@@ -81,4 +81,4 @@ class TimeLowerBound:
 
     def _save(self) -> None:
         saved = self._trusted_ms, self._doubted_ms, self._probation_ms
-        self._replica.saved_values[META_TRUSTED_TIME] = _SAVED.pack(*saved)
+        self._replica.saved_values[META_TIME_LOWER_BOUND] = _SAVED.pack(*saved)

@@ -31,7 +31,7 @@ from parkingd.core.events.records import (
 from parkingd.core.time.hybrid import AHEAD_MS_MAX, physical_ms
 from parkingd.core.time.ids import SEQ_MAX, Dot, Now, ReplicaId
 from parkingd.protocol.replica.replica import Replica
-from parkingd.protocol.replica.saved_values import META_DATING
+from parkingd.protocol.replica.saved_values import META_CLOCK_OFFSETS
 
 STEP_MS_MIN: Final = 1_000
 """A new period begins when the wall clock moves by more than this against the monotonic clock."""
@@ -83,7 +83,7 @@ class ClockOffsets:
         and which may have happened before it."""
         self._anew: list[tuple[ReplicaId, int, int]] = []
         """(replica, first, last) of the events that were recorded anew: see `is_anew`."""
-        self._load(replica.saved_values[META_DATING])
+        self._load(replica.saved_values[META_CLOCK_OFFSETS])
 
     def _load(self, packed: bytes) -> None:
         """Go on where an earlier process of this run of the machine has ended."""
@@ -107,7 +107,7 @@ class ClockOffsets:
         rows = [(*period, period in self.moved) for period in self.periods]
         asked = sorted(self.asked)[-PERIODS_MAX:]
         saved = self._boot, self.recorded_ms, self.began_ms, rows, self._anew, asked
-        self._replica.saved_values[META_DATING] = json.dumps(saved).encode()
+        self._replica.saved_values[META_CLOCK_OFFSETS] = json.dumps(saved).encode()
 
     def note(self, now: Now, wall_ms: int, line: int) -> None:
         """Events and lines that are made from now on have this time. ``line``: the number of the

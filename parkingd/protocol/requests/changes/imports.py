@@ -20,7 +20,7 @@ from parkingd.core.time.ids import HybridTime, Now
 from parkingd.protocol.api.commands import ImportRows
 from parkingd.protocol.api.list_arguments import ImportRow
 from parkingd.protocol.api.outcomes import Failure, ImportResult, RowFailure
-from parkingd.protocol.car_events.entries import NewCars, mint_entry, mint_exit, time_told
+from parkingd.protocol.car_events.entries import NewCars, backdated_time, mint_entry, mint_exit
 from parkingd.protocol.car_events.idempotency import repeated
 from parkingd.protocol.car_events.plate_keys import key_of
 from parkingd.protocol.node_context import NodeContext
@@ -41,7 +41,7 @@ def _gather(new: NewCars, row: ImportRow, usual_ms: range, physical_ms: int) -> 
     _, text, gate, since_ms, request, left_ms = row
     if left_ms is not None or not (since_ms is None or usual_ms.start <= since_ms < usual_ms.stop):
         return False
-    at = time_told(since_ms, physical_ms)
+    at = backdated_time(since_ms, physical_ms)
     plate = new.key_of(text, gate, request, at)
     if plate is None:
         return False
@@ -111,7 +111,7 @@ class Lists:
             return REUSED
         if effect is not None or stays.visible(plate):
             return False
-        at = time_told(row.since_ms, physical_ms)
+        at = backdated_time(row.since_ms, physical_ms)
         if at is not None and stays.latest_mark_time(plate) >= at:
             return False
         is_to_come = row.since_ms is not None and row.since_ms > physical_ms + AHEAD_MS_MAX
@@ -149,7 +149,7 @@ class Lists:
         if isinstance(effect, Failure):
             return REUSED
         assert row.left_ms is not None
-        at = time_told(row.left_ms, physical_ms, is_exit=True)
+        at = backdated_time(row.left_ms, physical_ms, is_exit=True)
         is_to_come = row.left_ms > physical_ms + AHEAD_MS_MAX
         if is_to_come:
             at = self._before_readings(plate)

@@ -162,7 +162,7 @@ class LotSettings:
             at, key = now.full, "fullclear"
             clear = clear or max(1, command.percent - (at - now.full_clear))
             wanted = now._replace(full=command.percent, full_clear=clear)
-        wrong = wanted.wrong_pair()
+        wrong = wanted.validation_error()
         if wrong:
             return Failure(ErrorCode.USAGE, wrong, "give a --clear that is not greater")
         return (command.key, command.percent), (key, clear)

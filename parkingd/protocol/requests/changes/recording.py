@@ -73,11 +73,11 @@ from parkingd.protocol.api.outcomes import (
     Outcome,
 )
 from parkingd.protocol.car_events.entries import (
+    backdated_time,
     mint_entry,
     mint_exit,
     open_dots,
     requests_of,
-    time_told,
 )
 from parkingd.protocol.car_events.idempotency import WARNING_REPEATED, repeated
 from parkingd.protocol.car_events.plate_keys import key_of
@@ -462,7 +462,7 @@ class Recording:
             return Failure(
                 ErrorCode.USAGE, "the time lies in the future", "leave --time out for now"
             )
-        return time_told(time_ms, physical_ms, is_exit=is_exit)
+        return backdated_time(time_ms, physical_ms, is_exit=is_exit)
 
     def _is_dated_ahead(self, plate: str, physical_ms: int) -> bool:
         """Whether a wrong clock has put something about this car into the future. Then nothing says

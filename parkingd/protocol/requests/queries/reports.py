@@ -87,17 +87,17 @@ class Reports:
         failure_detector: FailureDetector,
         gates: GateRows,
         fair_shares: Callable[[], tuple[tuple[str, int], ...]],
-        may_lack_news: Callable[[], bool],
+        may_be_catching_up: Callable[[], bool],
         majority: Callable[[], Majority | None],
         now: Now,
     ) -> None:
         """``fair_shares``: members that cannot be heard, and the spaces that are kept for them.
-        ``may_lack_news``: see `Readiness.may_lack_news`."""
+        ``may_be_catching_up``: see `Readiness.may_be_catching_up`."""
         self._shared = shared
         self._failure_detector = failure_detector
         self._gates = gates
         self._kept_spaces = fair_shares
-        self._may_lack_news = may_lack_news
+        self._may_lack_news = may_be_catching_up
         self._majority = majority
         self._dropped = DroppedSettings(shared)
         self._started_ms = now.mono_ms

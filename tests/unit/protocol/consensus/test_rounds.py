@@ -35,7 +35,7 @@ from parkingd.protocol.api.outcomes import (
     PlateList,
     Vehicle,
 )
-from parkingd.protocol.facts import ConnectionFailed, LinkFailure, Unanswered
+from parkingd.protocol.facts import ConnectionFailed, ConsultFailed, LinkFailure
 from parkingd.protocol.wire.messages import Address
 from tests.rows import ROW_PLATE
 from tests.unit.scripted import Box, Stage
@@ -63,7 +63,7 @@ def silence(stage: Stage, *boxes: Box, ms: int = 5_500) -> None:
         stage.pass_ms(100)
         for box in boxes:
             while box.consults:
-                box.observe(Unanswered(box.consults.pop(0).number, "no answer in time"))
+                box.observe(ConsultFailed(box.consults.pop(0).number, "no answer in time"))
 
 
 def test_what_one_node_records_every_other_node_shows_at_once() -> None:
@@ -174,7 +174,7 @@ def test_a_run_whose_answer_was_lost_has_one_effect() -> None:
     assert stage.engine.answer(asked).is_agreed
     assert enter(b, "KA1", request=REQUEST).warnings == ("repeated",)
     a.hears_engine = True
-    a.observe(Unanswered(asked.number, "no answer in time"))
+    a.observe(ConsultFailed(asked.number, "no answer in time"))
     stage.pass_ms(100)
     told = a.answer(handle)
     assert isinstance(told, Decision)
@@ -279,7 +279,7 @@ def test_an_engine_that_is_full_goes_on_answering_what_is_read() -> None:
     stage, (a, _, _) = found()
     a.hears_engine = False
     handle = a.submit(Track("KA1", 1, None))
-    a.observe(Unanswered(a.consults.pop().number, "no space", is_full=True))
+    a.observe(ConsultFailed(a.consults.pop().number, "no space", is_full=True))
     told = a.answer(handle)
     assert isinstance(told, Failure)
     assert told.code == "engine_full"
@@ -459,7 +459,7 @@ def test_a_founding_whose_answer_was_lost_stands() -> None:
     (asked,) = a.consults
     a.consults.clear()
     assert stage.engine.answer(asked).is_agreed
-    a.observe(Unanswered(asked.number, "no answer in time"))
+    a.observe(ConsultFailed(asked.number, "no answer in time"))
     a.hears_engine = True
     stage.pass_ms(3_000)
     assert status(a).ready

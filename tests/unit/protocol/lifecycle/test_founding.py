@@ -22,7 +22,7 @@ def test_a_node_that_finds_nobody_founds_a_lot_when_the_window_has_passed(
     patient: bool, window_ms: int
 ) -> None:
     stage = Stage()
-    a = stage.box("a", 1, spaces=7, gates=3).start(patient=patient)
+    a = stage.box("a", 1, spaces=7, gates=3).start(has_peers=patient)
     stage.pass_ms(window_ms - 10)
     assert a.node.lot is None
     stage.pass_ms(110)

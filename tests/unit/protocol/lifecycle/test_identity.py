@@ -487,6 +487,6 @@ def test_a_silent_candidate_is_greeted_with_growing_pauses() -> None:
     stage.pass_ms(60_000)
     hellos = len(a.has_sent(Hello))
     assert 12 <= hellos <= 18
-    z.start(patient=True)
+    z.start(has_peers=True)
     stage.pass_ms(5_100)
     assert [member.name for member in a.node.members] == ["z"]

@@ -15,7 +15,7 @@ from parkingd.protocol.wire.messages import (
     Message,
     Pull,
     PullReply,
-    let_go,
+    forgotten_refusal,
 )
 from tests.unit.protocol.admission.test_admission import ask_in, decision, enter, fill, gate_of
 from tests.unit.protocol.gates.test_serving import mend_disk, serves
@@ -25,7 +25,7 @@ from tests.unit.scripted import Box, Stage
 
 def renew(box: Box, by: Box) -> None:
     before = box.replica
-    box.receive(by.sender(by.address), let_go(before, ()))
+    box.receive(by.sender(by.address), forgotten_refusal(before, ()))
     box.stage.pass_ms(100)
     assert box.replica != before
 
@@ -187,7 +187,7 @@ def test_a_node_that_is_alone_records_its_level_before_its_first_car() -> None:
     stage.cut("a")
     a.start()
     stage.pass_ms(2_600)
-    a.receive(a.sender(None), let_go(a.replica, ()))
+    a.receive(a.sender(None), forgotten_refusal(a.replica, ()))
     handle = a.submit(Track("KB1", 1, None))
     stage.pass_ms(10)
     assert isinstance(a.answer(handle), Entry)

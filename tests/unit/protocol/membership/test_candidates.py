@@ -31,7 +31,7 @@ def test_what_the_source_was_told_stands_beside_what_became_of_the_address() -> 
     assert rows(a)[str(z.address)] == CandidateRow("srv", str(z.address), None, "trying", TOLD)
     a.observe(ConnectionFailed(z.address, LinkFailure.REFUSED))
     assert rows(a)[str(z.address)].detail == f"{TOLD}; nobody listens there"
-    z.start(knows=["a"], patient=True)
+    z.start(knows=["a"], has_peers=True)
     stage.pass_ms(2_000)
     connected = rows(a)[str(z.address)]
     assert (connected.state, connected.detail) == ("connected", TOLD)
@@ -186,7 +186,7 @@ def test_a_candidate_that_found_the_table_full_gets_its_turn() -> None:
     assert str(z.address) not in rows(a)
     a.observe(replace(invented(CANDIDATES_MAX), gone=True))
     stage.pass_ms(6_000)
-    z.start(patient=True)
+    z.start(has_peers=True)
     tried = set(rows(a))
     for _ in range(4):
         stage.pass_ms(3_000)

@@ -19,7 +19,7 @@ def test_a_node_that_meets_none_of_those_it_was_told_of_serves_and_is_not_ready(
     fact: Candidate | LookUp,
 ) -> None:
     stage = Stage()
-    a = stage.box("a", 1).start(patient=True)
+    a = stage.box("a", 1).start(has_peers=True)
     a.observe(fact)
     for _ in range(30):
         stage.pass_ms(1_000)
@@ -66,7 +66,7 @@ def test_a_node_that_was_the_only_one_for_a_while_stays_ready_when_another_addre
 ):
     """As when a StatefulSet of one pod is scaled up, and the second pod does not start."""
     stage = Stage()
-    a = stage.box("a", 1).start(knows=["a"], patient=True)
+    a = stage.box("a", 1).start(knows=["a"], has_peers=True)
     stage.pass_ms(15_000)
     assert not a.node.awaits_first_contact
     a.observe(Candidate(NOWHERE, "srv"))

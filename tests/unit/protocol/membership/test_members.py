@@ -259,7 +259,7 @@ def test_a_name_is_free_when_its_holder_has_been_silent_for_two_seconds() -> Non
     last_ms = member(a, "b").last_heard_ms
     b.stop()
     fresh = namesake(stage, b)
-    fresh.start(knows=["a", "c"], patient=True)
+    fresh.start(knows=["a", "c"], has_peers=True)
     stage.pass_ms(last_ms + 1_950 - stage.mono_ms)
     assert member(a, "b").replica == b.replica
     stage.pass_ms(5_000)

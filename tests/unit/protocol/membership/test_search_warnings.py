@@ -72,7 +72,7 @@ def test_a_node_that_the_others_have_left_on_purpose_does_not_warn() -> None:
 def test_a_node_whose_named_peers_never_answer_warns_until_one_does(source: str) -> None:
     stage = Stage()
     a, b = stage.box("a", 1), stage.box("b", 2)
-    a.start(patient=True)
+    a.start(has_peers=True)
     a.observe(Candidate(b.address, source))
     stage.pass_ms(12_000)
     assert warns(a, WarningKind.NO_PEER_FOUND)
@@ -83,7 +83,7 @@ def test_a_node_whose_named_peers_never_answer_warns_until_one_does(source: str)
 
 def test_a_name_that_cannot_be_looked_up_is_a_peer_that_never_answers() -> None:
     stage = Stage()
-    a = stage.box("a", 1).start(patient=True)
+    a = stage.box("a", 1).start(has_peers=True)
     a.observe(LookUp("static", "lane-1:7744", "unknown_name", "no such name"))
     stage.pass_ms(12_000)
     assert warns(a, WarningKind.NO_PEER_FOUND)
@@ -92,7 +92,7 @@ def test_a_name_that_cannot_be_looked_up_is_a_peer_that_never_answers() -> None:
 def test_a_node_that_is_its_only_named_peer_or_was_given_none_does_not_warn() -> None:
     stage = Stage()
     a, b = stage.box("a", 1), stage.box("b", 2)
-    a.start(knows=["a"], patient=True)
+    a.start(knows=["a"], has_peers=True)
     b.start()
     stage.pass_ms(15_000)
     assert not warns(a, WarningKind.NO_PEER_FOUND)

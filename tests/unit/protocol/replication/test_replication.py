@@ -55,29 +55,29 @@ def test_own_events_are_pushed_in_order_as_soon_as_they_are_durable() -> None:
 def test_entries_of_others_may_gather_unless_somebody_waits_or_more_follows() -> None:
     stage, a, b, _ = trio()
 
-    def is_patient() -> bool:
+    def can_defer_effects() -> bool:
         """Of b, when it has heard all that a has sent, and its effects were not taken yet."""
         for letter in stage.waiting(Delta, b):
             stage.letters.remove(letter)
             b.node.receive(letter.sender, letter.message, b.now)
-        patient = b.node.is_patient
+        patient = b.node.can_defer_effects
         b.take()
         return patient
 
     a.track("KA1")
-    assert is_patient()
+    assert can_defer_effects()
     a.ask(SetSpaces(90_000, None), Change)
-    assert not is_patient()
+    assert not can_defer_effects()
     a.track("KA2")
     stage.letters.clear()
     a.track("KA3")
-    assert not is_patient(), "b has to ask for KA2"
+    assert not can_defer_effects(), "b has to ask for KA2"
     stage.flows = True
     stage.pass_ms(3_000)
     stage.flows = False
     b.submit(WaitFor((Condition("inside", 9, True),)), 20_000)
     a.track("KA4")
-    assert not is_patient()
+    assert not can_defer_effects()
 
 
 def test_a_delta_that_comes_twice_changes_nothing() -> None:

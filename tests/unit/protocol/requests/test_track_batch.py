@@ -13,7 +13,7 @@ from parkingd.protocol.api.commands import ForgetPlate, Leave, ReadVehicles, Rec
 from parkingd.protocol.api.outcomes import TOO_LATE, Entry
 from parkingd.protocol.car_events.entries import NewCars
 from parkingd.protocol.facts import StorageFailed
-from parkingd.protocol.journal import cars_more
+from parkingd.protocol.journal import count_change
 from parkingd.protocol.replica.replica import Replica
 from parkingd.protocol.replication.push_pace import (
     GATHER_MS,
@@ -63,7 +63,7 @@ def play(seed, together):
         stage.pass_ms(dice.choice((0, 1, 500, 11_000)))
     stage.pass_ms(GATHER_MS)
     assert a.node.state.root() == b.node.state.root()
-    assert sum(map(cars_more, b.told)) == b.node.state.inside
+    assert sum(map(count_change, b.told)) == b.node.state.inside
     return a.replies, a.batches, a.told, a.node.state.root(), a.node.state.stays.anomalies
 
 
@@ -138,7 +138,7 @@ def test_a_request_of_a_crowd_does_nothing_after_its_deadline(pair):
 
 
 def test_a_crowd_that_has_to_wait_is_refused_at_its_deadline(stage):
-    a = stage.box("a", 1).start(patient=True)
+    a = stage.box("a", 1).start(has_peers=True)
     stage.pass_ms(1)
     asleep_ms = a.node.next_deadline()
     crowd_at(a, 5, 5)
