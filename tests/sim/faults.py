@@ -312,7 +312,7 @@ def epoch_not_checked_at_the_gate() -> Iterator[None]:
 @plant
 def moves_without_damping() -> Iterator[None]:
     """Gates are shared out anew at every change of the view, and given to whoever is there."""
-    share = Gates._share
+    share = Gates._rebalance
 
     def always(self: Gates, *rest: Any) -> bool:
         return True
@@ -327,7 +327,7 @@ def moves_without_damping() -> Iterator[None]:
     with (
         replaced(Gates, "_may_receive", always),
         replaced(Gates, "_may_move", served),
-        replaced(Gates, "_share", at_once),
+        replaced(Gates, "_rebalance", at_once),
     ):
         yield
 

@@ -22,7 +22,7 @@ from parkingd.core.events.kinds import Claim, Event
 from parkingd.core.lot.gates import PHASE_RELEASED, FencingToken, fence_of
 from parkingd.core.time.ids import HybridTime, ReplicaId
 from parkingd.protocol.members import MemberState
-from parkingd.protocol.membership.unknown_nodes import has_asked
+from parkingd.protocol.membership.unknown_nodes import was_heard
 from tests.sim.acquaintances import Acquaintances
 from tests.sim.history import Violation
 from tests.sim.options import TURNS_MS
@@ -401,9 +401,9 @@ class Owners:
         for name, incarnation in owners:
             for machine in (machines[index] for index in view.members):
                 assert machine.node is not None
-                known = machine.node._failure_detector._strangers.get(name, incarnation)
+                known = machine.node._failure_detector._unknown_nodes.get(name, incarnation)
                 now = machine.clock.now(self._cluster.time_ms)
-                if known is not None and has_asked(known, now):
+                if known is not None and was_heard(known, now):
                     return True
         return False
 

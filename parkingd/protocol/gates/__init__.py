@@ -1,1 +1,1 @@
-"""Which node serves which gate."""
+"""Gate ownership: claims, fencing tokens, failover and rebalancing."""

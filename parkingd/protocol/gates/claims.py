@@ -1,9 +1,10 @@
-"""What one node knows of the claims to the gates, of their owners, and for how long it knows it.
+"""One node's view of gate ownership: the claims, their owners and their age.
 
-The greatest claim to a gate says which node serves it (`core.lot.gates`). A node also knows since
-when it has that claim, whether the owner's heartbeats name the gate, which greater claims exist
-that have not arrived (`unseen_claims`), and which gates two nodes have served at once (`disputes`).
-`serving` acts on all that. The rules are in docs/protocol-membership.md#gates."""
+The greatest claim to a gate decides which node serves it (`core.lot.gates`). This module also
+tracks when that claim arrived, whether the owner's heartbeats name the gate, which greater claims
+have not arrived yet (`unseen_claims`), and which gates two nodes have served at once (`disputes`).
+`serving` acts on this view. The rules are in docs/protocol-membership.md#gates.
+"""
 
 from __future__ import annotations
 
@@ -21,23 +22,23 @@ from parkingd.protocol.membership.failure_detector import FailureDetector
 from parkingd.protocol.node_context import NodeContext
 
 RAN_SHARE: Final = 0.5
-"""A member that was not heard for a while and has sent at least this share of its heartbeats
-meanwhile was running and cut off. With fewer heartbeats, it stood still."""
-LOOK_BACK_MS: Final = 2_000
-"""When a member that was judged dead is heard again, its old heartbeats arrive within this time."""
+"""A member that sent at least this share of its heartbeats while it was not heard was running
+behind a partition. A member that sent fewer was paused."""
+BACKLOG_MS: Final = 2_000
+"""When a member that was declared dead is heard again, its old heartbeats arrive in this time."""
 
 
 class HeartbeatNews(NamedTuple):
-    """What a heartbeat says of gates."""
+    """The change in gate ownership that a heartbeat reports."""
 
     is_news: bool
-    """The heartbeat says something else than the last one of its sender."""
+    """The heartbeat differs from its sender's previous one, or names a greater claim."""
     greater: set[int]
     """Gates that the heartbeat names under a greater claim than this node has."""
 
 
 class Claims:
-    """One per node."""
+    """Tracks the greatest claim to each gate, and compares it with the owner's heartbeats."""
 
     def __init__(self, shared: NodeContext, failure_detector: FailureDetector) -> None:
         self._shared = shared
@@ -45,37 +46,35 @@ class Claims:
         self.unseen = UnseenClaims(self.greatest, self.up)
         self.disputes = Disputes(shared)
         self._known: dict[int, Claim] = {}
-        """The greatest claims when they were last looked at."""
+        """The greatest claims at the last `notice_changes`."""
         self._known_ms: dict[int, int] = {}
-        """By gate: since when this node has that claim, monotonic milliseconds."""
+        """By gate: when this node first saw that claim, in monotonic milliseconds."""
         self._moved_ms: dict[int, int] = {}
         """When the claimant of a gate last changed."""
         self._last_epochs: dict[tuple[int, str], int] = {}
-        """By (gate, owner): the greatest epoch that this owner has claimed the gate under. It tells
-        heartbeats that are older than the owner's events."""
+        """By (gate, owner): the greatest epoch under which the owner has claimed the gate. It
+        identifies heartbeats that are older than the owner's events."""
         self._unnamed: dict[int, tuple[FencingToken, int]] = {}
-        """Gates that their living owner's heartbeats do not name: the fence of the owner's claim,
-        and since when."""
-        self._ousted: dict[int, tuple[str, int, str, int]] = {}
-        """Gates that were taken from a member believed dead, although its last heartbeat still
+        """Gates that their live owner's heartbeats do not name: the fencing token of the claim, and
+        since when."""
+        self._taken_over: dict[int, tuple[str, int, str, int]] = {}
+        """Gates that were taken from a member presumed dead, although its last heartbeat still
         named them: (old owner, its incarnation, new owner, when this was noticed). Later owners are
         not recorded."""
         self._heard: dict[str, tuple[tuple[tuple[int, int], ...] | None, bool]] = {}
-        """What each member's last heartbeat said of its gates, and whether it is leaving."""
+        """By member: the gates in its last heartbeat, and whether it is leaving."""
         self._owned: tuple[object, list[tuple[Dot, Claim]]] = (None, [])
-        """A cache: the claims that this node holds, as (dot, claim), and the state for which the
-        list was made."""
+        """A cache: the state that it is valid for, and this node's claims as (dot, claim)."""
         self._changes = 0
-        """How often a greatest claim has changed, or an unseen claim was forgotten."""
-        self._weighed: dict[str, int] = {}
-        """By member: the value of `_changes` when its heartbeat was last compared with the
-        claims."""
+        """Incremented when a greatest claim changes or an unseen claim is dropped."""
+        self._checked_at: dict[str, int] = {}
+        """By member: the value of `_changes` when its heartbeat was last checked."""
 
-    # --- what is known -------------------------------------------------------------------
+    # --- queries -------------------------------------------------------------------------
 
     @property
     def count(self) -> int:
-        """Gates of the lot, numbered from 1; 0 without a lot."""
+        """The number of gates in the lot, which are numbered from 1; 0 without a lot."""
         return self._shared.replica.state.metadata.gates
 
     def gates(self) -> range:
@@ -87,27 +86,27 @@ class Claims:
         return self._shared.replica.state.metadata.claim(gate)
 
     def is_own(self, claim: Claim) -> bool:
-        """Whether this node has made the claim, in its present incarnation."""
+        """Whether the current incarnation of this node made the claim."""
         shared = self._shared
         return claim.owner == shared.settings.name and claim.incarnation == shared.incarnation
 
     def held(self) -> list[tuple[Dot, Claim]]:
         """(dot, claim) of the gates that this node owns, by gate. Gates with a greater claim that
         has not arrived yet are left out."""
-        record = self._shared.replica.state.metadata
-        key = (record, record.gates, record.claims_changed)
+        metadata = self._shared.replica.state.metadata
+        key = (metadata, metadata.gates, metadata.claims_changed)
         cached_key, owned = self._owned
         if cached_key != key:
-            owned = self._owned_of(record)
+            owned = self._owned_of(metadata)
             self._owned = (key, owned)
         if not self.unseen:
             return owned
         return [(dot, claim) for dot, claim in owned if claim.gate not in self.unseen]
 
-    def _owned_of(self, record: LotMetadata) -> list[tuple[Dot, Claim]]:
+    def _owned_of(self, metadata: LotMetadata) -> list[tuple[Dot, Claim]]:
         owned = []
         for gate in self.gates():
-            event = record.claim_event(gate)
+            event = metadata.claim_event(gate)
             if event is None:
                 continue
             assert isinstance(event.body, Claim)
@@ -126,8 +125,7 @@ class Claims:
                 yield member
 
     def is_gone(self, name: str, incarnation: int, now: Now) -> bool | None:
-        """Whether this incarnation of an owner has ended for good; None: this node cannot say
-        yet."""
+        """Whether this incarnation of an owner has ended; None if that is not known yet."""
         shared = self._shared
         if name == shared.settings.name and not shared.has_name_conflict:
             return incarnation != shared.incarnation
@@ -141,8 +139,7 @@ class Claims:
         return True if self._failure_detector.is_stranger_gone(name, incarnation, now) else None
 
     def are_all_named(self) -> bool:
-        """Heartbeats and claims agree: each living owner names its gates, and no claim is
-        unseen."""
+        """Whether heartbeats and claims agree: owners name their gates, and no claim is unseen."""
         return not (self._unnamed or self.unseen)
 
     def is_named(self, gate: int) -> bool:
@@ -150,23 +147,23 @@ class Claims:
         return gate not in self._unnamed
 
     def is_unnamed(self, gate: int, claim: Claim, after_ms: int, now: Now) -> bool:
-        """The heartbeats of the living owner have not named this gate for ``after_ms``."""
+        """Whether the live owner's heartbeats have not named this gate for ``after_ms``."""
         fence, since_ms = self._unnamed.get(gate, (None, 0))
         return fence == fence_of(claim) and now.mono_ms - since_ms >= after_ms
 
     def has_rested(self, gate: int, pause_ms: int, now: Now) -> bool:
-        """This gate has not changed its owner for ``pause_ms``."""
+        """Whether this gate has kept its owner for ``pause_ms``."""
         moved_ms = self._moved_ms.get(gate)
         return moved_ms is None or now.mono_ms - moved_ms >= pause_ms
 
     def note_moved(self, gate: int, now: Now) -> None:
-        """This gate counts as moved now, though no new claim of another node has arrived."""
+        """Treat this gate as moved now, although no claim from another node has arrived."""
         self._moved_ms[gate] = now.mono_ms
 
     def is_past(self, member: Member, gate: int, epoch: int) -> bool:
-        """Whether this member's heartbeat, which names the gate under this epoch, is older than
-        what is known of the gate's owner. The last heartbeat of a dead member still names gates
-        that other nodes serve by now."""
+        """Whether the member's heartbeat, which names the gate under this epoch, is older than the
+        known claim. For example, the last heartbeat of a dead member still names gates that other
+        nodes have taken over."""
         if epoch < self._last_epochs.get((gate, member.name), 0):
             return True
         claim = self.greatest(gate)
@@ -174,10 +171,10 @@ class Claims:
             return False
         return claim is not self._known.get(gate) or member.beat_ms <= self._known_ms[gate]
 
-    # --- what arrives --------------------------------------------------------------------
+    # --- incoming claims and heartbeats --------------------------------------------------
 
     def on_claim(self, claim: Claim) -> None:
-        """A claim of another node has arrived."""
+        """Handle a claim from another node."""
         self._note(claim)
         gate, greatest = claim.gate, self.greatest(claim.gate)
         if greatest is None or gate not in self._known_ms:
@@ -187,14 +184,13 @@ class Claims:
             self._moved_ms[gate] = max(self._known_ms[gate], self._moved_ms.get(gate, 0))
 
     def on_snapshot_joined(self) -> None:
-        """A snapshot brings only the greatest claim to each gate. So every gate may have changed
-        its owner since this node last looked."""
+        """Treat every gate as possibly moved since its last known claim, because a snapshot carries
+        only the greatest claim to each gate."""
         for gate, known_ms in self._known_ms.items():
             self._moved_ms[gate] = max(known_ms, self._moved_ms.get(gate, 0))
 
     def notice_changes(self, now: Now) -> list[tuple[Claim | None, Claim]]:
-        """The gates whose greatest claim has changed since the last call: (claim before, claim
-        now)."""
+        """(old claim, new claim) of each gate whose greatest claim changed since the last call."""
         changes: list[tuple[Claim | None, Claim]] = []
         known, greatest = self._known.get, self._shared.replica.state.metadata.claim
         for gate in self.gates():
@@ -206,21 +202,21 @@ class Claims:
             self._note(claim)
             changes.append((before, claim))
             if before is not None and claimant(before) != claimant(claim):
-                self._note_passed(before, claim, now)
+                self._note_new_owner(before, claim, now)
             if gate in self._unnamed and self._unnamed[gate][0] != fence_of(claim):
                 del self._unnamed[gate]
         return changes
 
-    def _note_passed(self, before: Claim, claim: Claim, now: Now) -> None:
-        """The gate has passed from one owner to another."""
+    def _note_new_owner(self, before: Claim, claim: Claim, now: Now) -> None:
+        """Record that a gate has changed its owner."""
         gate = claim.gate
         self._moved_ms[gate] = now.mono_ms
         is_next = before.phase == PHASE_OWNED and claim.epoch == before.epoch + 1
         if is_next and not self.is_unnamed(gate, before, 0, now):
-            self._ousted[gate] = (*claimant(before), claim.owner, now.mono_ms)
+            self._taken_over[gate] = (*claimant(before), claim.owner, now.mono_ms)
 
     def settle(self, now: Now) -> bool:
-        """Forget unseen claims that have arrived or count no more; whether there were any."""
+        """Drop the unseen claims that have arrived or expired. Returns whether there were any."""
         has_settled = self.unseen.settle(now)
         self._changes += has_settled  # Every heartbeat has to be compared with the claims again.
         return has_settled
@@ -230,17 +226,17 @@ class Claims:
         self._last_epochs[key] = max(claim.epoch, self._last_epochs.get(key, 0))
 
     def on_heartbeat(self, member: Member, now: Now) -> HeartbeatNews | None:
-        """A member's heartbeat names the gates that it serves. None if neither the heartbeat nor
-        the claims have changed since the last one."""
+        """Compare the gates in a member's heartbeat with the claims. Returns None if neither has
+        changed since the member's last heartbeat."""
         if member.lost_beat is not None:
-            self._look_back(member, now)
-        said = (member.gates, member.leaving)
-        is_news = self._heard.get(member.name) != said
+            self._detect_past_disputes(member, now)
+        reported = (member.gates, member.leaving)
+        is_news = self._heard.get(member.name) != reported
         if is_news:
-            self._heard[member.name] = said
-        elif self._weighed.get(member.name) == self._changes:
+            self._heard[member.name] = reported
+        elif self._checked_at.get(member.name) == self._changes:
             return None
-        self._weighed[member.name] = self._changes
+        self._checked_at[member.name] = self._changes
         named = dict(member.gates or ())
         greater = self.unseen.on_heartbeat(member, named, now)
         for gate in self.gates():
@@ -255,22 +251,22 @@ class Claims:
                 self._unnamed[gate] = (fence, now.mono_ms)
         return HeartbeatNews(is_news or bool(greater), greater)
 
-    def _look_back(self, member: Member, now: Now) -> None:
-        """A member that was judged dead is heard again. The number of its heartbeats tells whether
-        it went on serving its gates meanwhile."""
+    def _detect_past_disputes(self, member: Member, now: Now) -> None:
+        """Detect disputes when a member that was declared dead is heard again. Its heartbeat number
+        shows whether it kept running, and so kept serving its gates."""
         settings = self._shared.settings
         assert member.lost_beat is not None
         ran_ms = (member.beat - member.lost_beat) * settings.heartbeat_ms
         did_run = ran_ms >= (now.mono_ms - member.lost_ms) * RAN_SHARE
-        if not did_run and now.mono_ms - member.alive_since_ms < LOOK_BACK_MS:
+        if not did_run and now.mono_ms - member.alive_since_ms < BACKLOG_MS:
             return  # These may be old heartbeats; newer ones with greater numbers may follow.
         member.lost_beat = None
-        for gate, (name, incarnation, by, ousted_ms) in list(self._ousted.items()):
+        for gate, (name, incarnation, by, taken_ms) in list(self._taken_over.items()):
             if name != member.name:
                 continue
-            del self._ousted[gate]
-            is_meanwhile = incarnation == member.incarnation and ousted_ms >= member.lost_ms
-            # In the mode `strong` a node that hears nobody hears no majority, and serves no gate.
+            del self._taken_over[gate]
+            is_meanwhile = incarnation == member.incarnation and taken_ms >= member.lost_ms
+            # In the mode `strong`, an isolated node has no quorum and serves no gate.
             if did_run and is_meanwhile and not self._shared.is_strong:
                 self.disputes.notice(gate, {name, by}, now)
 

@@ -1,10 +1,10 @@
-"""Gates that two nodes served at once: noticed, told to the other nodes, remembered for a while.
+"""Disputes: gates that two nodes served at once (split brain).
 
-No node sees every dispute by itself. It notices a dispute for sure in three cases: it served a gate
-and a greater claim arrives; it hears two nodes that serve one gate; or a member is heard again that
-went on running while another node claimed its gate. A third node may see none of these. So each of
-the two nodes tells all others, in its heartbeats of the next `TELL_MS`. A node that is told does
-not pass it on."""
+No single node sees every dispute. A node detects one in three cases: a greater claim arrives for a
+gate that it served; it hears two nodes that serve one gate; or a member returns that kept running
+while another node claimed its gate. A third node may see none of these. So each of the two nodes
+announces the dispute in its heartbeats for `TELL_MS`. Receivers do not forward it.
+"""
 
 from __future__ import annotations
 
@@ -19,11 +19,11 @@ from parkingd.protocol.node_context import NodeContext
 MEMORY_MS: Final = 3_600_000
 """How long `status` warns that two nodes served a gate at once."""
 TELL_MS: Final = 10_000
-"""How long heartbeats name a dispute that this node has noticed: links come back within seconds of
-each other. Half: a node that is connected late may miss it."""
+"""How long heartbeats announce a dispute that this node has detected: links recover within seconds
+of each other. Half: a node that reconnects late may miss it."""
 AGAIN_MS: Final = 30_000
-"""A dispute that is seen again after this long is a new one, with a new line in the journal. Three
-times `TELL_MS`, so that a node which is told late does not take the old dispute for a new one."""
+"""A dispute that is seen again after this long is a new one, with a new journal line. This is three
+times `TELL_MS`, so that a late announcement is not mistaken for a new dispute."""
 
 
 @dataclass(slots=True)
@@ -33,9 +33,9 @@ class Dispute:
     names: frozenset[str]
     """The nodes that served the gate."""
     seen_ms: int
-    """When this node last noticed the dispute or was told of it, monotonic milliseconds."""
+    """When this node last detected the dispute or heard of it, in monotonic milliseconds."""
     noticed_ms: int | None = None
-    """When this node itself last noticed the dispute; None: it was only told."""
+    """When this node last detected the dispute itself; None if only others reported it."""
 
 
 class Disputes:
@@ -47,13 +47,13 @@ class Disputes:
         self._turn = 0
 
     def notice(self, gate: int, names: Collection[str], now: Now) -> None:
-        """This node sees that these nodes serve the gate, or did a moment ago."""
+        """Record that this node has seen these nodes serve the gate at the same time."""
         self._note(gate, names, now).noticed_ms = now.mono_ms
 
-    def on_heartbeat(self, teller: str, told: Collection[tuple[int, str]], now: Now) -> None:
-        """A member's heartbeat says: it served each of these gates while the named node did too."""
-        for gate, other in told:
-            self._note(gate, (teller, other), now)
+    def on_heartbeat(self, sender: str, disputes: Collection[tuple[int, str]], now: Now) -> None:
+        """Record the disputes that a member announces, as (gate, the other node that served it)."""
+        for gate, other in disputes:
+            self._note(gate, (sender, other), now)
 
     def _note(self, gate: int, names: Collection[str], now: Now) -> Dispute:
         dispute = self._disputes.get(gate)
@@ -70,31 +70,31 @@ class Disputes:
         return self._disputes[gate]
 
     def to_tell(self, now: Now) -> tuple[tuple[int, str], ...]:
-        """For the next heartbeat: (gate, the other node) of the disputes that this node was part
-        of. If there are more than fit, they take turns."""
+        """This node's own disputes for the next heartbeat, as (gate, the other node). If they do
+        not all fit, they are sent in rotation."""
         if not self._disputes:
             return ()
         own = self._shared.settings.name
-        told = [
+        disputes = [
             (gate, name)
             for gate, dispute in sorted(self._disputes.items())
             if dispute.noticed_ms is not None and now.mono_ms - dispute.noticed_ms < TELL_MS
             for name in sorted(dispute.names - {own})
             if own in dispute.names
         ]
-        if len(told) <= DISPUTES_MAX:
-            return tuple(told)
-        self._turn = (self._turn + DISPUTES_MAX) % len(told)
-        return tuple((told + told)[self._turn : self._turn + DISPUTES_MAX])
+        if len(disputes) <= DISPUTES_MAX:
+            return tuple(disputes)
+        self._turn = (self._turn + DISPUTES_MAX) % len(disputes)
+        return tuple((disputes + disputes)[self._turn : self._turn + DISPUTES_MAX])
 
     def forget(self, now: Now) -> None:
-        """Forget disputes that were last seen long ago."""
+        """Drop the disputes that were not seen for `MEMORY_MS`."""
         for gate, dispute in list(self._disputes.items()):
             if now.mono_ms - dispute.seen_ms >= MEMORY_MS:
                 del self._disputes[gate]
 
     def gates(self) -> list[int]:
-        """The gates of all disputes that are remembered, ascending."""
+        """The gates of all remembered disputes, in ascending order."""
         return sorted(self._disputes)
 
     def names(self) -> list[str]:

@@ -1,24 +1,23 @@
-"""Serving gates: the claims, releases and take-overs of one node.
+"""Gate ownership: how one node claims, releases and takes over gates.
 
-The node that made the greatest claim to a gate, a replicated event, serves that gate. Every node
-computes the same plan from the same claims and the same living members, and does its own part of
-it:
+A claim is a replicated event, and the node with the greatest claim to a gate serves it. Every node
+computes the same plan from the same claims and live members, and carries out its own part:
 
-    orphan         the owner is dead, has left, has begun another incarnation, or gave the gate up:
-                   the node that the plan names claims the gate at once, one epoch higher
-    move           only the owner moves a gate while it lives: it stops serving, then releases the
-                   gate to the target, one epoch higher. The target accepts at once. If it does not
-                   accept for 2 s, the owner takes the gate back, two epochs above the release
-    step down      the owner stops serving the moment a greater claim is here, or a living member's
-                   heartbeat names a greater claim that is still on its way
+    orphan         the owner is dead, has left, has restarted, or has given the gate up: the node
+                   that the plan chooses claims the gate at once, one epoch higher
+    move           only the owner moves a gate while it is alive: it stops serving, then releases
+                   the gate to the target, one epoch higher. The target accepts at once. If it has
+                   not accepted after 2 s, the owner reclaims the gate, two epochs above the release
+    step down      the owner stops serving as soon as a greater claim arrives, or a live member's
+                   heartbeat names a greater claim that is still in transit
 
-Moves wait until the view is stable, the joiner has lived for a while and the gate has stood still;
-orphans never wait. A node claims nothing before one exchange with a member. A node that stood still
-for so long that other nodes may serve its gates stops serving first, and exchanges before it goes
-on.
+A move waits until the view is stable, the target has been alive for a while, and the gate has not
+moved recently; an orphan never waits. A node claims nothing before its first exchange with a
+member. After a pause long enough for a failover, a node stops serving until it has completed an
+exchange.
 
-A claim is shown to nobody, and nothing done under it is answered, before it is on disk. The states
-of a gate are in docs/protocol-membership.md#gates.
+A claim is not published, and no request is answered under it, before it is on disk. The states of a
+gate are in docs/protocol-membership.md#gates.
 """
 
 from __future__ import annotations
@@ -44,21 +43,21 @@ from parkingd.protocol.membership.failure_detector import FailureDetector
 from parkingd.protocol.node_context import NodeContext
 
 GIVEN_UP_MS: Final = 2_000
-"""A living owner whose heartbeats do not name its gate for this long has given it up: its disk
-fails, or another node has its name. Half: an owner that only resynchronises loses gates."""
+"""A live owner whose heartbeats have not named its gate for this long has given it up, because of a
+failing disk or a name conflict. Half: an owner that is only resynchronising loses gates."""
 UNSERVED_MS: Final = 600
 """A gate that its owner's heartbeats have not named for this long (more than two heartbeats) is
 shown as unowned, and no gate moves to a member that was not heard for this long."""
 RETRY_MS: Final = 100
-"""How often the plan is looked at while a release waits for its target."""
-LOOK_MS: Final = 400
-"""How often the plan is looked at when nothing has happened: time alone may allow a move."""
-CALM_LOOK_MS: Final = 1_000
-"""The same while every gate has a living owner, and no node has two gates more than another."""
+"""How often the plan is checked while a release waits for its target."""
+CHECK_INTERVAL_MS: Final = 400
+"""How often the plan is checked when nothing happens, because time alone may allow a move."""
+STEADY_CHECK_INTERVAL_MS: Final = 1_000
+"""The same interval while every gate has a live owner and the gates are balanced."""
 
 
 class Gates:
-    """The gates of a lot as one node sees them, and those it serves."""
+    """Computes the gate plan and carries out this node's part of it."""
 
     def __init__(
         self,
@@ -67,7 +66,7 @@ class Gates:
         claims: Claims,
         may_claim: Callable[[Now], bool],
     ) -> None:
-        """``may_claim``: this node has exchanged with a member, or is alone for sure."""
+        """``may_claim`` is true once this node has exchanged with a member or is surely alone."""
         self._shared = shared
         self._failure_detector = failure_detector
         self._claims = claims
@@ -75,27 +74,27 @@ class Gates:
         self._view: frozenset[tuple[str, int]] = frozenset()
         self._view_ms = 0
         self._released_ms: dict[int, int] = {}
-        """By gate: when this node released it. The entry goes when another node has the gate."""
+        """By gate: when this node released it. Removed once the release is resolved."""
         self._recovered_ms = -UNSERVED_MS
-        """When the disk last recovered, or a majority was heard again. Other nodes may have claimed
-        gates before they heard of it."""
-        self._awaits_majority = False
-        """Orphans are claimed when a majority has answered."""
+        """When the disk or the quorum last recovered. Other nodes may have claimed gates before
+        they learned of the recovery."""
+        self._awaits_quorum = False
+        """Orphans will be claimed as soon as a quorum has responded."""
         self._is_due = False
-        self._is_calm = False
+        self._is_steady = False
         """The last plan moved no gate, and nothing that could change it has happened since."""
         self._next_ms = 0
         self._seen_count = 0
         self.is_stopped = False
-        """This node stood still for long: it serves nothing before an exchange with a member."""
+        """This node had a long pause, and serves nothing until it has exchanged with a member."""
         self.is_leaving = False
         self.has_changed = False
-        """The greatest claim to some gate has changed. `Node` reads this and sets it back."""
+        """The greatest claim to some gate has changed. `Node` reads and clears this flag."""
 
-    # --- what is served ------------------------------------------------------------------
+    # --- queries -------------------------------------------------------------------------
 
     def can_serve(self, now: Now) -> bool:
-        """Whether this node may have gates at all."""
+        """Whether this node is eligible to own gates."""
         shared = self._shared
         return (
             shared.has_lot
@@ -109,7 +108,7 @@ class Gates:
         )
 
     def served_under(self, gate: int) -> FencingToken | None:
-        """The fence under which this node serves the gate now; None if it does not."""
+        """The fencing token under which this node serves the gate; None if it does not."""
         claim = self._claims.greatest(gate)
         if claim is None or self._is_barred() or not self._is_served(claim):
             return None
@@ -125,7 +124,7 @@ class Gates:
         return is_held and claim.gate not in self._claims.unseen
 
     def claimants(self) -> set[str]:
-        """The names of all nodes that own a gate by the claims, or that one was released to."""
+        """The names of all nodes that are the owner or the target of a greatest claim."""
         claims = (self._claims.greatest(gate) for gate in self._claims.gates())
         return {
             name
@@ -136,17 +135,16 @@ class Gates:
         }
 
     def is_own(self, gate: int) -> bool:
-        """Whether this node has made the greatest claim to this gate, even if it does not serve
-        it."""
+        """Whether this node made the greatest claim to this gate, even if it does not serve it."""
         claim = self._claims.greatest(gate)
         return claim is not None and self._claims.is_own(claim)
 
     def is_claim_awaited(self, gate: int) -> bool:
-        """Whether the greatest claim to this gate exists on another node only."""
+        """Whether the greatest claim to this gate has not arrived here yet."""
         return gate in self._claims.unseen
 
     def owner_of(self, gate: int, now: Now) -> str | None:
-        """The other node that serves this gate, as far as this node knows; None: no other node."""
+        """The other node that is known to serve this gate, or None."""
         if gate in self._claims.unseen:
             return self._claims.unseen.owner(gate)
         claim = self._claims.greatest(gate)
@@ -162,11 +160,11 @@ class Gates:
         return [claim.gate for _, claim in self._claims.held()]
 
     def named(self, now: Now) -> tuple[tuple[int, int], ...] | None:
-        """For the next heartbeat: (gate, epoch) of the gates that this node serves. None while it
-        cannot serve any.
+        """(gate, epoch) of the gates that this node serves, for the next heartbeat. None while the
+        node is not eligible to serve any.
 
-        A node that began to serve alone goes on serving when it meets a member, also before the
-        first exchange with that member.
+        A node that began to serve alone keeps serving when a member appears, even before the first
+        exchange with that member.
         """
         held = self._claims.held()
         if not held or self._is_barred():
@@ -180,19 +178,19 @@ class Gates:
             ]
         )
 
-    # --- what arrives --------------------------------------------------------------------
+    # --- notifications -------------------------------------------------------------------
 
     def on_claim(self, claim: Claim) -> None:
-        """A claim of another node has arrived."""
+        """Handle a claim from another node."""
         self._claims.on_claim(claim)
         self._is_due = True
 
     def _sync(self, now: Now) -> None:
-        """Notice greatest claims that have changed: this node may have lost a gate."""
+        """Process the greatest claims that have changed: this node may have lost a gate."""
         changes = self._claims.notice_changes(now)
         if not changes:
             return
-        self.has_changed, self._is_calm = True, False
+        self.has_changed, self._is_steady = True, False
         for before, claim in changes:
             if before is None or claimant(before) == claimant(claim):
                 continue
@@ -200,7 +198,7 @@ class Gates:
                 self._note_lost(claim, now)
 
     def _note_lost(self, claim: Claim, now: Now) -> None:
-        """Another node has claimed a gate of this node."""
+        """Record that another node has claimed one of this node's gates."""
         if self.is_stopped:
             return
         own, gate = self._shared.settings.name, claim.gate
@@ -212,19 +210,19 @@ class Gates:
             Level.WARNING, "gate_lost", gate=gate, owner=claim.owner, epoch=claim.epoch
         )
 
-    def on_heartbeat(self, news: HeartbeatNews) -> None:
-        """A heartbeat says something new of gates."""
-        self._is_due |= news.is_news
-        self._failure_detector.beat_wanted |= any(self.is_own(gate) for gate in news.greater)
+    def on_heartbeat(self, update: HeartbeatNews) -> None:
+        """Handle a heartbeat that reports a change in gate ownership."""
+        self._is_due |= update.is_news
+        self._failure_detector.beat_wanted |= any(self.is_own(gate) for gate in update.greater)
 
     def unsettle(self, now: Now) -> None:
-        """A member has another state, or this node stood still and knows only old states. The view
-        has to be stable for a while again before a gate moves."""
+        """Restart the wait for a stable view before gates move. Called when a member changes its
+        state, and after a pause of this node, whose view is then stale."""
         self._view_ms = now.mono_ms
         self._is_due = True
 
     def stop(self) -> None:
-        """This node stood still: other nodes may serve its gates by now."""
+        """Stop serving after a long pause, because other nodes may have taken the gates over."""
         if not self.is_stopped:
             self._shared.outbox.notice(Level.WARNING, "gates_stopped", gates=self.served())
             self.is_stopped = True
@@ -234,26 +232,25 @@ class Gates:
         return any(True for _ in self._claims.up())
 
     def resume(self, now: Now) -> None:
-        """An exchange has brought the claims of the other nodes: serve again what is still
-        owned."""
+        """Resume serving the gates that this node still owns, now that it has the latest claims."""
         if self.is_stopped:
-            self._sync(now)  # First: a gate that was claimed meanwhile had one server only.
+            self._sync(now)  # First, so that a takeover during the pause is not a dispute.
             self.is_stopped = False
             self._is_due = True
 
     def majority_answered(self) -> None:
-        """Claim the orphans that waited for that."""
-        self._is_due |= self._awaits_majority
-        self._awaits_majority = False
+        """Schedule the claims of the orphans that were waiting for a quorum."""
+        self._is_due |= self._awaits_quorum
+        self._awaits_quorum = False
 
     def on_recovery(self, now: Now) -> None:
-        """This node is about to serve again the gates that no other node has claimed."""
-        self._sync(now)  # First: a gate that was claimed meanwhile had one server only.
+        """Prepare to serve again the gates that no other node has claimed during the outage."""
+        self._sync(now)  # First, so that a takeover during the outage is not a dispute.
         self._recovered_ms = now.mono_ms
         self._is_due = self._failure_detector.beat_wanted = True
 
     def leave(self, now: Now) -> None:
-        """Serve no more: hand every gate over, and take none."""
+        """Stop serving: hand over every gate, and accept no more."""
         self.is_leaving = self._is_due = True
         self._failure_detector.beat_wanted = True
         self.tick(now)
@@ -261,7 +258,7 @@ class Gates:
     # --- owners --------------------------------------------------------------------------
 
     def live(self, now: Now) -> dict[str, int]:
-        """Names that may have gates, with their incarnations."""
+        """The nodes that are eligible to own gates: name -> incarnation."""
         shared = self._shared
         live = {
             m.name: m.incarnation
@@ -295,15 +292,15 @@ class Gates:
             return claim.owner, False
         return None, True
 
-    # --- barriers that have seen more ----------------------------------------------------
+    # --- barriers with a greater fencing token -------------------------------------------
 
     def rise_above(self, gate: int, seen: FencingToken, now: Now) -> bool:
-        """The barrier has seen this fence. Whether this node now serves the gate under a fence that
-        is as great or greater.
+        """Make sure that this node serves the gate under a fencing token of at least ``seen``,
+        which the barrier has seen. Returns whether it does.
 
-        The fence that was seen counts like any greater claim. If the node that made the claim is
-        alive, the claim is on its way, or that node's heartbeat will name the gate. If not, the
-        claim is lost, and this node claims the gate anew above it.
+        That token counts like any greater claim. If its node is alive, the claim is in transit or
+        that node's heartbeat will name the gate. Otherwise the claim is lost, and this node claims
+        the gate again with a higher epoch.
         """
         own = self.served_under(gate)
         if own is None or not self.can_serve(now):
@@ -319,16 +316,16 @@ class Gates:
     # --- time ----------------------------------------------------------------------------
 
     def look_soon(self) -> None:
-        """Members, or what this node may do, have changed."""
+        """Schedule a check of the plan, because the members or this node's eligibility changed."""
         self._is_due = True
 
     def tick(self, now: Now) -> None:
         """Do this node's part of the plan: accept, take back, claim and release gates."""
-        has_news = self._is_due or self._claims.count != self._seen_count
-        if not has_news and now.mono_ms < self._next_ms:
+        has_changes = self._is_due or self._claims.count != self._seen_count
+        if not has_changes and now.mono_ms < self._next_ms:
             return
         self._seen_count = self._claims.count
-        self._is_due, self._next_ms = False, now.mono_ms + LOOK_MS
+        self._is_due, self._next_ms = False, now.mono_ms + CHECK_INTERVAL_MS
         if not self._shared.has_lot:
             return
         live = self.live(now)
@@ -337,25 +334,25 @@ class Gates:
         view = frozenset(live.items())
         if view != self._view:
             self._view, self._view_ms = view, now.mono_ms
-            self._is_calm = False
-        if has_news:
-            self._is_calm = False
-            self._watch(now)
+            self._is_steady = False
+        if has_changes:
+            self._is_steady = False
+            self._record_disputes(now)
         if self.is_leaving:
             self._hand_over(live, now)
         elif self._shared.settings.name in live:
             self._accept(now)
-            self._take_back(live, now)
-            if not (self._claims.are_all_named() and self._is_calm):
-                self._share(live, now)
+            self._reclaim(live, now)
+            if not (self._claims.are_all_named() and self._is_steady):
+                self._rebalance(live, now)
             elif not self._released_ms:
-                self._next_ms = now.mono_ms + CALM_LOOK_MS
+                self._next_ms = now.mono_ms + STEADY_CHECK_INTERVAL_MS
         else:
             self._note_releasers(now)
 
     def _note_releasers(self, now: Now) -> None:
-        """The silence of a stranger counts from the first question about it. A node that may not
-        claim yet asks about the owners of gates anyway, and here about nodes that released one."""
+        """Start failure detection for the nodes that have released a gate. The silence of an
+        unknown node is measured from the first query, and only owners are queried otherwise."""
         for gate in self._claims.gates():
             claim = self._claims.greatest(gate)
             if claim is not None and claim.phase == PHASE_RELEASED:
@@ -371,23 +368,22 @@ class Gates:
             if gate not in self._claims.unseen:
                 self._mint(gate, claim.epoch + 1, now)
 
-    def _take_back(self, live: dict[str, int], now: Now) -> None:
+    def _reclaim(self, live: dict[str, int], now: Now) -> None:
         timeout_ms = self._shared.settings.release_timeout_ms
         for gate, released_ms in list(self._released_ms.items()):
             claim = self._claims.greatest(gate)
             if claim is None or claim.phase != PHASE_RELEASED or not self._claims.is_own(claim):
                 del self._released_ms[gate]
             elif gate in self._claims.unseen:
-                continue  # The gate was accepted: that claim is on its way, unless its owner dies.
+                continue  # The target's claim is in transit, unless the target dies.
             elif claim.target not in live or now.mono_ms - released_ms >= timeout_ms:
                 del self._released_ms[gate]
                 self._claims.note_moved(gate, now)  # So that it is not offered again at once.
                 self._shared.counters["releases_unanswered"] += 1
                 self._mint(gate, claim.epoch + 2, now)
 
-    def _share(self, live: dict[str, int], now: Now) -> None:
-        """Claim the orphans that the plan gives to this node, and release the gates it takes
-        away."""
+    def _rebalance(self, live: dict[str, int], now: Now) -> None:
+        """Claim the orphans that the plan assigns to this node, and release gates to rebalance."""
         own = self._shared.settings.name
         owners: dict[int, str | None] = {}
         orphans: set[int] = set()
@@ -399,7 +395,7 @@ class Gates:
             elif owner in live:
                 owners[gate] = owner
         assigned = assign_orphans(owners, live)
-        if orphans and (self._is_anybody_unheard(now) or not self._is_in_majority(now)):
+        if orphans and (self._is_heartbeat_awaited(now) or not self._has_quorum(now)):
             return
         for gate in sorted(orphans):
             if assigned[gate] == own:
@@ -408,7 +404,7 @@ class Gates:
         if orphans:
             return
         if is_balanced(assigned, live):
-            self._is_calm = len(assigned) == self._claims.count
+            self._is_steady = len(assigned) == self._claims.count
             return
         if now.mono_ms - self._view_ms < self._shared.settings.stable_view_ms:
             return
@@ -417,25 +413,25 @@ class Gates:
             if assigned[gate] == own and target != own and self._may_move(gate, now):
                 self._release(gate, target, now)
 
-    def _is_anybody_unheard(self, now: Now) -> bool:
-        """A member was just met and has not sent a heartbeat yet. It may serve a gate that seems to
-        be an orphan, under a claim that has not arrived here."""
+    def _is_heartbeat_awaited(self, now: Now) -> bool:
+        """Whether a new member has not sent a heartbeat yet. It may serve a gate that looks like an
+        orphan, under a claim that has not arrived here."""
         return any(
             member.beat == 0 and now.mono_ms - member.alive_since_ms < UNSERVED_MS
             for member in self._claims.up()
         )
 
-    def _is_in_majority(self, now: Now) -> bool:
-        """In the mode `strong`: whether the owners that seem to be gone are gone, not this node.
+    def _has_quorum(self, now: Now) -> bool:
+        """In the mode `strong`, whether the missing owners are partitioned away, not this node.
 
-        A majority has to answer after they have gone. If it was silent for a while, they may hear
-        it again at the same moment, and go on serving their gates.
+        A quorum must respond after the owners have disappeared. If the quorum itself was lost for a
+        while, the owners may regain it at the same moment and keep serving their gates.
         """
         shared = self._shared
         if not shared.is_strong:
             return True
         is_heard = shared.quorum_confirmed_ms >= self._view_ms
-        self._awaits_majority = shared.is_quorum_wanted = not is_heard
+        self._awaits_quorum = shared.is_quorum_wanted = not is_heard
         return is_heard and now.mono_ms - self._recovered_ms >= UNSERVED_MS
 
     def _may_receive(self, name: str, now: Now) -> bool:
@@ -456,10 +452,10 @@ class Gates:
         return has_rested and self.served_under(gate) is not None
 
     def _hand_over(self, live: dict[str, int], now: Now) -> None:
-        """Leaving: release every gate to the node that the plan names without this one. Only
-        members that are heard get gates, if there are any."""
+        """Release every gate of a leaving node to the target that the plan chooses. Suspects
+        receive gates only if there is no other target."""
         heard = {m.name for m in self._claims.up() if m.state is ALIVE}
-        live = {name: life for name, life in live.items() if name in heard} or live
+        live = {name: incarnation for name, incarnation in live.items() if name in heard} or live
         own_gates = [gate for gate in self._claims.gates() if self._must_hand_over(gate, live)]
         if not own_gates or not live:
             return
@@ -468,9 +464,9 @@ class Gates:
             owner, _ = self._owner(gate, live, now)
             if gate in own_gates or owner in live:
                 owners[gate] = None if gate in own_gates else owner
-        heirs = assign_orphans(owners, live)
+        targets = assign_orphans(owners, live)
         for gate in own_gates:
-            self._release(gate, heirs[gate], now)
+            self._release(gate, targets[gate], now)
 
     def _must_hand_over(self, gate: int, live: dict[str, int]) -> bool:
         claim = self._claims.greatest(gate)
@@ -479,7 +475,7 @@ class Gates:
         return claim.phase == PHASE_OWNED or claim.target not in live
 
     def is_drained(self, now: Now) -> bool:
-        """Leaving: every gate of this node was accepted, or no other node is there to take one."""
+        """Whether every gate of a leaving node was accepted, or no other node can take one."""
         if not self.live(now):
             return True
         gates = (gate for gate in self._claims.gates() if gate not in self._claims.unseen)
@@ -504,7 +500,7 @@ class Gates:
         shared.outbox.notice(Level.INFO, event, gate=gate, epoch=epoch, target=target)
 
     def next_deadline(self, now_ms: int) -> int | None:
-        """When to look again, monotonic milliseconds."""
+        """When the next `tick` is due, in monotonic milliseconds."""
         if self._is_due or self._claims.count != self._seen_count:
             return now_ms
         return now_ms + RETRY_MS if self._released_ms or self.is_leaving else None
@@ -512,7 +508,7 @@ class Gates:
     # --- which nodes serve a gate ------------------------------------------------------------
 
     def _named_by(self) -> dict[int, list[str]]:
-        """For each gate the living members whose last heartbeat names it."""
+        """For each gate, the live members whose last heartbeat names it."""
         named: dict[int, list[str]] = {}
         for member in self._claims.up():
             for gate, epoch in member.gates or ():
@@ -521,8 +517,8 @@ class Gates:
         return named
 
     def contenders(self, now: Now) -> list[tuple[str, ...]]:
-        """For each gate the names of the living nodes that serve it, as far as this node can tell.
-        Two names or more: the gate is contested."""
+        """For each gate, the names of the live nodes that are known to serve it. A gate with two or
+        more names is contested."""
         named = self._named_by()
         return [self._contenders(gate, named, now) for gate in self._claims.gates()]
 
@@ -541,8 +537,8 @@ class Gates:
         gone = self._claims.is_gone(claim.owner, claim.incarnation, now)
         return gone is False and not self._claims.is_unnamed(gate, claim, UNSERVED_MS, now)
 
-    def _watch(self, now: Now) -> None:
-        """Remember gates that two nodes serve, so that `status` can tell of them later."""
+    def _record_disputes(self, now: Now) -> None:
+        """Record the gates that two nodes serve, so that `status` can report them later."""
         disputes = self._claims.disputes
         for gate, names in enumerate(self.contenders(now), 1):
             if len(names) > 1:

@@ -1,14 +1,13 @@
-"""Claims that exist and have not arrived at this node.
+"""Claims that are known to exist but have not arrived at this node.
 
-A claim may take long to arrive: a log was trimmed, a link loses large messages, a disk is slow. Two
-other sources tell this node that a greater claim exists:
+A claim may be delayed by a trimmed log, a link that loses large messages, or a slow disk. Two other
+sources reveal that a greater claim exists:
 
     a heartbeat  names (gate, epoch) of each gate that its sender serves; those claims are on the
-                 sender's disk. A greater claim than this node has counts at once. It counts until
-                 it arrives, until its owner is gone, or until the owner does not name the gate any
-                 more
-    a barrier    remembers the greatest fence that it was opened with (`gates.Barrier`), also
-                 if the claim of that fence was lost with a disk
+                 sender's disk. A greater claim takes effect at once, and is tracked until it
+                 arrives, its owner is gone, or the owner stops naming the gate
+    a barrier    remembers the greatest fencing token that it was opened with (`gates.Barrier`),
+                 even if that token's claim was lost with a disk
 """
 
 from __future__ import annotations
@@ -23,36 +22,36 @@ from parkingd.core.time.ids import Now
 from parkingd.protocol.members import Member
 
 UNNAMED_MS: Final = 2_000
-"""A living member has claimed a gate, as its own heartbeats or a barrier say, and its heartbeats
-have not named the gate for this long: the member has given the gate up. Half: a claim that waits
-for a slow disk is overtaken. Double: the gate or its barrier stays shut for 4 s."""
+"""A live member with an unseen claim has given the gate up if its heartbeats have not named the
+gate for this long. Half: a claim that waits for a slow disk is overtaken. Double: the gate or its
+barrier stays shut for 4 s."""
 
 
 @dataclass(slots=True)
 class NamedClaim:
-    """A greater claim than this node has, as its owner's heartbeat names it."""
+    """A claim that is known only from its owner's heartbeat, and exceeds the local one."""
 
     fence: FencingToken
     owner: str
     incarnation: int
     unnamed_ms: int | None = None
-    """Since when the owner's heartbeats do not name the gate any more."""
+    """When the owner's heartbeats stopped naming the gate."""
 
 
 class UnseenClaims:
-    """What one node knows of claims that have not arrived."""
+    """Tracks the greater claims that heartbeats and barriers have revealed."""
 
     def __init__(
         self, claim: Callable[[int], Claim | None], up: Callable[[], Iterator[Member]]
     ) -> None:
-        """``claim``: the greatest claim to a gate that this node has; ``up``: the members that are
-        not known to be dead."""
+        """``claim`` returns the greatest local claim to a gate, and ``up`` the members that are not
+        known to be dead."""
         self._claim = claim
         self._up = up
         self._named: dict[int, NamedClaim] = {}
         self._seen: dict[int, tuple[FencingToken, int]] = {}
-        """By gate: the fence that its barrier has seen, and since when this node waits for the
-        claim. The node that made the claim is alive and may still send it."""
+        """By gate: the fencing token that its barrier has seen, and since when this node has waited
+        for the claim. The claimant is alive and may still send it."""
 
     def __len__(self) -> int:
         return len(self._named)
@@ -61,12 +60,12 @@ class UnseenClaims:
         return gate in self._named
 
     def owner(self, gate: int) -> str:
-        """The owner by the unseen claim to this gate. There must be one."""
+        """The owner of the unseen claim to this gate, which must exist."""
         return self._named[gate].owner
 
     def on_heartbeat(self, member: Member, gates: Mapping[int, int], now: Now) -> set[int]:
-        """A member's heartbeat names these gates, with their epochs. Returns the gates of which the
-        claim is greater than every claim known here."""
+        """Process the gates and epochs in a member's heartbeat. Returns the gates whose claim is
+        greater than every claim known here."""
         for gate, named in self._named.items():
             if named.owner == member.name and gate not in gates and named.unnamed_ms is None:
                 named.unnamed_ms = now.mono_ms
@@ -85,7 +84,7 @@ class UnseenClaims:
         return True
 
     def settle(self, now: Now) -> bool:
-        """Forget claims that have arrived or count no more (see above); whether there were any."""
+        """Drop the claims that have arrived or expired. Returns whether there were any."""
         if not self._named:
             return False
         up = {(member.name, member.incarnation) for member in self._up()}
@@ -100,8 +99,8 @@ class UnseenClaims:
         return len(self._named) < before
 
     def may_come(self, gate: int, seen: FencingToken, now: Now) -> bool:
-        """A barrier has seen this fence. Whether the node that made its claim is alive, so that the
-        claim may still arrive."""
+        """Whether the claim behind a token that a barrier has seen may still arrive: its node is
+        alive, and the wait has not timed out."""
         if not any(_fence(gate, seen.epoch, member) == seen for member in self._up()):
             self._seen.pop(gate, None)
             return False
@@ -113,5 +112,5 @@ class UnseenClaims:
 
 
 def _fence(gate: int, epoch: int, member: Member) -> FencingToken:
-    """The fence of a claim that this member would make in its present incarnation."""
+    """The fencing token of a claim by the current incarnation of this member."""
     return fence_of(Claim(gate, epoch, member.name, member.incarnation, PHASE_OWNED, None))

@@ -1,1 +1,1 @@
-"""How a node begins, beats, pauses and leaves."""
+"""The lifecycle of a node: founding, merging, its replica id, heartbeats, pauses and leaving."""

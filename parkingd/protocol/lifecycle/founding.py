@@ -1,11 +1,11 @@
-"""Lots: founding one, joining one, and the meeting of two.
+"""Cluster bootstrap: founding a lot, joining one, and merging two.
 
-A node without a lot waits until its sockets are bound and every discovery source has ended its
-first round, then a little longer. If the node meets a lot, it joins that lot. Else, of the nodes
-without a lot that see each other, the node with the lowest replica id founds a lot.
+A node without a lot waits until its sockets are bound and every discovery source has finished its
+first round, then a little longer. If it finds a lot, it joins it. Otherwise the node with the
+lowest replica id, among the connected nodes without a lot, founds one.
 
-Two records that meet are joined like the halves of a partition: no node stops, no id changes, and
-nothing is recorded anew. Both sides go on under the smaller lot id, which is the one founded first.
+Two lots merge like the two sides of a healed partition: no node stops, no replica id changes, and
+no event is recorded again. Both sides continue under the smaller lot id, which is the older one.
 """
 
 from __future__ import annotations
@@ -32,28 +32,28 @@ HANDSHAKE_WAIT_FACTOR = 2
 
 
 class Founding:
-    """Whether this node has a lot, and whether it may mint in it."""
+    """Founds or joins a lot, and decides when this node may mint events in it."""
 
     def __init__(self, shared: NodeContext) -> None:
         self._shared = shared
         self._ready_ms: int | None = None
         self._window_ms = 0
         self.founded_here = False
-        """This node founded the lot: it may serve gates without an exchange, as no other node had
-        anything to tell."""
+        """This node founded the lot. It may serve gates without an exchange, because no other node
+        had any events."""
         self._orphan_ms: int | None = None
 
     def discovery_ready(self, fact: DiscoveryReady, now: Now) -> None:
-        """The clock of the founding window starts."""
+        """Start the founding window."""
         settings = self._shared.settings
         if self._ready_ms is None:
             self._ready_ms = now.mono_ms
             self._window_ms = settings.founding_peers_ms if fact.has_peers else settings.founding_ms
 
-    # --- meeting -------------------------------------------------------------------------
+    # --- contact with another node -------------------------------------------------------
 
     def meet(self, sender: Sender, hello: Hello, now: Now) -> None:
-        """Compare lots with a node that says hello."""
+        """Compare lots with the sender of a hello, and join or merge if they differ."""
         shared = self._shared
         own, theirs = shared.lot, hello.lot
         if theirs is None or own == theirs or not hello.founded:
@@ -72,8 +72,8 @@ class Founding:
             shared.replica.belong_to(theirs)
 
     def met_other_admission(self, address: Address) -> None:
-        """A node of the same car park has another admission mode. The two keep separate records. So
-        a node that has none yet stops, before its first car is counted for itself."""
+        """Handle a node of the same cluster that has another admission mode. The two cannot share a
+        lot, so a node that has no lot yet exits before it records any car separately."""
         shared = self._shared
         if shared.has_lot:
             shared.warn(WarningKind.ADMISSION_MISMATCH.of(address=str(address)))
@@ -94,8 +94,8 @@ class Founding:
     # --- time ----------------------------------------------------------------------------
 
     def tick(self, now: Now, *, is_receiving: bool) -> None:
-        """Found a lot when the window has passed, or when no node brings the record of the lot that
-        this node has joined. Mint the join of a new replica id."""
+        """Found a lot when the window has passed, or when no node delivers the state of the lot
+        that this node has joined. Also mint the join event of a new replica id."""
         shared = self._shared
         if shared.is_strong:
             if shared.lot is not None:
@@ -113,22 +113,21 @@ class Founding:
         if self._ready_ms is None or now.mono_ms < self._ready_ms + self._window_ms:
             return
         if shared.has_name_conflict:
-            return  # This node may have to stop, as another node has its name.
+            return  # This node may have to exit, because another node has its name.
         lotless = [m.replica for m in shared.members.alive() if m.lot is None]
         if any(replica < shared.replica_id for replica in lotless):
             return
         self._found(now)
 
     def wait_for_handshake(self, now: Now) -> None:
-        """A candidate may be about to answer: wait for it, at most until the end of another
-        window."""
+        """Extend the founding window, because a candidate may be about to respond."""
         if self._ready_ms is not None and self._shared.lot is None:
             latest = self._ready_ms + HANDSHAKE_WAIT_FACTOR * self._window_ms
             if self._ready_ms + self._window_ms <= now.mono_ms < latest:
                 self._window_ms = now.mono_ms - self._ready_ms + 100
 
     def next_deadline(self, now_ms: int) -> int | None:
-        """When the window ends, or when to look again which node should found the lot."""
+        """When the window ends, or when to check again which node should found the lot."""
         if self._shared.lot is not None or self._ready_ms is None or self._shared.is_strong:
             return None
         return max(self._ready_ms + self._window_ms, now_ms + 100)
@@ -145,7 +144,7 @@ class Founding:
         return lot_id(from_ms(self._shared.event_time_ms(now)), self._shared.replica_id)
 
     def mint_founding(self, lot: bytes, now: Now) -> None:
-        """The events that create a lot as this node is configured."""
+        """Mint the events that create a lot with this node's configuration."""
         shared, settings = self._shared, self._shared.settings
         physical = shared.event_time_ms(now)
         found = Found(lot, settings.spaces, settings.gates, settings.admission)
@@ -153,7 +152,7 @@ class Founding:
         self._write_configured(physical)
 
     def has_founded(self, lot: bytes) -> None:
-        """This node's founding stands."""
+        """Record and log that this node has founded the lot."""
         settings = self._shared.settings
         self.founded_here = True
         self._shared.outbox.notice(
@@ -161,9 +160,9 @@ class Founding:
         )
 
     def _write_configured(self, physical: int) -> None:
-        """Write registers for the values that the configuration names: such a value counts for more
-        than a default when this record meets another. A founding has no thresholds, so thresholds
-        that differ from the defaults need registers anyway."""
+        """Write registers for the explicitly configured values, which outrank defaults in a merge.
+        The founding event carries no thresholds, so thresholds that differ from the defaults need
+        registers in any case."""
         shared, settings = self._shared, self._shared.settings
         given = {key.replace("_", "") for key in shared.configured}
         values = {
@@ -178,13 +177,12 @@ class Founding:
                     body = Setting(key, values[key], None, CONFIGURED_REASON)
                     shared.replica.mint(body, physical)
 
-    # --- may this replica mint? ----------------------------------------------------------
+    # --- permission to mint --------------------------------------------------------------
 
     def may_mint(self, now: Now) -> bool:
-        """Whether this node has a lot, and either has the record of the others or found no member
-        that has it.
+        """Whether this node has a lot, and has either caught up with a member or found none.
 
-        `OwnId` says whether the replica id may be used.
+        `OwnId` decides whether the replica id may be used.
         """
         shared = self._shared
         if not shared.has_lot:
@@ -194,22 +192,22 @@ class Founding:
         return self.has_waited(now) and not shared.peers_in_lot()
 
     def has_waited(self, now: Now) -> bool:
-        """Whether every node in reach has had the time to answer."""
+        """Whether every reachable node has had time to respond."""
         wait_ms = self._shared.settings.amnesia_check_ms
         return self._ready_ms is not None and now.mono_ms >= self._ready_ms + wait_ms
 
     def mint_deadline(self, now_ms: int) -> int | None:
-        """When `may_mint` may change by itself."""
+        """When the result of `may_mint` may change without any input."""
         if self._ready_ms is None:
             return None
         at = self._ready_ms + self._shared.settings.amnesia_check_ms
         return at if at > now_ms else now_ms + 250
 
-    # --- what version 0.1.0 left to be recorded ------------------------------------------
+    # --- pending stays from version 0.1.0 ------------------------------------------------
 
     def record_pending(self, now: Now) -> int:
-        """Record the stays that a node of version 0.1.0 took along from a lot that it gave up, at
-        most one import's worth; returns how many."""
+        """Record the stays that version 0.1.0 carried over from a lot that it abandoned, at most
+        `IMPORT_ROWS_MAX` per call. Returns the number recorded."""
         shared = self._shared
         replica, state = shared.replica, shared.replica.state
         recorded = 0

@@ -1,9 +1,8 @@
-"""The own heartbeats: numbered from 1 in each incarnation, four a second, sooner when there is
-something to say. The loop that serves the gates also sends the heartbeats: so a node whose loop
-hangs, and which cannot serve its gates, sends none.
+"""Sends this node's heartbeats: four a second, and sooner when there is an update.
 
-Among many members most heartbeats that say nothing new are not published, and go to a few members
-only: see `heartbeat_thinning`.
+Heartbeats are numbered from 1 in each incarnation. They come from the loop that serves the gates,
+so a node whose loop hangs sends none. In a large cluster, most heartbeats without an update go to
+only a few members: see `heartbeat_thinning`.
 """
 
 from __future__ import annotations
@@ -18,17 +17,17 @@ from parkingd.protocol.membership.failure_detector import FailureDetector
 from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.wire.messages import Heartbeat
 
-NEWS_BEATS: Final = 3
-"""What is new is said in so many heartbeats: one of them may be lost."""
+UPDATE_REPEATS: Final = 3
+"""An update is published in this many heartbeats, because one may be lost."""
 NEWCOMER_MS: Final = 1_000
-"""After a member was met, every heartbeat is published for this long, so that the member knows soon
-which gates this node serves."""
+"""After a member is admitted, every heartbeat is published for this long, so that the member soon
+learns which gates this node serves."""
 CLOCK_MOVED_MS: Final = 500
-"""A wall clock that was moved by more than this is news."""
+"""A wall clock step greater than this counts as an update."""
 
 
 class HeartbeatSender:
-    """One per node."""
+    """Builds each heartbeat, and publishes it or sends it to the watchers."""
 
     def __init__(
         self,
@@ -46,15 +45,15 @@ class HeartbeatSender:
         self._leaving = leaving
         self._beat = 0
         self._next_ms = now.mono_ms
-        self._said: Heartbeat | None = None
+        self._published: Heartbeat | None = None
         """The last heartbeat that was published."""
         self._clock_ms = 0
         """The wall clock minus the monotonic clock at that time."""
-        self._news = 0
-        """So many of the next heartbeats are published, whatever they say."""
+        self._repeats_left = 0
+        """The number of upcoming heartbeats that are published regardless of their content."""
 
     def tick(self, now: Now) -> None:
-        """Say a heartbeat if it is time for one."""
+        """Send a heartbeat if one is due."""
         failure_detector = self._failure_detector
         if now.mono_ms < self._next_ms and not failure_detector.beat_wanted:
             return
@@ -78,34 +77,34 @@ class HeartbeatSender:
             tuple([member.name for member in thinning.watchers]),
             failure_detector.calls if thinning.every > 1 else 0,
         )
-        if thinning.every == 1 or self._is_for_all(beat, now):
-            self._said, self._clock_ms = beat, now.wall_ms - now.mono_ms
+        if thinning.every == 1 or self._must_publish(beat, now):
+            self._published, self._clock_ms = beat, now.wall_ms - now.mono_ms
             shared.outbox.publish(beat)
         else:
             for member in thinning.watchers:
                 shared.outbox.send(member.address, beat)
         failure_detector.beat_wanted = False
 
-    def _is_for_all(self, beat: Heartbeat, now: Now) -> bool:
-        """Whether this heartbeat says something new, or is the next that everybody expects."""
-        said, clock_ms = self._said, now.wall_ms - now.mono_ms
+    def _must_publish(self, beat: Heartbeat, now: Now) -> bool:
+        """Whether to publish this heartbeat: it has an update, or all members expect it."""
+        last, clock_ms = self._published, now.wall_ms - now.mono_ms
         is_moved = abs(clock_ms - self._clock_ms) > CLOCK_MOVED_MS
         is_wanted = self._failure_detector.beat_wanted or is_moved
-        if is_wanted or said is None or _news_of(beat) != _news_of(said):
-            self._news = NEWS_BEATS
-        if self._news:
-            self._news -= 1
+        if is_wanted or last is None or _content_of(beat) != _content_of(last):
+            self._repeats_left = UPDATE_REPEATS
+        if self._repeats_left:
+            self._repeats_left -= 1
             return True
-        if said is None or beat.beat - said.beat >= beat.every:
+        if last is None or beat.beat - last.beat >= beat.every:
             return True
-        met_ms = (member.alive_since_ms for member in self._shared.members.alive())
-        return now.mono_ms - max(met_ms, default=0) < NEWCOMER_MS
+        admitted_ms = (member.alive_since_ms for member in self._shared.members.alive())
+        return now.mono_ms - max(admitted_ms, default=0) < NEWCOMER_MS
 
     def next_deadline(self, now_ms: int) -> int:
-        """When the next heartbeat is due, monotonic milliseconds."""
+        """When the next heartbeat is due, in monotonic milliseconds."""
         return now_ms if self._failure_detector.beat_wanted else self._next_ms
 
 
-def _news_of(beat: Heartbeat) -> tuple[object, ...]:
-    """Everything that a heartbeat says, but for its number and the time."""
+def _content_of(beat: Heartbeat) -> tuple[object, ...]:
+    """The content of a heartbeat, without its number and its time."""
     return beat[1], beat[3:]

@@ -1,15 +1,14 @@
-"""The meeting of records that have no event in common: which settings hold afterwards.
+"""Decides which settings win when lots with no event in common merge.
 
-Before the first event of another record arrives, a node notes what its own record wishes and what
-lies behind that. When settings of others have arrived, and after each exchange, the node looks at
-every value that has changed. If the own wish holds against the new value, by
-`core/state/merge_rules`, the node writes the own value again, later than the write that replaced
-it. If not, the node takes over the wish of the other record, and writes down what was dropped,
-where people should hear of it.
+Before the first event of another lot arrives, a node saves its own lot's settings and weight. When
+settings arrive from other nodes, and after each exchange, it checks every value that has changed.
+If its own proposal wins by `core/state/merge_rules`, the node writes its value again, later than
+the write that replaced it. Otherwise it adopts the other lot's proposal, and records the dropped
+value if that deserves a warning.
 
-Every such write names the weight of the record whose wish it is. So any number of records may meet
-at the same moment, and each node decides from what has reached it: the heaviest wish is defended by
-the nodes that had it, and is given up by none.
+Every such write carries the weight of the lot that proposed the value. So any number of lots may
+merge at once, and each node decides from what has reached it: the nodes that had the heaviest
+proposal defend it, and no node gives it up.
 """
 
 from __future__ import annotations
@@ -41,222 +40,234 @@ from parkingd.protocol.node_context import NodeContext, from_wire
 from parkingd.protocol.wire.messages import Hello, Sender
 
 TOGETHER_MS: Final = 600_000
-"""Records that meet within this time, as when a switch comes back, are compared as they were before
-they met. Half: when three lanes start one after the other, the last, which had to check its disk,
-meets the joined record of the other two. Double: two spare machines that come one after the other
-are compared as one for longer."""
+"""Lots that merge within this time, as when a switch comes back, are compared as they were before
+the first merge. Half: when three lanes start in turn, the last, which had to check its disk, is
+compared with the merged lot of the other two. Double: two spare machines that arrive in turn are
+treated as one merge for longer."""
 
 
 UNSURE_MS: Final = 5_000
-"""For this long a node remembers its record as it was before another member named an unknown
-replica. That replica may have joined the own record there, or have brought a record of its own, of
-which this node hears in a moment. Half: a slow exchange takes longer than this. Double: events that
-were recorded since then count for nothing for longer."""
+"""How long a node keeps its pre-merge state after a member names an unknown replica. That replica
+may have joined this lot through that member, or may bring its own lot, which this node will hear of
+shortly. Half: a slow exchange takes longer than this. Double: events that were recorded in the
+meantime are ignored for longer."""
 
 
-class Stranger(NamedTuple):
-    """A replica that is new here, as it was when a hello first named it."""
+class NewReplica(NamedTuple):
+    """A replica that is new here, as of the first hello that named it."""
 
-    came: str
-    """The node that said hello."""
+    reported_by: str
+    """The name of the node that sent the hello."""
     events: CausalContext
     members: frozenset[str]
-    """The names in the own record at that time; none if the hello was of another record."""
+    """The node names in this lot at that time; empty if the hello came from another lot."""
 
 
-class Apart:
-    """The own record as it was before events of other records came, and how many events the
-    replicas of those records had."""
+class PreMergeState:
+    """This node's lot before the events of other lots arrived, and how many events each replica of
+    those lots had."""
 
     def __init__(self, state: LotState, name: str, now: Now, wall_ms: int) -> None:
         self._began_ms = wall_ms
         self.context = state.context.copy()
         self.weight = weight_of(state, self.context)
-        self.strangers: dict[ReplicaId, Stranger] = {}
-        self.has_met = False
-        """A node said hello whose record has no event in common with the own record. Until then the
-        strangers may as well have joined the own record at another member."""
+        self.new_replicas: dict[ReplicaId, NewReplica] = {}
+        self.is_merging = False
+        """A hello came from a lot that has no event in common with this one. Until then, the new
+        replicas may simply have joined this lot through another member."""
         self.since_ms = now.mono_ms
         self._founding = state.metadata.founding_dot()
         self._names = state.metadata.names
         self._never_set = Proposal((AUTO,), Source.DEFAULT, self.weight, name)
-        self._missed: dict[Keys, tuple[Dropped, ...]] = {}
-        self._wishes = {
-            keys: self.wish_of(held(state.metadata, keys), self.weight)
+        self._dropped: dict[Keys, tuple[Dropped, ...]] = {}
+        self._proposals = {
+            keys: self.proposal_of(held(state.metadata, keys), self.weight)
             for keys in keys_of(state.metadata)
         }
 
-    def see(self, sender: Sender, hello: Hello, now: Now) -> None:
-        """A node says which events it holds."""
+    def on_hello(self, sender: Sender, hello: Hello, now: Now) -> None:
+        """Note the new replicas in the context of a hello, and detect another lot."""
         theirs = from_wire(hello.context)
         origins = [origin for origin in theirs.replicas() if theirs.highest(origin)]
         new = [origin for origin in origins if not self.context.upto(origin)]
         if not self.context.upto(sender.replica):
-            new.append(sender.replica)  # What it records from now on was not there before.
-        # A new machine may have told both records of its join, which is its first event. And
-        # the node that was greeted first may have overheard the latest events of the other record.
-        common = (min(self.context.upto(it), theirs.upto(it)) for it in origins)
+            new.append(sender.replica)  # Whatever it records from now on is new to this lot.
+        # A new machine may have sent its join, its first event, to both lots. And the node that got
+        # the first hello may already have received the latest events of the other lot.
+        common = (min(self.context.upto(each), theirs.upto(each)) for each in origins)
         members = frozenset(join.name for join in self._names.values())
-        if hello.founded and origins and (max(common) <= 1 or self._is_other(hello.lot, theirs)):
-            self.has_met, self.since_ms, members = True, now.mono_ms, frozenset()
+        if (
+            hello.founded
+            and origins
+            and (max(common) <= 1 or self._is_other_lot(hello.lot, theirs))
+        ):
+            self.is_merging, self.since_ms, members = True, now.mono_ms, frozenset()
         for origin in new:
             events = CausalContext({origin: theirs.highest(origin)})
-            self.strangers.setdefault(origin, Stranger(sender.name, events, members))
+            self.new_replicas.setdefault(origin, NewReplica(sender.name, events, members))
 
-    def _is_other(self, lot: bytes | None, theirs: CausalContext) -> bool:
-        """Whether neither record has the founding of the other. A new machine that hears both may
-        have told both all that it has recorded."""
+    def _is_other_lot(self, lot: bytes | None, theirs: CausalContext) -> bool:
+        """Whether neither lot has the other's founding event. Common events prove nothing, because
+        a new machine that reaches both lots may have sent its events to both."""
         if lot is None or self._founding is None or theirs.contains(*self._founding):
             return False
         return not self.context.upto(founder_of(lot))
 
-    def brought_by(self, dot: Dot, set_ms: int) -> Stranger | None:
-        """The stranger that brought this write along from another record. A member that has taken a
-        new id, and has set a value since the meeting, is none."""
-        stranger, join = self.strangers.get(dot[DOT_ORIGIN]), self._names.get(dot[DOT_ORIGIN])
-        if stranger is None or not stranger.events.contains(*dot):
+    def brought_by(self, dot: Dot, set_ms: int) -> NewReplica | None:
+        """The new replica that brought this write from another lot, or None. A member that has
+        taken a new id and set the value since the merge began does not count."""
+        newcomer, join = self.new_replicas.get(dot[DOT_ORIGIN]), self._names.get(dot[DOT_ORIGIN])
+        if newcomer is None or not newcomer.events.contains(*dot):
             return None
-        is_member = join is not None and join.name in stranger.members
-        return None if is_member and set_ms >= self._began_ms else stranger
+        is_member = join is not None and join.name in newcomer.members
+        return None if is_member and set_ms >= self._began_ms else newcomer
 
     def is_own(self, replica: ReplicaId) -> bool:
-        """Whether this replica had recorded more than its join in the own record."""
+        """Whether this replica had recorded more than its join event in this lot."""
         return self.context.upto(replica) > 1
 
-    def wish_of(self, it: RegisterState, behind: Weight) -> Proposal:
-        """Registers as the wish of the record that wrote them."""
+    def proposal_of(self, current: RegisterState, behind: Weight) -> Proposal:
+        """The registers as a proposal of the lot that wrote them."""
         by = self._never_set.by
-        if it.dot is not None:
-            origin = it.dot[DOT_ORIGIN]
-            join, stranger = self._names.get(origin), self.strangers.get(origin)
-            by = join.name if join is not None else stranger.came if stranger is not None else by
-        return Proposal(it.values, it.note.source, behind, by, it.note.why, it.set_ms)
+        if current.dot is not None:
+            origin = current.dot[DOT_ORIGIN]
+            join, newcomer = self._names.get(origin), self.new_replicas.get(origin)
+            by = (
+                join.name
+                if join is not None
+                else newcomer.reported_by
+                if newcomer is not None
+                else by
+            )
+        return Proposal(
+            current.values, current.note.source, behind, by, current.note.why, current.set_ms
+        )
 
-    def wish(self, keys: Keys) -> Proposal:
-        """What holds as far as this node knows: first the wish of its own record."""
-        return self._wishes.get(keys, self._never_set)
+    def proposal(self, keys: Keys) -> Proposal:
+        """The proposal that is winning as far as this node knows; initially that of its own lot."""
+        return self._proposals.get(keys, self._never_set)
 
-    def adopt(self, keys: Keys, wish: Proposal) -> None:
-        """From now on this wish holds."""
-        self._wishes[keys] = wish
+    def adopt(self, keys: Keys, proposal: Proposal) -> None:
+        """Make this proposal the winning one."""
+        self._proposals[keys] = proposal
 
-    def missed(self, keys: Keys) -> tuple[Dropped, ...]:
-        """The dropped values of which people have to hear, as far as this node knows."""
-        return self._missed.get(keys, ())
+    def dropped_values(self, keys: Keys) -> tuple[Dropped, ...]:
+        """The dropped values that this node knows to deserve a warning."""
+        return self._dropped.get(keys, ())
 
-    def miss(self, keys: Keys, dropped: Proposal) -> None:
-        """People have to hear that this wish was dropped."""
-        if all(dropped.values != each.values for each in self.missed(keys)):
-            self._missed[keys] = (*self.missed(keys), Dropped(dropped.by, dropped.values))
+    def note_dropped(self, keys: Keys, dropped: Proposal) -> None:
+        """Record that this proposal was dropped and deserves a warning."""
+        if all(dropped.values != each.values for each in self.dropped_values(keys)):
+            self._dropped[keys] = (*self.dropped_values(keys), Dropped(dropped.by, dropped.values))
 
-    def forget_missed(self, keys: Keys) -> None:
-        """These registers were set again since: nobody has to hear of the dropped values."""
-        self._missed.pop(keys, None)
+    def clear_dropped(self, keys: Keys) -> None:
+        """Clear the dropped values, because these registers have been set again."""
+        self._dropped.pop(keys, None)
 
 
 class Meeting:
-    """One per node."""
+    """Detects a merge of lots, and writes the settings that win it."""
 
     def __init__(self, shared: NodeContext, may_write: Callable[[Now], bool]) -> None:
         self._shared = shared
         self._may_write = may_write
-        self._apart: Apart | None = None
-        """None: no other record was met lately."""
+        self._before: PreMergeState | None = None
+        """None unless another lot or an unknown replica appeared recently."""
 
     def noticed(self, sender: Sender, hello: Hello, now: Now) -> None:
-        """A node says hello; to be called before any event is taken from it."""
+        """Handle a hello. Must be called before any event from its sender is applied."""
         state = self._shared.replica.state
         if self._recent(now) is None and hello.founded and self._shared.has_lot:
             known = state.context.upto
             if any(upto and not known(origin) for origin, upto, _ in hello.context):
-                self._apart = Apart(
+                self._before = PreMergeState(
                     state, self._shared.settings.name, now, self._shared.event_time_ms(now)
                 )
-        if self._apart is not None:
-            self._apart.see(sender, hello, now)
+        if self._before is not None:
+            self._before.on_hello(sender, hello, now)
 
-    def _recent(self, now: Now) -> Apart | None:
-        apart = self._apart
-        if apart is not None:
-            lasts_ms = TOGETHER_MS if apart.has_met else UNSURE_MS
-            if now.mono_ms - apart.since_ms >= lasts_ms:
-                self._apart = None
-        return self._apart
+    def _recent(self, now: Now) -> PreMergeState | None:
+        before = self._before
+        if before is not None:
+            lasts_ms = TOGETHER_MS if before.is_merging else UNSURE_MS
+            if now.mono_ms - before.since_ms >= lasts_ms:
+                self._before = None
+        return self._before
 
     def on_setting(self, event: Event, now: Now) -> None:
-        """A setting of another node has arrived; to be called before `look`.
+        """Handle a setting from another node. Must be called before `reconcile`.
 
-        A member may have typed it behind a cut, before the meeting. A write of the meeting has
-        replaced it then, although it is the latest wish of the own record.
+        An operator may have set the value behind a partition, before the merge. A write of the
+        merge has then replaced it, although it is this lot's latest proposal.
         """
         assert isinstance(event.body, Setting)
-        apart, metadata = self._recent(now), self._shared.replica.state.metadata
-        if apart is None or not apart.is_own(event.origin):
+        before, metadata = self._recent(now), self._shared.replica.state.metadata
+        if before is None or not before.is_own(event.origin):
             return
         key, note = event.body.key, read(event.body)
         keys = next((keys for keys in keys_of(metadata) if key in keys), None)
         is_typed = note.source is Source.TYPED and note.behind is None
         if keys is None or not is_typed or metadata.setting_event(key) == event:
             return
-        own = apart.wish(keys)
-        if physical_ms(event.time) >= own.set_ms or own.behind != apart.weight:
+        own = before.proposal(keys)
+        if physical_ms(event.time) >= own.set_ms or own.behind != before.weight:
             values = dict(zip(keys, own.values, strict=True)) | {key: event.body.value}
             typed = RegisterState(
                 tuple(values.values()), note, event.time, (event.origin, event.seq)
             )
-            apart.adopt(keys, apart.wish_of(typed, apart.weight))
+            before.adopt(keys, before.proposal_of(typed, before.weight))
 
     def look(self, now: Now) -> None:
-        """Events have arrived: compare every value that differs from the one this node knew."""
-        apart = self._recent(now)
-        if apart is None or not apart.has_met or not self._may_write(now):
+        """After events have arrived, resolve every setting that differs from the known value."""
+        before = self._recent(now)
+        if before is None or not before.is_merging or not self._may_write(now):
             return
         for keys in keys_of(self._shared.replica.state.metadata):
-            self._look_at(apart, keys, now)
+            self._reconcile_keys(before, keys, now)
 
-    def _look_at(self, apart: Apart, keys: Keys, now: Now) -> None:
-        state, own = self._shared.replica.state, apart.wish(keys)
-        it = held(state.metadata, keys)
-        if it.dot is None or apart.context.contains(*it.dot):
+    def _reconcile_keys(self, before: PreMergeState, keys: Keys, now: Now) -> None:
+        state, own = self._shared.replica.state, before.proposal(keys)
+        current = held(state.metadata, keys)
+        if current.dot is None or before.context.contains(*current.dot):
             return
-        stranger = apart.brought_by(it.dot, it.set_ms)
-        if stranger is not None:
-            if it.values != own.values:
-                # The value may have more weight than that: the nodes of its record will say so.
-                behind = it.note.behind or weight_of(state, stranger.events)
-                self._settle(apart, keys, it, behind, (), now)
-        elif it.note.behind is not None:
-            self._settle(apart, keys, it, it.note.behind, it.note.dropped, now)
-        elif it.values != own.values:  # Set again after the meeting.
-            apart.adopt(keys, apart.wish_of(it, apart.weight))
-            apart.forget_missed(keys)
+        newcomer = before.brought_by(current.dot, current.set_ms)
+        if newcomer is not None:
+            if current.values != own.values:
+                # The value may weigh more than this; the nodes of its lot will then write that.
+                behind = current.note.behind or weight_of(state, newcomer.events)
+                self._resolve(before, keys, current, behind, (), now)
+        elif current.note.behind is not None:
+            self._resolve(before, keys, current, current.note.behind, current.note.dropped, now)
+        elif current.values != own.values:  # The value was set again after the merge.
+            before.adopt(keys, before.proposal_of(current, before.weight))
+            before.clear_dropped(keys)
 
-    def _settle(
+    def _resolve(
         self,
-        apart: Apart,
+        before: PreMergeState,
         keys: Keys,
-        it: RegisterState,
+        current: RegisterState,
         behind: Weight,
-        told: tuple[Dropped, ...],
+        reported: tuple[Dropped, ...],
         now: Now,
     ) -> None:
-        """Decide between two wishes, and write down what the last write does not say: the value
-        that holds, and what was dropped. ``told``: the dropped values that the last write names."""
+        """Choose between two proposals, and write what the last write lacks: the winning value and
+        the dropped ones. ``reported`` holds the dropped values that the last write names."""
         replica, physical = self._shared.replica, self._shared.event_time_ms(now)
-        own = apart.wish(keys)
-        other = kept = apart.wish_of(it, behind)
+        own = before.proposal(keys)
+        other = kept = before.proposal_of(current, behind)
         if other.values != own.values:
             is_founding = keys in FOUNDING_VALUES
             is_own = holds(own, other, is_founding=is_founding, now_ms=physical)
             kept, dropped = (own, other) if is_own else (other, own)
-            apart.adopt(keys, kept)
+            before.adopt(keys, kept)
             if needs_warning(dropped, kept):
-                apart.miss(keys, dropped)
-        told = tuple(each for each in told if each.values not in ((), kept.values))
-        known = {kept.values, *(each.values for each in told)}
-        news = tuple(each for each in apart.missed(keys) if each.values not in known)
-        if news or kept is not other:
-            # Where nobody has to hear of a dropped value, the reason only names the node that came.
-            story = (*told, *news) or (Dropped(other.by, ()),)
-            for setting in write(keys, kept, story, TEXT_LENGTH_MAX):
+                before.note_dropped(keys, dropped)
+        reported = tuple(each for each in reported if each.values not in ((), kept.values))
+        known = {kept.values, *(each.values for each in reported)}
+        unreported = tuple(each for each in before.dropped_values(keys) if each.values not in known)
+        if unreported or kept is not other:
+            # If no dropped value deserves a warning, the note only names the node that arrived.
+            dropped_values = (*reported, *unreported) or (Dropped(other.by, ()),)
+            for setting in write(keys, kept, dropped_values, TEXT_LENGTH_MAX):
                 replica.mint(setting, physical)

@@ -1,21 +1,19 @@
-"""Under which replica id this node records events.
+"""Decides whether a restarted node may keep its replica id.
 
-Each number is used for one event only: if a node gives a number again under which other nodes hold
-an event, one of the two events is lost. A disk can be set back to an older state, as a snapshot of
-a virtual machine or a cloned card is, and nothing on that disk shows it. So a restarted node goes
-on under its old id only if every member of its record says that it holds no later event of that id.
-If one member says otherwise, or is silent for `amnesia_check_ms`, the node takes a new id. It does
-so while it runs, and keeps everything that is stored.
+A sequence number must never be reused: if two events share a dot, one of them is lost. A disk can
+be rolled back without trace, as with a virtual machine snapshot or a cloned card. So a restarted
+node keeps its id only if every member of its lot confirms that it holds no later event of that id.
+If a member holds one, or is silent for `amnesia_check_ms`, the node takes a new id. It does so
+while it runs, and keeps all stored data.
 
-A node may have been told of later events and hold none of them, while they are on their way to
-another one. So each hello names the last event of its own of which the receiver has told.
+A member may know of later events that it does not hold, while they are in transit to another node.
+So each hello also carries the last event that its receiver has announced to its sender.
 
-A record that names no member may have met some since it was copied. So its node first hears the
-nodes that discovery finds, for `amnesia_check_ms` at most. If none of them says otherwise, the node
-keeps its id: a lane that works alone would else get another id with each start.
+A disk that names no member may have been copied before members joined. Its node first waits for the
+nodes that discovery finds, for at most `amnesia_check_ms`. If none of them objects, the node keeps
+its id; otherwise a lane that works alone would get a new id at every start.
 
-Nothing is recorded before the id is decided, so no request is answered under an id that is given
-up.
+Nothing is recorded until the id is decided, so no request is answered under an abandoned id.
 """
 
 from __future__ import annotations
@@ -31,12 +29,12 @@ UNCONFIRMED = "not every member could say that it holds no later event of this r
 
 
 class OwnId:
-    """One per node."""
+    """Confirms this node's replica id, or replaces it."""
 
     def __init__(self, shared: NodeContext) -> None:
         self._shared = shared
         self._given_up: str | None = None
-        """Why this id is not used any more; it is replaced as soon as the disk has its events."""
+        """Why the id was abandoned. It is replaced as soon as all its events are on disk."""
         metadata = shared.replica.state.metadata
         others = {
             join.name
@@ -46,8 +44,8 @@ class OwnId:
         has_minted = shared.replica.own_seq or shared.replica.is_id_old
         self._unconfirmed = others - {shared.settings.name} if has_minted else set()
         shared.replica.is_id_old = bool(self._unconfirmed)
-        self._asks_strangers = bool(shared.replica.own_seq) and not self._unconfirmed
-        """The record names no member, and a node in reach may know later events of this id."""
+        self._awaits_discovery = bool(shared.replica.own_seq) and not self._unconfirmed
+        """The disk names no member, but a reachable node may know later events of this id."""
 
     def next_deadline(self, now_ms: int) -> int | None:
         """A new id is taken as soon as the disk has what was recorded under the old one."""
@@ -55,12 +53,12 @@ class OwnId:
 
     @property
     def is_sure(self) -> bool:
-        """Events may be recorded under the present id."""
-        return self._given_up is None and not self._unconfirmed and not self._asks_strangers
+        """Whether events may be recorded under the current id."""
+        return self._given_up is None and not self._unconfirmed and not self._awaits_discovery
 
     def on_context(self, member: str, theirs: CausalContext, told: Dot | None = None) -> None:
-        """This member says which events it holds, and of which event this node has ``told`` it
-        last."""
+        """Check the id against the events that a member holds, and against ``announced``, the last
+        event that this node has announced to that member."""
         shared = self._shared
         held, own = theirs.highest(shared.replica_id), shared.replica.own_seq
         if told is not None and told[DOT_ORIGIN] == shared.replica_id:
@@ -75,8 +73,8 @@ class OwnId:
         shared.replica.is_id_old = bool(self._unconfirmed)
 
     def strangers_asked(self) -> None:
-        """Every node that discovery found has answered, or has had the time to."""
-        self._asks_strangers = False
+        """Record that every discovered node has responded or has had time to."""
+        self._awaits_discovery = False
 
     def give_up(self, reason: str) -> None:
         """Record nothing more under this id."""
@@ -84,13 +82,12 @@ class OwnId:
         self._shared.replica.is_id_given_up = True
 
     def tick(self, now: Now, *, has_waited: bool) -> bool:
-        """Take the new id when it is time; True when that happened.
+        """Take a new id if one is due. Returns True if the id has changed.
 
-        What waits in the outbox is sent first. It was said under the old id, and every message
-        carries the id that its sender has when it is sent: a heartbeat with the old head would tell
-        the others of events that do not exist.
+        The outbox is flushed first, because a message carries the id that its sender has at the
+        time of sending: a heartbeat with the old head would announce events that do not exist.
 
-        ``has_waited``: every member that is in reach has had the time to answer.
+        ``has_waited`` is true when every reachable member has had time to respond.
         """
         shared = self._shared
         if self._unconfirmed and has_waited:

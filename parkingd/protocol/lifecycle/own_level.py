@@ -1,9 +1,8 @@
-"""The level of this node in the record, and the levels of members that cannot write their own.
+"""Publishes this node's protocol level, and corrects the levels of downgraded members.
 
-`core/lot/levels` says what a level is. A node of version 0.1.0 knows no level. When such a node
-runs on the data directory of a later version, the record still has the level of that version, so
-the members that the node greets correct it. The node writes its own level again when it has been
-upgraded.
+`core/lot/levels` defines levels. Version 0.1.0 does not know them. When it runs on the data
+directory of a later version, the lot metadata still has the later level, so the members that
+receive its hello correct it. The node writes its own level again after an upgrade.
 """
 
 from __future__ import annotations
@@ -17,8 +16,8 @@ from parkingd.protocol.node_context import NodeContext
 
 
 def are_levels_awaited(shared: NodeContext) -> bool:
-    """Whether this node, or a member that it hears, has a greater level than the record says: the
-    record will say so in a moment."""
+    """Whether this node or a live member has a higher level than the lot metadata shows, which
+    means that the metadata is about to change."""
     metadata = shared.replica.state.metadata
     if level_of(metadata, shared.replica_id) < LEVEL:
         return True
@@ -28,14 +27,14 @@ def are_levels_awaited(shared: NodeContext) -> bool:
 
 
 class OwnLevel:
-    """One per node."""
+    """Keeps the levels in the lot metadata up to date."""
 
     def __init__(self, shared: NodeContext, may_mint: Callable[[Now], bool]) -> None:
         self._shared = shared
         self._may_mint = may_mint
 
     def tick(self, now: Now) -> None:
-        """Correct the levels that are wrong in the record. To be called each second."""
+        """Correct the levels that are wrong in the lot metadata. Call this once a second."""
         shared = self._shared
         if not self._may_mint(now):
             return

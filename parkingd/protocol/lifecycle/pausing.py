@@ -1,9 +1,9 @@
-"""What a node does after a pause of its own, as under SIGSTOP or on a machine that was asleep.
+"""Recovery from a pause of this process, as under SIGSTOP or on a suspended machine.
 
-After a short pause the node only judges no other node for a moment (`failure_detector`). After a
-pause so long that others may serve its gates, the node stops serving gates, and goes on when an
-exchange has told what happened meanwhile. Overdue timers and full sockets come in any order: the
-first verb that is called notices the pause.
+After a short pause the node only suspends failure detection for a moment (`failure_detector`).
+After a pause long enough for a failover, it stops serving gates until an exchange has brought it up
+to date. Overdue timers and queued messages arrive in any order, so whichever method of `Node` is
+called first detects the pause.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from parkingd.protocol.replication.replication import Replication
 
 
 class Pausing:
-    """One per node."""
+    """Stops and resumes the serving of gates around a pause."""
 
     def __init__(
         self,
@@ -27,7 +27,7 @@ class Pausing:
         replication: Replication,
     ) -> None:
         self._shared = shared
-        self._sparing = failure_detector.thinning
+        self._thinning = failure_detector.thinning
         self._failure_detector = failure_detector
         self._gates = gates
         self._replication = replication
@@ -35,14 +35,13 @@ class Pausing:
         self._woke_ms = 0
 
     def stood_still(self, gap_ms: int, now: Now) -> bool:
-        """No verb was called for ``gap_ms``, which is longer than `pause_guard_ms`. To be called
-        before anything else is done. True if the pause was so long that this node stops serving
-        gates."""
+        """Handle a gap of ``gap_ms``, more than `pause_guard_ms`, between two calls of the node.
+        Call this before anything else. Returns True if the node stops serving gates."""
         self._failure_detector.stood_still(now)
         self._gates.unsettle(now)
         settings = self._shared.settings
-        is_sparing = self._sparing.every > 1
-        if gap_ms <= (settings.pause_stop_among_many_ms if is_sparing else settings.pause_stop_ms):
+        is_thinning = self._thinning.every > 1
+        if gap_ms <= (settings.pause_stop_among_many_ms if is_thinning else settings.pause_stop_ms):
             return False
         self._shared.outbox.notice(Level.WARNING, "paused", ms=gap_ms)
         self._gates.stop()
@@ -53,10 +52,10 @@ class Pausing:
         return True
 
     def resume(self, now: Now) -> None:
-        """Serve gates again after a long pause. An exchange must have told what happened meanwhile,
-        or this node must judge all others dead, after it has read its sockets: a message there may
-        say that another node is back. The silence of the others is not enough: this node itself may
-        be cut off, while they serve its gates."""
+        """Resume serving gates after a long pause, once an exchange has completed or all other
+        nodes are declared dead. The sockets must have been read first, because a queued message may
+        show that a node is back. Silence alone is not enough: this node may be the partitioned one,
+        while the others serve its gates."""
         if not self._gates.is_stopped:
             return
         has_read = now.mono_ms - self._woke_ms >= self._shared.settings.pause_quiet_ms

@@ -1,1 +1,1 @@
-"""Which nodes are there, and which of them are alive."""
+"""Membership: peer discovery, the hello handshake and failure detection."""

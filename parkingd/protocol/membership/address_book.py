@@ -1,13 +1,13 @@
-"""The address book: where each member was last met. It is kept on disk.
+"""The address book: the last known address of each member, kept on disk.
 
-After a power cut, multicast may work later than the nodes do, or a name server may be missing. So a
-node greets every address in this book when it starts, and goes on while the member is missing. An
-address leaves the book when its member is forgotten, and when this node itself answers there.
+After a power failure, multicast or DNS may come back later than the nodes do. So a starting node
+sends hellos to every address in the book, and retries while the member is missing. An address is
+removed when its member is forgotten, or when it turns out to be this node's own.
 
-Members tell each other where those were last met that are away. So two members find each other that
-were never up at the same time, also when the member that knew both is down by then.
+Members gossip the addresses of absent members. So two members that were never up at the same time
+find each other, even if the member that knew both is down by then.
 
-The book only holds hints: a value that cannot be read is dropped, and discovery finds the members.
+The book holds only hints: an unreadable value is dropped, and discovery finds the members.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ from parkingd.protocol.replica.saved_values import META_ADDRESS_BOOK
 from parkingd.protocol.wire.messages import Address, Whereabouts
 
 SOURCE: Final = "memory"
-"""The word for this book in the list of candidates, beside ``mdns`` and ``static``."""
+"""The source name of the address book in the candidate list, like ``mdns`` and ``static``."""
 
 ADDRESSES_MAX: Final = HELLO_PEERS_MAX
 """One address for each member of the largest cluster."""
@@ -38,7 +38,7 @@ class AddressBook:
         self._shared = shared
         self._entries = _unpack(shared.replica.saved_values[META_ADDRESS_BOOK])
         self._released: frozenset[ReplicaId] = frozenset()
-        """The replicas that were not waited for at the last `tick`."""
+        """The replicas that were not being waited for at the last `tick`."""
 
     def candidates(self) -> Iterator[Candidate]:
         """Every address, as a discovery source would propose it."""
@@ -47,11 +47,11 @@ class AddressBook:
 
     @property
     def is_empty(self) -> bool:
-        """Whether no member was ever met, or all were forgotten."""
+        """Whether no member was ever contacted, or all were forgotten."""
         return not self._entries
 
     def holds(self, address: Address) -> bool:
-        """Whether a member was last met at this address."""
+        """Whether this is the last known address of some member."""
         return any(entry.address == address for entry in self._entries.values())
 
     def missing(self) -> list[str]:
@@ -61,7 +61,7 @@ class AddressBook:
         return [name for name, m in members if m is None or m.state not in (ALIVE, LEFT)]
 
     def note(self, member: Member) -> None:
-        """This node has met the member."""
+        """Record the address of a member that this node is in contact with."""
         at = member.address
         entry = Whereabouts(member.name, member.replica, member.incarnation, at.host, at.port)
         if self._entries.get(member.name) == entry:
@@ -72,17 +72,17 @@ class AddressBook:
         self._save()
 
     def away(self, but: str | None) -> tuple[Whereabouts, ...]:
-        """Where the members that are not alive were last met. ``but``: leave this member out."""
+        """The entries of the members that are not alive, except for the member named ``but``."""
         alive = {member.name for member in self._shared.members.alive()}
         return tuple(e for n, e in self._entries.items() if n not in alive and n != but)
 
     def told(self, entry: Whereabouts) -> bool:
-        """Another member says where this one was last met. False if that is of no use here."""
+        """Store an address that another member has gossiped. Returns False if it is ignored."""
         shared, name = self._shared, entry.name
         known, member = self._entries.get(name), shared.members.get(name)
         is_old = known is not None and known.incarnation >= entry.incarnation
-        is_met = member is not None and member.state is ALIVE
-        if is_old or is_met or name == shared.settings.name:
+        is_alive = member is not None and member.state is ALIVE
+        if is_old or is_alive or name == shared.settings.name:
             return False
         if shared.replica.state.metadata.is_forgotten(entry.replica):
             return False
@@ -93,11 +93,11 @@ class AddressBook:
         return True
 
     def strike_out(self, address: Address) -> None:
-        """Remove this address, because this node itself answers there."""
+        """Remove an address that has turned out to be this node's own."""
         self._keep({name: e for name, e in self._entries.items() if e.address != address})
 
     def tick(self) -> None:
-        """Strike out the members that were forgotten since the last call."""
+        """Remove the members that were forgotten since the last call."""
         metadata = self._shared.replica.state.metadata
         if metadata.released is not self._released:
             self._released = metadata.released
@@ -122,7 +122,7 @@ class AddressBook:
 
 
 def _unpack(packed: bytes) -> dict[str, Whereabouts]:
-    """The entries as they were saved. A value that cannot be read gives no entries."""
+    """Decode the saved entries. An unreadable value gives an empty book."""
     try:
         saved: object = json.loads(packed or b"{}")
     except ValueError:
@@ -132,7 +132,7 @@ def _unpack(packed: bytes) -> dict[str, Whereabouts]:
         match fields:
             case [int(replica), str(host), int(port), int(incarnation)]:
                 entries[str(name)] = Whereabouts(str(name), replica, incarnation, host, port)
-            case [int(replica), str(host), int(port)]:  # As earlier versions have written it.
+            case [int(replica), str(host), int(port)]:  # The format of earlier versions.
                 entries[str(name)] = Whereabouts(str(name), replica, 0, host, port)
             case _:
                 return {}

@@ -1,10 +1,9 @@
-"""The table of candidate addresses: when each is greeted, and what became of it.
+"""The table of candidate addresses, with the state and the hello schedule of each.
 
-How it works. Discovery proposes addresses, and members propose the addresses of other members. Each
-address gets a hello, again and again with growing pauses, until a node answers. The table is
-bounded. A candidate that finds the table full waits until it can take the place of another one: of
-a node that belongs elsewhere, or of an address that has had its turn. A member that falls silent is
-greeted again at its address.
+Discovery proposes addresses, and members gossip the addresses of other members. Each address gets
+hellos with exponential backoff until a node responds. The table is bounded. When it is full, a new
+candidate is queued until it can replace an incompatible node, or an address that has had its turn.
+When a member falls silent, hellos to its address resume.
 """
 
 from __future__ import annotations
@@ -29,14 +28,14 @@ STATE_SELF = "self"
 _SILENT = (SUSPECT, DEAD)
 
 TURN_HELLOS: Final = 5
-"""While other candidates wait for a place, each one gets this number of hellos in its turn, which
-takes 8 s. Half: 2 s, and a node that starts slowly is missed until its next turn. Double: a turn
-takes 30 s, because the pauses grow."""
+"""The hellos that a candidate gets in its turn while others are queued; they take 8 s. Half: 2 s,
+and a node that starts slowly is missed until its next turn. Double: a turn takes 30 s, because of
+the backoff."""
 
 
 @dataclass(slots=True)
 class Greeting:
-    """One candidate address and what became of it."""
+    """One candidate address and its connection state."""
 
     address: Address
     source: str
@@ -44,55 +43,55 @@ class Greeting:
     state: str
     detail: str
     next_ms: int
-    """When to greet this address next, in monotonic milliseconds."""
-    pause_ms: int
-    asked: int = 0
-    greeted_ms: int = 0
-    """When this address was greeted last, in monotonic milliseconds."""
+    """When the next hello is due, in monotonic milliseconds."""
+    backoff_ms: int
+    attempts: int = 0
+    last_hello_ms: int = 0
+    """When the last hello was sent, in monotonic milliseconds."""
     dialled: bool = True
-    """False: the source says already that the node there has another cluster, cookie or version."""
+    """False if the source reports that the node has another cluster, cookie or version."""
     origin: str = ""
-    """The question and the answer of the source."""
+    """The source's query and its result."""
 
 
 class Candidates:
-    """The addresses, and the look-ups that gave none."""
+    """The candidate addresses, and the lookups that returned none."""
 
     def __init__(
-        self, shared: NodeContext, book: AddressBook, greet: Callable[[Address, Now], None]
+        self, shared: NodeContext, book: AddressBook, send_hello: Callable[[Address, Now], None]
     ) -> None:
-        """``greet``: send a hello to this address."""
+        """``send_hello`` sends a hello to an address."""
         self._shared = shared
         self._book = book
-        self._greet = greet
-        self._greetings: dict[Address, Greeting] = {}
+        self._send_hello = send_hello
+        self._entries: dict[Address, Greeting] = {}
         self._waiting: dict[Address, Candidate] = {}
-        """Candidates that have found the table full, in the order of their turns."""
-        self._look_ups: dict[tuple[str, str], tuple[LookUp, int]] = {}
-        """(source, question) -> the failure, and when it was last seen, in monotonic ms."""
+        """The queue of candidates that did not fit into the table."""
+        self._lookups: dict[tuple[str, str], tuple[LookUp, int]] = {}
+        """(source, query) -> the failure, and when it was last seen, in monotonic ms."""
         self._due_ms: int | None = None
-        self._is_news = False
-        """The table or a member has changed since `greet_due` last looked."""
+        self._has_changed = False
+        """The table or a member has changed since the last scan by `greet_due`."""
         self._lot = shared.lot
-        """The own lot at that time."""
+        """This node's lot at that scan."""
 
-    # --- what others say of addresses ----------------------------------------------------
+    # --- input from discovery and gossip -------------------------------------------------
 
     def propose(self, candidate: Candidate, now: Now) -> None:
-        """A source has found this address, or has withdrawn it."""
-        self._is_news = True
-        known = self._greetings.get(candidate.address)
+        """Add an address that a source has found, or remove one that it has withdrawn."""
+        self._has_changed = True
+        known = self._entries.get(candidate.address)
         if candidate.gone:
             self._waiting.pop(candidate.address, None)
             if self._book.holds(candidate.address):
                 return  # A missing member may come back there, so the address stays.
             if known is not None and known.state != STATE_CONNECTED:
-                del self._greetings[candidate.address]
+                del self._entries[candidate.address]
             return
         if known is None:
-            is_full = len(self._greetings) >= CANDIDATES_MAX
+            is_full = len(self._entries) >= CANDIDATES_MAX
             if is_full and (self._waiting or not self._make_room()):
-                self._wait(candidate)
+                self._enqueue(candidate)
                 return
             known = Greeting(
                 candidate.address,
@@ -103,7 +102,7 @@ class Candidates:
                 now.mono_ms,
                 self._shared.settings.hello_retry_ms,
             )
-            self._greetings[candidate.address] = known
+            self._entries[candidate.address] = known
             self._due_ms = now.mono_ms
         known.name = candidate.name or known.name
         known.origin = candidate.detail or known.origin
@@ -113,33 +112,32 @@ class Candidates:
             known.detail = "its announcement says so"
 
     def told(self, address: Address, name: str, now: Now) -> None:
-        """The member ``name`` says that a node listens at this address.
+        """Handle a report from the member ``name`` that a node listens at this address.
 
-        The node that we knew there may have moved, and a node that has not answered us may answer
-        now. So the address is greeted soon, and not after the long pause of a dead address.
+        The node that was known there may have moved, and a node that did not respond may respond
+        now. So the next hello is sent soon, without the long backoff of a dead address.
         """
         self.propose(Candidate(address, f"from {name}"), now)
-        known = self._greetings.get(address)
+        known = self._entries.get(address)
         if known is None or not known.dialled or known.state == STATE_SELF:
             return
         member = self._shared.members.get(known.name or "")
         is_elsewhere = member is not None and member.address != address
         if known.state == STATE_CONNECTED and not is_elsewhere:
             return
-        if now.mono_ms - known.greeted_ms >= self._shared.settings.hello_retry_ms:
+        if now.mono_ms - known.last_hello_ms >= self._shared.settings.hello_retry_ms:
             if known.state == STATE_CONNECTED:
                 known.state, known.name = STATE_TRYING, None
             known.next_ms = self._due_ms = now.mono_ms
 
     def asked_from(self, host: str, name: str, now: Now) -> None:
-        """A node at this host has met us, but its answer was lost, so we have not met that node.
-        The node that we knew at this host may have moved."""
-        for address in [address for address in self._greetings if address.host == host]:
+        """Handle a request from a node that has admitted this one, but whose hello reply was lost.
+        The node that was known at that host may have moved, so its addresses get a hello."""
+        for address in [address for address in self._entries if address.host == host]:
             self.told(address, name, now)
 
-    def _wait(self, candidate: Candidate) -> None:
-        """Keep this candidate until it is its turn. A candidate that is not to be greeted gets
-        none."""
+    def _enqueue(self, candidate: Candidate) -> None:
+        """Queue a candidate, unless the queue is full or the candidate is incompatible."""
         is_known = candidate.address in self._waiting
         has_room = len(self._waiting) < CANDIDATES_WAITING_MAX and candidate.mismatch is None
         if is_known or has_room:
@@ -148,39 +146,39 @@ class Candidates:
             self._shared.counters["candidates_refused"] += 1
 
     def _make_room(self) -> bool:
-        """Free the place of an address that is not greeted any more, else of one that has had its
-        turn. False if there is none."""
-        for greeting in self._greetings.values():
-            if self._is_over(greeting):
-                del self._greetings[greeting.address]
+        """Evict an address that needs no more hellos, or else one that has had its turn. Returns
+        False if there is neither."""
+        for entry in self._entries.values():
+            if self._is_obsolete(entry):
+                del self._entries[entry.address]
                 return True
-        for address, tried in self._greetings.items():
-            if tried.asked >= TURN_HELLOS and tried.state not in (STATE_CONNECTED, STATE_SELF):
-                del self._greetings[address]
-                self._wait(Candidate(address, tried.source, tried.name, detail=tried.origin))
+        for address, tried in self._entries.items():
+            if tried.attempts >= TURN_HELLOS and tried.state not in (STATE_CONNECTED, STATE_SELF):
+                del self._entries[address]
+                self._enqueue(Candidate(address, tried.source, tried.name, detail=tried.origin))
                 return True
         return False
 
-    def _is_over(self, greeting: Greeting) -> bool:
-        """Whether this address need not be greeted any more: the node there belongs elsewhere, or
-        the member that answered there has left or moved."""
-        if not greeting.dialled or greeting.state != STATE_CONNECTED:
-            return not greeting.dialled
-        member = self._shared.members.get(greeting.name or "")
+    def _is_obsolete(self, entry: Greeting) -> bool:
+        """Whether this address needs no more hellos: its node is incompatible, or the member that
+        responded there has left or moved."""
+        if not entry.dialled or entry.state != STATE_CONNECTED:
+            return not entry.dialled
+        member = self._shared.members.get(entry.name or "")
         if member is None or member.state is LEFT:
             return True
-        return member.address != greeting.address
+        return member.address != entry.address
 
-    def _take_turns(self, now: Now) -> None:
+    def _admit_queued(self, now: Now) -> None:
         for address in list(self._waiting):
-            if len(self._greetings) >= CANDIDATES_MAX and not self._make_room():
+            if len(self._entries) >= CANDIDATES_MAX and not self._make_room():
                 return
             self.propose(self._waiting.pop(address), now)
 
     def failed(self, fact: ConnectionFailed) -> None:
-        """A link broke or never came up."""
-        self._is_news = True
-        known = self._greetings.get(fact.address)
+        """Record that a link broke or could not be established."""
+        self._has_changed = True
+        known = self._entries.get(fact.address)
         if known is not None and known.state != STATE_SELF and known.dialled:
             known.state = fact.failure.value
             known.detail = {
@@ -194,157 +192,157 @@ class Candidates:
 
     @property
     def is_any_silent(self) -> bool:
-        """Whether a greeted address has neither answered nor failed yet."""
-        return any(g.state == STATE_TRYING and g.dialled for g in self._greetings.values())
+        """Whether some hello has neither been answered nor failed yet."""
+        return any(g.state == STATE_TRYING and g.dialled for g in self._entries.values())
 
     @property
     def greetings(self) -> Iterable[Greeting]:
-        """Every address in the table, and what became of it."""
-        return self._greetings.values()
+        """Every entry of the table."""
+        return self._entries.values()
 
     @property
     def has_failed_look_ups(self) -> bool:
-        """Whether a source got no addresses for a name that it was given."""
-        return bool(self._look_ups)
+        """Whether a source found no addresses for a configured name."""
+        return bool(self._lookups)
 
     def in_handshake(self, now: Now) -> bool:
-        """Whether a candidate was greeted for the first time and may still answer."""
+        """Whether a candidate has just been sent its first hellos and may still respond."""
         timeout = self._shared.settings.request_timeout_ms
         return any(
             g.state == STATE_TRYING
             and g.dialled
-            and g.asked <= 2
+            and g.attempts <= 2
             and now.mono_ms < g.next_ms + timeout
-            for g in self._greetings.values()
+            for g in self._entries.values()
         )
 
     def looked_up(self, fact: LookUp, now: Now) -> None:
-        """A source got no addresses for a name, or has got them after an earlier failure."""
+        """Record that a lookup has failed, or has succeeded after an earlier failure."""
         key = (fact.source, fact.question)
         if fact.gone:
-            self._look_ups.pop(key, None)
-        elif key in self._look_ups or len(self._look_ups) < LOOK_UPS_MAX:
-            self._look_ups[key] = (fact, now.mono_ms)
+            self._lookups.pop(key, None)
+        elif key in self._lookups or len(self._lookups) < LOOK_UPS_MAX:
+            self._lookups[key] = (fact, now.mono_ms)
         else:
             self._shared.counters["look_ups_refused"] += 1
 
     def listed(self, now: Now) -> CandidateList:
-        """For `discover`: addresses and what became of them, then look-ups that failed."""
-        greetings = sorted(self._greetings.values(), key=lambda g: (str(g.address), g.source))
+        """The rows of `discover`: the addresses with their states, then the failed lookups."""
+        greetings = sorted(self._entries.values(), key=lambda g: (str(g.address), g.source))
         rows = [
             CandidateRow(
                 g.source,
                 str(g.address),
                 g.name,
                 g.state,
-                "; ".join(said for said in (g.origin, g.detail) if said),
+                "; ".join(part for part in (g.origin, g.detail) if part),
             )
             for g in greetings
         ]
-        for _, (look_up, at_ms) in sorted(self._look_ups.items()):
+        for _, (lookup, at_ms) in sorted(self._lookups.items()):
             ago = f"last asked {(now.mono_ms - at_ms) / 1000:.0f} s ago"
-            detail = f"{look_up.detail}; {ago}"
-            rows.append(CandidateRow(look_up.source, look_up.question, None, look_up.state, detail))
+            detail = f"{lookup.detail}; {ago}"
+            rows.append(CandidateRow(lookup.source, lookup.question, None, lookup.state, detail))
         return CandidateList(tuple(rows))
 
-    # --- what became of them -------------------------------------------------------------
+    # --- the state of an address ---------------------------------------------------------
 
-    def greet_after(self, address: Address, news_ms: int, now: Now) -> None:
-        """Greet this address once more if the last hello from here left before ``news_ms``."""
-        greeting = self._greetings.get(address)
-        if greeting is not None and 0 < greeting.greeted_ms < news_ms:
-            greeting.greeted_ms = now.mono_ms
-            self._greet(address, now)
+    def greet_after(self, address: Address, changed_ms: int, now: Now) -> None:
+        """Send another hello to this address if the last one was sent before ``changed_ms``."""
+        entry = self._entries.get(address)
+        if entry is not None and 0 < entry.last_hello_ms < changed_ms:
+            entry.last_hello_ms = now.mono_ms
+            self._send_hello(address, now)
 
     def name_at(self, address: Address) -> str | None:
-        """The name of the node at this address, if any source or the node itself has said it."""
-        greeting = self._greetings.get(address)
-        return greeting.name if greeting is not None else None
+        """The name of the node at this address, if a source or the node itself has reported it."""
+        entry = self._entries.get(address)
+        return entry.name if entry is not None else None
 
     def is_taken(self, address: Address) -> bool:
-        """Whether this node itself or a living member answers at this address."""
-        greeting = self._greetings.get(address)
-        if greeting is not None and greeting.state == STATE_SELF:
+        """Whether this address belongs to this node or to a live member."""
+        entry = self._entries.get(address)
+        if entry is not None and entry.state == STATE_SELF:
             return True
         member = self._shared.members.at(address)
         return member is not None and member.state is ALIVE
 
     def mark(self, address: Address, state: str, detail: str) -> None:
-        """Show this state and detail for the address, if it is in the table."""
-        self._is_news = True
-        greeting = self._greetings.get(address)
-        if greeting is not None:
-            greeting.state, greeting.detail = state, detail
+        """Set the state and detail of an address, if it is in the table."""
+        self._has_changed = True
+        entry = self._entries.get(address)
+        if entry is not None:
+            entry.state, entry.detail = state, detail
 
     def connected(self, address: Address, name: str) -> None:
-        """This member has answered from this address, or has greeted us."""
-        self._is_news = True
+        """Record that the member at this address has sent a hello or a hello reply."""
+        self._has_changed = True
         settings = self._shared.settings
-        greeting = self._greetings.get(address)
-        if greeting is None:
-            if len(self._greetings) >= CANDIDATES_MAX and not self._make_room():
+        entry = self._entries.get(address)
+        if entry is None:
+            if len(self._entries) >= CANDIDATES_MAX and not self._make_room():
                 return
-            greeting = Greeting(address, "hello", name, STATE_CONNECTED, "", 0, 0)
-            self._greetings[address] = greeting
-        greeting.state, greeting.detail, greeting.name = STATE_CONNECTED, "", name
-        greeting.asked, greeting.pause_ms = 0, settings.hello_retry_ms
+            entry = Greeting(address, "hello", name, STATE_CONNECTED, "", 0, 0)
+            self._entries[address] = entry
+        entry.state, entry.detail, entry.name = STATE_CONNECTED, "", name
+        entry.attempts, entry.backoff_ms = 0, settings.hello_retry_ms
 
     def look_soon(self) -> None:
-        """A member fell silent, came back or left."""
-        self._is_news = True
+        """Schedule a scan, because a member fell silent, came back or left."""
+        self._has_changed = True
 
     # --- time ----------------------------------------------------------------------------
 
     def greet_due(self, now: Now) -> None:
-        """Greet every address that is due."""
+        """Send a hello to every address that is due."""
         if self._waiting:
-            self._take_turns(now)
+            self._admit_queued(now)
         lot, get, due_ms = self._shared.lot, self._shared.members.get, self._due_ms
         is_due = due_ms is not None and now.mono_ms >= due_ms
-        if not is_due and not self._is_news and lot == self._lot:
+        if not is_due and not self._has_changed and lot == self._lot:
             return
-        self._is_news, self._lot, due_ms = False, lot, None
-        for greeting in self._greetings.values():
-            if greeting.state == STATE_CONNECTED:
-                member = get(greeting.name or "")
+        self._has_changed, self._lot, due_ms = False, lot, None
+        for entry in self._entries.values():
+            if entry.state == STATE_CONNECTED:
+                member = get(entry.name or "")
                 if member is not None and member.state is ALIVE and member.lot == lot:
-                    continue  # The usual case: there is no reason to greet it.
-            if not self._is_open(greeting):
+                    continue  # The usual case: no hello is needed.
+            if not self._needs_hello(entry):
                 continue
-            if now.mono_ms >= greeting.next_ms:
-                self._greet_again(greeting, now)
-            due_ms = greeting.next_ms if due_ms is None else min(due_ms, greeting.next_ms)
+            if now.mono_ms >= entry.next_ms:
+                self._retry_hello(entry, now)
+            due_ms = entry.next_ms if due_ms is None else min(due_ms, entry.next_ms)
         self._due_ms = due_ms
 
-    def _greet_again(self, greeting: Greeting, now: Now) -> None:
-        greeting.asked += 1
-        greeting.greeted_ms = now.mono_ms
-        greeting.next_ms = now.mono_ms + greeting.pause_ms
-        pause_ms_max = self._shared.settings.hello_retry_ms_max
-        greeting.pause_ms = min(2 * greeting.pause_ms, pause_ms_max)
-        self._note_silence(greeting)
-        self._greet(greeting.address, now)
+    def _retry_hello(self, entry: Greeting, now: Now) -> None:
+        entry.attempts += 1
+        entry.last_hello_ms = now.mono_ms
+        entry.next_ms = now.mono_ms + entry.backoff_ms
+        backoff_ms_max = self._shared.settings.hello_retry_ms_max
+        entry.backoff_ms = min(2 * entry.backoff_ms, backoff_ms_max)
+        self._note_silence(entry)
+        self._send_hello(entry.address, now)
 
-    def _note_silence(self, greeting: Greeting) -> None:
-        member = self._shared.members.get(greeting.name or "")
+    def _note_silence(self, entry: Greeting) -> None:
+        member = self._shared.members.get(entry.name or "")
         is_silent = member is not None and member.state in _SILENT
-        if greeting.state == STATE_CONNECTED and is_silent:
-            greeting.state, greeting.detail = STATE_TRYING, "it fell silent"
+        if entry.state == STATE_CONNECTED and is_silent:
+            entry.state, entry.detail = STATE_TRYING, "it fell silent"
 
-    def _is_open(self, greeting: Greeting) -> bool:
-        if not greeting.dialled or greeting.state == STATE_SELF:
+    def _needs_hello(self, entry: Greeting) -> bool:
+        if not entry.dialled or entry.state == STATE_SELF:
             return False
-        if greeting.state != STATE_CONNECTED:
+        if entry.state != STATE_CONNECTED:
             return True
-        member = self._shared.members.get(greeting.name or "")
+        member = self._shared.members.get(entry.name or "")
         if member is None or member.state is LEFT:
             return False
-        if member.address != greeting.address:
-            return member.state in _SILENT  # Another way to the same node.
-        # A member of another lot is greeted too: the hello that told it our lot, or us its lot, may
-        # have been lost.
+        if member.address != entry.address:
+            return member.state in _SILENT  # A second address of the same node.
+        # A member of another lot gets hellos too, because the hello that carried either side's lot
+        # id may have been lost.
         return member.state in _SILENT or member.lot != self._shared.lot
 
     def next_deadline(self, now_ms: int) -> int | None:
-        """When the next address is due, in monotonic milliseconds, as `greet_due` last saw it."""
+        """When the next hello is due, in monotonic milliseconds, as of the last `greet_due`."""
         return self._due_ms

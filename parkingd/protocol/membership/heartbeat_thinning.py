@@ -1,9 +1,9 @@
-"""Which heartbeats a node may leave out among many members, and which members get all of them.
+"""Heartbeat thinning: in a large cluster, most heartbeats go to only a few members.
 
-Heartbeats four times a second from each of 200 members would take a quarter of a core. So a node
-that has nothing new to say publishes only some of its heartbeats, and sends the others to a few
-*watchers*: the members that follow it in the order of names, in a ring. `failure_detector` says how
-the silence of such a node is noticed in time all the same.
+Four heartbeats a second from each of 200 members would take a quarter of a core. So a node with no
+updates publishes only some of its heartbeats, and sends the rest to a few *watchers*: its
+successors in the ring of names. `failure_detector` describes how the failure of such a node is
+still detected in time.
 """
 
 from __future__ import annotations
@@ -18,35 +18,35 @@ from parkingd.protocol.members import ALIVE, SUSPECT, Member
 from parkingd.protocol.node_context import NodeContext
 
 LEVEL_OF_SPARING: Final = 2
-"""Members of a lower level suspect a node that leaves heartbeats out."""
+"""Members of a lower level would suspect a node that skips heartbeats."""
 DOUBTER_MS: Final = 30_000
-"""A watcher that has suspected this node is none for this long: perhaps it can be heard, and this
-node's messages do not get there. Half: such a watcher causes two false suspicions a minute."""
+"""How long a watcher that has wrongly suspected this node is replaced: the link to it may work in
+one direction only. Half: such a watcher causes two false suspicions a minute."""
 
 
 class HeartbeatThinning:
-    """One per node."""
+    """Chooses this node's publishing rate and its watchers."""
 
     def __init__(self, shared: NodeContext) -> None:
         self._shared = shared
         self.every = 1
-        """This node publishes at least one heartbeat in so many."""
+        """This node publishes at least one in ``every`` heartbeats."""
         self.watchers: tuple[Member, ...] = ()
-        """Those that get the others; none while every heartbeat is published."""
-        self._doubted_ms: dict[str, int] = {}
+        """The members that receive the unpublished heartbeats; empty if all are published."""
+        self._excluded_ms: dict[str, int] = {}
         """Watchers that have suspected this node, and when."""
 
     def look(self, now: Now) -> None:
-        """Choose again, by the members that are alive now."""
+        """Choose the rate and the watchers from the members that are alive now."""
         shared = self._shared
         alive = shared.members.alive()
         share = shared.settings.members_a_beat
         self.every, self.watchers = 1, ()
         if len(alive) <= share or shared.lot is None or self._is_any_older():
             return
-        if self._doubted_ms:
-            self._forget(now)
-            alive = [member for member in alive if member.name not in self._doubted_ms]
+        if self._excluded_ms:
+            self._expire_exclusions(now)
+            alive = [member for member in alive if member.name not in self._excluded_ms]
         place = bisect(alive, shared.settings.name, key=_name_of)
         count = min(shared.settings.watchers, len(alive))
         self.watchers = (*alive[place:], *alive[:place])[:count]
@@ -54,9 +54,9 @@ class HeartbeatThinning:
             self.every = min(ceil(len(alive) / share), BEATS_EVERY_MAX)
 
     def doubted(self, member: Member, now: Now) -> None:
-        """This member suspects this node, which lives."""
+        """Record that this member has wrongly suspected this node."""
         if member in self.watchers:
-            self._doubted_ms[member.name] = now.mono_ms
+            self._excluded_ms[member.name] = now.mono_ms
 
     def _is_any_older(self) -> bool:
         return any(
@@ -64,10 +64,10 @@ class HeartbeatThinning:
             for member in self._shared.members.all()
         )
 
-    def _forget(self, now: Now) -> None:
-        for name, at_ms in list(self._doubted_ms.items()):
+    def _expire_exclusions(self, now: Now) -> None:
+        for name, at_ms in list(self._excluded_ms.items()):
             if now.mono_ms - at_ms >= DOUBTER_MS:
-                del self._doubted_ms[name]
+                del self._excluded_ms[name]
 
 
 def _name_of(member: Member) -> str:

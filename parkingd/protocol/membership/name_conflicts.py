@@ -1,16 +1,15 @@
-"""Two nodes of one name: which may keep it, which serves no gates meanwhile, and what people see.
+"""Name conflicts: which of two nodes keeps a name, which serves no gates, and the warnings.
 
-A name belongs to the node that lives under it. How it works (docs/protocol-membership.md#names):
+A name belongs to the live node that holds it (docs/protocol-membership.md#names):
 
-    newcomer     a node that is told at its start that its name is taken. It founds no lot and
-                 serves nothing. It asks again for a while, because the holder may be dead, and
-                 then it stops
-    both run     the two nodes met late, across a partition. The newer one serves no gates. A node
-                 that a member of its own lot refuses serves none either: that member knows the
-                 other node by this name, and does not hear the claims of the refused node
+    newcomer     a starting node whose name is taken. It founds no lot and serves no gates. It
+                 retries for a while, because the holder may be dead, and then exits
+    both run     the conflict appears when a partition heals. The newer node serves no gates. Nor
+                 does a node that a member of its own lot rejects, because that member knows the
+                 other node by this name and would not receive the rejected node's claims
 
-A refusal names the address of the holder, and the refused node greets the holder there. So the two
-meet even when no discovery ever shows them to each other. Every node that knows of both shows a
+A refusal carries the holder's address, and the rejected node sends a hello there. So the two nodes
+connect even if discovery never shows one to the other. Every node that knows of both shows a
 warning for as long as both run.
 """
 
@@ -35,29 +34,28 @@ from parkingd.protocol.wire.messages import (
 )
 
 NAMESAKE_MS: Final = 15_000
-"""A namesake, or a refusal, that was not heard of for this long is forgotten. Namesakes greet every
-5 s."""
+"""A conflict or a refusal expires after this long. Conflicting nodes send a hello every 5 s."""
 
 
 class NameConflicts:
-    """What one node knows of names that two nodes have."""
+    """The name conflicts that one node knows of."""
 
     def __init__(self, shared: NodeContext, propose: Callable[[Candidate, Now], None]) -> None:
-        """``propose``: is called with an address to greet."""
+        """``propose`` adds an address to the candidates."""
         self._shared = shared
         self._propose = propose
         self._refused_ms: int | None = None
         """When the newcomer was first refused."""
         self._seen_ms: dict[tuple[str, ReplicaId], int] = {}
-        """Second nodes of a name that were refused here -> when that last happened."""
+        """The nodes that were rejected here for a duplicate name, and when that last happened."""
         self.is_welcomed = False
-        """A member has answered our hello, so this node is no newcomer."""
+        """A member has accepted a hello from this node, so it is no longer a newcomer."""
 
-    # --- others' names -------------------------------------------------------------------
+    # --- the names of other nodes --------------------------------------------------------
 
     def is_held(self, holder: Member, now: Now) -> bool:
-        """Whether this member keeps its name. It loses the name when its machine refuses
-        connections, or after a silence for which other members would count as dead."""
+        """Whether this member keeps its name. It loses the name when it refuses connections, or has
+        been silent for `dead_after_ms`."""
         if holder.state is SUSPECT:
             silence_ms = now.mono_ms - holder.last_heard_ms
             is_silent = silence_ms >= self._shared.settings.dead_after_ms
@@ -65,7 +63,7 @@ class NameConflicts:
         return holder.state is ALIVE
 
     def refuse(self, sender: Sender, holder: Member | None, now: Now) -> None:
-        """Refuse the sender: the member ``holder``, or (None) this node, has its name already."""
+        """Reject the sender, because ``holder`` (None: this node) already has its name."""
         shared = self._shared
         here = shared.advertised or shared.settings.name
         where = str(holder.address) if holder is not None else here
@@ -76,19 +74,19 @@ class NameConflicts:
             shared.outbox.send(sender.link, Refused(REFUSED_NAME_TAKEN, where))
 
     def admitted(self, sender: Sender, *, is_answer: bool) -> None:
-        """The sender keeps its name. If it has answered our hello, it accepts our name too; a node
-        that has only greeted us may still refuse our name."""
+        """Record that the sender keeps its name. A hello reply also shows that it accepts this
+        node's name; the sender of a plain hello may still reject it."""
         if is_answer:
             self.is_welcomed = True
             self._shared.name_refusals.pop(sender.name, None)
         if self._seen_ms.pop((sender.name, sender.replica), None) is not None:
             self._warn()
 
-    # --- the own name --------------------------------------------------------------------
+    # --- the name of this node -----------------------------------------------------------
 
     def met(self, sender: Sender, now: Now) -> bool:
-        """Another running node has our name. True if that node was there first: then this node
-        serves no gates."""
+        """Handle a hello from another node with this node's name. Returns True if that node is the
+        older one, in which case this node serves no gates."""
         shared = self._shared
         is_older = (sender.incarnation, sender.replica) < (shared.incarnation, shared.replica_id)
         if is_older and self.is_welcomed:
@@ -96,25 +94,25 @@ class NameConflicts:
         return is_older and self.is_welcomed
 
     def refused(self, sender: Sender, where: str, now: Now) -> None:
-        """The sender says that our name is taken by the node that listens at ``where``."""
+        """Handle a refusal: this node's name is taken by the node that listens at ``where``."""
         shared = self._shared
         has_name_conflict = sender.name == shared.settings.name
         own = (shared.incarnation, shared.replica_id)
         if has_name_conflict and (sender.incarnation, sender.replica) > own:
             return  # The sender is the newer node, and will find that out itself.
         if not self.is_welcomed:
-            self._insist(sender, where, now)
+            self._retry_or_exit(sender, where, now)
             return
         member = shared.members.get(sender.name)
-        is_of_us = member is not None and member.replica == sender.replica
-        is_of_us = is_of_us and member is not None and member.lot == shared.lot
-        if has_name_conflict or is_of_us:
+        is_in_own_lot = member is not None and member.replica == sender.replica
+        is_in_own_lot = is_in_own_lot and member is not None and member.lot == shared.lot
+        if has_name_conflict or is_in_own_lot:
             self._step_down(sender, now)
         host, port = host_and_port(where)
         if host and port and not has_name_conflict:
             self._propose(Candidate(Address(host, port), f"from {sender.name}"), now)
 
-    def _insist(self, sender: Sender, where: str, now: Now) -> None:
+    def _retry_or_exit(self, sender: Sender, where: str, now: Now) -> None:
         shared = self._shared
         shared.name_refusals[sender.name] = now.mono_ms
         if self._refused_ms is None:
@@ -137,8 +135,8 @@ class NameConflicts:
     # --- time ----------------------------------------------------------------------------
 
     def tick(self, now: Now) -> None:
-        """Forget namesakes and refusals that were not heard of for `NAMESAKE_MS`, and refusals of
-        members that are gone."""
+        """Drop the conflicts and refusals that have expired, and refusals by members that are
+        gone."""
         shared = self._shared
         if not (shared.name_refusals or self._seen_ms):
             return

@@ -1,9 +1,9 @@
-"""Hellos: how candidate addresses become members, and which nodes are refused.
+"""The hello handshake, which admits a node as a member or rejects it.
 
-A hello goes to every address that is proposed, until a node answers (`candidates`). The answer
-makes that node a member, and so does a hello that arrives. Both are checked in the same way: for an
-own echo, the same replica twice, a name that a living node has (`name_conflicts`), a replica that
-was let go, and another lot.
+Every candidate address gets hellos until a node responds (`candidates`). The reply makes that node
+a member, and so does an incoming hello. Both are checked in the same way: for this node's own echo,
+a duplicate replica id, a name that a live node holds (`name_conflicts`), a stale incarnation, and
+another lot.
 """
 
 from __future__ import annotations
@@ -37,32 +37,32 @@ from parkingd.protocol.wire.messages import (
 )
 
 INTRODUCTION_MS: Final = 10_000
-"""How often a node tells one of its members where the others are. The hellos of a first meeting do
-that too, but two members that are met at the same moment are not named to each other, and a hello
-may be lost. Half: two members that only a third one knows meet after 5 s instead of 10 s. Double:
-half the hellos between nodes that know each other anyway."""
+"""How often a node gossips its member list to one random member. The first hellos carry the list
+too, but they may be lost, and two members that join at the same moment are not in each other's
+list. Half: two members that only a third one knows connect after 5 s instead of 10 s. Double: half
+as many hellos between nodes that already know each other."""
 RUNS_TWICE = "another machine runs with this replica id"
 REFUSED_BY_MEMBERS = "a member of version 0.1.0 has let this replica go"
 
 
 class PeeringListener(Protocol):
-    """What the handling of hellos tells the rest of the node."""
+    """Callbacks from the hello handshake to the rest of the node."""
 
     def on_hello(self, sender: Sender, hello: Hello, now: Now) -> None:
-        """This node says hello and is about to become a member."""
+        """The sender of this hello is about to become a member."""
 
     def on_member_admitted(self, member: Member, before: Member | None, now: Now) -> None:
-        """This member is new; ``before`` is the member of that name whose place it takes."""
+        """This member is new; ``before`` is the member of that name that it replaces."""
 
     def on_member_joined(self, member: Member, now: Now) -> None:
-        """This member is new, is back, or belongs to another lot than before."""
+        """This member is new, has returned, or has changed its lot."""
 
     def on_own_id_refused(self, reason: str) -> None:
-        """This replica id cannot be used any longer."""
+        """This node's replica id can no longer be used."""
 
 
 class Peering:
-    """The handling of hellos, over the table of candidates."""
+    """Sends and receives hellos, and owns the table of candidates."""
 
     def __init__(self, shared: NodeContext, listener: PeeringListener, now: Now) -> None:
         self._shared = shared
@@ -72,7 +72,7 @@ class Peering:
         self.name_conflicts = NameConflicts(shared, self.table.propose)
         self.first_contact = FirstContact(shared, self.book, self.table)
         self._warnings = SearchWarnings(shared, self.book, self.table, self.first_contact)
-        self._next_introduction_ms = now.mono_ms + INTRODUCTION_MS
+        self._next_gossip_ms = now.mono_ms + INTRODUCTION_MS
         for candidate in self.book.candidates():
             self.table.propose(candidate, now)
 
@@ -83,29 +83,29 @@ class Peering:
         self.book.tick()
         self.first_contact.tick(now)
         self._warnings.tick(now)
-        if now.mono_ms >= self._next_introduction_ms:
-            self._next_introduction_ms = now.mono_ms + INTRODUCTION_MS
-            self._introduce_others(now)
+        if now.mono_ms >= self._next_gossip_ms:
+            self._next_gossip_ms = now.mono_ms + INTRODUCTION_MS
+            self._gossip_addresses(now)
 
-    def _introduce_others(self, now: Now) -> None:
-        """Tell one member, chosen at random, where the other members are."""
+    def _gossip_addresses(self, now: Now) -> None:
+        """Gossip the addresses of the members to one member, chosen at random."""
         alive = self._shared.members.alive()
         if len(alive) > 1:
             self.greet(self._shared.rng.choice(alive).address, now)
 
     def greet_members(self, now: Now) -> None:
-        """Send a hello to every member that is alive: it comes from our new address."""
+        """Send a hello to every live member, so that it learns this node's new address."""
         for member in self._shared.members.alive():
             self.greet(member.address, now)
 
     def heard_elsewhere(self, member: Member, host: str, now: Now) -> None:
-        """A request of this member came from another host than the one that is known here. If its
-        heartbeats do not arrive from the known host, the member may have moved."""
-        if not self._is_beating(member, now):
+        """Handle a request that came from an unexpected host. If no heartbeats arrive from the
+        member's known address, the member may have moved."""
+        if not self._has_heartbeats(member, now):
             self.table.told(Address(host, member.address.port), member.name, now)
 
-    def _is_beating(self, member: Member, now: Now) -> bool:
-        """Whether heartbeats arrive from the address that is known here."""
+    def _has_heartbeats(self, member: Member, now: Now) -> bool:
+        """Whether heartbeats are arriving from the member's known address."""
         last_ms = max(member.beat_ms, member.alive_since_ms)
         return now.mono_ms - last_ms < self._shared.settings.suspect_after_ms + member.pause_ms
 
@@ -138,13 +138,13 @@ class Peering:
     # --- hellos --------------------------------------------------------------------------
 
     def receive_hello(self, sender: Sender, hello: Hello, now: Now) -> None:
-        """A hello, or the answer to one of ours."""
+        """Handle a hello or a hello reply."""
         shared = self._shared
         if self._is_self(sender):
-            self._own_echo(sender, hello, now)
+            self._on_own_echo(sender, hello, now)
             return
         if sender.replica == shared.replica_id:
-            self._own_replica(sender, hello, now)
+            self._on_duplicate_replica(sender, hello, now)
             return
         if sender.link is None:
             shared.counters["refused_hello_on_pub"] += 1
@@ -161,14 +161,14 @@ class Peering:
         taken = has_name_conflict or (
             holder is not None
             and holder.replica != sender.replica
-            and holder.incarnation != sender.incarnation  # Equal: it has a new replica id only.
+            and holder.incarnation != sender.incarnation  # Equal: only its replica id is new.
             and self.name_conflicts.is_held(holder, now)
             and holder.address != address  # No other node can listen there while the holder lives.
         )
         if taken:
             self.name_conflicts.refuse(sender, holder, now)
             return
-        if holder is not None and self._is_over(sender, address, holder, now):
+        if holder is not None and self._is_stale(sender, address, holder, now):
             shared.counters["stale_incarnation"] += 1
             return
         self._listener.on_hello(sender, hello, now)
@@ -177,14 +177,14 @@ class Peering:
         self._admit(sender, hello, now)
         self._warnings.tick(now)
 
-    def _is_over(self, sender: Sender, address: Address, holder: Member, now: Now) -> bool:
-        """Whether a hello comes too late: its incarnation has left, or a later one is known."""
+    def _is_stale(self, sender: Sender, address: Address, holder: Member, now: Now) -> bool:
+        """Whether a hello is stale: its incarnation has left, or a later one is known."""
         if holder.replica != sender.replica:
-            # A new disk may begin with a lower incarnation. But then the heartbeats of the holder
-            # have ended at this address, and a repeat of the hello is admitted.
+            # A new disk may start with a lower incarnation. In that case the holder's heartbeats
+            # from this address have stopped, and a retry of the hello is admitted.
             is_there = holder.state is ALIVE and holder.address == address
             is_lower = sender.incarnation < holder.incarnation
-            return is_lower and is_there and self._is_beating(holder, now)
+            return is_lower and is_there and self._has_heartbeats(holder, now)
         if holder.state is LEFT:
             return sender.incarnation <= holder.incarnation
         return sender.incarnation < holder.incarnation
@@ -195,32 +195,32 @@ class Peering:
         self._shared.outbox.send(route, answer)
 
     def _is_self(self, sender: Sender) -> bool:
-        """Whether this process sent the message, under its present replica id or an earlier one."""
+        """Whether this process sent the message, under its current replica id or an earlier one."""
         shared = self._shared
         is_same = (sender.name, sender.incarnation) == (shared.settings.name, shared.incarnation)
         return is_same and sender.replica in shared.replica.used_ids
 
-    def _own_echo(self, sender: Sender, hello: Hello, now: Now) -> None:
+    def _on_own_echo(self, sender: Sender, hello: Hello, now: Now) -> None:
         if isinstance(sender.link, Address):
             self.table.mark(sender.link, STATE_SELF, "this node")
             self.book.strike_out(sender.link)
         elif isinstance(sender.link, Route):
             self._answer(sender, sender.link, hello, now)
 
-    def _own_replica(self, sender: Sender, hello: Hello, now: Now) -> None:
+    def _on_duplicate_replica(self, sender: Sender, hello: Hello, now: Now) -> None:
         shared = self._shared
         own = (shared.incarnation, shared.settings.name)
         is_newer = own > (sender.incarnation, sender.name)
         if isinstance(sender.link, Route):
             self._answer(sender, sender.link, hello, now)
-            if is_newer:  # An answer will prove that the other node lives now.
+            if is_newer:  # A reply will prove that the other node is still running.
                 self.greet(_address_of(sender.link, hello), now)
         elif sender.link is not None and is_newer:
             # Two running nodes have one replica id: the newer node gives the id up.
             self._listener.on_own_id_refused(RUNS_TWICE)
 
     def receive_refused(self, sender: Sender, refused: Refused, now: Now) -> None:
-        """A hello of ours was not accepted."""
+        """Handle the rejection of a hello from this node."""
         shared = self._shared
         if refused.reason == REFUSED_FENCED:
             if refused.detail == replica_hex(shared.replica_id):
@@ -244,22 +244,22 @@ class Peering:
         address = _address_of(sender.link, hello)
         self.name_conflicts.admitted(sender, is_answer=hello.answer)
         self.table.connected(address, sender.name)
-        is_other_way = known is not None and same and not returned and known.address != address
-        if known is not None and is_other_way and self._is_beating(known, now):
-            address = known.address  # A second way to the same node: one subscription is enough.
+        is_second_address = known is not None and same and not returned and known.address != address
+        if known is not None and is_second_address and self._has_heartbeats(known, now):
+            address = known.address  # A second address of the same node: keep one subscription.
         elif (
             known is not None
             and known.address != address
             and shared.members.at(known.address) is known  # Not if another member is there now.
         ):
             shared.outbox.outgoing.append(Disconnect(known.address, known.pub_port))
-        news = not same or is_renewed or returned
+        has_changed = not same or is_renewed or returned
         if known is not None and same:
             member = known
             if hello.lot not in (None, member.lot):  # A process never goes back to having no lot.
-                member.lot, news = hello.lot, True
+                member.lot, has_changed = hello.lot, True
             member.address, member.pub_port = address, hello.pub_port
-            member.last_heard_ms = now.mono_ms  # `FailureDetector` judges next whether it lives.
+            member.last_heard_ms = now.mono_ms  # The next failure check updates its state.
             member.sample_clock(hello.wall_ms, now)
         else:
             member = Member(
@@ -295,17 +295,17 @@ class Peering:
         for missing in hello.away:
             if not self.table.is_taken(missing.address) and self.book.told(missing):
                 self.table.propose(Candidate(missing.address, f"from {sender.name}"), now)
-        if news:
-            self._name_newer_members(member, now)
+        if has_changed:
+            self._announce_newer_members(member, now)
             self._listener.on_member_joined(member, now)
 
-    def _name_newer_members(self, member: Member, now: Now) -> None:
-        """Greet a new member again if other members were met after the hello that it has answered,
-        because that hello could not name them."""
+    def _announce_newer_members(self, member: Member, now: Now) -> None:
+        """Send a new member another hello if members were admitted after the hello that it
+        answered, because that hello could not list them."""
         others = (m.alive_since_ms for m in self._shared.members.alive() if m is not member)
         self.table.greet_after(member.address, max(others, default=0), now)
 
 
 def _address_of(link: Address | Route, hello: Hello) -> Address:
-    """Where the sender listens: the address that answered, else the host that sent the hello."""
+    """The sender's listening address: the address that replied, or the source of the hello."""
     return link if isinstance(link, Address) else Address(link.host, hello.port)

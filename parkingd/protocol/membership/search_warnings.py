@@ -1,10 +1,10 @@
-"""Warnings of a node that does not find the nodes that it should find, each with the next step.
+"""Warnings for a node that cannot reach the peers that it expects.
 
-    isolated       this node knows members from before, and none of them is alive
-    no_peer_found  addresses were given with ``--peer`` or ``--srv``, and no node was ever met
-    peer_rejected  a node has another cookie, or another cluster name
+    isolated       this node has known members before, and none of them is alive
+    no_peer_found  ``--peer`` or ``--srv`` is configured, and no node was ever reached
+    peer_rejected  a node has another cookie or another cluster name
 
-A warning appears when its cause has lasted for `PATIENCE_MS`, and goes with its cause.
+A warning is raised when its cause has lasted for `PATIENCE_MS`, and is cleared with its cause.
 """
 
 from __future__ import annotations
@@ -22,10 +22,10 @@ from parkingd.protocol.membership.first_contact import FirstContact
 from parkingd.protocol.node_context import NodeContext
 
 PATIENCE_MS: Final = 10_000
-"""Nodes that start together, or a member that is restarted, need a few seconds."""
-LOOK_MS: Final = 1_000
+"""Nodes that start together, and a member that restarts, need a few seconds to connect."""
+CHECK_INTERVAL_MS: Final = 1_000
 NAMES_MAX: Final = 3
-"""Names in one warning. The warning gives only the number of the others."""
+"""The number of names that a warning lists. The rest are only counted."""
 
 _LOG_EVENTS: Final = {
     WarningKind.ISOLATED: "alone",
@@ -38,7 +38,7 @@ _OTHER_CLUSTER: Final = LinkFailure.OTHER_CLUSTER.value
 
 
 class SearchWarnings:
-    """Looks once a second whether the search for other nodes has found them."""
+    """Checks once a second whether discovery has found the expected nodes."""
 
     def __init__(
         self, shared: NodeContext, book: AddressBook, table: Candidates, first: FirstContact
@@ -52,11 +52,10 @@ class SearchWarnings:
         self._next_ms = 0
 
     def tick(self, now: Now) -> None:
-        """Show the warnings whose causes have lasted for `PATIENCE_MS`; remove those without a
-        cause."""
+        """Raise the warnings whose cause has lasted for `PATIENCE_MS`, and clear resolved ones."""
         if now.mono_ms < self._next_ms and not self._has_found_member():
             return
-        self._next_ms = now.mono_ms + LOOK_MS
+        self._next_ms = now.mono_ms + CHECK_INTERVAL_MS
         shared, found = self._shared, {warning.kind: warning for warning in self._causes()}
         for kind in [kind for kind in self._since_ms if kind not in found]:
             del self._since_ms[kind]
@@ -69,13 +68,13 @@ class SearchWarnings:
                 shared.warn(warning)
 
     def _has_found_member(self) -> bool:
-        """Whether a member lives although this node counts as alone. That does not wait for the
-        next look, or a status would say both."""
+        """Whether a member is alive although this node counts as isolated. The warning is then
+        cleared at once, or `status` would contradict itself until the next check."""
         is_alone = any(kind is not WarningKind.PEER_REJECTED for kind in self._since_ms)
         return is_alone and bool(self._shared.members.alive())
 
     def _causes(self) -> Iterator[NodeWarning]:
-        """The warnings that have a cause now."""
+        """The warnings whose cause is present now."""
         refusing = [each for each in self._table.greetings if each.state == _OTHER_COOKIE]
         if not self._shared.members.alive():
             missing = self._book.missing()
@@ -86,12 +85,14 @@ class SearchWarnings:
                 if self._first.is_missed:
                     yield WarningKind.NO_PEER_FOUND.of()
         if refusing:
-            yield WarningKind.PEER_REJECTED.of(names=_listed([_who(each) for each in refusing]))
+            yield WarningKind.PEER_REJECTED.of(
+                names=_listed([_describe(each) for each in refusing])
+            )
 
 
-def _who(greeting: Greeting) -> str:
-    at = str(greeting.address)
-    return at if greeting.name is None else f"{greeting.name} at {at}"
+def _describe(entry: Greeting) -> str:
+    at = str(entry.address)
+    return at if entry.name is None else f"{entry.name} at {at}"
 
 
 def _listed(names: Sequence[str]) -> str:

@@ -1,1 +1,1 @@
-"""How the copies of the lot become equal."""
+"""Replication: deltas, anti-entropy, snapshots and tombstone collection."""

@@ -1,10 +1,9 @@
-"""Letting a member go: the other nodes no longer wait for its disk.
+"""Decommissioning: the other nodes stop waiting for a member's disk.
 
-Events stay in the logs, and exit marks stay, until every disk that is waited for has them. A member
-that never comes back would hold them for ever; `members forget NAME` ends the waiting, and does
-nothing else. The command writes one register of the lot for each replica id of that name. Events
-that the member has recorded stay in the record. When the member returns, its events are taken like
-those of any other member, and its disk is waited for again.
+Log entries and exit marks are kept until the disk of every member has them, so a member that never
+returns would retain them for ever. `members forget NAME` ends that wait and does nothing else. It
+writes one register for each replica id of that name. The events that the member recorded remain. If
+the member returns, its events are accepted as usual, and its disk is waited for again.
 """
 
 from __future__ import annotations
@@ -21,26 +20,26 @@ from parkingd.protocol.members import ALIVE
 from parkingd.protocol.node_context import NodeContext
 
 LEVEL_OF_LETTING_GO: Final = 2
-"""Version 0.1.0 keeps the register, and does not know what it means."""
+"""Version 0.1.0 stores the register but ignores its meaning."""
 
 
 class Decommissioning:
-    """Ends the waiting for members that do not come back, and begins it again when they do."""
+    """Decommissions members that are gone, and reverses that when they return."""
 
     def __init__(self, shared: NodeContext, may_mint: Callable[[Now], bool]) -> None:
         self._shared = shared
         self._may_mint = may_mint
 
     def forget(self, name: str, now: Now) -> Outcome:
-        """For `members forget`: the name of a member, or the replica id that it had."""
+        """Run `members forget`. ``name`` is a member's name or one of its replica ids."""
         shared = self._shared
         state = shared.replica.state
         member = shared.members.get(name)
         current = {shared.replica_id, *(m.replica for m in shared.members.alive())}
-        # Also an earlier id of a name that lives, as after its disk was lost: nobody waits for that
-        # any more, but an operator who says so is right.
-        let_go = {r for r in state.metadata.released if state.metadata.is_forgotten(r)}
-        waited = state.roster.members(state.context.vector, let_go | state.metadata.seals.keys())
+        # Include the earlier ids of a live name, as after the loss of a disk. Nobody waits for
+        # those any more, but the operator's command is still valid.
+        forgotten = {r for r in state.metadata.released if state.metadata.is_forgotten(r)}
+        waited = state.roster.members(state.context.vector, forgotten | state.metadata.seals.keys())
         gone = [
             replica
             for replica in waited
@@ -48,7 +47,7 @@ class Decommissioning:
             and replica not in current
         ]
         if gone:
-            dots = tuple(self._wait(replica, False, now) for replica in gone)
+            dots = tuple(self._set_waited_for(replica, False, now) for replica in gone)
             text = f"{name} is no longer waited for"
             if shared.common_level() < LEVEL_OF_LETTING_GO:
                 text += ", but by members of version 0.1.0 until they are upgraded"
@@ -64,10 +63,10 @@ class Decommissioning:
         return Failure(ErrorCode.UNKNOWN_MEMBER, f"no member called {name} is waited for", hint)
 
     def leave(self, now: Now) -> None:
-        """This node is ephemeral and leaves: its disk will not come back."""
-        self._wait(self._shared.replica_id, False, now)
+        """Decommission this node, which is ephemeral and leaving: its disk will not come back."""
+        self._set_waited_for(self._shared.replica_id, False, now)
 
-    def _wait(self, replica: ReplicaId, is_waited_for: bool, now: Now) -> Dot:
+    def _set_waited_for(self, replica: ReplicaId, is_waited_for: bool, now: Now) -> Dot:
         shared = self._shared
         event = shared.replica.mint(
             Setting(decommission_key(replica), int(not is_waited_for), None),
@@ -79,12 +78,12 @@ class Decommissioning:
         return event.origin, event.seq
 
     def tick(self, now: Now) -> None:
-        """If this node was let go and has returned, have it waited for again. Let go of ephemeral
-        members that died long ago. To be called each second."""
+        """Recommission this node if it was forgotten and has returned, and decommission ephemeral
+        members that died long ago. Call this once a second."""
         shared = self._shared
         metadata = shared.replica.state.metadata
         if metadata.is_forgotten(shared.replica_id) and self._may_mint(now):
-            self._wait(shared.replica_id, True, now)
+            self._set_waited_for(shared.replica_id, True, now)
         limit_ms = now.mono_ms - shared.settings.ephemeral_forget_ms
         for member in shared.members.all():
             if (
@@ -96,10 +95,10 @@ class Decommissioning:
                 and self._is_lowest_alive()
                 and self._may_mint(now)
             ):
-                self._wait(member.replica, False, now)
+                self._set_waited_for(member.replica, False, now)
 
     def _is_lowest_alive(self) -> bool:
-        """Whether this node has the lowest replica id of the living members. Only that node lets
-        others go, so the members need no messages to agree on one."""
+        """Whether this node has the lowest replica id of the live members. Only that node
+        decommissions others, so the members need no election."""
         own = self._shared.replica_id
         return all(own < member.replica for member in self._shared.peers_in_lot())

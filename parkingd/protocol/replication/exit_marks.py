@@ -1,18 +1,18 @@
-"""How long the mark of an exit stays.
+"""Garbage collection of exit marks, the tombstones of stays.
 
-A mark hides every entry of its plate that is older than the exit, whenever that entry arrives: from
-a node that was away, from a record that was founded apart, from a disk that was set back, from a
-list. So a mark stays for `MARKS_MS`, and until every disk that is waited for has it and what was
-recorded there before has arrived here.
+A mark hides every earlier entry of its plate, however late that entry arrives: from a node that was
+away, a lot that was founded separately, a disk that was rolled back, or an import. So a mark is
+kept for `MARKS_MS`, and until every disk that is waited for has it and the earlier events from
+those disks have arrived here.
 
-A mark goes only when it hides nothing. What it still hides is closed by an ordinary `Removal`
-first, an event that reaches every node: copies never differ because one node forgot earlier than
-another. The living node with the lowest replica id writes that event; another node does so only if
-the first one, which may not hold the hidden entry, has left it open.
+A mark is dropped only when it hides nothing. Any stay that it still hides is first closed by an
+ordinary `Removal`, which reaches every node, so replicas never diverge because one collected
+earlier than another. The live node with the lowest replica id writes that event. Another node does
+so only if the first, which may not hold the hidden entry, has not.
 
-A mark also closes what the requests of its stays have recorded elsewhere. After a day no request is
-repeated, so then the mark is *thinned*: it loses these requests, by the same rule, and most of its
-size.
+A mark also closes the stays that retries of its requests recorded on other nodes. No request is
+retried after a day, so the mark is then *thinned* by the same rule: it loses its request ids, and
+with them much of its size.
 """
 
 from __future__ import annotations
@@ -30,28 +30,27 @@ from parkingd.protocol.limits import REQUEST_MEMORY_MS
 from parkingd.protocol.node_context import NodeContext
 
 MARKS_MS: Final = 30 * 24 * 3600 * 1000
-"""Half: an entry that arrives after 15 days brings a car back that has left. Double: twice the
-marks. At 1,500 exits a day there are 45,000 marks, some 30 MB."""
+"""The retention of a mark. Half: an entry that arrives after 15 days resurrects a car that has
+left. Double: twice the marks. At 1,500 exits a day there are 45,000 marks, some 30 MB."""
 
 MARKS_MAX: Final = 300_000
-"""When there are more marks than this, the oldest go early. At 50,000 exits a day that is after six
-days."""
+"""Above this count the oldest marks are dropped early: after six days, at 50,000 exits a day."""
 
 SLICE_MAX: Final = 1_000
-"""Marks dropped in one call: some 10 ms."""
+"""The most marks that one call drops, which takes some 10 ms."""
 
 THIN_MS: Final = REQUEST_MEMORY_MS
-"""Half: an entry that was repeated at a node that was away may come back after 12 hours. Double:
-twice the thick marks, of 650 bytes instead of 380."""
+"""The age at which a mark is thinned. Half: an entry that was retried on an absent node may
+reappear after 12 hours. Double: twice the unthinned marks, of 650 bytes instead of 380."""
 
 TURN_MS: Final = 10_000
-"""How long a node waits, for each living node with a lower replica id, before it closes itself what
-a mark hides."""
+"""How long a node waits, per live node with a lower replica id, before it closes the stays that a
+mark hides."""
 
 
 def exits_known_since_ms(shared: NodeContext, now: Now) -> int:
-    """Wall milliseconds since which every exit is known here, as its mark is still kept. 0: no mark
-    of this lot has gone yet."""
+    """The wall time, in milliseconds, since which this node still has the mark of every exit; 0 if
+    no mark of this lot has been dropped yet."""
     lot, stays = shared.lot, shared.replica.state.stays
     if stays.mark_count > MARKS_MAX - SLICE_MAX:
         return physical_ms(max(marked_at(mark) for mark in oldest_marks(stays, HYBRID_MAX, 1)))
@@ -60,17 +59,17 @@ def exits_known_since_ms(shared: NodeContext, now: Now) -> int:
 
 
 class ExitMarks:
-    """Drops the exit marks of one node when their time has come."""
+    """Thins and drops the expired exit marks of one node."""
 
     def __init__(self, shared: NodeContext, may_mint: Callable[[Now], bool]) -> None:
         self._shared = shared
         self._may_mint = may_mint
         self._thinned: dict[ReplicaId, int] = {}
-        """Up to which seq of each origin all marks are thin."""
+        """By origin: the seq up to which all marks are thinned."""
 
     def tick(self, now: Now) -> int:
-        """Thin the marks of yesterday, and drop those that have done their work; returns how many
-        were dropped. To be called each second."""
+        """Thin the marks that are a day old, and drop the expired ones. Returns the number dropped.
+        Call this once a second."""
         shared = self._shared
         state = shared.replica.state
         if not state.stays.mark_count:
@@ -101,8 +100,7 @@ class ExitMarks:
         return dropped
 
     def _hides_nothing(self, mark: Mark, before_ms: int, now: Now) -> bool:
-        """Whether the mark hides no entry any more. Closes what it hides, if it is this node's
-        turn."""
+        """Whether the mark no longer hides any stay. On this node's turn, close those it hides."""
         hidden = hidden_by(self._shared.replica.state.stays, mark)
         return not hidden or self._close(hidden, before_ms - physical_ms(marked_at(mark)), now)
 
@@ -110,7 +108,7 @@ class ExitMarks:
         state = self._shared.replica.state
         due = [each for each in state.context.replicas() if self._is_due(each, before_ms)]
         if not due:
-            return  # The usual case: every thick mark is of today.
+            return  # The usual case: every unthinned mark is less than a day old.
         held = state.roster.settled(state.context.vector, state.metadata.released)
         left = SLICE_MAX
         for origin in due:
@@ -125,13 +123,13 @@ class ExitMarks:
                 self._thinned[origin] = mark[SEQ]
 
     def _is_due(self, origin: ReplicaId, before_ms: int) -> bool:
-        """Whether the first thick mark of this origin is old enough. The others are later."""
+        """Whether the oldest unthinned mark of this origin is old enough to be thinned."""
         after = self._thinned.get(origin, 0)
         first = marks_of_origin(self._shared.replica.state.stays, origin, after, SEQ_MAX, 1)
         return bool(first) and physical_ms(marked_at(first[0])) <= before_ms
 
     def _is_thin(self, mark: Mark, overdue_ms: int, now: Now) -> bool:
-        """Whether the mark closes no request any more. Thins it, if nothing depends on that."""
+        """Thin the mark unless a stay depends on its request ids. Returns whether it is thin."""
         thin = thinned(mark)
         if is_of_removal(mark) or mark == thin:
             return True
@@ -148,7 +146,7 @@ class ExitMarks:
         return True
 
     def _close(self, hidden: dict[str, list[Dot]], overdue_ms: int, now: Now) -> bool:
-        """Remove these stays, if it is this node's turn."""
+        """Remove these stays if it is this node's turn. Returns whether they were removed."""
         shared = self._shared
         own = shared.replica_id
         before_us = sum(member.replica < own for member in shared.peers_in_lot())

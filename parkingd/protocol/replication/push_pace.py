@@ -1,9 +1,9 @@
-"""When own events are published: at once, but together while they come in a steady stream.
+"""Adaptive batching of deltas: events are published at once, except in a steady stream.
 
-A delta costs its sender and every member as much processor time as ten entries in it. So a node
-that has published `STREAM_EVENTS` events within a second lets more gather for `GATHER_MS`. It
-stops when it has waited in vain, as beside a client that reads each entry at another node before it
-records the next.
+A delta costs its sender and every member as much CPU time as ten entries in it. So a node that has
+published `STREAM_EVENTS` events within a second batches further events for `GATHER_MS`. It stops
+batching when a wait adds nothing, as with a client that reads each entry from another node before
+it records the next.
 """
 
 from __future__ import annotations
@@ -13,37 +13,37 @@ from typing import Final
 from parkingd.protocol.wire.messages import Delta
 
 STREAM_EVENTS: Final = 200
-"""Half: one in a hundred entries of such a client is late. Double: a small board never gathers."""
+"""Half: one in a hundred entries of such a client is late. Double: a small board never batches."""
 STREAM_MS: Final = 1_000
 
 GATHER_MS: Final = 20
-"""Half: a stream costs each member half as much again. Double: more entries are on one disk only,
-and members may ask for events that are on their way."""
+"""The batching delay. Half: a stream costs each member 50 % more. Double: more entries are on one
+disk only, and members may request events that are in transit."""
 
 GATHERED_MIN: Final = STREAM_EVENTS * GATHER_MS // STREAM_MS
-"""The events in a delta of the slowest stream."""
+"""The number of events in a delta of the slowest stream."""
 
 
 def has_gathered(delta: Delta) -> bool:
-    """Whether these events have waited for each other at their origin. A member lets them wait no
-    longer for its disk."""
+    """Whether the origin has batched these events. If so, a member commits them without further
+    delay."""
     return any(len(run.events) >= GATHERED_MIN for run in delta.runs)
 
 
 class PushPace:
-    """All times are monotonic milliseconds."""
+    """Decides when to publish this node's events. All times are monotonic milliseconds."""
 
     def __init__(self) -> None:
         self.due_ms: int | None = None
-        """When the events that wait have to be published; None: no event waits."""
+        """When the pending events must be published; None if there are none."""
         self._commits = 0
-        """Commits whose events wait."""
+        """The number of commits whose events are pending."""
         self._events = 0
         self._since_ms = 0
-        """When the first of these events was published; in a stream, the last."""
+        """When the first of the counted events was published; in a stream, the last."""
 
     def is_due(self, events: int, now_ms: int) -> bool:
-        """So many events are on the disk. True: publish them now. False: at `due_ms`."""
+        """Whether to publish ``events`` newly durable events now, rather than at `due_ms`."""
         if self.due_ms is None:
             if now_ms - self._since_ms > STREAM_MS:
                 self._events, self._since_ms = 0, now_ms
@@ -55,7 +55,7 @@ class PushPace:
         return False
 
     def release(self, now_ms: int) -> None:
-        """The events that wait are published, at their time or earlier."""
+        """Record that the pending events are being published, at `due_ms` or earlier."""
         if self.due_ms is not None and now_ms >= self.due_ms and self._commits == 1:
             self._events = 0
         self._since_ms, self.due_ms = now_ms, None

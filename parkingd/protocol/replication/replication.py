@@ -1,18 +1,17 @@
-"""Replication: push with gap repair, and anti-entropy.
+"""Delta replication: push with gap repair, and push-pull anti-entropy.
 
-How it works (docs/protocol-replication.md#replication). Each origin publishes its own events in
-order, as soon as they are durable, and its heartbeats carry its head. When a node sees that events
-of an origin are missing, it asks for them after 20-50 ms: the origin if that lives, else any other
-member.
+Each origin publishes its own events in order, as soon as they are durable, and its heartbeats carry
+its head (docs/protocol-replication.md#replication). A node that detects a gap in an origin's events
+requests them after 20-50 ms: from the origin if it is alive, otherwise from any member.
 
-Every two seconds a node asks one random member for everything that is missing. Its `Pull` names the
-events that the node holds. The `PullReply` brings the missing events and names those that the
-member holds. The node then sends the events that the member lacks: one round trip.
+Every two seconds a node runs an anti-entropy exchange with one random member. Its `Pull` carries
+its causal context. The `PullReply` carries the missing events and the member's context. The node
+then sends back the events that the member lacks, so an exchange takes one round trip.
 
-A receiver adds to its context only the dots of events that it was given, never the vector that came
-along. The vectors serve three other purposes: they show which events to send back, which events the
-peer's disk holds (for the collection of the log), and, when two are equal, that the roots must be
-equal too.
+A receiver adds to its context only the dots of the events that it receives, never the accompanying
+version vector. The vectors serve three other purposes: they show which events to send back, which
+events the peer has on disk (for log truncation), and, when two are equal, that the roots (state
+checksums) must be equal too.
 """
 
 from __future__ import annotations
@@ -43,29 +42,29 @@ from parkingd.protocol.wire.messages import (
 from parkingd.protocol.wire.plain_entries import Events
 
 BACK_FRAMES_MAX: Final = 4
-"""Deltas sent back after one pull reply. The peer's own pull gets the remaining events."""
+"""The most deltas that are sent back after one pull reply. The peer's own pull gets the rest."""
 
 GAP_TRIES_MAX: Final = 4
-"""Gap requests for one origin in a row. After that anti-entropy has to find the missing events."""
+"""The most consecutive gap requests for one origin. After that, anti-entropy repairs the gap."""
 
 JOIN_SYNC_MS: Final = 100
-"""The pause between two exchanges of a joining node, until one exchange was full and the join is on
-the disk of another node. Until then the joining node mints nothing."""
+"""The interval between the exchanges of a joining node, until one was complete and its join event
+is on another node's disk. Until then the joining node mints nothing."""
 
 OTHERS_MAX: Final = 3
-"""Members that are asked for events that the log of one member no longer has. Each may send as much
-as a frame holds."""
+"""The most members that are asked for events that one member's log no longer has. Each may send a
+full frame."""
 
 DIFFERING_MS: Final = 10_000
-"""Copies that have seen the same events may differ for this long without a fault: one copy has
-dropped a mark, and the removal of what the mark hid is on its way to the other."""
+"""Replicas with the same context may differ for this long without a fault: one has dropped a mark,
+and the removal of the stays that the mark hid is in transit to the other."""
 
 SPANS_MAX: Final = 32
-"""Ranges of missing events that one gap request names."""
+"""The most ranges of missing events in one gap request."""
 
 
 class Gap:
-    """What is known to be missing of one origin, and when to ask for it."""
+    """The known head of an origin whose events are missing, and when to request them."""
 
     __slots__ = ("due_ms", "head", "tries")
 
@@ -77,31 +76,31 @@ class Gap:
 
 @dataclass(slots=True)
 class ShortLog:
-    """The log of a member no longer has the events that we lack. Others are asked for them."""
+    """A search among the other members for events that one member's log no longer has."""
 
     member: str
     since_ms: int
     asked: set[str]
-    """The members that have not answered yet."""
+    """The members that have not responded yet."""
 
 
 class ReplicationListener(Protocol):
-    """What the exchange tells the rest of the node."""
+    """Callbacks from replication to the rest of the node."""
 
     def on_context(self, member: str, theirs: CausalContext) -> None:
-        """This member says which events it holds."""
+        """This member has reported its causal context."""
 
     def on_events_applied(self, events: Events, now: Now) -> None:
-        """These events of others are part of the state now."""
+        """These events from other nodes have been applied to the state."""
 
     def on_log_too_short(self, member: Member, now: Now) -> None:
-        """The log of this member no longer reaches back to what is missing here."""
+        """This member's log no longer has the events that are missing here."""
 
     def on_in_sync(self, theirs: CausalContext, now: Now) -> None:
         """A full exchange has ended; ``theirs`` is what the member's disk holds."""
 
     def on_roots_differ(self, member: Member, now: Now) -> None:
-        """This member has seen the same events and has another state."""
+        """This member has the same context but a different state."""
 
 
 class Replication:
@@ -111,7 +110,7 @@ class Replication:
         self._shared = shared
         self._listener = listener
         self.is_paused = False
-        """True while a snapshot is joined: no other events are applied meanwhile."""
+        """True while a snapshot is being joined; no other events are applied meanwhile."""
         self.full_exchanges = 0
         self._published = shared.replica.durable_seq
         self._pace = PushPace()
@@ -119,18 +118,18 @@ class Replication:
         self._pulls: dict[int, tuple[str, int]] = {}
         self._short_log: ShortLog | None = None
         self._joined_nonce = 0
-        """The nonce at which the last snapshot was joined. Answers to earlier pulls show how far
-        behind this node was before the snapshot."""
+        """The nonce at which the last snapshot was joined. Replies to earlier pulls show only how
+        far behind this node was before the snapshot."""
         self._next_sync_ms: int | None = None
-        self._soon: dict[str, None] = {}
+        self._scheduled: dict[str, None] = {}
         self._differing: dict[str, int] = {}
-        """Members whose root differed at an equal context, and has not been found equal since; with
-        the own monotonic milliseconds of the first time."""
+        """The members whose root differed at an equal context and has not matched since, with the
+        monotonic time of the first difference."""
 
     # --- push ----------------------------------------------------------------------------
 
     def publish_durable(self, now: Now) -> None:
-        """Publish own events that have reached the disk since the last time: see `PushPace`."""
+        """Publish this node's newly durable events, at the pace that `PushPace` sets."""
         events = self._shared.replica.durable_seq - self._published
         if events > 0 and self._pace.is_due(events, now.mono_ms):
             self._publish()
@@ -143,17 +142,17 @@ class Replication:
             self._published = replica.durable_seq
 
     def replica_renewed(self) -> None:
-        """This node mints under a new replica id, and has published no event of that id yet. It
-        takes gates again when a member has confirmed the id."""
+        """Restart publishing under a new replica id. The node takes gates again when a member has
+        confirmed the id."""
         self._published = 0
         self._next_sync_ms = None
 
     def receive_delta(self, delta: Delta, now: Now) -> None:
-        """Events, pushed or sent as a repair."""
+        """Apply the events of a push or a gap repair."""
         if self.is_paused:
             return
         if self._shared.replica.is_empty and not self.full_exchanges:
-            return  # The first exchange will tell whether a snapshot can be streamed instead.
+            return  # The first exchange will show whether a snapshot can be streamed instead.
         self.take(delta.runs, now)
 
     def take(self, runs: Iterable[Run], now: Now) -> int:
@@ -170,20 +169,20 @@ class Replication:
             count += len(fresh)
             if fresh:
                 self._listener.on_events_applied(fresh, now)
-            self._look_for_gap(run.origin, run.last, now)
+            self._detect_gap(run.origin, run.last, now)
         shared.counters["events_received"] += count
         return count
 
     # --- gaps ----------------------------------------------------------------------------
 
     def heard_head(self, origin: ReplicaId, head: int, now: Now) -> bool:
-        """A heartbeat says how far this origin has come; True if that is news."""
+        """Handle the head that a heartbeat announces. Returns True if events are missing here."""
         if head <= self._shared.replica.state.context.vector.get(origin, 0) or self.is_paused:
             return False
-        self._look_for_gap(origin, head, now)
+        self._detect_gap(origin, head, now)
         return True
 
-    def _look_for_gap(self, origin: ReplicaId, head: int, now: Now) -> None:
+    def _detect_gap(self, origin: ReplicaId, head: int, now: Now) -> None:
         context = self._shared.replica.state.context
         if context.upto(origin) >= head and origin not in context.intervals:
             self._gaps.pop(origin, None)
@@ -198,7 +197,7 @@ class Replication:
         else:
             gap.head = max(gap.head, head)
 
-    def _ask_for_gaps(self, now: Now) -> None:
+    def _request_gaps(self, now: Now) -> None:
         shared = self._shared
         context = shared.replica.state.context
         for origin, gap in list(self._gaps.items()):
@@ -223,7 +222,7 @@ class Replication:
                 shared.outbox.send(member.address, want)
 
     def receive_want(self, sender: Sender, want: Want) -> None:
-        """A peer names events that it lacks: send as many of them as fit into one frame."""
+        """Answer a gap request with as many of the requested events as fit into one frame."""
         replica = self._shared.replica
         runs: list[Run] = []
         left = RUN_BYTES_MAX
@@ -241,7 +240,7 @@ class Replication:
 
     def pull_soon(self, member: Member) -> None:
         """Exchange with this member at the next tick."""
-        self._soon[member.name] = None
+        self._scheduled[member.name] = None
 
     def pull_all(self) -> None:
         """Exchange with every member of the lot at the next tick."""
@@ -271,13 +270,13 @@ class Replication:
         return replica.shown_root() if replica.state.is_contiguous() else None
 
     def receive_pull(self, sender: Sender, pull: Pull, now: Now) -> None:
-        """A peer asks for the events that it lacks."""
+        """Answer a pull with the events that the peer lacks."""
         shared = self._shared
         if shared.lot is None or pull.lot != shared.lot or not isinstance(sender.link, Route):
             return
         theirs = from_wire(pull.context)
-        self._heard_context(sender, theirs, pull.durable)
-        self._heard_held(sender, theirs, pull.root)
+        self._note_context(sender, theirs, pull.durable)
+        self._note_held(sender, theirs, pull.root)
         shown = shared.replica.shown_context()
         runs: tuple[Run, ...] = ()
         more = behind = False
@@ -299,7 +298,7 @@ class Replication:
         )
 
     def receive_reply(self, sender: Sender, reply: PullReply, now: Now) -> None:
-        """The answer to a pull: apply its events, and send back those that the peer lacks."""
+        """Apply the events of a pull reply, and send back those that the peer lacks."""
         shared = self._shared
         asked = self._pulls.pop(reply.nonce, None)
         member = shared.members.get(sender.name)
@@ -308,8 +307,8 @@ class Replication:
             return
         member.rtt_ms = float(now.mono_ms - asked[1])
         theirs = from_wire(reply.context)
-        self._heard_context(sender, theirs, reply.durable)
-        self._heard_held(sender, theirs, reply.root)
+        self._note_context(sender, theirs, reply.durable)
+        self._note_held(sender, theirs, reply.root)
         if self.is_paused:
             return
         if reply.behind and shared.replica.is_empty:
@@ -319,13 +318,13 @@ class Replication:
         context = shared.replica.state.context
         is_behind = reply.behind and not context.covers(theirs)
         if is_behind and reply.nonce > self._joined_nonce:
-            self._fell_short(member, theirs, now)
+            self._on_short_log(member, theirs, now)
         elif is_behind or (reply.more and fresh):
             self.pull_soon(member)
         else:
-            self._looked(member)
-        # The join of this node is on the disk of some member. A member that lacks this join does
-        # not have the whole record itself yet.
+            self._on_search_reply(member)
+        # Some member has this node's join event on disk. A member that lacks the event has not
+        # caught up itself yet.
         is_joiner = shared.replica.is_join_known and not theirs.contains(shared.replica_id, 1)
         if context.covers(theirs) and not is_joiner:
             self.full_exchanges += 1
@@ -338,12 +337,12 @@ class Replication:
         self._send_back(member, theirs, now)
         self._compare_roots(member, theirs, reply, now)
 
-    def _fell_short(self, member: Member, theirs: CausalContext, now: Now) -> None:
-        """The log of this member no longer has the events that we lack. The member may have joined
-        a moment ago.
+    def _on_short_log(self, member: Member, theirs: CausalContext, now: Now) -> None:
+        """Handle a member whose log no longer has the missing events, perhaps because it has only
+        just joined.
 
-        Ask up to `OTHERS_MAX` other members, first those whose own events are missing here. Take a
-        snapshot only if none of them could help, or one has not answered in time.
+        Pull from up to `OTHERS_MAX` other members, preferring those whose own events are missing
+        here. Request a snapshot only if none of them could help, or one has timed out.
         """
         if self._short_log is None:
             context = self._shared.replica.state.context
@@ -360,9 +359,9 @@ class Replication:
             self._short_log = None
             self._listener.on_log_too_short(member, now)
 
-    def _looked(self, member: Member) -> None:
-        """This member has sent what we lacked. When all that were asked have answered, ask the
-        member with the short log again, to see whether anything is still missing."""
+    def _on_search_reply(self, member: Member) -> None:
+        """Record a member's reply during a search. When all have replied, pull again from the
+        member with the short log, to check whether anything is still missing."""
         short = self._short_log
         if short is None:
             return
@@ -404,15 +403,15 @@ class Replication:
         if now.mono_ms - since_ms >= DIFFERING_MS:
             self._listener.on_roots_differ(member, now)
 
-    def _heard_held(self, sender: Sender, theirs: CausalContext, root: bytes | None) -> None:
-        """Note how many of our events this member holds. Only an answer with a root counts, because
-        only then ``theirs`` names all events that the member has made itself."""
+    def _note_held(self, sender: Sender, theirs: CausalContext, root: bytes | None) -> None:
+        """Record how many of this node's events the member holds. Only a message with a root
+        counts, because only then does ``theirs`` include all of the member's own events."""
         member = self._shared.members.get(sender.name)
         if member is not None and root is not None:
             held, head = theirs.upto(self._shared.replica_id), theirs.upto(member.replica)
             member.reported_held = (held, head)
 
-    def _heard_context(
+    def _note_context(
         self, sender: Sender, theirs: CausalContext, durable: ContextWire | None
     ) -> None:
         self._listener.on_context(sender.name, theirs)
@@ -427,7 +426,7 @@ class Replication:
     # --- time ----------------------------------------------------------------------------
 
     def tick(self, now: Now) -> None:
-        """Ask for missing events, and begin the exchanges that are due."""
+        """Request missing events, and start the exchanges that are due."""
         shared, settings = self._shared, self._shared.settings
         if self._pace.due_ms is not None:  # Before a heartbeat or a goodbye names these events.
             self._pace.release(now.mono_ms)
@@ -440,9 +439,9 @@ class Replication:
         if self.is_paused or shared.lot is None:
             return
         if self._gaps:
-            self._ask_for_gaps(now)
-        if self._soon:
-            self._pull_asked(now)
+            self._request_gaps(now)
+        if self._scheduled:
+            self._pull_scheduled(now)
         if self._next_sync_ms is None or now.mono_ms >= self._next_sync_ms:
             jitter = shared.rng.uniform(0.8, 1.2)
             peers = shared.peers_in_lot()
@@ -456,12 +455,12 @@ class Replication:
             if peers:
                 self.pull(shared.rng.choice(peers), now)
 
-    def _pull_asked(self, now: Now) -> None:
+    def _pull_scheduled(self, now: Now) -> None:
         if not self.full_exchanges:
-            # The member may refuse this exchange: it hears of our lot a moment after we do.
+            # The member may refuse this exchange, if it has not yet learned this node's lot.
             self._next_sync_ms = now.mono_ms + JOIN_SYNC_MS
-        soon, self._soon = self._soon, {}
-        for name in soon:
+        scheduled, self._scheduled = self._scheduled, {}
+        for name in scheduled:
             member = self._shared.members.get(name)
             if member is not None and member.lot == self._shared.lot:
                 self.pull(member, now)
@@ -470,7 +469,7 @@ class Replication:
         """When `tick` has something to do that cannot wait for the next heartbeat."""
         if self.is_paused or self._shared.lot is None:
             return self._pace.due_ms
-        if self._soon or self._next_sync_ms is None:
+        if self._scheduled or self._next_sync_ms is None:
             return now_ms
         is_joined = self.full_exchanges and self._shared.replica.is_join_known
         due_ms = self._pace.due_ms
@@ -482,18 +481,18 @@ class Replication:
         return due_ms
 
     def snapshot_joined(self) -> None:
-        """A snapshot was joined. Pulls that were sent before it name fewer events than this node
-        holds now."""
+        """Record that a snapshot was joined. Pulls that were sent before it carry an outdated
+        context."""
         self._joined_nonce = self._shared.next_nonce()
 
     def forget_pulls(self) -> None:
-        """Ignore the answers to all pulls that were sent until now: they are out of date."""
+        """Ignore the replies to all outstanding pulls, which are now stale."""
         self._pulls.clear()
 
     @property
     def has_plans(self) -> bool:
-        """Whether `tick` will ask a member for events."""
-        return bool(self._gaps or self._soon)
+        """Whether `tick` will request events from a member."""
+        return bool(self._gaps or self._scheduled)
 
     @property
     def is_complete(self) -> bool:
@@ -504,7 +503,7 @@ class Replication:
         return all(m.head <= context.upto(m.replica) for m in self._shared.peers_in_lot())
 
     def note_divergence(self, member: Member) -> None:
-        """This member has the same context and another root: one of the two states is damaged."""
+        """Report a member with the same context but another root: one of the states is corrupt."""
         self._shared.counters["divergences"] += 1
         if self._shared.warnings.keys().isdisjoint(DIVERGENCE):
             self._shared.warn(WarningKind.REPLICAS_DIFFER.of(name=member.name))

@@ -1,4 +1,4 @@
-"""Asks every member for its root: for `digest`, and to find the majority when replicas differ."""
+"""Collects the members' roots (state checksums), for `digest` and for repair by majority vote."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from parkingd.protocol.wire.messages import RootAnswer, RootQuery, Sender
 
 @dataclass(slots=True)
 class Round:
-    """One root query to all members, and their answers."""
+    """One root query to all members, and their responses."""
 
     deadline_ms: int
     waiting: set[str]
@@ -26,7 +26,7 @@ class Round:
 
 
 class Roots:
-    """Rounds of root queries."""
+    """Runs rounds of root queries."""
 
     def __init__(self, shared: NodeContext) -> None:
         self._shared = shared
@@ -34,14 +34,14 @@ class Roots:
         """The rounds that have not ended, by nonce; read only."""
 
     def ask(self, handle: int, now: Now) -> None:
-        """For `digest`: reply with the groups when all have answered, or after the time-out."""
+        """Run `digest`: reply with the nodes grouped by root, when all respond or time runs out."""
         self._start(lambda done: self._reply(handle, done), now)
 
     def repair(self, take: Callable[[Member, Now], None], now: Now) -> None:
-        """Ask all members for their roots. If the majority of the nodes with our context has
-        another root than this node, call ``take`` with a member of that majority."""
+        """Query all members for their roots. If most nodes with this node's context have another
+        root, call ``take`` with a member of that majority."""
         if not self.rounds:
-            self._start(lambda done: self._judge(done, take, now), now)
+            self._start(lambda done: self._vote(done, take, now), now)
 
     def _start(self, finish: Callable[[Round], None], now: Now) -> None:
         shared = self._shared
@@ -55,21 +55,21 @@ class Roots:
             shared.outbox.send(member.address, RootQuery(nonce))
 
     def receive_query(self, sender: Sender, query: RootQuery) -> None:
-        """A node asks for our root. The answer is the root of the events that are on the disk."""
+        """Answer a root query with the root of the events that are on disk."""
         root = self._shared.replica.shown_root()
         if sender.link is not None and root is not None:
             answer = RootAnswer(query.nonce, root, self._shared.context_wire())
             self._shared.outbox.send(sender.link, answer)
 
     def receive_answer(self, sender: Sender, answer: RootAnswer) -> None:
-        """A member's root."""
+        """Record a member's root."""
         asked = self.rounds.get(answer.nonce)
         if asked is not None and sender.name in asked.waiting:
             asked.waiting.discard(sender.name)
             asked.answers[sender.name] = (answer.root, from_wire(answer.context))
 
     def tick(self, now: Now) -> None:
-        """End the rounds in which all members have answered, or whose time is up."""
+        """Finish the rounds that are complete or have timed out."""
         for nonce, asked in list(self.rounds.items()):
             if not asked.waiting or now.mono_ms >= asked.deadline_ms:
                 del self.rounds[nonce]
@@ -90,7 +90,7 @@ class Roots:
         items = tuple(DigestGroup(root, tuple(sorted(names))) for root, names in groups.items())
         shared.replies.answer(handle, Digest(items, unreachable), is_read=True)
 
-    def _judge(self, done: Round, take: Callable[[Member, Now], None], now: Now) -> None:
+    def _vote(self, done: Round, take: Callable[[Member, Now], None], now: Now) -> None:
         shared = self._shared
         state = shared.replica.state
         votes: dict[bytes, list[str]] = {state.root(): [shared.settings.name]}

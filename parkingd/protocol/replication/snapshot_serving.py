@@ -1,10 +1,10 @@
-"""Snapshots on their way out: frozen when they are asked for, sent against acknowledgements.
+"""The sending side of a snapshot transfer, with credit-based flow control.
 
-How it works (docs/protocol-replication.md#snapshots). The sender freezes its state on request:
-records are immutable tuples, so a consistent cut is a list. As soon as its disk has what it
-had minted by then, however much it has minted since, it sends a header (frozen context with
-intervals, early removals, highest hybrid time, the small state), chunks against acknowledgements,
-and a trailer. What the receiver makes of them stands in `snapshots`.
+The sender freezes its state on request (docs/protocol-replication.md#snapshots). Records are
+immutable tuples, so a consistent cut is just a list. As soon as the events minted before the freeze
+are on disk, it sends a header (the frozen context with its intervals, early removals, the highest
+hybrid time and the lot metadata), chunks as they are acknowledged, and a trailer. `snapshots` is
+the receiving side.
 """
 
 from __future__ import annotations
@@ -37,12 +37,12 @@ from parkingd.protocol.wire.messages import (
 )
 
 PAYLOAD_BYTES_MAX: Final = CHUNK_FRAME_BYTES_MAX - 1024
-"""So many bytes of records fit into a frame even if deflating gains nothing. 2,500 cars take less
-than half of it; unread events and long texts may take more."""
+"""The bytes of records that fit into a frame even without compression. 2,500 cars take less than
+half of this; events of unknown kinds and long texts may take more."""
 LEVEL_OF_ALL_RECORDS: Final = 2
 """Version 0.1.0 reads stays and marks, and refuses a snapshot with other records."""
 SERVED_MAX: Final = 4
-"""Snapshots sent at the same time. Any further peer that asks is told to ask again later."""
+"""The most concurrent transfers. Any further request is refused, and the peer retries later."""
 
 
 @dataclass(slots=True)
@@ -53,8 +53,7 @@ class Serving:
     nonce: int
     deadline_ms: int
     own_seq: int
-    """The last own seq of this node at the freeze. The disk has to hold the event of this seq
-    before anything is sent."""
+    """This node's last seq at the freeze. That event must be on disk before anything is sent."""
     header: SnapshotHeader
     payloads: Iterator[bytes]
     root: bytes
@@ -65,29 +64,29 @@ class Serving:
 
 
 class SnapshotServer:
-    """The transfers to peers that have asked, `SERVED_MAX` at a time."""
+    """Sends snapshots to the peers that request them, at most `SERVED_MAX` at a time."""
 
     def __init__(self, shared: NodeContext, *, is_joining: Callable[[], bool]) -> None:
-        """``is_joining``: whether this node is joining a snapshot, so that its state cannot be
-        frozen."""
+        """``is_joining`` is true while this node joins a snapshot, and so cannot freeze its
+        state."""
         self._shared = shared
         self._is_joining = is_joining
         self.serving: dict[bytes, Serving] = {}
         """The transfers that have not ended, by route; read only."""
         self._last_nonces: dict[tuple[ReplicaId, int], int] = {}
-        """The newest request of each process that has asked."""
+        """The nonce of the latest request from each (replica, incarnation)."""
 
     def receive_request(self, sender: Sender, request: SnapshotRequest, now: Now) -> None:
-        """A peer asks for a snapshot."""
+        """Start a transfer, or refuse the request."""
         shared = self._shared
         if not isinstance(sender.link, Route) or request.lot != shared.lot:
             return
-        asker = (sender.replica, sender.incarnation)
-        if request.nonce <= self._last_nonces.get(asker, 0):
-            return  # A late copy of a request: an answer would mix two freezes in one transfer.
-        self._last_nonces[asker] = request.nonce
+        requester = (sender.replica, sender.incarnation)
+        if request.nonce <= self._last_nonces.get(requester, 0):
+            return  # A late duplicate: answering it would mix two freezes in one transfer.
+        self._last_nonces[requester] = request.nonce
         if self._is_too_old(sender):
-            # Without an answer it asks every 2 s. After a refusal it would ask again at once.
+            # Without a reply the peer retries every 2 s. After a refusal it would retry at once.
             shared.counters["snapshots_not_sent"] += 1
             return
         refusal = ""
@@ -103,12 +102,12 @@ class SnapshotServer:
         serving = self.serving.get(sender.link.id)
         if serving is None or serving.has_begun:
             serving = self.serving[sender.link.id] = self._frozen(sender.link, request.nonce)
-        serving.nonce = request.nonce  # The peer may ask again while the freeze waits for the disk.
+        serving.nonce = request.nonce  # The peer may retry while the freeze waits for the disk.
         serving.deadline_ms = now.mono_ms + shared.settings.snapshot_timeout_ms
         self.serve_waiting()
 
     def _is_too_old(self, sender: Sender) -> bool:
-        """Whether version 0.1.0 asks, which cannot read all records that there are here."""
+        """Whether the sender runs version 0.1.0 and could not read some of the records here."""
         member = self._shared.members.get(sender.name)
         return (
             member is not None
@@ -117,7 +116,7 @@ class SnapshotServer:
         )
 
     def serve_waiting(self) -> None:
-        """Begin the transfers whose freeze has reached the disk."""
+        """Start the transfers whose frozen state is now on disk."""
         for serving in self.serving.values():
             if not serving.has_begun and self._shared.replica.durable_seq >= serving.own_seq:
                 self._begin(serving)
@@ -162,7 +161,7 @@ class SnapshotServer:
         self._shared.outbox.send(serving.route, trailer)
 
     def receive_ack(self, sender: Sender, ack: SnapshotAck, now: Now) -> None:
-        """The peer has taken a chunk: send the next."""
+        """Send the next chunk in response to an acknowledgement."""
         link = sender.link
         serving = self.serving.get(link.id) if isinstance(link, Route) else None
         if serving is None or serving.nonce != ack.nonce:
@@ -175,7 +174,7 @@ class SnapshotServer:
     # --- time ----------------------------------------------------------------------------
 
     def tick(self, now: Now) -> None:
-        """Drop the transfers whose peers no longer answer."""
+        """Drop the transfers that have timed out."""
         if not self.serving:
             return
         for serving in list(self.serving.values()):

@@ -1,13 +1,12 @@
-"""Snapshots: the whole state with a frozen context, for a peer behind the log's floor.
+"""The receiving side of a snapshot transfer, for a node that is too far behind for the log.
 
-How it works (docs/protocol-replication.md#snapshots). A snapshot comes as a header, chunks and a
-trailer. The module `snapshot_serving` makes them.
+A snapshot is the whole state with a frozen context (docs/protocol-replication.md#snapshots). It
+arrives as a header, chunks and a trailer, which `snapshot_serving` produces.
 
-A receiver that has records already stages all chunks first. Then it joins them in one transaction,
-in slices, and applies nothing else between two slices. Only an empty replica streams: it applies
-each chunk as it comes. Meanwhile events wait, nothing commits before the trailer, and an abort
-wipes the replica. In a replica that is not empty, chunks that are applied as they come would make
-ghosts.
+A receiver that already has records stages all chunks first. It then joins them in one transaction,
+in slices, and applies nothing else between slices. Only an empty replica streams, that is, applies
+each chunk on arrival. Meanwhile events wait, nothing commits before the trailer, and an abort wipes
+the replica. Streaming into a replica that is not empty could resurrect removed stays.
 """
 
 from __future__ import annotations
@@ -42,15 +41,15 @@ from parkingd.protocol.wire.messages import (
     SnapshotTrailer,
 )
 
-SILENCE_MS: Final = 4_000
-"""A transfer stands still for this long while the heartbeats of its sender arrive: then there is a
-warning. Half: a busy disk of the sender is taken for a broken network. Double: a person who adds a
-node has looked at `status` before."""
+STALL_MS: Final = 4_000
+"""A warning is raised when a transfer stalls for this long although its sender is alive. Half: a
+busy disk at the sender is mistaken for a network fault. Double: an operator who adds a node checks
+`status` before the warning appears."""
 
 
 @dataclass(slots=True)
 class Receiving:
-    """A snapshot that this node has asked for and is receiving."""
+    """A snapshot that this node has requested and is receiving."""
 
     member: str
     nonce: int
@@ -67,13 +66,13 @@ class Receiving:
 
 
 class SnapshotListener(Protocol):
-    """What the receiver of snapshots tells the rest of the node."""
+    """Callbacks from the snapshot receiver to the rest of the node."""
 
     def on_join_paused(self, is_paused: bool) -> None:
-        """True: from now on only the join may change the state. False: the join has ended."""
+        """While ``is_paused`` is true, only the snapshot join may change the state."""
 
     def on_snapshot_ended(self, member: Member | None, now: Now) -> None:
-        """The snapshot of this member was joined; None: it broke off."""
+        """The snapshot from this member was joined; ``member`` is None if it was aborted."""
 
 
 class Snapshots:
@@ -83,7 +82,7 @@ class Snapshots:
         self._shared = shared
         self._listener = listener
         self.receiving: Receiving | None = None
-        """The snapshot that was asked for, if any; read only."""
+        """The transfer in progress, if any; read only."""
         self.server = SnapshotServer(shared, is_joining=lambda: self.is_joining)
 
     @property
@@ -94,46 +93,46 @@ class Snapshots:
 
     @property
     def is_receiving(self) -> bool:
-        """Whether a snapshot was asked for and has not been joined yet."""
+        """Whether a snapshot was requested and has not been joined yet."""
         return self.receiving is not None
 
     # --- receiving -----------------------------------------------------------------------
 
     def request(self, member: Member, now: Now, *, repair: bool = False) -> None:
-        """Ask this member for a snapshot, unless one is being received already."""
+        """Request a snapshot from this member, unless a transfer is already in progress."""
         shared = self._shared
         replica = shared.replica
         if self.receiving is not None or shared.lot is None or replica.is_id_given_up:
             return
         if replica.own_seq and replica.durable_seq == 0:
-            return  # The join has to be on the disk before another node may see it.
+            return  # The join event must be on disk before another node may see it.
         nonce = shared.next_nonce()
         deadline_ms = now.mono_ms + shared.settings.snapshot_header_ms
         self.receiving = Receiving(member.name, nonce, deadline_ms, repair)
         first = replica.log.floor(replica.id) + 1
         for run in replica.own_runs(first, replica.durable_seq)[:1]:
             shared.outbox.send(member.address, Delta((run,)))
-        # A node of version 0.1.0 refuses a receiver whose join it does not know. The join of a
-        # receiver that has records already may have left all logs long ago.
+        # Version 0.1.0 refuses a receiver whose join event it does not know. If the receiver
+        # already has records, that event may have been trimmed from all logs long ago.
         join_seq = min(1, replica.durable_seq) if replica.is_empty else 0
         shared.outbox.send(member.address, SnapshotRequest(nonce, shared.lot, join_seq))
         shared.outbox.notice(Level.INFO, "snapshot_asked", member=member.name, repair=repair)
 
     def receive_header(self, sender: Sender, header: SnapshotHeader, now: Now) -> None:
-        """The snapshot begins."""
+        """Validate the header, and start to stream if the replica is empty."""
         receiving = self._current(sender, header.nonce, now)
         if receiving is None or receiving.header == header:
             return
         if receiving.header is not None:
-            self._give_up("a second header", now)
+            self._abort("a second header", now)
             return
         if header.lot != self._shared.lot:
-            self._give_up("another lot", now)
+            self._abort("another lot", now)
             return
         replica = self._shared.replica
         if from_wire(header.context).highest(replica.id) > replica.own_seq:
-            # This disk is a clone, or was set back: the next exchange brings about a new id.
-            self._give_up("it has events of this replica that are not on this disk", now)
+            # This disk was cloned or rolled back: the next exchange leads to a new replica id.
+            self._abort("it has events of this replica that are not on this disk", now)
             return
         receiving.header = header
         receiving.deadline_ms = now.mono_ms + self._shared.settings.snapshot_timeout_ms
@@ -143,15 +142,15 @@ class Snapshots:
             self._shared.replica.hold_commits()
 
     def receive_chunk(self, sender: Sender, chunk: SnapshotChunk, now: Now) -> None:
-        """Some records have come: an empty replica applies them, any other one stages them."""
+        """Apply a chunk if the snapshot is streamed, otherwise stage it."""
         receiving = self._current(sender, chunk.nonce, now)
         if receiving is None or receiving.slices is not None:
             return
         if receiving.header is None:
-            self._give_up("the header is missing", now)
+            self._abort("the header is missing", now)
             return
         if chunk.index != receiving.taken:
-            self._give_up("a chunk is missing", now)
+            self._abort("a chunk is missing", now)
             return
         receiving.taken += 1
         self._shared.clear_warnings(WarningKind.SNAPSHOT_STALLED)
@@ -159,7 +158,7 @@ class Snapshots:
             try:
                 self._join_chunk(receiving, chunk.records, None)
             except WireError as error:
-                self._give_up(str(error), now)
+                self._abort(str(error), now)
                 return
         else:
             receiving.chunks.append(chunk.records)
@@ -169,15 +168,15 @@ class Snapshots:
             self._shared.outbox.send(member.address, SnapshotAck(chunk.nonce, chunk.index))
 
     def receive_trailer(self, sender: Sender, trailer: SnapshotTrailer, now: Now) -> None:
-        """Everything has been sent: join it."""
+        """Start the join, now that all chunks have arrived."""
         receiving = self._current(sender, trailer.nonce, now)
         if receiving is None or receiving.slices is not None:
             return
         if receiving.header is None:
-            self._give_up("the header is missing", now)
+            self._abort("the header is missing", now)
             return
         if trailer.chunks != receiving.taken:
-            self._give_up("a chunk is missing", now)
+            self._abort("a chunk is missing", now)
             return
         receiving.trailer = trailer
         if not receiving.streams:
@@ -186,9 +185,9 @@ class Snapshots:
         receiving.slices = self._join_slices(receiving)
 
     def receive_abort(self, sender: Sender, abort: SnapshotAbort, now: Now) -> None:
-        """The sender gives up."""
+        """Drop a transfer that its sender has aborted."""
         if self._current(sender, abort.nonce, now) is not None:
-            self._give_up(abort.reason, now)
+            self._abort(abort.reason, now)
 
     def _current(self, sender: Sender, nonce: int, now: Now) -> Receiving | None:
         receiving = self.receiving
@@ -199,7 +198,7 @@ class Snapshots:
         return receiving
 
     def _join_chunk(self, receiving: Receiving, payload: bytes, sent: set[Dot] | None) -> None:
-        """Chunks carry records until all have come, then remembered requests."""
+        """Apply one chunk. The first chunks carry records, and the rest remembered requests."""
         header = receiving.header
         assert header is not None
         state = self._shared.replica.state
@@ -214,10 +213,10 @@ class Snapshots:
             state.stays.remember(request, effect)
 
     def _join_slices(self, receiving: Receiving) -> Iterator[None]:
-        """The causal join, one slice a step.
+        """Perform the causal join, one slice per step.
 
-        Raises WireError when the content of the snapshot does not fit its header or trailer. Then
-        nothing has been changed yet or, if the snapshot was streamed, the replica has to be wiped.
+        Raises WireError if the content does not match the header or the trailer. The state is then
+        unchanged, unless the snapshot was streamed, in which case the replica must be wiped.
         """
         header, trailer = receiving.header, receiving.trailer
         assert header is not None
@@ -254,8 +253,8 @@ class Snapshots:
     def _repaired(
         self, receiving: Receiving, header: SnapshotHeader, context: CausalContext
     ) -> Iterator[None]:
-        """Repair a damaged state whose context is sound: own records that the sender's context
-        covers are replaced by the records of the sender."""
+        """Repair a corrupt state whose context is intact: replace the local records that the
+        sender's context covers with the sender's records."""
         replica = self._shared.replica
         sent: dict[Dot, Record] = {}
         for payload in receiving.chunks:
@@ -300,7 +299,7 @@ class Snapshots:
         )
         self._listener.on_snapshot_ended(shared.members.get(receiving.member), now)
 
-    def _give_up(self, reason: str, now: Now) -> None:
+    def _abort(self, reason: str, now: Now) -> None:
         receiving, self.receiving = self.receiving, None
         assert receiving is not None
         shared = self._shared
@@ -313,16 +312,16 @@ class Snapshots:
             self._listener.on_join_paused(False)
         self._listener.on_snapshot_ended(None, now)
 
-    def _look_for_silence(self, receiving: Receiving, member: Member, now: Now) -> None:
-        """A living member may have begun to send a snapshot, and then sent nothing more."""
+    def _warn_if_stalled(self, receiving: Receiving, member: Member, now: Now) -> None:
+        """Warn if a live member has begun to send a snapshot and then stalled."""
         silent_ms = now.mono_ms - receiving.deadline_ms + self._shared.settings.snapshot_timeout_ms
-        if receiving.header is not None and silent_ms >= SILENCE_MS and member.state is ALIVE:
+        if receiving.header is not None and silent_ms >= STALL_MS and member.state is ALIVE:
             self._shared.warn(WarningKind.SNAPSHOT_STALLED.of(name=member.name))
 
     # --- time ----------------------------------------------------------------------------
 
     def tick(self, now: Now) -> None:
-        """Do one slice of a join, and drop transfers in which the other side is silent."""
+        """Run one slice of a join, and drop the transfers that have timed out."""
         self.server.tick(now)
         receiving = self.receiving
         if receiving is None:
@@ -335,15 +334,15 @@ class Snapshots:
                 self._finish(receiving, now)
             except WireError as error:
                 self._shared.counters[f"refused_{error.reason}"] += 1
-                self._give_up(str(error), now)
+                self._abort(str(error), now)
             return
         member = self._shared.members.get(receiving.member)
         if member is not None:
-            self._look_for_silence(receiving, member, now)
+            self._warn_if_stalled(receiving, member, now)
         gone = member is None or member.state in GONE
         if gone or now.mono_ms >= receiving.deadline_ms:
             began = gone or receiving.header is not None
-            self._give_up("the sender fell silent" if began else "it did not begin", now)
+            self._abort("the sender fell silent" if began else "it did not begin", now)
 
     def next_deadline(self, now_ms: int) -> int | None:
         """When `tick` has something to do."""
