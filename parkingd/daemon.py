@@ -73,7 +73,7 @@ from parkingd.protocol.facts import (
 )
 from parkingd.protocol.members import MemberState
 from parkingd.protocol.node import Node
-from parkingd.protocol.replication.push_pace import has_gathered
+from parkingd.protocol.replication.push_pace import is_batched
 from parkingd.protocol.wire.codec import decode_untrusted, encode
 from parkingd.protocol.wire.messages import Address, Delta, Message, Refused, Route, Sender
 from parkingd.starting import run_when_possible
@@ -448,7 +448,7 @@ class Daemon:
             return
         if not (isinstance(decoded.message, Delta) and self._node.can_defer_effects):
             self._plan_pump()
-        elif has_gathered(decoded.message):
+        elif is_batched(decoded.message):
             self._pump_gathered()
         elif self._gathering is None:
             self._gathering = self._loop.call_later(PATIENCE_S, self._pump_gathered)

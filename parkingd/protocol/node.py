@@ -245,8 +245,8 @@ class Node:
                     self._shared.journal.note_member("member_left", member, now)
                 member.state, member.final_seq = LEFT, message.final_seq
                 member.gates = None
-                self._gates.look_soon()
-                self._peering.table.look_soon()
+                self._gates.check_soon()
+                self._peering.table.check_soon()
                 self._shared.outbox.notice(Level.INFO, "member_left", member=member.name)
             case _ if member.lot is None or member.lot != self.lot:
                 self._shared.counters["refused_other_lot"] += 1
@@ -316,13 +316,13 @@ class Node:
         else is dropped."""
         known = self._shared.members.get(sender.name)
         self._shared.counters["from_strangers"] += 1
-        self._failure_detector.heard_stranger(sender, now)
+        self._failure_detector.heard_unknown_node(sender, now)
         if known is not None:
             is_earlier = sender.incarnation <= known.incarnation
             if sender.replica == known.replica and is_earlier:
                 return
         if isinstance(sender.link, Route):
-            self._peering.table.asked_from(sender.link.host, sender.name, now)
+            self._peering.table.on_request_from(sender.link.host, sender.name, now)
         if known is None:
             return
         name_conflicts = self._peering.name_conflicts
@@ -332,7 +332,7 @@ class Node:
                 name_conflicts.refuse(sender, known, now)
             return
         if isinstance(message, Heartbeat) and (message.beat % 4 == 1 or message.every > 1):
-            self._peering.greet(known.address, now)
+            self._peering.send_hello(known.address, now)
 
     # --- submit --------------------------------------------------------------------------
 
@@ -405,13 +405,13 @@ class Node:
                 self._check_peers_replied(now)
             case OwnAddressChanged(advertised=advertised):
                 shared.advertised = advertised
-                self._peering.greet_members(now)
+                self._peering.send_hello_to_members(now)
             case Consulted():
                 if shared.is_quorum_lost:
                     self._gates.on_recovery(now)
                 self._consensus.consulted(fact, now)
                 self._entering.has_news = True
-                self._gates.majority_answered()
+                self._gates.on_quorum_response()
             case ConsultFailed():
                 self._consensus.unanswered(fact, now)
             case _:
@@ -422,7 +422,7 @@ class Node:
         if fact.failure is LinkFailure.REFUSED:
             self._failure_detector.refused(fact.address, now)
         elif fact.failure is LinkFailure.OTHER_ADMISSION:
-            self._founding.met_other_admission(fact.address)
+            self._founding.on_admission_mismatch(fact.address)
 
     def _observe_resource_fault(
         self, fact: StorageFailed | StorageRecovered | StorageSlow | DescriptorsScarce, now: Now
@@ -466,9 +466,9 @@ class Node:
     def _announce_lot(self) -> None:
         """Send a hello to the live members, which may have connected before this node had a lot."""
         self._announced_lot = self._lot_shown()
-        self._gates.look_soon()
+        self._gates.check_soon()
         for member in self._shared.members.alive():
-            self._peering.greet(member.address, self._now)
+            self._peering.send_hello(member.address, self._now)
 
     # --- tick ----------------------------------------------------------------------------
 
@@ -478,7 +478,7 @@ class Node:
         self._schedule.wake()
         shared = self._shared
         self._decide_own_id(now)
-        for member, before in self._failure_detector.judge(now):
+        for member, before in self._failure_detector.check(now):
             self._reactions.on_state_changed(member, before, now)
         self._peering.tick(now)
         if shared.replica.lot is None and self._peering.table.in_handshake(now):
@@ -522,7 +522,7 @@ class Node:
         """Check whether every reachable node has reported what it knows of this replica id."""
         is_any_silent = not self._readiness.is_discovered or self._peering.table.is_any_silent
         if not is_any_silent or self._founding.has_waited(now):
-            self._own_id.strangers_asked()
+            self._own_id.on_discovery_done()
 
     def _record_pending(self, now: Now) -> None:
         """Record the stays of an abandoned lot again, as soon as this node may mint."""
@@ -564,7 +564,7 @@ class Node:
         """Every entry point calls this first, so the first call after a pause detects the pause."""
         gap_ms = now.mono_ms - self._now.mono_ms
         self._now = now
-        if gap_ms > self.settings.pause_guard_ms and self._pausing.stood_still(gap_ms, now):
+        if gap_ms > self.settings.pause_guard_ms and self._pausing.on_pause(gap_ms, now):
             self._schedule.wake()
 
     def is_joined(self) -> bool:

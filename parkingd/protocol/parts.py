@@ -12,7 +12,7 @@ from parkingd.protocol.gates.serving import Gates
 from parkingd.protocol.lifecycle.founding import Founding
 from parkingd.protocol.lifecycle.heartbeat_sender import HeartbeatSender
 from parkingd.protocol.lifecycle.leaving import Leaving
-from parkingd.protocol.lifecycle.merging import Meeting
+from parkingd.protocol.lifecycle.merging import LotMerge
 from parkingd.protocol.lifecycle.own_id import OwnId
 from parkingd.protocol.lifecycle.own_level import OwnLevel
 from parkingd.protocol.lifecycle.pausing import Pausing
@@ -38,7 +38,7 @@ class Parts:
 
     shared: NodeContext
     founding: Founding
-    meeting: Meeting
+    lot_merge: LotMerge
     own_id: OwnId
     failure_detector: FailureDetector
     claims: Claims

@@ -35,8 +35,8 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
         """See `PeeringListener`."""
         self._parts.own_id.on_context(sender.name, from_wire(hello.context), hello.last_announced)
         if not self._parts.shared.is_strong:
-            self._parts.meeting.noticed(sender, hello, now)
-        self._parts.founding.meet(sender, hello, now)
+            self._parts.lot_merge.on_hello(sender, hello, now)
+        self._parts.founding.on_hello(sender, hello, now)
 
     def on_member_admitted(self, member: Member, before: Member | None, now: Now) -> None:
         """See `PeeringListener`."""
@@ -45,13 +45,13 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
     def on_member_joined(self, member: Member, now: Now) -> None:
         """See `PeeringListener`."""
         parts = self._parts
-        parts.failure_detector.judge_soon()
+        parts.failure_detector.check_soon()
         lot = parts.shared.lot
         if lot is None:
             return
         if member.lot is None:
             if member.state is ALIVE:  # Otherwise it gets a hello when it is alive again.
-                parts.peering.greet(member.address, now)  # The member may join our lot now.
+                parts.peering.send_hello(member.address, now)  # The member may join our lot now.
         elif member.lot == lot:
             parts.replication.pull_soon(member)
 
@@ -63,8 +63,8 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
         """The failure detector has changed this member's state from ``before``."""
         parts = self._parts
         shared = parts.shared
-        parts.gates.unsettle(now)
-        parts.peering.table.look_soon()
+        parts.gates.on_view_changed(now)
+        parts.peering.table.check_soon()
         self._journal_state(member, now)
         shared.outbox.notice(
             Level.WARNING if member.state is DEAD else Level.INFO,
@@ -72,7 +72,7 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
             member=member.name,
         )
         if member.state is ALIVE:
-            parts.peering.greet(member.address, now)
+            parts.peering.send_hello(member.address, now)
             if member.lot == shared.lot:
                 parts.replication.pull_soon(member)
         else:
@@ -113,10 +113,10 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
                 parts.gates.on_claim(body)
                 parts.entering.has_news = True
             elif isinstance(body, Setting):
-                parts.meeting.on_setting(event, now)
+                parts.lot_merge.on_setting(event, now)
                 has_setting = True
         if has_setting:
-            parts.meeting.look(now)
+            parts.lot_merge.reconcile(now)
 
     def on_in_sync(self, theirs: CausalContext, now: Now) -> None:
         """See `ReplicationListener`."""
@@ -126,8 +126,8 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
         if not replica.is_join_known and theirs.contains(replica.id, 1):
             replica.is_join_known = is_first = True
         if is_first or parts.gates.is_stopped or parts.gates.is_leaving:
-            parts.gates.look_soon()
-        parts.meeting.look(now)
+            parts.gates.check_soon()
+        parts.lot_merge.reconcile(now)
 
     def on_log_too_short(self, member: Member, now: Now) -> None:
         """See `ReplicationListener`."""
@@ -151,7 +151,7 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
         parts.replication.replica_renewed()
         parts.local_admission.replica_renewed()
         for member in parts.shared.members.alive():
-            parts.peering.greet(member.address, now)
+            parts.peering.send_hello(member.address, now)
 
     # --- snapshots -----------------------------------------------------------------------
 
@@ -179,6 +179,6 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
             parts.shared.journal.joined(member, now)
             parts.claims.on_snapshot_joined()
             parts.restamping.corrected.look_at_all()
-            parts.meeting.look(now)
+            parts.lot_merge.reconcile(now)
             parts.replication.snapshot_joined()
             parts.replication.pull_soon(member)

@@ -14,7 +14,7 @@ from parkingd.protocol.gates.serving import Gates
 from parkingd.protocol.lifecycle.founding import Founding
 from parkingd.protocol.lifecycle.heartbeat_sender import HeartbeatSender
 from parkingd.protocol.lifecycle.leaving import Leaving
-from parkingd.protocol.lifecycle.merging import Meeting
+from parkingd.protocol.lifecycle.merging import LotMerge
 from parkingd.protocol.lifecycle.own_id import OwnId
 from parkingd.protocol.lifecycle.own_level import OwnLevel
 from parkingd.protocol.lifecycle.pausing import Pausing
@@ -46,7 +46,7 @@ def wire(shared: NodeContext, now: Now) -> tuple[Parts, Reactions, Readiness]:
     reactions, readiness = Reactions(parts), Readiness(parts)
     parts.shared = shared
     parts.founding = Founding(shared)
-    parts.meeting = Meeting(shared, readiness.may_mint_unprompted)
+    parts.lot_merge = LotMerge(shared, readiness.may_mint_unprompted)
     parts.own_id = OwnId(shared)
     parts.failure_detector = FailureDetector(shared, now)
     parts.claims = Claims(shared, parts.failure_detector)

@@ -24,7 +24,7 @@ from parkingd.protocol.admission.local import LocalAdmission
 from parkingd.protocol.clock.repair.restamping import Restamping
 from parkingd.protocol.gates.serving import Gates
 from parkingd.protocol.journal import Journal
-from parkingd.protocol.lifecycle.merging import Meeting
+from parkingd.protocol.lifecycle.merging import LotMerge
 from parkingd.protocol.lifecycle.own_id import OwnId
 from parkingd.protocol.membership.address_book import AddressBook
 from parkingd.protocol.membership.failure_detector import FailureDetector
@@ -294,7 +294,7 @@ def the_paused_node_that_accuses_everyone() -> Iterator[None]:
     def unaware(self: FailureDetector, now: Any) -> None:
         pass
 
-    with replaced(FailureDetector, "stood_still", unaware):
+    with replaced(FailureDetector, "on_pause", unaware):
         yield
 
 
@@ -453,10 +453,10 @@ def exits_forgotten_where_two_records_meet() -> Iterator[None]:
 def settings_of_the_older_lot_kept() -> Iterator[None]:
     """A spare machine that was founded first takes a running car park over."""
 
-    def nothing(self: Meeting, now: Any) -> None:
+    def nothing(self: LotMerge, now: Any) -> None:
         """Whatever was written last holds."""
 
-    with replaced(Meeting, "look", nothing):
+    with replaced(LotMerge, "reconcile", nothing):
         yield
 
 

@@ -19,7 +19,7 @@ from parkingd.protocol.api.outcomes import Change, Entry, Exit
 from parkingd.protocol.effects import StoredState
 from parkingd.protocol.facts import DiscoveryReady
 from parkingd.protocol.lifecycle.founding import Founding
-from parkingd.protocol.lifecycle.merging import Meeting
+from parkingd.protocol.lifecycle.merging import LotMerge
 from parkingd.protocol.limits import RUN_BYTES_MAX
 from parkingd.protocol.node_context import NodeContext, to_wire
 from parkingd.protocol.replica.replica import Replica
@@ -53,7 +53,7 @@ class Lane:
         self.shared = NodeContext(settings, self.replica, 1, Random(replica))
         self.shared.configured = frozenset(configured)
         self.founding = Founding(self.shared)
-        self.meeting = Meeting(self.shared, may_write=lambda _: True)
+        self.lot_merge = LotMerge(self.shared, may_write=lambda _: True)
         rereads = Rereads(self.shared, may_mint=lambda _: True, may_lack_events=lambda: False)
         # No time passes for it here, so it asks no majority.
         recounting = Recounting(self.shared, None, lambda _: True, lambda: False)
@@ -128,8 +128,8 @@ def greet(one: Lane, other: Lane) -> None:
         (one, other.sender, other.hello()),
         (other, one.sender, one.hello()),
     ):
-        lane.meeting.noticed(sender, hello, lane.now)
-        lane.founding.meet(sender, hello, lane.now)
+        lane.lot_merge.on_hello(sender, hello, lane.now)
+        lane.founding.on_hello(sender, hello, lane.now)
 
 
 def exchange(one: Lane, other: Lane) -> None:
@@ -137,7 +137,7 @@ def exchange(one: Lane, other: Lane) -> None:
     take(one, other)
     take(other, one)
     for lane in (one, other):
-        lane.meeting.look(lane.now)
+        lane.lot_merge.reconcile(lane.now)
         lane.commit()
 
 
@@ -158,7 +158,7 @@ def record(
         lane.skew_ms = skew_ms
     lanes[0].found()
     for lane in lanes[1:]:
-        lane.founding.meet(lanes[0].sender, lanes[0].hello(), lane.now)
+        lane.founding.on_hello(lanes[0].sender, lanes[0].hello(), lane.now)
         lane.commit()
     settle(lanes)
     return lanes

@@ -288,7 +288,7 @@ class Entering:
         fence = self._gates.served_under(car.gate)
         if fence is None or self._gates.is_leaving or self._is_stale(car, fence):
             return False
-        return car.seen is None or self._gates.rise_above(car.gate, car.seen, now)
+        return car.seen is None or self._gates.claim_above(car.gate, car.seen, now)
 
     def _is_shut(self, car: PendingEnter) -> bool:
         """Whether the barrier would refuse the greatest fence that this node could answer with."""
@@ -386,7 +386,7 @@ class Entering:
         if not self._shared.has_lot or self._shared.replica.state.metadata.claim(gate) is None:
             return False
         if car.seen is not None and self._gates.served_under(gate) is not None:
-            self._gates.rise_above(gate, car.seen, now)
+            self._gates.claim_above(gate, car.seen, now)
         return not self._is_shut(car)
 
     def _decide_agreed(self, car: PendingEnter, now: Now) -> None:

@@ -28,10 +28,10 @@ BACKLOG_MS: Final = 2_000
 """When a member that was declared dead is heard again, its old heartbeats arrive in this time."""
 
 
-class HeartbeatNews(NamedTuple):
+class HeartbeatUpdate(NamedTuple):
     """The change in gate ownership that a heartbeat reports."""
 
-    is_news: bool
+    has_changed: bool
     """The heartbeat differs from its sender's previous one, or names a greater claim."""
     greater: set[int]
     """Gates that the heartbeat names under a greater claim than this node has."""
@@ -136,7 +136,7 @@ class Claims:
         if member is not None and member.incarnation > incarnation and not has_ended:
             return True
         # If the known incarnation has ended, this one may be its successor with an earlier clock.
-        return True if self._failure_detector.is_stranger_gone(name, incarnation, now) else None
+        return True if self._failure_detector.is_unknown_node_gone(name, incarnation, now) else None
 
     def are_all_named(self) -> bool:
         """Whether heartbeats and claims agree: owners name their gates, and no claim is unseen."""
@@ -151,7 +151,7 @@ class Claims:
         fence, since_ms = self._unnamed.get(gate, (None, 0))
         return fence == fence_of(claim) and now.mono_ms - since_ms >= after_ms
 
-    def has_rested(self, gate: int, pause_ms: int, now: Now) -> bool:
+    def is_unmoved(self, gate: int, pause_ms: int, now: Now) -> bool:
         """Whether this gate has kept its owner for ``pause_ms``."""
         moved_ms = self._moved_ms.get(gate)
         return moved_ms is None or now.mono_ms - moved_ms >= pause_ms
@@ -225,14 +225,14 @@ class Claims:
         key = (claim.gate, claim.owner)
         self._last_epochs[key] = max(claim.epoch, self._last_epochs.get(key, 0))
 
-    def on_heartbeat(self, member: Member, now: Now) -> HeartbeatNews | None:
+    def on_heartbeat(self, member: Member, now: Now) -> HeartbeatUpdate | None:
         """Compare the gates in a member's heartbeat with the claims. Returns None if neither has
         changed since the member's last heartbeat."""
         if member.lost_beat is not None:
             self._detect_past_disputes(member, now)
         reported = (member.gates, member.leaving)
-        is_news = self._heard.get(member.name) != reported
-        if is_news:
+        has_changed = self._heard.get(member.name) != reported
+        if has_changed:
             self._heard[member.name] = reported
         elif self._checked_at.get(member.name) == self._changes:
             return None
@@ -249,7 +249,7 @@ class Claims:
             fence = fence_of(claim)
             if self._unnamed.get(gate, (None, 0))[0] != fence:
                 self._unnamed[gate] = (fence, now.mono_ms)
-        return HeartbeatNews(is_news or bool(greater), greater)
+        return HeartbeatUpdate(has_changed or bool(greater), greater)
 
     def _detect_past_disputes(self, member: Member, now: Now) -> None:
         """Detect disputes when a member that was declared dead is heard again. Its heartbeat number

@@ -3,7 +3,7 @@
 No single node sees every dispute. A node detects one in three cases: a greater claim arrives for a
 gate that it served; it hears two nodes that serve one gate; or a member returns that kept running
 while another node claimed its gate. A third node may see none of these. So each of the two nodes
-announces the dispute in its heartbeats for `TELL_MS`. Receivers do not forward it.
+announces the dispute in its heartbeats for `ANNOUNCE_MS`. Receivers do not forward it.
 """
 
 from __future__ import annotations
@@ -18,12 +18,12 @@ from parkingd.protocol.node_context import NodeContext
 
 MEMORY_MS: Final = 3_600_000
 """How long `status` warns that two nodes served a gate at once."""
-TELL_MS: Final = 10_000
+ANNOUNCE_MS: Final = 10_000
 """How long heartbeats announce a dispute that this node has detected: links recover within seconds
 of each other. Half: a node that reconnects late may miss it."""
-AGAIN_MS: Final = 30_000
+RECURRENCE_MS: Final = 30_000
 """A dispute that is seen again after this long is a new one, with a new journal line. This is three
-times `TELL_MS`, so that a late announcement is not mistaken for a new dispute."""
+times `ANNOUNCE_MS`, so that a late announcement is not mistaken for a new dispute."""
 
 
 @dataclass(slots=True)
@@ -59,7 +59,7 @@ class Disputes:
         dispute = self._disputes.get(gate)
         if dispute is None:
             self._shared.counters["gates_contested"] += 1
-        if dispute is not None and now.mono_ms - dispute.seen_ms < AGAIN_MS:
+        if dispute is not None and now.mono_ms - dispute.seen_ms < RECURRENCE_MS:
             if not dispute.names.issuperset(names):
                 dispute.names = dispute.names.union(names)
             dispute.seen_ms = now.mono_ms
@@ -69,7 +69,7 @@ class Disputes:
         self._disputes[gate] = Dispute(frozenset(names), now.mono_ms)
         return self._disputes[gate]
 
-    def to_tell(self, now: Now) -> tuple[tuple[int, str], ...]:
+    def to_announce(self, now: Now) -> tuple[tuple[int, str], ...]:
         """This node's own disputes for the next heartbeat, as (gate, the other node). If they do
         not all fit, they are sent in rotation."""
         if not self._disputes:
@@ -78,7 +78,7 @@ class Disputes:
         disputes = [
             (gate, name)
             for gate, dispute in sorted(self._disputes.items())
-            if dispute.noticed_ms is not None and now.mono_ms - dispute.noticed_ms < TELL_MS
+            if dispute.noticed_ms is not None and now.mono_ms - dispute.noticed_ms < ANNOUNCE_MS
             for name in sorted(dispute.names - {own})
             if own in dispute.names
         ]

@@ -37,7 +37,7 @@ from parkingd.core.lot.gates import (
 )
 from parkingd.core.time.ids import Now
 from parkingd.protocol.effects import Level
-from parkingd.protocol.gates.claims import Claims, HeartbeatNews, claimant
+from parkingd.protocol.gates.claims import Claims, HeartbeatUpdate, claimant
 from parkingd.protocol.members import ALIVE
 from parkingd.protocol.membership.failure_detector import FailureDetector
 from parkingd.protocol.node_context import NodeContext
@@ -210,12 +210,12 @@ class Gates:
             Level.WARNING, "gate_lost", gate=gate, owner=claim.owner, epoch=claim.epoch
         )
 
-    def on_heartbeat(self, update: HeartbeatNews) -> None:
+    def on_heartbeat(self, update: HeartbeatUpdate) -> None:
         """Handle a heartbeat that reports a change in gate ownership."""
-        self._is_due |= update.is_news
+        self._is_due |= update.has_changed
         self._failure_detector.beat_wanted |= any(self.is_own(gate) for gate in update.greater)
 
-    def unsettle(self, now: Now) -> None:
+    def on_view_changed(self, now: Now) -> None:
         """Restart the wait for a stable view before gates move. Called when a member changes its
         state, and after a pause of this node, whose view is then stale."""
         self._view_ms = now.mono_ms
@@ -227,7 +227,7 @@ class Gates:
             self._shared.outbox.notice(Level.WARNING, "gates_stopped", gates=self.served())
             self.is_stopped = True
 
-    def is_accompanied(self) -> bool:
+    def has_live_peers(self) -> bool:
         """Whether any other member of the lot is not known to be dead."""
         return any(True for _ in self._claims.up())
 
@@ -238,7 +238,7 @@ class Gates:
             self.is_stopped = False
             self._is_due = True
 
-    def majority_answered(self) -> None:
+    def on_quorum_response(self) -> None:
         """Schedule the claims of the orphans that were waiting for a quorum."""
         self._is_due |= self._awaits_quorum
         self._awaits_quorum = False
@@ -294,7 +294,7 @@ class Gates:
 
     # --- barriers with a greater fencing token -------------------------------------------
 
-    def rise_above(self, gate: int, seen: FencingToken, now: Now) -> bool:
+    def claim_above(self, gate: int, seen: FencingToken, now: Now) -> bool:
         """Make sure that this node serves the gate under a fencing token of at least ``seen``,
         which the barrier has seen. Returns whether it does.
 
@@ -315,7 +315,7 @@ class Gates:
 
     # --- time ----------------------------------------------------------------------------
 
-    def look_soon(self) -> None:
+    def check_soon(self) -> None:
         """Schedule a check of the plan, because the members or this node's eligibility changed."""
         self._is_due = True
 
@@ -448,8 +448,8 @@ class Gates:
         )
 
     def _may_move(self, gate: int, now: Now) -> bool:
-        has_rested = self._claims.has_rested(gate, self._shared.settings.move_pause_ms, now)
-        return has_rested and self.served_under(gate) is not None
+        is_unmoved = self._claims.is_unmoved(gate, self._shared.settings.move_pause_ms, now)
+        return is_unmoved and self.served_under(gate) is not None
 
     def _hand_over(self, live: dict[str, int], now: Now) -> None:
         """Release every gate of a leaving node to the target that the plan chooses. Suspects

@@ -52,7 +52,7 @@ class Founding:
 
     # --- contact with another node -------------------------------------------------------
 
-    def meet(self, sender: Sender, hello: Hello, now: Now) -> None:
+    def on_hello(self, sender: Sender, hello: Hello, now: Now) -> None:
         """Compare lots with the sender of a hello, and join or merge if they differ."""
         shared = self._shared
         own, theirs = shared.lot, hello.lot
@@ -71,7 +71,7 @@ class Founding:
         if own is not None and theirs < own:
             shared.replica.belong_to(theirs)
 
-    def met_other_admission(self, address: Address) -> None:
+    def on_admission_mismatch(self, address: Address) -> None:
         """Handle a node of the same cluster that has another admission mode. The two cannot share a
         lot, so a node that has no lot yet exits before it records any car separately."""
         shared = self._shared

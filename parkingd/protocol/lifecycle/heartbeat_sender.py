@@ -62,7 +62,7 @@ class HeartbeatSender:
         self._next_ms = now.mono_ms + round(settings.heartbeat_ms * jitter)
         self._beat += 1
         thinning = failure_detector.thinning
-        thinning.look(now)
+        thinning.update(now)
         beat = Heartbeat(
             self._beat,
             shared.replica.durable_seq if shared.lot is not None else 0,
@@ -71,7 +71,7 @@ class HeartbeatSender:
             self._leaving.is_leaving,
             failure_detector.suspicions(now),
             self._gates.named(now),
-            self._claims.disputes.to_tell(now),
+            self._claims.disputes.to_announce(now),
             shared.clock.is_own_wrong(now),
             thinning.every,
             tuple([member.name for member in thinning.watchers]),

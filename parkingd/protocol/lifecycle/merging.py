@@ -165,7 +165,7 @@ class PreMergeState:
         self._dropped.pop(keys, None)
 
 
-class Meeting:
+class LotMerge:
     """Detects a merge of lots, and writes the settings that win it."""
 
     def __init__(self, shared: NodeContext, may_write: Callable[[Now], bool]) -> None:
@@ -174,7 +174,7 @@ class Meeting:
         self._before: PreMergeState | None = None
         """None unless another lot or an unknown replica appeared recently."""
 
-    def noticed(self, sender: Sender, hello: Hello, now: Now) -> None:
+    def on_hello(self, sender: Sender, hello: Hello, now: Now) -> None:
         """Handle a hello. Must be called before any event from its sender is applied."""
         state = self._shared.replica.state
         if self._recent(now) is None and hello.founded and self._shared.has_lot:
@@ -217,7 +217,7 @@ class Meeting:
             )
             before.adopt(keys, before.proposal_of(typed, before.weight))
 
-    def look(self, now: Now) -> None:
+    def reconcile(self, now: Now) -> None:
         """After events have arrived, resolve every setting that differs from the known value."""
         before = self._recent(now)
         if before is None or not before.is_merging or not self._may_write(now):

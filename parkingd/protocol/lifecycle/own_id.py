@@ -56,13 +56,13 @@ class OwnId:
         """Whether events may be recorded under the current id."""
         return self._given_up is None and not self._unconfirmed and not self._awaits_discovery
 
-    def on_context(self, member: str, theirs: CausalContext, told: Dot | None = None) -> None:
+    def on_context(self, member: str, theirs: CausalContext, announced: Dot | None = None) -> None:
         """Check the id against the events that a member holds, and against ``announced``, the last
         event that this node has announced to that member."""
         shared = self._shared
         held, own = theirs.highest(shared.replica_id), shared.replica.own_seq
-        if told is not None and told[DOT_ORIGIN] == shared.replica_id:
-            held = max(held, told[DOT_SEQ])
+        if announced is not None and announced[DOT_ORIGIN] == shared.replica_id:
+            held = max(held, announced[DOT_SEQ])
         if held > own:
             if self._given_up is None:
                 shared.outbox.notice(
@@ -72,7 +72,7 @@ class OwnId:
         self._unconfirmed.discard(member)
         shared.replica.is_id_old = bool(self._unconfirmed)
 
-    def strangers_asked(self) -> None:
+    def on_discovery_done(self) -> None:
         """Record that every discovered node has responded or has had time to."""
         self._awaits_discovery = False
 

@@ -34,11 +34,11 @@ class Pausing:
         self._exchanges_at_stop = 0
         self._woke_ms = 0
 
-    def stood_still(self, gap_ms: int, now: Now) -> bool:
+    def on_pause(self, gap_ms: int, now: Now) -> bool:
         """Handle a gap of ``gap_ms``, more than `pause_guard_ms`, between two calls of the node.
         Call this before anything else. Returns True if the node stops serving gates."""
-        self._failure_detector.stood_still(now)
-        self._gates.unsettle(now)
+        self._failure_detector.on_pause(now)
+        self._gates.on_view_changed(now)
         settings = self._shared.settings
         is_thinning = self._thinning.every > 1
         if gap_ms <= (settings.pause_stop_among_many_ms if is_thinning else settings.pause_stop_ms):
@@ -59,6 +59,6 @@ class Pausing:
         if not self._gates.is_stopped:
             return
         has_read = now.mono_ms - self._woke_ms >= self._shared.settings.pause_quiet_ms
-        is_alone = has_read and not self._gates.is_accompanied()
+        is_alone = has_read and not self._gates.has_live_peers()
         if is_alone or self._replication.full_exchanges > self._exchanges_at_stop:
             self._gates.resume(now)

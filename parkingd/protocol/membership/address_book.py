@@ -76,7 +76,7 @@ class AddressBook:
         alive = {member.name for member in self._shared.members.alive()}
         return tuple(e for n, e in self._entries.items() if n not in alive and n != but)
 
-    def told(self, entry: Whereabouts) -> bool:
+    def on_gossip(self, entry: Whereabouts) -> bool:
         """Store an address that another member has gossiped. Returns False if it is ignored."""
         shared, name = self._shared, entry.name
         known, member = self._entries.get(name), shared.members.get(name)
@@ -92,7 +92,7 @@ class AddressBook:
         self._save()
         return True
 
-    def strike_out(self, address: Address) -> None:
+    def remove(self, address: Address) -> None:
         """Remove an address that has turned out to be this node's own."""
         self._keep({name: e for name, e in self._entries.items() if e.address != address})
 

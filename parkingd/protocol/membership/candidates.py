@@ -34,7 +34,7 @@ the backoff."""
 
 
 @dataclass(slots=True)
-class Greeting:
+class CandidateEntry:
     """One candidate address and its connection state."""
 
     address: Address
@@ -64,14 +64,14 @@ class Candidates:
         self._shared = shared
         self._book = book
         self._send_hello = send_hello
-        self._entries: dict[Address, Greeting] = {}
+        self._entries: dict[Address, CandidateEntry] = {}
         self._waiting: dict[Address, Candidate] = {}
         """The queue of candidates that did not fit into the table."""
         self._lookups: dict[tuple[str, str], tuple[LookUp, int]] = {}
         """(source, query) -> the failure, and when it was last seen, in monotonic ms."""
         self._due_ms: int | None = None
         self._has_changed = False
-        """The table or a member has changed since the last scan by `greet_due`."""
+        """The table or a member has changed since the last scan by `send_due_hellos`."""
         self._lot = shared.lot
         """This node's lot at that scan."""
 
@@ -93,7 +93,7 @@ class Candidates:
             if is_full and (self._waiting or not self._make_room()):
                 self._enqueue(candidate)
                 return
-            known = Greeting(
+            known = CandidateEntry(
                 candidate.address,
                 candidate.source,
                 candidate.name,
@@ -111,7 +111,7 @@ class Candidates:
             known.state = candidate.mismatch.value
             known.detail = "its announcement says so"
 
-    def told(self, address: Address, name: str, now: Now) -> None:
+    def on_gossip(self, address: Address, name: str, now: Now) -> None:
         """Handle a report from the member ``name`` that a node listens at this address.
 
         The node that was known there may have moved, and a node that did not respond may respond
@@ -130,11 +130,11 @@ class Candidates:
                 known.state, known.name = STATE_TRYING, None
             known.next_ms = self._due_ms = now.mono_ms
 
-    def asked_from(self, host: str, name: str, now: Now) -> None:
+    def on_request_from(self, host: str, name: str, now: Now) -> None:
         """Handle a request from a node that has admitted this one, but whose hello reply was lost.
         The node that was known at that host may have moved, so its addresses get a hello."""
         for address in [address for address in self._entries if address.host == host]:
-            self.told(address, name, now)
+            self.on_gossip(address, name, now)
 
     def _enqueue(self, candidate: Candidate) -> None:
         """Queue a candidate, unless the queue is full or the candidate is incompatible."""
@@ -159,7 +159,7 @@ class Candidates:
                 return True
         return False
 
-    def _is_obsolete(self, entry: Greeting) -> bool:
+    def _is_obsolete(self, entry: CandidateEntry) -> bool:
         """Whether this address needs no more hellos: its node is incompatible, or the member that
         responded there has left or moved."""
         if not entry.dialled or entry.state != STATE_CONNECTED:
@@ -196,12 +196,12 @@ class Candidates:
         return any(g.state == STATE_TRYING and g.dialled for g in self._entries.values())
 
     @property
-    def greetings(self) -> Iterable[Greeting]:
+    def entries(self) -> Iterable[CandidateEntry]:
         """Every entry of the table."""
         return self._entries.values()
 
     @property
-    def has_failed_look_ups(self) -> bool:
+    def has_failed_lookups(self) -> bool:
         """Whether a source found no addresses for a configured name."""
         return bool(self._lookups)
 
@@ -228,7 +228,7 @@ class Candidates:
 
     def listed(self, now: Now) -> CandidateList:
         """The rows of `discover`: the addresses with their states, then the failed lookups."""
-        greetings = sorted(self._entries.values(), key=lambda g: (str(g.address), g.source))
+        entries = sorted(self._entries.values(), key=lambda g: (str(g.address), g.source))
         rows = [
             CandidateRow(
                 g.source,
@@ -237,7 +237,7 @@ class Candidates:
                 g.state,
                 "; ".join(part for part in (g.origin, g.detail) if part),
             )
-            for g in greetings
+            for g in entries
         ]
         for _, (lookup, at_ms) in sorted(self._lookups.items()):
             ago = f"last asked {(now.mono_ms - at_ms) / 1000:.0f} s ago"
@@ -247,7 +247,7 @@ class Candidates:
 
     # --- the state of an address ---------------------------------------------------------
 
-    def greet_after(self, address: Address, changed_ms: int, now: Now) -> None:
+    def resend_hello(self, address: Address, changed_ms: int, now: Now) -> None:
         """Send another hello to this address if the last one was sent before ``changed_ms``."""
         entry = self._entries.get(address)
         if entry is not None and 0 < entry.last_hello_ms < changed_ms:
@@ -282,18 +282,18 @@ class Candidates:
         if entry is None:
             if len(self._entries) >= CANDIDATES_MAX and not self._make_room():
                 return
-            entry = Greeting(address, "hello", name, STATE_CONNECTED, "", 0, 0)
+            entry = CandidateEntry(address, "hello", name, STATE_CONNECTED, "", 0, 0)
             self._entries[address] = entry
         entry.state, entry.detail, entry.name = STATE_CONNECTED, "", name
         entry.attempts, entry.backoff_ms = 0, settings.hello_retry_ms
 
-    def look_soon(self) -> None:
+    def check_soon(self) -> None:
         """Schedule a scan, because a member fell silent, came back or left."""
         self._has_changed = True
 
     # --- time ----------------------------------------------------------------------------
 
-    def greet_due(self, now: Now) -> None:
+    def send_due_hellos(self, now: Now) -> None:
         """Send a hello to every address that is due."""
         if self._waiting:
             self._admit_queued(now)
@@ -314,7 +314,7 @@ class Candidates:
             due_ms = entry.next_ms if due_ms is None else min(due_ms, entry.next_ms)
         self._due_ms = due_ms
 
-    def _retry_hello(self, entry: Greeting, now: Now) -> None:
+    def _retry_hello(self, entry: CandidateEntry, now: Now) -> None:
         entry.attempts += 1
         entry.last_hello_ms = now.mono_ms
         entry.next_ms = now.mono_ms + entry.backoff_ms
@@ -323,13 +323,13 @@ class Candidates:
         self._note_silence(entry)
         self._send_hello(entry.address, now)
 
-    def _note_silence(self, entry: Greeting) -> None:
+    def _note_silence(self, entry: CandidateEntry) -> None:
         member = self._shared.members.get(entry.name or "")
         is_silent = member is not None and member.state in _SILENT
         if entry.state == STATE_CONNECTED and is_silent:
             entry.state, entry.detail = STATE_TRYING, "it fell silent"
 
-    def _needs_hello(self, entry: Greeting) -> bool:
+    def _needs_hello(self, entry: CandidateEntry) -> bool:
         if not entry.dialled or entry.state == STATE_SELF:
             return False
         if entry.state != STATE_CONNECTED:
@@ -344,5 +344,6 @@ class Candidates:
         return member.state in _SILENT or member.lot != self._shared.lot
 
     def next_deadline(self, now_ms: int) -> int | None:
-        """When the next hello is due, in monotonic milliseconds, as of the last `greet_due`."""
+        """When the next hello is due, in monotonic milliseconds, as of the last
+        `send_due_hellos`."""
         return self._due_ms

@@ -71,7 +71,7 @@ class FailureDetector:
 
     # --- local pauses --------------------------------------------------------------------
 
-    def stood_still(self, now: Now) -> None:
+    def on_pause(self, now: Now) -> None:
         """Handle a pause of this node's own loop. Members may have seemed silent only because this
         node did not read its sockets."""
         settings = self._shared.settings
@@ -83,7 +83,7 @@ class FailureDetector:
                 member.called_ms = 0
                 member.suspicions.clear()
                 member.accused_ms.clear()
-        self._unknown_nodes.stood_still(now)
+        self._unknown_nodes.on_pause(now)
         self._shared.counters["pauses"] += 1
 
     # --- incoming messages ---------------------------------------------------------------
@@ -143,7 +143,7 @@ class FailureDetector:
         if is_us and suspicion.refutation >= self.refutation:
             self.refutation = suspicion.refutation + 1
             self.beat_wanted = True
-            self.thinning.doubted(by, now)
+            self.thinning.on_suspected_by(by, now)
             shared.counters["suspicions_refuted"] += 1
 
     def _probe(self, suspect: Member, now: Now) -> bool:
@@ -183,11 +183,11 @@ class FailureDetector:
 
     # --- unknown nodes -------------------------------------------------------------------
 
-    def heard_stranger(self, sender: Sender, now: Now) -> None:
+    def heard_unknown_node(self, sender: Sender, now: Now) -> None:
         """Record a message from a node, or an incarnation, that is not a member here."""
         self._unknown_nodes.heard(sender, now)
 
-    def is_stranger_gone(self, name: str, incarnation: int, now: Now) -> bool:
+    def is_unknown_node_gone(self, name: str, incarnation: int, now: Now) -> bool:
         """Whether a gate owner that is not a member here is dead, by the same rules as a member.
 
         The first call starts to track the owner, and its silence is measured from then on. The
@@ -199,11 +199,11 @@ class FailureDetector:
 
     # --- state transitions ---------------------------------------------------------------
 
-    def judge_soon(self) -> None:
+    def check_soon(self) -> None:
         """Schedule a check, because a member that may be marked dead was heard."""
         self._is_due = True
 
-    def judge(self, now: Now) -> Iterator[tuple[Member, MemberState]]:
+    def check(self, now: Now) -> Iterator[tuple[Member, MemberState]]:
         """Update the state of every member. Yields (member, old state) for each change."""
         self._is_due = False
         members = self._shared.members.all()
@@ -345,7 +345,7 @@ class FailureDetector:
             reported += self._unknown_nodes.suspicions(now)
         return tuple(reported[:SUSPICIONS_MAX])
 
-    def unheard_here_only(self, now: Now) -> list[str]:
+    def unconfirmed_suspects(self, now: Now) -> list[str]:
         """The suspects that others still hear, which means that their link to this node is down."""
         limit_ms = now.mono_ms - self._shared.settings.dead_after_ms
         return [

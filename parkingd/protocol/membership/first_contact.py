@@ -61,9 +61,9 @@ class FirstContact:
         """Whether peers other than this node are configured, and none was ever reached."""
         if self._knows_a_peer():
             return False
-        given = (each for each in self._table.greetings if each.source in _CONFIGURED_SOURCES)
+        given = (each for each in self._table.entries if each.source in _CONFIGURED_SOURCES)
         is_given = any(each.state != STATE_SELF for each in given)
-        return is_given or self._table.has_failed_look_ups
+        return is_given or self._table.has_failed_lookups
 
     def _knows_a_peer(self) -> bool:
         """Whether this node knows of another node, from this run or from its disk."""

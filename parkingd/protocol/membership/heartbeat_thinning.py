@@ -17,9 +17,9 @@ from parkingd.protocol.limits import BEATS_EVERY_MAX
 from parkingd.protocol.members import ALIVE, SUSPECT, Member
 from parkingd.protocol.node_context import NodeContext
 
-LEVEL_OF_SPARING: Final = 2
+LEVEL_OF_THINNING: Final = 2
 """Members of a lower level would suspect a node that skips heartbeats."""
-DOUBTER_MS: Final = 30_000
+WATCHER_EXCLUSION_MS: Final = 30_000
 """How long a watcher that has wrongly suspected this node is replaced: the link to it may work in
 one direction only. Half: such a watcher causes two false suspicions a minute."""
 
@@ -36,7 +36,7 @@ class HeartbeatThinning:
         self._excluded_ms: dict[str, int] = {}
         """Watchers that have suspected this node, and when."""
 
-    def look(self, now: Now) -> None:
+    def update(self, now: Now) -> None:
         """Choose the rate and the watchers from the members that are alive now."""
         shared = self._shared
         alive = shared.members.alive()
@@ -53,20 +53,20 @@ class HeartbeatThinning:
         if self.watchers:
             self.every = min(ceil(len(alive) / share), BEATS_EVERY_MAX)
 
-    def doubted(self, member: Member, now: Now) -> None:
+    def on_suspected_by(self, member: Member, now: Now) -> None:
         """Record that this member has wrongly suspected this node."""
         if member in self.watchers:
             self._excluded_ms[member.name] = now.mono_ms
 
     def _is_any_older(self) -> bool:
         return any(
-            member.level < LEVEL_OF_SPARING and member.state in (ALIVE, SUSPECT)
+            member.level < LEVEL_OF_THINNING and member.state in (ALIVE, SUSPECT)
             for member in self._shared.members.all()
         )
 
     def _expire_exclusions(self, now: Now) -> None:
         for name, at_ms in list(self._excluded_ms.items()):
-            if now.mono_ms - at_ms >= DOUBTER_MS:
+            if now.mono_ms - at_ms >= WATCHER_EXCLUSION_MS:
                 del self._excluded_ms[name]
 
 

@@ -33,7 +33,7 @@ from parkingd.protocol.wire.messages import (
     host_and_port,
 )
 
-NAMESAKE_MS: Final = 15_000
+CONFLICT_EXPIRY_MS: Final = 15_000
 """A conflict or a refusal expires after this long. Conflicting nodes send a hello every 5 s."""
 
 
@@ -84,7 +84,7 @@ class NameConflicts:
 
     # --- the name of this node -----------------------------------------------------------
 
-    def met(self, sender: Sender, now: Now) -> bool:
+    def on_conflicting_hello(self, sender: Sender, now: Now) -> bool:
         """Handle a hello from another node with this node's name. Returns True if that node is the
         older one, in which case this node serves no gates."""
         shared = self._shared
@@ -143,10 +143,10 @@ class NameConflicts:
         for name, at_ms in list(shared.name_refusals.items()):
             member = shared.members.get(name)
             is_gone = member is not None and member.state in GONE
-            if is_gone or now.mono_ms - at_ms >= NAMESAKE_MS:
+            if is_gone or now.mono_ms - at_ms >= CONFLICT_EXPIRY_MS:
                 del shared.name_refusals[name]
         for key, at_ms in list(self._seen_ms.items()):
-            if now.mono_ms - at_ms >= NAMESAKE_MS:
+            if now.mono_ms - at_ms >= CONFLICT_EXPIRY_MS:
                 del self._seen_ms[key]
         self._warn()
 

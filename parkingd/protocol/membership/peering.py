@@ -36,7 +36,7 @@ from parkingd.protocol.wire.messages import (
     Sender,
 )
 
-INTRODUCTION_MS: Final = 10_000
+GOSSIP_INTERVAL_MS: Final = 10_000
 """How often a node gossips its member list to one random member. The first hellos carry the list
 too, but they may be lost, and two members that join at the same moment are not in each other's
 list. Half: two members that only a third one knows connect after 5 s instead of 10 s. Double: half
@@ -68,48 +68,48 @@ class Peering:
         self._shared = shared
         self._listener = listener
         self.book = AddressBook(shared)
-        self.table = Candidates(shared, self.book, self.greet)
+        self.table = Candidates(shared, self.book, self.send_hello)
         self.name_conflicts = NameConflicts(shared, self.table.propose)
         self.first_contact = FirstContact(shared, self.book, self.table)
         self._warnings = SearchWarnings(shared, self.book, self.table, self.first_contact)
-        self._next_gossip_ms = now.mono_ms + INTRODUCTION_MS
+        self._next_gossip_ms = now.mono_ms + GOSSIP_INTERVAL_MS
         for candidate in self.book.candidates():
             self.table.propose(candidate, now)
 
     def tick(self, now: Now) -> None:
         """Send the hellos that are due."""
-        self.table.greet_due(now)
+        self.table.send_due_hellos(now)
         self.name_conflicts.tick(now)
         self.book.tick()
         self.first_contact.tick(now)
         self._warnings.tick(now)
         if now.mono_ms >= self._next_gossip_ms:
-            self._next_gossip_ms = now.mono_ms + INTRODUCTION_MS
+            self._next_gossip_ms = now.mono_ms + GOSSIP_INTERVAL_MS
             self._gossip_addresses(now)
 
     def _gossip_addresses(self, now: Now) -> None:
         """Gossip the addresses of the members to one member, chosen at random."""
         alive = self._shared.members.alive()
         if len(alive) > 1:
-            self.greet(self._shared.rng.choice(alive).address, now)
+            self.send_hello(self._shared.rng.choice(alive).address, now)
 
-    def greet_members(self, now: Now) -> None:
+    def send_hello_to_members(self, now: Now) -> None:
         """Send a hello to every live member, so that it learns this node's new address."""
         for member in self._shared.members.alive():
-            self.greet(member.address, now)
+            self.send_hello(member.address, now)
 
     def heard_elsewhere(self, member: Member, host: str, now: Now) -> None:
         """Handle a request that came from an unexpected host. If no heartbeats arrive from the
         member's known address, the member may have moved."""
         if not self._has_heartbeats(member, now):
-            self.table.told(Address(host, member.address.port), member.name, now)
+            self.table.on_gossip(Address(host, member.address.port), member.name, now)
 
     def _has_heartbeats(self, member: Member, now: Now) -> bool:
         """Whether heartbeats are arriving from the member's known address."""
         last_ms = max(member.beat_ms, member.alive_since_ms)
         return now.mono_ms - last_ms < self._shared.settings.suspect_after_ms + member.pause_ms
 
-    def greet(self, address: Address, now: Now) -> None:
+    def send_hello(self, address: Address, now: Now) -> None:
         """Send a hello to this address."""
         hello = self._hello(now, answer=False, to=address, name=self.table.name_at(address))
         self._shared.outbox.send(address, hello)
@@ -154,10 +154,10 @@ class Peering:
         has_name_conflict = sender.name == shared.settings.name
         if (
             has_name_conflict
-            and self.name_conflicts.met(sender, now)
+            and self.name_conflicts.on_conflicting_hello(sender, now)
             and isinstance(sender.link, Route)
         ):
-            self.greet(address, now)
+            self.send_hello(address, now)
         taken = has_name_conflict or (
             holder is not None
             and holder.replica != sender.replica
@@ -203,7 +203,7 @@ class Peering:
     def _on_own_echo(self, sender: Sender, hello: Hello, now: Now) -> None:
         if isinstance(sender.link, Address):
             self.table.mark(sender.link, STATE_SELF, "this node")
-            self.book.strike_out(sender.link)
+            self.book.remove(sender.link)
         elif isinstance(sender.link, Route):
             self._answer(sender, sender.link, hello, now)
 
@@ -214,7 +214,7 @@ class Peering:
         if isinstance(sender.link, Route):
             self._answer(sender, sender.link, hello, now)
             if is_newer:  # A reply will prove that the other node is still running.
-                self.greet(_address_of(sender.link, hello), now)
+                self.send_hello(_address_of(sender.link, hello), now)
         elif sender.link is not None and is_newer:
             # Two running nodes have one replica id: the newer node gives the id up.
             self._listener.on_own_id_refused(RUNS_TWICE)
@@ -291,9 +291,9 @@ class Peering:
         shared.outbox.outgoing.append(Subscribe(address.host, hello.pub_port))
         self.book.note(member)
         for peer in hello.peers:
-            self.table.told(peer, sender.name, now)
+            self.table.on_gossip(peer, sender.name, now)
         for missing in hello.away:
-            if not self.table.is_taken(missing.address) and self.book.told(missing):
+            if not self.table.is_taken(missing.address) and self.book.on_gossip(missing):
                 self.table.propose(Candidate(missing.address, f"from {sender.name}"), now)
         if has_changed:
             self._announce_newer_members(member, now)
@@ -303,7 +303,7 @@ class Peering:
         """Send a new member another hello if members were admitted after the hello that it
         answered, because that hello could not list them."""
         others = (m.alive_since_ms for m in self._shared.members.alive() if m is not member)
-        self.table.greet_after(member.address, max(others, default=0), now)
+        self.table.resend_hello(member.address, max(others, default=0), now)
 
 
 def _address_of(link: Address | Route, hello: Hello) -> Address:

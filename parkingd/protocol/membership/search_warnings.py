@@ -4,7 +4,7 @@
     no_peer_found  ``--peer`` or ``--srv`` is configured, and no node was ever reached
     peer_rejected  a node has another cookie or another cluster name
 
-A warning is raised when its cause has lasted for `PATIENCE_MS`, and is cleared with its cause.
+A warning is raised when its cause has lasted for `WARN_AFTER_MS`, and is cleared with its cause.
 """
 
 from __future__ import annotations
@@ -17,11 +17,11 @@ from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
 from parkingd.protocol.effects import Level
 from parkingd.protocol.facts import LinkFailure
 from parkingd.protocol.membership.address_book import AddressBook
-from parkingd.protocol.membership.candidates import Candidates, Greeting
+from parkingd.protocol.membership.candidates import CandidateEntry, Candidates
 from parkingd.protocol.membership.first_contact import FirstContact
 from parkingd.protocol.node_context import NodeContext
 
-PATIENCE_MS: Final = 10_000
+WARN_AFTER_MS: Final = 10_000
 """Nodes that start together, and a member that restarts, need a few seconds to connect."""
 CHECK_INTERVAL_MS: Final = 1_000
 NAMES_MAX: Final = 3
@@ -52,7 +52,8 @@ class SearchWarnings:
         self._next_ms = 0
 
     def tick(self, now: Now) -> None:
-        """Raise the warnings whose cause has lasted for `PATIENCE_MS`, and clear resolved ones."""
+        """Raise the warnings whose cause has lasted for `WARN_AFTER_MS`, and clear resolved
+        ones."""
         if now.mono_ms < self._next_ms and not self._has_found_member():
             return
         self._next_ms = now.mono_ms + CHECK_INTERVAL_MS
@@ -62,7 +63,7 @@ class SearchWarnings:
             if shared.warnings.pop(kind, None) is not None:
                 shared.outbox.notice(Level.INFO, f"{_LOG_EVENTS[kind]}_ended")
         for kind, warning in found.items():
-            if now.mono_ms - self._since_ms.setdefault(kind, now.mono_ms) >= PATIENCE_MS:
+            if now.mono_ms - self._since_ms.setdefault(kind, now.mono_ms) >= WARN_AFTER_MS:
                 if kind not in shared.warnings:
                     shared.outbox.notice(Level.WARNING, _LOG_EVENTS[kind], reason=warning.text)
                 shared.warn(warning)
@@ -75,13 +76,13 @@ class SearchWarnings:
 
     def _causes(self) -> Iterator[NodeWarning]:
         """The warnings whose cause is present now."""
-        refusing = [each for each in self._table.greetings if each.state == _OTHER_COOKIE]
+        refusing = [each for each in self._table.entries if each.state == _OTHER_COOKIE]
         if not self._shared.members.alive():
             missing = self._book.missing()
             if missing:
                 yield WarningKind.ISOLATED.of(names=_listed(missing))
             elif not self._shared.members.all():
-                refusing += [each for each in self._table.greetings if each.state == _OTHER_CLUSTER]
+                refusing += [each for each in self._table.entries if each.state == _OTHER_CLUSTER]
                 if self._first.is_missed:
                     yield WarningKind.NO_PEER_FOUND.of()
         if refusing:
@@ -90,7 +91,7 @@ class SearchWarnings:
             )
 
 
-def _describe(entry: Greeting) -> str:
+def _describe(entry: CandidateEntry) -> str:
     at = str(entry.address)
     return at if entry.name is None else f"{entry.name} at {at}"
 

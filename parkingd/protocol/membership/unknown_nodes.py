@@ -129,7 +129,7 @@ class UnknownNodes:
         """Stop tracking a node that has become a member."""
         self._nodes.pop((member.name, member.incarnation), None)
 
-    def stood_still(self, now: Now) -> None:
+    def on_pause(self, now: Now) -> None:
         """Restart the silence timers after a pause of this node."""
         for node in self._nodes.values():
             node.since_ms = now.mono_ms

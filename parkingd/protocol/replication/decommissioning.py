@@ -19,7 +19,7 @@ from parkingd.protocol.effects import Level
 from parkingd.protocol.members import ALIVE
 from parkingd.protocol.node_context import NodeContext
 
-LEVEL_OF_LETTING_GO: Final = 2
+LEVEL_OF_DECOMMISSIONING: Final = 2
 """Version 0.1.0 stores the register but ignores its meaning."""
 
 
@@ -49,7 +49,7 @@ class Decommissioning:
         if gone:
             dots = tuple(self._set_waited_for(replica, False, now) for replica in gone)
             text = f"{name} is no longer waited for"
-            if shared.common_level() < LEVEL_OF_LETTING_GO:
+            if shared.common_level() < LEVEL_OF_DECOMMISSIONING:
                 text += ", but by members of version 0.1.0 until they are upgraded"
             return Change((), dots, (), text)
         if name == shared.settings.name or (member is not None and member.state is ALIVE):

@@ -1,9 +1,9 @@
 """Adaptive batching of deltas: events are published at once, except in a steady stream.
 
 A delta costs its sender and every member as much CPU time as ten entries in it. So a node that has
-published `STREAM_EVENTS` events within a second batches further events for `GATHER_MS`. It stops
-batching when a wait adds nothing, as with a client that reads each entry from another node before
-it records the next.
+published `STREAM_EVENTS` events within a second batches further events for `BATCH_DELAY_MS`. It
+stops batching when a wait adds nothing, as with a client that reads each entry from another node
+before it records the next.
 """
 
 from __future__ import annotations
@@ -16,18 +16,18 @@ STREAM_EVENTS: Final = 200
 """Half: one in a hundred entries of such a client is late. Double: a small board never batches."""
 STREAM_MS: Final = 1_000
 
-GATHER_MS: Final = 20
+BATCH_DELAY_MS: Final = 20
 """The batching delay. Half: a stream costs each member 50 % more. Double: more entries are on one
 disk only, and members may request events that are in transit."""
 
-GATHERED_MIN: Final = STREAM_EVENTS * GATHER_MS // STREAM_MS
+BATCH_EVENTS_MIN: Final = STREAM_EVENTS * BATCH_DELAY_MS // STREAM_MS
 """The number of events in a delta of the slowest stream."""
 
 
-def has_gathered(delta: Delta) -> bool:
+def is_batched(delta: Delta) -> bool:
     """Whether the origin has batched these events. If so, a member commits them without further
     delay."""
-    return any(len(run.events) >= GATHERED_MIN for run in delta.runs)
+    return any(len(run.events) >= BATCH_EVENTS_MIN for run in delta.runs)
 
 
 class PushPace:
@@ -50,7 +50,7 @@ class PushPace:
             if self._events < STREAM_EVENTS:
                 self._events += events
                 return True
-            self.due_ms, self._commits = now_ms + GATHER_MS, 0
+            self.due_ms, self._commits = now_ms + BATCH_DELAY_MS, 0
         self._commits += 1
         return False
 

@@ -316,7 +316,7 @@ class Reports:
         yield from shared.clock.warnings(now)
         if shared.replica.failing:
             yield WarningKind.DISK_FAILING.of()
-        for name in self._failure_detector.unheard_here_only(now):
+        for name in self._failure_detector.unconfirmed_suspects(now):
             yield WarningKind.ONE_WAY_LINK.of(name=name)
         for member in shared.members.alive():
             if self._failure_detector.is_flapping(member.name, now):

@@ -16,10 +16,10 @@ from parkingd.protocol.facts import StorageFailed
 from parkingd.protocol.journal import count_change
 from parkingd.protocol.replica.replica import Replica
 from parkingd.protocol.replication.push_pace import (
-    GATHER_MS,
+    BATCH_DELAY_MS,
     STREAM_EVENTS,
     STREAM_MS,
-    has_gathered,
+    is_batched,
 )
 from parkingd.protocol.wire.messages import Delta, Goodbye, Want
 from tests.unit.scripted import Stage
@@ -61,7 +61,7 @@ def play(seed, together):
             b.submit(ForgetPlate("KA314"))
             b.submit(ForgetPlate(plate))
         stage.pass_ms(dice.choice((0, 1, 500, 11_000)))
-    stage.pass_ms(GATHER_MS)
+    stage.pass_ms(BATCH_DELAY_MS)
     assert a.node.state.root() == b.node.state.root()
     assert sum(map(count_change, b.told)) == b.node.state.inside
     return a.replies, a.batches, a.told, a.node.state.root(), a.node.state.stays.anomalies
@@ -176,11 +176,11 @@ def test_the_entries_of_a_stream_are_published_together_and_soon(stage, roomy):
     a, b = roomy
     assert stream(a, STREAM_EVENTS) == STREAM_EVENTS
     assert stream(a, 305) < 40
-    stage.pass_ms(GATHER_MS)
+    stage.pass_ms(BATCH_DELAY_MS)
     assert b.node.state.inside == STREAM_EVENTS + 305
     assert not b.has_sent(Want)
     first, *_, full, _ = a.has_sent(Delta)[-STREAM_EVENTS:]
-    assert (has_gathered(first), has_gathered(full)) == (False, True)
+    assert (is_batched(first), is_batched(full)) == (False, True)
     stage.pass_ms(STREAM_MS + 1)
     assert stream(a, 1, pause_ms=0) == 1
 
@@ -195,7 +195,7 @@ def test_a_node_that_has_waited_in_vain_publishes_at_once_again(roomy):
     a, _ = roomy
     stream(a, STREAM_EVENTS, pause_ms=0)
     a.tick()
-    assert stream(a, 2, pause_ms=GATHER_MS) == 2
+    assert stream(a, 2, pause_ms=BATCH_DELAY_MS) == 2
     assert stream(a, 5, pause_ms=0) == 5
 
 
