@@ -1,17 +1,17 @@
-"""``python -m tests.sim``: play seeds, and explain and replay a failure.
+"""``python -m tests.sim``: deterministic simulation testing. Runs seeds and explains failures.
 
-    --seed N [--trace]          one seed; with every line of its trace
-    --seeds A:B [--jobs 2]      many; ends with the first failure, after showing its trace
+    --seed N [--trace]          one seed; --trace prints its full trace
+    --seeds A:B [--jobs 2]      many seeds; stops at the first failure and prints its trace
     --gate                      the fixed seeds of every world
     --corpus                    the seeds that once failed
     --open                      the seeds that still fail: see `open_seeds`
-    --world NAME[,NAME]         with what these worlds draw: see `worlds`
+    --world NAME[,NAME]         enable the faults of these worlds: see `worlds`
     --every-world               each seed in the worlds that its number selects
     --keep-going                play all seeds; only a failure that is not an open seed counts
-    --plant NAME                with a fault planted in the product: must be caught
+    --plant NAME                plant a bug in the product, which a checker must catch
 
-Exit status: 0 all passed, 128 no convergence, 129 a promise broken, 127 a crash or an assertion.
-With ``--plant`` 0 means caught and 1 that it was not; a crash is not caught by a checker.
+Exit status: 0 all passed, 128 no convergence, 129 a safety violation, 127 a crash or an assertion.
+With ``--plant``: 0 if the bug was caught, 1 if not. A crash does not count as caught.
 """
 
 from __future__ import annotations
@@ -39,11 +39,11 @@ from tests.sim.trace import Trace
 from tests.sim.worlds import ALONE, WORLDS, draw
 
 STRONG: Final = ("strong",)
-"""In place of a task's worlds: the simulator of the admission mode strong, `majority`."""
+"""Used in place of a task's worlds to select `majority`, the simulator of strong mode."""
 
 
 class Task(NamedTuple):
-    """One seed and what it is played with."""
+    """One seed, with its planted fault and its worlds."""
 
     seed: int
     plant: str | None = None
@@ -53,7 +53,7 @@ class Task(NamedTuple):
         return f"seed {self.seed}" + (f" in {','.join(self.worlds)}" if self.worlds else "")
 
     def play(self, trace: Trace | None = None) -> Result:
-        """From beginning to end."""
+        """Run the simulation to its end."""
         with faults.PLANTS[self.plant]() if self.plant else nullcontext():
             if self.worlds == STRONG:
                 return _play_strong(self.seed)
@@ -76,7 +76,7 @@ class Task(NamedTuple):
 
 
 def _play_strong(seed: int) -> Result:
-    """The checks of that simulator are assertions, and it has no digest and no figures."""
+    """Run the strong-mode simulator. It checks by assertions and has no digest or statistics."""
     code, text = PASSED, "passed"
     try:
         majority.play(seed)
@@ -101,7 +101,7 @@ def worlds_for(seed: int) -> tuple[str, ...]:
 
 
 def main() -> int:
-    """Parse, play, report."""
+    """Parse the arguments, run the seeds and return the exit status."""
     parser = argparse.ArgumentParser(prog="python -m tests.sim")
     which = parser.add_mutually_exclusive_group()
     which.add_argument("--seed", type=int)
@@ -110,13 +110,13 @@ def main() -> int:
         type=seeds_of,
         default=range(20),
         metavar="FIRST:END",
-        help="END not included; a number alone: that many from 0",
+        help="END not included; a single number N means 0:N",
     )
     which.add_argument("--gate", action="store_true", help="the fixed seeds of every world")
     which.add_argument("--corpus", action="store_true", help="the seeds that once failed")
     which.add_argument("--open", action="store_true", help="the seeds that still fail")
     parser.add_argument("--jobs", type=int, default=1)
-    parser.add_argument("--trace", action="store_true", help="print every line")
+    parser.add_argument("--trace", action="store_true", help="print the full trace")
     parser.add_argument("--plant", choices=sorted(faults.PLANTS))
     where = parser.add_mutually_exclusive_group()
     where.add_argument(
@@ -127,7 +127,7 @@ def main() -> int:
         help="; ".join(f"{name}: {act.__doc__}" for name, act in WORLDS.items()),
     )
     where.add_argument(
-        "--every-world", action="store_true", help="each seed in the worlds that it selects"
+        "--every-world", action="store_true", help="select the worlds by seed number"
     )
     parser.add_argument(
         "--keep-going", action="store_true", help="play all seeds, and tolerate the open ones"
@@ -137,7 +137,7 @@ def main() -> int:
     failed = [(task, result) for task, result in played if result.code]
     if arguments.plant:
         caught = [result for task, result in failed if _passes_without_plant(task)]
-        # A crash is none of the checkers' findings: the fault is badly planted.
+        # A crash is not a checker's finding: it means that the planted fault itself is broken.
         is_caught = bool(caught) and all(result.code != CRASHED for result in caught)
         print(f"{arguments.plant}: {'caught' if is_caught else 'NOT CAUGHT'}", end=" ")
         print(f"after {len(played)} seeds")
@@ -157,7 +157,7 @@ def main() -> int:
 
 
 def tasks_of(arguments: argparse.Namespace) -> list[Task]:
-    """What the command line selects."""
+    """The tasks that the command line selects."""
     plant = arguments.plant
     if arguments.gate:
         return [Task(seed, plant, worlds) for worlds, seeds in GATE_SEEDS.items() for seed in seeds]
@@ -172,7 +172,7 @@ def tasks_of(arguments: argparse.Namespace) -> list[Task]:
 
 
 def seeds_of(text: str) -> range:
-    """What ``--seeds`` says. Raises ArgumentTypeError, of which argparse makes a line."""
+    """Parse the value of ``--seeds``. Raises ArgumentTypeError."""
     found = re.fullmatch(r"(?:([0-9]{1,18}):)?([0-9]{1,18})", text)
     seeds = range(int(found[1] or 0), int(found[2])) if found else range(0)
     if not seeds:
@@ -181,16 +181,17 @@ def seeds_of(text: str) -> range:
 
 
 def worlds_of(text: str) -> tuple[str, ...]:
-    """What ``--world`` says. Raises ArgumentTypeError, of which argparse makes a line."""
+    """Parse the value of ``--world``. Raises ArgumentTypeError."""
     names = tuple(text.split(","))
     for name in names:
         if name not in WORLDS:
-            raise argparse.ArgumentTypeError(f"{name!r} is none of {', '.join(WORLDS)}")
+            known = ", ".join(WORLDS)
+            raise argparse.ArgumentTypeError(f"unknown world {name!r}; choose from {known}")
     return names
 
 
 def play(tasks: Sequence[Task], arguments: argparse.Namespace) -> list[tuple[Task, Result]]:
-    """All tasks, or those up to the first that fails, each with its result."""
+    """Run the tasks, up to the first failure unless ``--keep-going``. Returns their results."""
     played: list[tuple[Task, Result]] = []
     began, cpu = time.monotonic(), time.process_time()
     is_described = len(tasks) == 1 and tasks[0].worlds != STRONG
@@ -222,7 +223,7 @@ def play(tasks: Sequence[Task], arguments: argparse.Namespace) -> list[tuple[Tas
 
 
 def _results(tasks: Sequence[Task], arguments: argparse.Namespace) -> Iterator[Result]:
-    """In the order of the tasks, so that the first failure is the same in every run."""
+    """Yield the results in task order, so that the first failure is the same in every run."""
     if arguments.jobs > 1 and len(tasks) > 1:
         with multiprocessing.Pool(arguments.jobs) as pool:
             yield from pool.imap(Task.play, tasks)
@@ -236,7 +237,7 @@ def _results(tasks: Sequence[Task], arguments: argparse.Namespace) -> Iterator[R
 
 
 def _report(task: Task, result: Result) -> None:
-    """Name a seed that fails, or an open seed that passes, while other seeds are still played."""
+    """Print a failing seed, or an open seed that passes, without waiting for the other seeds."""
     is_open = task.plant is None and task.is_open
     if result.code:
         known = " (known)" if is_open else ""
@@ -264,7 +265,7 @@ def open_seed_line(task: Task, result: Result) -> str:
 
 
 def explain(result: Result, plant: str | None, worlds: tuple[str, ...] = ()) -> None:
-    """Play a failed seed again with a trace, and print what belongs to the failure."""
+    """Replay a failed seed with a trace, and print the lines relevant to the failure."""
     task = Task(result.seed, plant, worlds)
     trace = Trace()
     again = task.play(trace)
@@ -273,7 +274,7 @@ def explain(result: Result, plant: str | None, worlds: tuple[str, ...] = ()) -> 
         print("\n".join(trace.about(result.subjects)))
     print(f"\n{result.text}")
     if (again.code, again.digest) != (result.code, result.digest):
-        print("NOT DETERMINISTIC: the repetition ended differently")
+        print("NOT DETERMINISTIC: the replay ended differently")
     print(f"exit status {result.code}; replay with: {task.command}")
 
 

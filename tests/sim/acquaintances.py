@@ -1,10 +1,11 @@
-"""Which machines know where each other is, and whether they then find each other.
+"""Discovery checker: nodes that know each other's addresses must connect.
 
-Nodes that have been in one calm view know each other's addresses, and those that any of them knew
-before. A lost disk knows nothing. What nodes tell each other in less calm times is not counted
-here: a machine may know more than this, and never less.
+Nodes that have shared a stable view know each other's addresses, and every address that any of them
+knew before. A lost disk loses them all. Addresses gossiped outside a stable view are not counted,
+so this model is a lower bound of what a machine knows.
 
-A node that does not know another one cannot greet it. It waits to be greeted, for up to 5 s.
+A node cannot send a hello to a node that it does not know. It waits for that node's hello, for up
+to 5 s.
 """
 
 from __future__ import annotations
@@ -21,51 +22,54 @@ if TYPE_CHECKING:
     from tests.sim.cluster import Cluster
     from tests.sim.machine import Machine
 
-GREETED_MS: Final = 6_000
-"""A node greets every address that it knows at least this often."""
+HELLO_INTERVAL_MS: Final = 6_000
+"""A node sends a hello to every address that it knows at least this often."""
 
-FOUND_MS: Final = 20_000
-"""Two nodes of which one knows the other have met after this long without any trouble."""
+CONNECT_TIMEOUT_MS: Final = 20_000
+"""If one of two nodes knows the other, they must have connected after this long without faults."""
 
 Disk: TypeAlias = tuple[int, int]
-"""A machine, by index, and the age of its disk."""
+"""The index of a machine and the generation of its disk."""
 
 
 class Acquaintances:
-    """The machines of one cluster."""
+    """Tracks the addresses that each machine of a cluster must know."""
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
         self._known: dict[Disk, dict[Disk, tuple[int, Address]]] = {}
-        """By disk: when each other disk was last met by anybody, and where."""
+        """By disk: when each other disk was last seen by any node, and at which address."""
 
     def met(self, members: Iterable[int]) -> None:
-        """These machines have been in one calm view until now."""
+        """Record that these machines have shared a stable view until now."""
         cluster = self._cluster
         together = [cluster.machines[index] for index in members]
-        told = {_disk(m): (cluster.time_ms, m.address) for m in together}
+        shared = {_disk(m): (cluster.time_ms, m.address) for m in together}
         for machine in together:
             for disk, met in self._known.get(_disk(machine), {}).items():
-                told[disk] = max(met, told.get(disk, met), key=lambda it: it[0])
+                shared[disk] = max(met, shared.get(disk, met), key=lambda it: it[0])
         for machine in together:
-            self._known[_disk(machine)] = told
+            self._known[_disk(machine)] = shared
 
     def may_miss(self, newcomer: Machine, other: Machine) -> bool:
-        """Whether the newcomer need not know yet that the other one is there."""
+        """Whether the newcomer may still be unaware of the other node."""
         if self._knows(newcomer, other):
             return False
-        return not self._knows(other, newcomer) or self._together_ms(newcomer, other) < GREETED_MS
+        return (
+            not self._knows(other, newcomer)
+            or self._reachable_ms(newcomer, other) < HELLO_INTERVAL_MS
+        )
 
     def look(self) -> None:
-        """Have all found each other that can?"""
+        """Check that all nodes that can discover each other have connected."""
         if self._cluster.options.loss:
             return
         for one, other in combinations(self._cluster.running(), 2):
-            if _have_met(one, other) or self._together_ms(one, other) < FOUND_MS:
+            if _are_connected(one, other) or self._reachable_ms(one, other) < CONNECT_TIMEOUT_MS:
                 continue
             if self._knows(one, other) or self._knows(other, one):
                 raise Violation(
-                    "P1", f"{one.name} and {other.name} could know each other, and do not meet"
+                    "P1", f"{one.name} and {other.name} have not connected despite a known address"
                 )
 
     def _knows(self, one: Machine, other: Machine) -> bool:
@@ -75,8 +79,8 @@ class Acquaintances:
         _, address = self._known.get(_disk(one), {}).get(_disk(other), (0, None))
         return address == other.address
 
-    def _together_ms(self, one: Machine, other: Machine) -> int:
-        """For how long both have run without any trouble, and have been able to hear each other."""
+    def _reachable_ms(self, one: Machine, other: Machine) -> int:
+        """How long both machines have been running, free of faults and mutually reachable."""
         cluster = self._cluster
         since_ms = cluster.network.linked_since_ms(frozenset((one.index, other.index)))
         if since_ms is None or cluster.network.deaf:
@@ -88,8 +92,8 @@ class Acquaintances:
         return cluster.time_ms - since_ms
 
 
-def _have_met(one: Machine, other: Machine) -> bool:
-    """Whether each of them is a member for the other."""
+def _are_connected(one: Machine, other: Machine) -> bool:
+    """Whether each node has the other as a member that is not dead."""
     for this, that in ((one, other), (other, one)):
         if this.node is None or that.node is None or this.node._leaving.is_leaving:
             return True

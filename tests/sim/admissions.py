@@ -1,10 +1,10 @@
-"""What owners decide about cars: which disk vouches for a record, and how many cars come in.
+"""Admission checker: durability, idempotency and overbooking.
 
-P2   a node that says *admitted* has the record on its disk: that disk vouches for it
-P9   no node that knows of a recorded request records it a second time, or denies it
-P7'  in a calm cluster where every car asks, at most one car for each owner of a gate is over the
-     spaces (the mode `local` promises no more, see docs/promises.md); the same in a cluster with
-     partitions whose lot has the rule `share`
+- P2: a node that replies *admitted* has the record on its disk.
+- P9: a node that knows a request's record neither records the request again nor denies it.
+- P7': in a calm cluster where every car requests entry, the lot is overbooked by at most one car
+per gate owner (local mode promises no more, see docs/promises.md). The same holds under
+partitions if the lot has the rule `share`.
 """
 
 from __future__ import annotations
@@ -33,7 +33,7 @@ ADMITTED = "admitted"
 
 
 class Acknowledged(NamedTuple):
-    """A reply named this dot: the disk it was given from vouches for it."""
+    """A dot named in a reply, with the disk that must keep it."""
 
     dot: Dot
     machine: int
@@ -42,60 +42,58 @@ class Acknowledged(NamedTuple):
 
 
 class Admissions:
-    """The decisions of one cluster."""
+    """Checks the admission decisions of one cluster."""
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
-        self._asked: dict[tuple[int, int, int], EnterAsk] = {}
-        """(machine, process, nonce) -> what it asks another node."""
+        self._forwarded: dict[tuple[int, int, int], EnterAsk] = {}
+        """(machine, process, nonce) -> the entry request that it forwarded to another node."""
         self._answered: set[tuple[int, int, bytes]] = set()
-        """(machine, process, request): another node has said *admitted* to it."""
+        """(machine, process, request) for which another node has replied *admitted*."""
         self.vouched: dict[bytes, list[Acknowledged]] = {}
-        """By request: the records of it that disks vouch for."""
+        """By request: its acknowledged records."""
         self._inside: set[str] = set()
-        self._above = 0
-        """Cars above the spaces before every node knew the rule `share`."""
+        self._overbooked = 0
+        """The overbooking that arose before every node knew the rule `share`."""
 
     def sent(self, machine: Machine, effect: Send) -> None:
-        """A question to an owner, or its answer."""
+        """Check a request forwarded to a gate owner, or the owner's reply."""
         message = effect.message
         if isinstance(message, EnterAsk):
-            self._asked[machine.index, machine.process, message.nonce] = message
+            self._forwarded[machine.index, machine.process, message.nonce] = message
         elif isinstance(message, EnterAnswer):
             assert isinstance(effect.to, Route)
             index, process = route_of(effect.to)
-            ask = self._asked[index, process, message.nonce]
+            ask = self._forwarded[index, process, message.nonce]
             if message.answer == ADMITTED:
-                self._vouch(machine, ask.request)
+                self._acknowledge(machine, ask.request)
                 self._answered.add((index, process, ask.request))
             elif message.reason == "already_inside":
                 self._check_denied(machine, ask.request, ask.plate)
 
     def replied(self, machine: Machine, decision: Decision) -> None:
-        """A client is told; unless it only passes on what another said, this disk vouches too."""
+        """Check a decision sent to a client. Unless relayed, it must be on this disk."""
         request = decision.request
         if request is None:
             return
         if decision.reason == "already_inside":
             self._check_denied(machine, request, decision.plate)
             return
-        is_passed_on = (machine.index, machine.process, request) in self._answered
-        if decision.decision == ADMITTED and not is_passed_on:
-            self._vouch(machine, request)
+        is_relayed = (machine.index, machine.process, request) in self._answered
+        if decision.decision == ADMITTED and not is_relayed:
+            self._acknowledge(machine, request)
 
     def _check_denied(self, machine: Machine, request: bytes, plate: str) -> None:
-        """A car is not kept out by what was recorded when it asked before."""
+        """A retry must not be denied because of the stay that its first attempt recorded."""
         assert machine.node is not None
         shown = machine.node.state.stays.visible(plate)
         events = self._cluster.checkers.history.events
         causes = {getattr(events[stay[ORIGIN], stay[SEQ]].body, "cause", None) for stay in shown}
         if causes == {request}:
-            what = (
-                f"{machine.name} denies {plate}: it is inside by the very request that it repeats"
-            )
+            what = f"{machine.name} denies a retry for {plate} because of that request's own stay"
             raise Violation("P9", what, plate)
 
-    def _vouch(self, machine: Machine, request: bytes) -> None:
+    def _acknowledge(self, machine: Machine, request: bytes) -> None:
         assert machine.node is not None
         checkers = self._cluster.checkers
         context = machine.node.state.context
@@ -107,7 +105,7 @@ class Admissions:
         ]
         if not held:
             raise Violation(
-                "commit first", f"{machine.name} admits {request.hex()[:8]}, its disk has nothing"
+                "commit first", f"{machine.name} admits {request.hex()[:8]} with no record on disk"
             )
         vouched = self.vouched.setdefault(request, [])
         for dot in held:
@@ -116,28 +114,28 @@ class Admissions:
             checkers.acknowledged.append(one)
 
     def minted(self, machine: Machine, event: Event) -> None:
-        """An entry or an exit is recorded."""
+        """Check a newly minted entry or exit."""
         body = event.body
         if isinstance(body, Enter):
-            self._check_once(machine, event, body)
+            self._check_idempotent(machine, event, body)
             self._check_shown(machine, event, body)
             self._inside.add(body.plate)
             if self._cluster.options.calm:
-                self._check_room(machine, body, self._cluster.checkers.owners.count())
+                self._check_capacity(machine, body, self._cluster.checkers.owners.count())
             elif self._cluster.options.share:
                 self._check_shares(machine, body)
         elif isinstance(body, Exit):
             self._inside.discard(body.plate)
 
-    def _check_once(self, machine: Machine, event: Event, enter: Enter) -> None:
+    def _check_idempotent(self, machine: Machine, event: Event, enter: Enter) -> None:
         if enter.cause is None or enter.flags & FLAG_MERGED:
             return
         assert machine.node is not None
         checkers, context = self._cluster.checkers, machine.node.state.context
         history = checkers.history
-        if enter.flags & FLAG_REDATED:  # Another time for what it covers: no second effect.
+        if enter.flags & FLAG_REDATED:  # Restamps the entry that it covers: not a second effect.
             if not any((s.origin, s.seq) in enter.covers for s in history.by_cause[enter.cause]):
-                raise Violation("P9", f"{machine.name} moves an entry that is none", enter.plate)
+                raise Violation("P9", f"{machine.name} restamps an unknown entry", enter.plate)
             return
         for stay in history.by_cause.get(enter.cause, ()):
             dot = (stay.origin, stay.seq)
@@ -146,23 +144,23 @@ class Admissions:
             if history.holds(context, *dot):
                 raise Violation(
                     "P9",
-                    f"{machine.name} records {enter.cause.hex()[:8]} again, and holds"
+                    f"{machine.name} records {enter.cause.hex()[:8]} again although it holds"
                     f" {dot_text(dot)}",
                     enter.plate,
                     dot_text(dot),
                 )
 
     def _check_shown(self, machine: Machine, event: Event, enter: Enter) -> None:
-        """A car comes in after every exit that its node knows of, also one from the future."""
+        """A new entry must be later than every exit that its node knows, even one in the future."""
         assert machine.node is not None
         is_late = physical_ms(event.time) < physical_ms(machine.node.state.clock.last)
         if is_late or enter.flags & (FLAG_REDATED | FLAG_IMPORTED):
-            return  # It came earlier, and may have left since.
+            return  # A backdated entry: the car may have left since.
         checkers, context = self._cluster.checkers, machine.node.state.context
         for left in checkers.history.exits.get(enter.plate, ()):
             dot = (left.origin, left.seq)
-            is_to_come = physical_ms(left.time) - EPOCH_MS > self._cluster.time_ms + OFF_MS
-            if left.time < event.time or not is_to_come or not checkers.knew(machine, dot):
+            is_in_future = physical_ms(left.time) - EPOCH_MS > self._cluster.time_ms + OFF_MS
+            if left.time < event.time or not is_in_future or not checkers.knew(machine, dot):
                 continue
             if not checkers.history.is_covered(context, dot):
                 text = f"{machine.name} records {enter.plate}, and hides it behind {dot_text(dot)}"
@@ -172,18 +170,18 @@ class Admissions:
         assert machine.node is not None
         nodes = [each.node for each in self._cluster.machines if each.node is not None]
         if all(node.state.metadata.apart == SHARE for node in nodes):
-            self._check_room(machine, enter, len(self._cluster.machines) + self._above)
+            self._check_capacity(machine, enter, len(self._cluster.machines) + self._overbooked)
         else:
             spaces = machine.node.state.metadata.spaces
-            self._above = max(self._above, len(self._inside) - spaces)
+            self._overbooked = max(self._overbooked, len(self._inside) - spaces)
 
-    def _check_room(self, machine: Machine, enter: Enter, margin: int) -> None:
+    def _check_capacity(self, machine: Machine, enter: Enter, margin: int) -> None:
         assert machine.node is not None
         spaces = machine.node.state.metadata.spaces
         if len(self._inside) > spaces + margin:
             raise Violation(
                 "P7",
                 f"{machine.name} admits {enter.plate}: {len(self._inside)} cars in {spaces}"
-                f" spaces, and at most {margin} may be too many",
+                f" spaces, overbooked by more than {margin}",
                 enter.plate,
             )

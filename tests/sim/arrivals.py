@@ -1,9 +1,9 @@
-"""Cars that ask to be let in: what the driver does, and what really happened at the barrier.
+"""Cars that request entry: the driver's behaviour, and the ground truth at the barrier.
 
-A car is inside only if a barrier opened for it. The node's decision carries a fence; the driver
-shows it to the barrier a moment later, sometimes much later. A stale fence is refused, and the same
-request is asked again, with what the barrier has seen, as the documents say. A driver who gets no
-answer, or is refused too often, gives up: whether there is a record of it is unknown then, and the
+A car is inside only if a barrier opened for it. The node's decision carries a fencing token, which
+the driver presents to the barrier after a random delay. The barrier rejects a stale token, and the
+driver retries the request with the highest token that the barrier has seen, as documented. A driver
+gives up after no reply or too many rejections. The entry may or may not be on record then, and the
 attendant may record an exit.
 """
 
@@ -21,11 +21,11 @@ if TYPE_CHECKING:
     from tests.sim.workload import Asking, Car, GateEvent, Workload
 
 ROUNDS_MAX = 4
-"""A driver who was refused this often drives away."""
+"""A driver gives up after this many attempts."""
 
 
 class Arrival:
-    """One car before one gate."""
+    """One car at one gate."""
 
     def __init__(self, workload: Workload, car: Car, event: GateEvent) -> None:
         self._workload = workload
@@ -36,7 +36,7 @@ class Arrival:
         self._seen: FencingToken | None = None
 
     def ask(self) -> None:
-        """Ask some node, always with the same request id."""
+        """Send the request to any node, always with the same request id."""
         self._rounds += 1
         command = AskToEnter(self._car.plate, self._gate, self._event.request, self._seen)
         self._workload.ask(command, self._answered)
@@ -70,7 +70,7 @@ class Arrival:
             self._give_up("barrier")
 
     def _give_up(self, reason: str) -> None:
-        """It drives away. Where the record has the plate inside, the attendant corrects it."""
+        """The car drives away. If its plate may be on record, the attendant may record an exit."""
         workload, car = self._workload, self._car
         self._event.is_given_up = True
         workload.denials[reason] = workload.denials.get(reason, 0) + 1
@@ -89,17 +89,17 @@ class Arrival:
 
 
 class LastArrivals:
-    """When all is well again: one car before every gate, and all barriers must open."""
+    """The final liveness check: one car arrives at every gate, and every barrier must open."""
 
     def __init__(self, workload: Workload) -> None:
         self._workload = workload
         self.open: dict[int, str] = {}
-        """Gates whose barrier has not opened yet, and the last answer."""
+        """The gates whose barrier has not opened yet, each with the last reply."""
 
     def begin(self, gates: int) -> None:
-        """One car each, at whatever node."""
+        """Send one car to each gate, through any node."""
         for gate in range(1, gates + 1):
-            self.open[gate] = "nobody has answered"
+            self.open[gate] = "no reply"
             request = self._workload.dice.randbytes(16)
             self._ask(AskToEnter(f"LAST{gate}", gate, request), ROUNDS_MAX)
 

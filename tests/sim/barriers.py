@@ -1,8 +1,8 @@
-"""The barriers that stand at the gates, and who was let through them.
+"""The barriers at the gates, with the fencing checker (P6).
 
-Each is the model of the product (`core.lot.gates.Barrier`), as real hardware has to follow it. What
-it carried out is judged on its own: the fences at a gate never fall, each was claimed by somebody,
-and none stands for two incarnations (P6).
+Each barrier is the product's model (`core.lot.gates.Barrier`), which real hardware must follow. Its
+actions are checked independently: the fencing tokens at a gate never decrease, each token was
+claimed by a node, and no token belongs to two incarnations.
 """
 
 from __future__ import annotations
@@ -17,23 +17,23 @@ if TYPE_CHECKING:
 
 
 class Barriers:
-    """All gates of the car park."""
+    """The barriers of all gates."""
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
         self._barriers: dict[int, Barrier] = {}
         self._opened: dict[int, FencingToken] = {}
-        """The fence of the last action that was carried out at each gate."""
+        """By gate: the fencing token of the last accepted action."""
         self.opened = 0
         self.refused = 0
 
     def seen(self, gate: int) -> FencingToken | None:
-        """What the barrier tells who was refused."""
+        """The highest token that the barrier has seen, which it returns with a rejection."""
         barrier = self._barriers.get(gate)
         return barrier.seen(gate) if barrier is not None else None
 
     def opens(self, gate: int, fence: FencingToken, plate: str) -> bool:
-        """An action with this fence: whether the barrier opens for it."""
+        """Present a fencing token to the barrier. Returns whether the barrier opens."""
         cluster = self._cluster
         barrier = self._barriers.setdefault(gate, Barrier())
         if not barrier.admits(gate, fence):
@@ -46,6 +46,6 @@ class Barriers:
         if last is not None and tuple(fence) < tuple(last):
             raise Violation("P6", f"gate {gate} opened for {fence} after {last}", plate)
         if cluster.checkers.owners.claimant(gate, fence) is None:
-            raise Violation("P6", f"gate {gate} opened for {fence}, which nobody claimed", plate)
+            raise Violation("P6", f"gate {gate} opened for the unclaimed token {fence}", plate)
         self._opened[gate] = fence
         return True

@@ -1,19 +1,19 @@
-"""What must hold, looked at after every verb of every node, and once more when all has healed.
+"""The invariants, checked after every call into a node and again after the cluster has healed.
 
-Incremental: the context of a node is compared with what it was (a handful of numbers); only new
-dots, and only the plates they touch, are looked at again. Checked at every step:
+The checks are incremental: a node's causal context is compared with its previous value, and only
+the new dots and the plates that they touch are checked again. At every step:
 
   dot uniqueness   one dot has one payload, ever
-  context          holds only dots that somebody minted (or a seal voided), and never shrinks
+  context          holds only dots that a node minted (or a seal voided), and never shrinks
   view             equals the reference function of the own context, for each touched plate, and a
                    plate shown more than once is listed as a conflict (P3, P4, P9)
   commit first     no message and no reply names an own event that is not on the own disk
-  seal             a seal leaves out nothing that a replica which must be asked holds
+  seal             a seal omits no event held by a replica that must be consulted
   count            the lines of a journal add up to the number of cars inside
-  survival         a disk that comes back still holds what it acknowledged (P2)
+  survival         after a restart, a disk still holds what it acknowledged (P2)
 
-and from time to time: equal contexts without holes have equal roots. What is said of gates, of
-members and of cars that ask is judged in `owners`, `deaths` and `admissions`.
+Periodically: equal contexts without gaps have equal roots. Gate ownership, failure detection and
+admission are checked in `owners`, `deaths` and `admissions`.
 """
 
 from __future__ import annotations
@@ -50,30 +50,30 @@ if TYPE_CHECKING:
     from tests.sim.machine import Machine
 
 
-LEARNED: Final = (Claim, Setting)
-"""Kinds of events that decide about gates."""
+GATE_EVENTS: Final = (Claim, Setting)
+"""The event kinds that affect gate ownership."""
 
 
 @dataclass(slots=True)
 class View:
-    """What a node's context was when it was last looked at."""
+    """A node's causal context at the last check."""
 
     vector: dict[ReplicaId, int]
     intervals: dict[ReplicaId, list[Span]]
 
 
 class Checkers:
-    """All of them, for one cluster."""
+    """All checkers of one cluster."""
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
         self.history = History(codec.unpack_event_untrusted)
         self.acknowledged: list[Acknowledged] = []
         self._free_above: dict[tuple[int, ReplicaId], int] = {}
-        """(machine, replica) of a disk that was set back -> the last seq that any node has."""
+        """(machine, replica) of a rolled-back disk -> the highest seq that any node holds."""
         self._committed: dict[ReplicaId, int] = {}
         self.set_back: set[int] = set()
-        """Machines that have an earlier disk, and have not started since."""
+        """Machines whose disk was rolled back and that have not started since."""
         self._views: dict[int, View] = {}
         self.looked = 0
         self.owners = Owners(cluster)
@@ -85,20 +85,20 @@ class Checkers:
 
     @property
     def vouched(self) -> dict[bytes, list[Acknowledged]]:
-        """By request: the records of entries that disks vouch for."""
+        """By request: its acknowledged entry records."""
         return self.admissions.vouched
 
-    # --- around a verb ---------------------------------------------------------------------------
+    # --- around a call into a node ---------------------------------------------------------------
 
     def before_effects(self, machine: Machine, effects: Effects) -> None:
-        """What the verb minted becomes known; what it lets out is checked."""
+        """Add newly minted events to the history, and check all output of the node."""
         persist, outgoing, replies, notices, occurrences, _, _ = effects
         for batch in persist:
             if batch.wipe:
-                self._forget(machine)
+                self._reset_view(machine)
             for run in batch.runs:
                 if self._free_above and run.origin == machine.replica:
-                    self._give_again(machine)
+                    self._reuse_seqs(machine)
                 self._see_run(machine, run, to_disk=True)
         for each in outgoing:
             if isinstance(each, Publish):
@@ -116,7 +116,7 @@ class Checkers:
             self.deaths.noticed(machine, notices)
 
     def after_verb(self, machine: Machine, node: Node) -> None:
-        """The view must follow from the context."""
+        """Check that the node's visible stays follow from its context."""
         self.deaths.after_turn(machine)
         context = node._shared.replica.state.context
         view = self._views.get(machine.index)
@@ -135,12 +135,12 @@ class Checkers:
         self.owners.after_verb(machine, node)
 
     def after_heartbeat(self, machine: Machine, node: Node) -> None:
-        """A heartbeat without news changes no context, but it may name a claim."""
+        """A heartbeat without new events changes no context, but may name a claim."""
         self.deaths.after_turn(machine)
         self.owners.after_verb(machine, node)
 
     def knew(self, machine: Machine, dot: Dot) -> bool:
-        """Whether it has made this event, or held it already when its last turn ended."""
+        """Whether the node minted this event, or already held it at the end of its last turn."""
         origin, seq = dot
         view = self._views.get(machine.index)
         if view is None or origin == machine.replica:
@@ -186,15 +186,15 @@ class Checkers:
                 return
             raise Violation(
                 "context",
-                f"{machine.name} holds {dot_text((origin, seq))}, which nobody minted",
+                f"{machine.name} holds {dot_text((origin, seq))}, which was never minted",
                 dot_text((origin, seq)),
             )
-        if isinstance(event.body, LEARNED) and self.history.holds(context, origin, seq):
+        if isinstance(event.body, GATE_EVENTS) and self.history.holds(context, origin, seq):
             self.owners.learned(machine, event)
         plates.update(self.history.plates_of(event))
 
     def check_plate(self, machine: Machine, node: Node, plate: str) -> None:
-        """One plate of one node against the reference function."""
+        """Check one plate of one node against the reference function."""
         self.looked += 1
         stays = node.state.stays
         shown = {(stay[ORIGIN], stay[SEQ]) for stay in stays.visible(plate)}
@@ -203,13 +203,13 @@ class Checkers:
             raise Violation(
                 "view",
                 f"{machine.name} shows {_dots_text(shown)} for {plate},"
-                f" its context says {_dots_text(expected)}",
+                f" its context implies {_dots_text(expected)}",
                 plate,
             )
         if (stays.slot_key(plate) in map(stays.slot_key, stays.conflicts)) != (len(shown) > 1):
             raise Violation(
                 "conflict",
-                f"{machine.name} shows {plate} {len(shown)} times, and lists it wrongly",
+                f"{machine.name} shows {plate} {len(shown)} times, but its conflict list disagrees",
                 plate,
             )
 
@@ -226,7 +226,7 @@ class Checkers:
                 continue
             if not self.history.is_known(run.origin, seq, packed):
                 is_minted = (run.origin, seq) in self.history.packed
-                what = "with another payload" if is_minted else "which nobody minted"
+                what = "with another payload" if is_minted else "which was never minted"
                 text = dot_text((run.origin, seq))
                 raise Violation("dot uniqueness", f"{machine.name} has {text}, {what}", text)
         if own and not to_disk:
@@ -299,7 +299,7 @@ class Checkers:
             case outcomes.Vehicle() | outcomes.VehicleList():
                 dots = tuple(row[ROW_DOT] for row in outcome.rows)
                 if machine.storage_failing:
-                    dots = ()  # Reads go on, with a warning.
+                    dots = ()  # Reads are still served, with a warning.
             case outcomes.LogPage():
                 dots = tuple(row[LOG_DOT] for row in outcome.rows)
             case _:
@@ -309,12 +309,14 @@ class Checkers:
                 self._must_be_durable(machine, seq, f"a {type(outcome).__name__}")
             if (origin, seq) not in self.history.events:
                 raise Violation(
-                    "context", f"{machine.name} answers with {dot_text((origin, seq))}, unknown"
+                    "context", f"{machine.name} replies with unknown {dot_text((origin, seq))}"
                 )
 
     def _acknowledge(self, machine: Machine, dot: Dot) -> None:
-        """A repeated request gets the dot of its first answer, also at a node that holds only the
-        event which recorded that exit anew. The disk then vouches for this later event."""
+        """Record an acknowledged dot. A retry gets the dot of the first reply, even from a node
+        that holds only the restamped version of that exit. The disk must then keep the restamped
+        event.
+        """
         assert machine.node is not None
         dot = self.history.held_as(machine.node.state.context, dot)
         self.acknowledged.append(
@@ -324,7 +326,7 @@ class Checkers:
     # --- around a process ------------------------------------------------------------------------
 
     def loaded(self, machine: Machine, stored: StoredState) -> None:
-        """A disk hands out what it kept: a torn commit may have been whole."""
+        """Check the events loaded from a disk, which may include an unreported commit."""
         for run in stored.runs:
             for offset, packed in enumerate(run.events):
                 dot = (run.origin, run.first + offset)
@@ -333,18 +335,18 @@ class Checkers:
                 elif not self.history.is_known(*dot, packed):
                     raise Violation(
                         "dot uniqueness",
-                        f"the disk of {machine.name} has a strange {dot_text(dot)}",
+                        f"the disk of {machine.name} has an unknown event {dot_text(dot)}",
                         dot_text(dot),
                     )
 
     def started(self, machine: Machine) -> None:
-        """A new process knows everything that this disk acknowledged, and shows it rightly."""
+        """Check that a new process holds all that its disk acknowledged, and shows it correctly."""
         node = machine.node
         assert node is not None
-        self._forget(machine)
+        self._reset_view(machine)
         if machine.index in self.set_back:
             self.set_back.remove(machine.index)
-            self._was_set_back(machine, node)
+            self._on_rollback(machine, node)
         self.meetings.started(node)
         self.after_verb(machine, node)
         for one in self.acknowledged:
@@ -352,41 +354,42 @@ class Checkers:
                 self._must_hold(machine, node, one)
 
     def died(self, machine: Machine) -> None:
-        """What was minted and never committed has not happened."""
+        """Remove from the history the events that the process minted but never committed."""
         self._views.pop(machine.index, None)
         self.owners.closed(machine)
         self.deaths.closed(machine)
         self.meetings.died(machine)
         committed = self._note_committed(machine)
         if any(other.replica == machine.replica for other in self._cluster.running()):
-            return  # A clone: what the other one mints under this id exists.
+            return  # A clone is running, and its events under this id exist.
         self.history.take_back(machine.replica, committed)
 
-    def _was_set_back(self, machine: Machine, node: Node) -> None:
-        """The numbers that only the later disk had may be given again."""
+    def _on_rollback(self, machine: Machine, node: Node) -> None:
+        """Allow reuse of the sequence numbers that existed only on the disk before its rollback."""
         others = [each for each in self._cluster.machines if each is not machine]
         heads = [each.head_of(machine.replica) for each in others]
         self._free_above[machine.index, machine.replica] = max(node.own_seq, *heads)
 
-    def _give_again(self, machine: Machine) -> None:
-        """A node whose disk was set back mints under its old id: the events that had these numbers
-        have never happened, as far as anybody can find out."""
+    def _reuse_seqs(self, machine: Machine) -> None:
+        """A node with a rolled-back disk mints under its old id. No node can know the events that
+        had these sequence numbers, so they are removed from the history.
+        """
         above = self._free_above.pop((machine.index, machine.replica), None)
         if above is not None:
             self._committed[machine.replica] = above
             self.history.take_back(machine.replica, above)
 
-    def _forget(self, machine: Machine) -> None:
-        """All that the node holds is looked at again."""
+    def _reset_view(self, machine: Machine) -> None:
+        """Discard the cached view, so that the node's whole state is checked again."""
         self._views.pop(machine.index, None)
         self.owners.forgotten(machine)
 
     def renewed(self, machine: Machine) -> None:
-        """A running node gives its replica id up: all that it recorded under it is on its disk."""
+        """A running node retires its replica id. All its events under that id are on its disk."""
         self._note_committed(machine)
 
     def _note_committed(self, machine: Machine) -> int:
-        """A disk may have been set back: what it once committed has happened all the same."""
+        """Track the highest committed seq, which a disk rollback does not lower."""
         committed = max(machine.durable_seq, self._committed.get(machine.replica, 0))
         self._committed[machine.replica] = committed
         return committed
@@ -413,7 +416,7 @@ class Checkers:
 
 
 def is_joining(node: Node) -> bool:
-    """A snapshot is being joined, slice by slice: the view means nothing until it is done."""
+    """Whether a snapshot is being joined in slices. The view is undefined until that ends."""
     return node._snapshots.is_joining
 
 

@@ -1,8 +1,8 @@
-"""What the clocks of one machine say, as a function of the simulator's own time.
+"""The clocks of one machine, as functions of virtual time.
 
 The simulator counts virtual milliseconds from 0. A machine's monotonic clock has its own origin and
-may drift; its wall clock is off by a constant that a fault may change. Both are computed on
-demand: nothing ticks.
+may drift. Its wall clock has a constant offset that a fault may change. Both are computed on
+demand.
 """
 
 from __future__ import annotations
@@ -10,12 +10,12 @@ from __future__ import annotations
 from parkingd.core.time.ids import Now
 
 EPOCH_MS = 1_790_000_000_000
-"""Wall milliseconds at virtual time 0, for a clock that is right."""
+"""The wall time in milliseconds of a correct clock at virtual time 0."""
 
 MILLION = 1_000_000
 
 _new = tuple.__new__
-"""Of a named tuple without its constructor: there is one at every verb."""
+"""Builds a named tuple without its constructor, which is too slow for every call into a node."""
 
 
 class MachineClock:

@@ -1,10 +1,10 @@
-"""The cluster: machines with clocks and disks, the processes on them, and the loop of events.
+"""The discrete-event simulation: machines with clocks and disks, their processes, and the loop.
 
-Time is virtual: a heap of (millisecond, number, function, arguments), nothing ticks while nothing
-is due. Each machine runs one production `Node` the way the daemon does: one verb, then its effects
-in field order (persist, send and publish, reply, notify), then `tick` at its next deadline. A
-start-over closes the node and makes another on the same disk; a crash does the same without
-asking. After every verb the checkers look at what left the node and at its view.
+Time is virtual: the loop pops a heap of (millisecond, number, function, arguments) and skips idle
+periods. Each machine drives one production `Node` as the daemon does: one call, then its effects in
+field order (persist, send and publish, reply, notify), then `tick` at its next deadline. A restart
+creates a new node on the same disk. After every call the checkers inspect the node's output and its
+view.
 """
 
 from __future__ import annotations
@@ -51,16 +51,16 @@ from tests.sim.options import TURNS_MS, Options, Streams
 from tests.sim.trace import Trace, short
 
 RETRY_MS = 1_000
-"""A failed commit is tried again after this long."""
+"""A failed commit is retried after this delay."""
 
 DISK_WAIT_MS = round(HANG_S * 1000)
 
 START_OVERS_MAX = 25
-"""More new replica ids than this on one machine in one run is a livelock."""
+"""More new replica ids than this on one machine in one run indicate a livelock."""
 
 
 class Cluster:
-    """Virtual time and everything that happens in it."""
+    """The simulated cluster and its event loop."""
 
     name = "sim"
 
@@ -72,7 +72,7 @@ class Cluster:
         self.time_ms = 0
         self._heap: list[tuple[int, int, Callable[..., None], tuple[Any, ...]]] = []
         self._count = 0
-        """Events that were ever put into the heap."""
+        """The number of events scheduled so far."""
         self._dice = self.streams.stream("cluster")
         self._handles = 0
         self.batched = 0
@@ -84,7 +84,7 @@ class Cluster:
         self.checkers = Checkers(self)
         self.boot_clocks = BootClocks(self)
         self.lost_replicas: dict[int, str] = {}
-        """Replica ids that no process will use again -> the name they had."""
+        """Replica ids that no process will use again -> their node's name."""
         for index in range(options.nodes):
             machine = self._build(index)
             self.machines.append(machine)
@@ -111,7 +111,7 @@ class Cluster:
             watchers=options.watchers,
             port=ROUTER_PORT,
             pub_port=PUB_PORT,
-            spaces=options.spaces * (1 + lot) + bool(options.lots),  # No record has the default.
+            spaces=options.spaces * (1 + lot) + bool(options.lots),  # Never the default value.
             gates=options.gates + lot,
         )
         machine = Machine(index, settings, clock)
@@ -124,17 +124,17 @@ class Cluster:
     # --- the loop ---------------------------------------------------------------------------
 
     def at(self, time_ms: int, act: Callable[..., None], *values: Any) -> None:
-        """Call ``act(*values)`` at this virtual time; equal times in order of request."""
+        """Schedule ``act(*values)`` at this virtual time. Ties run in the order of scheduling."""
         self._count += 1
         heapq.heappush(self._heap, (time_ms, self._count, act, values))
 
     @property
     def steps(self) -> int:
-        """How much has happened so far, in events."""
+        """The number of events executed so far."""
         return self._count - len(self._heap)
 
     def run(self, until_ms: int) -> None:
-        """Let everything happen that is due up to and with this time."""
+        """Execute all events up to and including this time."""
         heap, pop = self._heap, heapq.heappop
         while heap and heap[0][0] <= until_ms:
             self.time_ms, _, act, values = pop(heap)
@@ -142,7 +142,7 @@ class Cluster:
         self.time_ms = until_ms
 
     def say(self, machine: Machine | None, word: str, text: str) -> None:
-        """A line of the trace, if there is one."""
+        """Add a line to the trace, if tracing is on."""
         if self.trace is not None:
             self.trace.add(self.time_ms, machine.name if machine else "-", word, text)
 
@@ -151,7 +151,7 @@ class Cluster:
         return self._hosts.get(host)
 
     def dice_state(self) -> float:
-        """What the cluster's own generator would draw next, for the digest."""
+        """The next draw of the cluster's random generator, for the digest."""
         return self._dice.random()
 
     def running(self) -> list[Machine]:
@@ -161,7 +161,7 @@ class Cluster:
     # --- processes ----------------------------------------------------------------------------
 
     def start(self, machine: Machine) -> None:
-        """Boot: load the disk, make the node, tell it where the others are."""
+        """Boot the machine: load its disk, create the node and schedule discovery."""
         if machine.node is not None:
             return
         if machine.disk_hangs(self.time_ms):
@@ -193,19 +193,19 @@ class Cluster:
             if other is machine:
                 continue
             if told is None or other.index in told:
-                self._tell_address(machine, process, other)
+                self._announce_address(machine, process, other)
             elif self.options.told_later_ms:
                 later_ms = 1 + int(self._dice.expovariate(1 / self.options.told_later_ms))
-                self.at(self.time_ms + later_ms, self._tell_address, machine, process, other)
+                self.at(self.time_ms + later_ms, self._announce_address, machine, process, other)
         self.observe(machine, process, DiscoveryReady(has_peers=False))
 
-    def _tell_address(self, machine: Machine, process: int, other: Machine) -> None:
+    def _announce_address(self, machine: Machine, process: int, other: Machine) -> None:
         self.observe(machine, process, Candidate(other.address, "static", other.name))
 
     def kill(self, machine: Machine, *, keep: bool, torn: bool, off: bool = False) -> None:
-        """The process dies; what was not committed is gone, and the disk too if not kept.
+        """Crash the process. Uncommitted writes are lost, and so is the disk unless ``keep``.
 
-        ``off``: the machine has lost its power: nobody is told that connections are over.
+        ``off``: the machine loses power, so its peers do not see their connections close.
         """
         if machine.node is None:
             return
@@ -229,15 +229,14 @@ class Cluster:
         self.say(None, "moved", f"{one.name} to {one.address}, {other.name} to {other.address}")
 
     def lose(self, machine: Machine) -> None:
-        """No node will use the replica ids of this disk again, and the disk vouches for nothing any
-        more."""
+        """Mark the disk as lost: its replica ids are retired and its acknowledgements are void."""
         machine.disk_age += 1
         for replica in (*machine.earlier_replicas, machine.replica):
             self.lost_replicas[replica] = machine.name
         machine.earlier_replicas.clear()
 
     def _close(self, machine: Machine, *, goes_on: bool) -> None:
-        """``goes_on``: the machine runs on, and its disk is kept."""
+        """End the process. ``goes_on``: the machine keeps running and keeps its disk."""
         assert machine.node is not None
         is_guess = machine.node._shared.clock.is_guess(machine.clock.now(self.time_ms))
         machine.node = None
@@ -248,7 +247,7 @@ class Cluster:
         self.boot_clocks.died(machine, goes_on=goes_on, is_guess=is_guess)
 
     def _end(self, machine: Machine, end: Stop) -> None:
-        """The node asked to be ended: drain its disk and close it."""
+        """The node has requested a stop: flush its disk and close it."""
         assert machine.node is not None
         if end.error is None:
             self.checkers.owners.left(machine)
@@ -265,7 +264,7 @@ class Cluster:
     # --- what reaches a process -----------------------------------------------------------------
 
     def deliver(self, machine: Machine, sender: Sender, message: Message) -> None:
-        """A message is in the socket."""
+        """Deliver a message to the machine's socket."""
         if machine.paused:
             if len(machine.inbox) < INBOX_MAX:
                 process = machine.process
@@ -274,7 +273,7 @@ class Cluster:
             at_ms = self.time_ms + machine.slow_ms
             self.at(at_ms, self._receive, machine, machine.process, sender, message)
         elif machine.node is not None:
-            self._hand(machine, machine.node, sender, message)
+            self._dispatch(machine, machine.node, sender, message)
 
     def _receive(self, machine: Machine, process: int, sender: Sender, message: Message) -> None:
         if machine.node is None or machine.process != process:
@@ -282,21 +281,21 @@ class Cluster:
         if machine.paused:
             self.deliver(machine, sender, message)
         else:
-            self._hand(machine, machine.node, sender, message)
+            self._dispatch(machine, machine.node, sender, message)
 
-    def _hand(self, machine: Machine, node: Node, sender: Sender, message: Message) -> None:
+    def _dispatch(self, machine: Machine, node: Node, sender: Sender, message: Message) -> None:
         if self.trace is not None:
             self._trace_message(machine, sender, message)
         if type(message) is Heartbeat and message.suspicions:
             self.checkers.deaths.accused(machine, sender, message)
         node.receive(sender, message, machine.clock.now(self.time_ms))
         if node.is_idle and machine.due_ms is not None and not self.options.turns:
-            self.checkers.after_heartbeat(machine, node)  # The daemon does nothing more either.
+            self.checkers.after_heartbeat(machine, node)  # The daemon takes the same fast path.
         else:
             self._settle(machine)
 
     def observe(self, machine: Machine, process: int, fact: Fact) -> None:
-        """An adapter tells the process something."""
+        """Pass a fact from an adapter to the node."""
         node = machine.node
         if node is None or machine.process != process:
             return
@@ -316,18 +315,21 @@ class Cluster:
         answer: Callable[[Machine, Reply], None],
         first_ms: int | None = None,
     ) -> int:
-        """A client asks; ``answer`` is called with each reply. The handle of the request.
-        ``first_ms``: when the client asked this for the first time; None: now."""
+        """Submit a client request and return its handle. ``answer`` is called with each reply.
+        ``first_ms`` is the time of the client's first attempt; None means now.
+        """
         self._handles += 1
         handle = self._handles
         self._waiting[handle] = (machine, answer)
         if isinstance(command, Track | RecordExit):
             asked_ms = machine.clock.mono_ms(self.time_ms if first_ms is None else first_ms)
             command = replace(command, asked_ms=asked_ms)
-        self._ask(machine, machine.process, handle, command, wait_ms, self.time_ms + wait_ms)
+        self._submit_request(
+            machine, machine.process, handle, command, wait_ms, self.time_ms + wait_ms
+        )
         return handle
 
-    def _ask(
+    def _submit_request(
         self,
         machine: Machine,
         process: int,
@@ -340,13 +342,15 @@ class Cluster:
         if node is None or machine.process != process:
             return
         if machine.paused:
-            ask = partial(self._ask, machine, process, handle, command, wait_ms, until_ms)
+            ask = partial(
+                self._submit_request, machine, process, handle, command, wait_ms, until_ms
+            )
             machine.inbox.append(ask)
             return
         if self.time_ms >= until_ms:
             if not self.options.late_requests:
-                return  # The control socket drops what nobody waits for any more.
-            until_ms = self.time_ms + wait_ms  # It counts from when it reads the request.
+                return  # The control socket drops requests that have timed out.
+            until_ms = self.time_ms + wait_ms  # The timeout starts when the request is read.
         now = machine.clock.now(self.time_ms)
         if self.trace is not None:
             self.say(machine, "submit", f"#{handle} {command}")
@@ -374,15 +378,16 @@ class Cluster:
             self._settle(machine)
 
     def pause(self, machine: Machine) -> None:
-        """The process is stopped; its sockets fill."""
+        """Pause the process. Its input queues up in its sockets."""
         if machine.is_up:
             machine.paused = True
             machine.asleep_ms = self.time_ms
             self.say(machine, "pause", "begins")
 
     def resume(self, machine: Machine) -> None:
-        """The process runs on, with full sockets and overdue timers, and in what order is open:
-        timers first, sockets first, or a bit of each."""
+        """Resume the process. Overdue timers and queued input are handled in a random order: timers
+        first, sockets first, or interleaved.
+        """
         if not machine.paused:
             return
         machine.paused = False
@@ -405,7 +410,7 @@ class Cluster:
     # --- what a process does ----------------------------------------------------------------------
 
     def _settle(self, machine: Machine) -> None:
-        """A verb is over: its effects are carried out, perhaps after more verbs of this turn."""
+        """Execute the effects of a call, either now or at the end of the current turn."""
         if not self.options.turns:
             self._pump(machine, machine.process)
         elif not machine.has_effects:
@@ -414,7 +419,7 @@ class Cluster:
             self.at(self.time_ms + turn_ms, self._pump, machine, machine.process)
 
     def _pump(self, machine: Machine, process: int) -> None:
-        """Carry out what the last verbs asked for, let the checkers look, and set the alarm."""
+        """Execute the node's pending effects, run the checkers and set the timer."""
         node = machine.node
         if node is None or machine.process != process:
             return
@@ -429,14 +434,14 @@ class Cluster:
             self.checkers.before_effects(machine, effects)
             self._execute(machine, effects)
             if machine.node is not node or machine.has_effects:
-                return  # A client that was answered has asked again: the next turn looks at that.
+                return  # A reply triggered another request, which the next turn checks.
         self.checkers.after_verb(machine, node)
         due_ms = node.next_deadline()
         if due_ms != machine.due_ms:
-            self._set_alarm(machine, due_ms)
+            self._set_timer(machine, due_ms)
 
-    def _set_alarm(self, machine: Machine, due_ms: int) -> None:
-        """It shall not ring later than at this deadline, and not now."""
+    def _set_timer(self, machine: Machine, due_ms: int) -> None:
+        """Set the timer to fire no later than this deadline, but not in the current millisecond."""
         machine.due_ms = due_ms
         wake_ms = max(machine.clock.virtual_ms(due_ms), self.time_ms + 1)
         if machine.wake_ms < 0 or wake_ms < machine.wake_ms:
@@ -484,7 +489,7 @@ class Cluster:
             if self.trace is not None:
                 self.say(machine, "reply", f"#{reply.handle} {reply.outcome}")
             asked, answer = self._waiting[reply.handle]
-            assert asked is machine, "a reply to somebody else's request"
+            assert asked is machine, "a reply to another node's request"
             answer(machine, reply)
             if reply.last:
                 del self._waiting[reply.handle]
@@ -519,12 +524,12 @@ class Cluster:
         self.at(self.time_ms + delay_ms, self._commit, machine, machine.process)
 
     def _commit(self, machine: Machine, process: int) -> None:
-        """One commit ends; a failing disk is tried again every second."""
+        """Complete one commit. A failing disk is retried every second."""
         if machine.node is None or machine.process != process:
             return
         if machine.disk_hangs(self.time_ms):
             self.at(machine.disk_hangs_until_ms, self._commit, machine, process)
-            self.at(self.time_ms + DISK_WAIT_MS, self._give_disk_up, machine, process)
+            self.at(self.time_ms + DISK_WAIT_MS, self._time_out_disk, machine, process)
             return
         own_seq = machine.durable_seq
         facts = machine.disk.commit_next()
@@ -535,14 +540,14 @@ class Cluster:
             self.at(self.time_ms + delay_ms, self.observe, machine, process, fact)
         machine.committing = False
         if machine.traitor is not None and machine.durable_seq > own_seq:
-            betray, machine.traitor = machine.traitor, None
-            betray()
+            crash, machine.traitor = machine.traitor, None
+            crash()
         elif machine.disk.queued:
             done = any(isinstance(fact, Persisted) for fact in facts)
             self._commit_soon(machine, 0 if done else RETRY_MS)
 
-    def _give_disk_up(self, machine: Machine, process: int) -> None:
-        """The store has waited long enough for the disk: that counts as a failure."""
+    def _time_out_disk(self, machine: Machine, process: int) -> None:
+        """The store's timeout for the disk has expired, which counts as a storage failure."""
         if machine.process == process and machine.committing and machine.disk_hangs(self.time_ms):
             for fact in machine.disk.give_up():
                 self.observe(machine, process, fact)
@@ -554,7 +559,7 @@ class Cluster:
         self.say(machine, "disk", "full")
 
     def free_disk(self, machine: Machine) -> None:
-        """Commits succeed again, at the next try."""
+        """Commits succeed again, from the next retry on."""
         if machine.disk_full:
             machine.disk_full = False
             machine.disk.recover()

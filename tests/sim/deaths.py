@@ -1,12 +1,12 @@
-"""Which nodes are declared dead, and by which: no live, connected and unpaused node may be.
+"""Failure detector checker: no live, connected and unpaused node may be declared dead.
 
-Connected means one of two things, both for longer than it takes to be declared dead, and over a
-network that does not lose much: the node that declares the death hears the member; or most of the
-others hear it, have not accused it, and are heard by the node that declares the death. So a broken
-link alone kills nobody.
+A member is connected if the network loses few messages and one of two conditions has held for
+longer than the detection time. Either the declaring node hears the member, or most other nodes hear
+the member, have not accused it, and are heard by the declaring node. One broken link therefore
+never causes a death.
 
-Also: a node that reads an accusation of itself answers with a greater refutation number, and a node
-that has just woken accuses nobody.
+As in SWIM, a node that reads a suspicion of itself must refute it with a greater number. A node
+that has just resumed from a pause must accuse no member.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from tests.sim.machine import Machine
 
 LOSS_MAX: Final = 0.05
-"""With more, eight heartbeats in a row may well get lost."""
+"""At a higher loss rate, eight consecutive heartbeats may well be lost."""
 
 MARGIN_MS: Final = 1_000
 DRIFT: Final = 1.002
@@ -31,27 +31,28 @@ NEVER_MS: Final = -1_000_000
 
 
 class Deaths:
-    """What the nodes of one cluster believe of each other."""
+    """Checks the suspicions and death declarations of one cluster."""
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
         self._accused_ms: dict[tuple[int, str, int], int] = {}
-        """(machine, name, incarnation) -> when it was last accused by it."""
+        """(accuser, name, incarnation) -> the time of its last accusation of that member."""
         self._read: dict[int, int] = {}
-        """Refutation numbers that processes have read of themselves in this turn: what is sent at
-        its end may be older."""
+        """By machine: the highest refutation number in suspicions of itself that it read in this
+        turn. A heartbeat sent at the end of the turn may predate them.
+        """
         self._to_refute: dict[int, int] = {}
-        """The refutation numbers that they had read before."""
+        """By machine: the same for earlier turns. Its heartbeats must exceed this number."""
         self.declared = 0
 
     def noticed(self, machine: Machine, notices: tuple[Notice, ...]) -> None:
-        """Look at what a node writes into its log: the members that it declares dead."""
+        """Check the deaths that a node declares in its log."""
         for notice in notices:
             if notice.event == "member_dead":
                 self.declared += 1
-                self._declared(machine, str(dict(notice.values)["member"]))
+                self._check_death(machine, str(dict(notice.values)["member"]))
 
-    def _declared(self, by: Machine, name: str) -> None:
+    def _check_death(self, by: Machine, name: str) -> None:
         cluster = self._cluster
         assert by.node is not None
         if cluster.options.loss > LOSS_MAX:
@@ -59,7 +60,7 @@ class Deaths:
         member = by.node._shared.members.get(name)
         assert member is not None
         if member.state is not MemberState.DEAD:
-            return  # A later incarnation has taken its place in the same turn.
+            return  # A later incarnation replaced the member in the same turn.
         accused = next(
             (
                 m
@@ -72,14 +73,14 @@ class Deaths:
         if accused is None or not self._is_awake(accused, over_ms):
             return
         heard_ms = cluster.network.up_ms(accused.index, by.index)
-        if member.pause_ms:  # It leaves heartbeats out, and answers only a roll call that it hears.
+        if member.pause_ms:  # It thins its heartbeats, and answers only roll calls that reach it.
             heard_ms = min(heard_ms, cluster.network.up_ms(by.index, accused.index))
         witnesses = [m for m in cluster.machines if m is not by and m is not accused]
         hearing = [m.name for m in witnesses if self._hears(m, accused, by, over_ms)]
         if heard_ms >= over_ms or (witnesses and 2 * len(hearing) > len(witnesses)):
             raise Violation(
                 "liveness",
-                f"{by.name} declares {name} dead, which runs; the link has been up for"
+                f"{by.name} declares the running node {name} dead; the link has been up for"
                 f" {heard_ms} ms, and {hearing} hear it",
                 name,
             )
@@ -88,7 +89,7 @@ class Deaths:
         return machine.is_up and self._cluster.time_ms - machine.awake_ms >= for_ms
 
     def _hears(self, witness: Machine, accused: Machine, by: Machine, for_ms: int) -> bool:
-        """Whether this one could have told ``by`` that it hears the accused."""
+        """Whether the witness could have reported to ``by`` that it hears the accused."""
         cluster = self._cluster
         if not self._is_awake(witness, for_ms) or witness.node is None or by.node is None:
             return False
@@ -97,12 +98,12 @@ class Deaths:
         known = by.node._shared.members.get(witness.name)
         silence_ms = by.clock.mono_ms(cluster.time_ms) - (known.last_heard_ms if known else 0)
         if silence_ms >= by.settings.suspect_after_ms:
-            return False  # A few lost messages: it cannot ask this one.
+            return False  # After a few lost messages, `by` cannot consult this witness.
         member = witness.node._shared.members.get(accused.name)
         if member is None or member.incarnation != accused.incarnation:
             return False
         if witness.clock.mono_ms(cluster.time_ms) - member.alive_since_ms < MARGIN_MS:
-            return False  # They have just met: it cannot have told anybody.
+            return False  # They have just connected, so the witness cannot have reported it yet.
         key = (witness.index, accused.name, accused.incarnation)
         accused_ms = self._accused_ms.get(key, NEVER_MS)
         return member.state is MemberState.ALIVE and cluster.time_ms - accused_ms >= for_ms
@@ -110,7 +111,7 @@ class Deaths:
     # --- accusations ---------------------------------------------------------------------------
 
     def accused(self, machine: Machine, sender: Sender, beat: Heartbeat) -> None:
-        """A heartbeat with accusations is about to be read."""
+        """Note the suspicions in a heartbeat that the machine is about to receive."""
         name, incarnation = machine.name, machine.incarnation
         for suspicion in beat.suspicions:
             if suspicion.name != name or suspicion.incarnation != incarnation:
@@ -120,20 +121,20 @@ class Deaths:
                 self._read[machine.index] = max(known, suspicion.refutation)
 
     def after_turn(self, machine: Machine) -> None:
-        """From now on it has to answer what it has read."""
+        """From now on the node must refute the suspicions that it has read."""
         read = self._read.pop(machine.index, None)
         if read is not None:
             known = self._to_refute.get(machine.index, -1)
             self._to_refute[machine.index] = max(known, read)
 
     def beat(self, machine: Machine, beat: Heartbeat) -> None:
-        """A node publishes a heartbeat."""
+        """Check a heartbeat that the node publishes."""
         read = self._to_refute.get(machine.index)
         if read is not None and beat.refutation <= read:
             raise Violation(
                 "liveness",
                 f"{machine.name} has read that it is suspected at {read},"
-                f" and answers with {beat.refutation}",
+                f" but refutes with {beat.refutation}",
                 machine.name,
             )
         if beat.suspicions:
@@ -143,23 +144,26 @@ class Deaths:
                 self._accused_ms[key] = self._cluster.time_ms
 
     def _check_quiet(self, machine: Machine, beat: Heartbeat) -> None:
-        """It may repeat what it said before it was paused; a refused connection is evidence."""
+        """After a pause, a node may only repeat old suspicions or report refused connections."""
         settings = machine.settings
-        slept_ms = machine.awake_ms - machine.asleep_ms
+        paused_ms = machine.awake_ms - machine.asleep_ms
         awake_ms = self._cluster.time_ms - machine.awake_ms
-        if slept_ms < settings.pause_guard_ms * DRIFT or awake_ms * DRIFT > settings.pause_quiet_ms:
+        if (
+            paused_ms < settings.pause_guard_ms * DRIFT
+            or awake_ms * DRIFT > settings.pause_quiet_ms
+        ):
             return
         for suspicion in beat.suspicions:
             key = (machine.index, suspicion.name, suspicion.incarnation)
             if key not in self._accused_ms and not suspicion.refused:
                 raise Violation(
                     "liveness",
-                    f"{machine.name} woke {awake_ms} ms ago and accuses {suspicion.name}",
+                    f"{machine.name} resumed {awake_ms} ms ago and accuses {suspicion.name}",
                     machine.name,
                 )
 
     def closed(self, machine: Machine) -> None:
-        """Its process has ended."""
+        """The machine's process has ended."""
         self._read.pop(machine.index, None)
         self._to_refute.pop(machine.index, None)
         for key in [key for key in self._accused_ms if key[0] == machine.index]:
@@ -167,7 +171,7 @@ class Deaths:
 
 
 def _is_read(machine: Machine, sender: Sender, beat: Heartbeat) -> bool:
-    """Whether this node will not drop the heartbeat: it is of a member and new."""
+    """Whether the node will process the heartbeat: it is new and comes from a member."""
     node = machine.node
     assert node is not None
     member = node._shared.members.get(sender.name)

@@ -4,7 +4,7 @@ Two runs of a seed have equal digests, or the simulator is not deterministic. Tw
 equal digests for many seeds behave alike; `tests.sim.compare` checks that. The digest reads only
 bytes and documents that leave a node, so it does not depend on names in the source.
 
-Sentences for people, and the codes beside them, are a part of their own. A reworded message changes
+Human-readable messages and their codes form a separate part. A reworded message changes
 only that part.
 """
 
@@ -65,7 +65,7 @@ class Digest:
             self.add("journal", self._plain(line))
 
     def _plain(self, value: object, message_keys: frozenset[str] = frozenset()) -> object:
-        """The value in built-in types. What stands under ``message_keys`` goes to `MESSAGES`."""
+        """The value in built-in types. Values under ``message_keys`` go to `MESSAGES`."""
         if isinstance(value, Enum):
             return value.value
         if isinstance(value, tuple | list):

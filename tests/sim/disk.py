@@ -1,11 +1,10 @@
-"""The simulator's disk: what `SqliteStore` promises, as plain dicts and without a thread.
+"""The simulated disk: the contract of `SqliteStore`, with plain dicts and without a thread.
 
-Batches wait until the simulator calls `commit_next`, which applies them at that moment; nothing
-that waits is on the disk. A crash loses what waits, except that with ``torn`` the part that was
-being committed may be there although nobody was told: whole batches in their order, and never a
-part of a transaction, because SQLite's transactions are atomic.
+Batches are queued until the simulator calls `commit_next`, and none is durable before that. A crash
+loses the queue. With ``torn``, a prefix of the queue may be committed without having been reported.
+The prefix consists of whole transactions, because SQLite's transactions are atomic.
 
-The disk is stricter than SQLite where a node must not rely on kindness: two runs may not begin at
+The disk is stricter than SQLite where a node must not rely on leniency: two runs may not begin at
 the same event, and tokens must ascend.
 """
 
@@ -31,9 +30,9 @@ class Image:
     """The committed content of a disk."""
 
     replica: ReplicaId | None = None
-    """None: the next start takes a new one."""
+    """None: the next start takes a new replica id."""
     doubt: str | None = None
-    """Why, for the warning."""
+    """The reason for the new replica id, for the warning."""
     incarnation: int = 0
     runs: dict[ReplicaId, list[Run]] = field(default_factory=dict)
     """By origin, ascending: runs do not overlap."""
@@ -42,10 +41,10 @@ class Image:
     meta: dict[str, bytes] = field(default_factory=dict)
     pending: dict[int, bytes] = field(default_factory=dict)
     journal_seq: int = 0
-    """Of the journal only its greatest number is kept."""
+    """The highest journal sequence number. The lines themselves are not kept."""
 
     def copy(self) -> Image:
-        """An image that shares nothing that changes."""
+        """A copy that shares no mutable state with this image."""
         return replace(
             self,
             runs={origin: list(runs) for origin, runs in self.runs.items()},
@@ -56,7 +55,7 @@ class Image:
         )
 
     def knows_nobody(self) -> bool:
-        """Whether this record names no other node that is waited for, and could be asked."""
+        """Whether the stored roster names no other node that could be consulted."""
         state = LotState()
         load_meta(self.meta, state, EventLog())
         metadata = state.metadata
@@ -64,7 +63,7 @@ class Image:
         return len(names) <= 1
 
     def apply(self, batch: Persist) -> None:  # noqa: C901 - one arm per field
-        """Change the image as the batch says, in the order of its fields."""
+        """Apply the batch to the image, in the order of its fields."""
         if batch.replica is not None:
             self.replica = batch.replica
         if batch.wipe:
@@ -111,24 +110,24 @@ class FakeDisk:
     def __init__(self, rng: random.Random) -> None:
         self._rng = rng
         self._image = Image()
-        self._waiting: list[Persist] = []
+        self._queue: list[Persist] = []
         self._failure: str | None = None
-        self._failure_told = False
+        self._failure_reported = False
         self._last_token = 0
         self._last_own_seq = 0
 
     @property
     def queued(self) -> int:
         """Batches submitted and not yet committed."""
-        return len(self._waiting)
+        return len(self._queue)
 
     @property
     def journal_seq(self) -> int:
-        """The greatest number of a line that is committed."""
+        """The highest committed journal sequence number."""
         return self._image.journal_seq
 
     def load(self, wall_ms: int) -> StoredState:
-        """What a start finds; its incarnation is on the disk when this returns."""
+        """Load the stored state at startup. The new incarnation is durable on return."""
         image = self._image
         fresh = not (image.runs or image.records or image.requests or image.meta)
         is_id_old = image.replica is not None
@@ -160,45 +159,45 @@ class FakeDisk:
         assert batch.token > self._last_token, f"token {batch.token} after {self._last_token}"
         self._last_token = batch.token
         self._last_own_seq = max(self._last_own_seq, batch.own_seq)
-        self._waiting.append(batch)
+        self._queue.append(batch)
 
     def commit_next(self) -> list[Persisted | StorageFailed | StorageRecovered]:
-        """Commit everything that waits as one group; what the store would tell the daemon."""
+        """Commit the queued batches as one group. Returns the facts that the store would report."""
         committable = self._committable()
         if not committable:
             return []
         if self._failure is not None:
-            if self._failure_told:
+            if self._failure_reported:
                 return []
-            self._failure_told = True
+            self._failure_reported = True
             return [StorageFailed(self._failure)]
         facts: list[Persisted | StorageFailed | StorageRecovered] = []
-        if self._failure_told:
-            self._failure_told = False
+        if self._failure_reported:
+            self._failure_reported = False
             facts.append(StorageRecovered())
-        newest = self._waiting[committable - 1]
+        newest = self._queue[committable - 1]
         self._commit(committable)
         facts.append(Persisted(newest.token, newest.own_seq))
         return facts
 
     def give_up(self) -> list[StorageFailed]:
-        """The disk does not answer: what the store tells the daemon, unless it has done so."""
-        if self._failure_told:
+        """Time out on a hung disk. Returns the failure, unless one was already reported."""
+        if self._failure_reported:
             return []
-        self._failure_told = True
+        self._failure_reported = True
         return [StorageFailed("the disk does not answer")]
 
     def _committable(self) -> int:
-        """How many waiting batches end in a complete transaction."""
-        count = len(self._waiting)
-        while count and self._waiting[count - 1].open_ended:
+        """The number of queued batches up to the end of the last complete transaction."""
+        count = len(self._queue)
+        while count and self._queue[count - 1].open_ended:
             count -= 1
         return count
 
     def _commit(self, count: int) -> None:
-        for batch in self._waiting[:count]:
+        for batch in self._queue[:count]:
             self._image.apply(batch)
-        del self._waiting[:count]
+        del self._queue[:count]
 
     def crash(self, rng: random.Random, *, keep: bool, torn: bool) -> None:
         """Lose power. ``keep`` False: the disk is lost too, and the next start is another replica.
@@ -208,40 +207,40 @@ class FakeDisk:
         """
         if torn and self._failure is None:
             ends = [0] + [
-                count for count, batch in enumerate(self._waiting, 1) if not batch.open_ended
+                count for count, batch in enumerate(self._queue, 1) if not batch.open_ended
             ]
             self._commit(rng.choice(ends))
-        self._waiting.clear()
-        self._failure_told = False
+        self._queue.clear()
+        self._failure_reported = False
         if not keep:
             self._image = Image()
 
     def close(self) -> bool:
-        """Stop in order: commit what is complete, unless the disk fails. True: all of it is in."""
+        """Commit the complete transactions, unless the disk fails. Returns whether none is left."""
         if self._failure is None:
             self._commit(self._committable())
-        complete = not self._waiting
-        self._waiting.clear()
-        self._failure_told = False
+        complete = not self._queue
+        self._queue.clear()
+        self._failure_reported = False
         return complete
 
     def head_of(self, origin: ReplicaId) -> int:
-        """The greatest number of an event of this origin that is committed."""
+        """The highest committed seq of this origin."""
         runs = self._image.runs.get(origin)
         return runs[-1].last if runs else 0
 
     def snapshot(self) -> Image:
-        """A copy of what is committed."""
+        """A copy of the committed content."""
         return self._image.copy()
 
     def restore(self, older: Image, *, noticed: bool) -> None:
-        """Put an earlier snapshot in place, while no node runs on this disk.
+        """Restore an earlier snapshot while no node runs on this disk.
 
-        ``noticed``: it shows in the fingerprint, as with a restored backup or a copied directory,
-        and the next start takes a new id. Not noticed is a virtual machine that was set back.
+        ``noticed``: the fingerprint reveals the restore, as for a backup or a copied directory, and
+        the next start takes a new replica id. Otherwise this models a virtual machine rollback.
         """
-        self._waiting.clear()
-        self._failure_told = False
+        self._queue.clear()
+        self._failure_reported = False
         self._image = older.copy()
         if noticed:
             self._image.replica = None

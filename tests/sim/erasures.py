@@ -1,7 +1,7 @@
-"""Plates that somebody asks to have forgotten, while their cars come and go.
+"""Workload and checker for the erasure of plates while their cars enter and leave.
 
-The reference function knows nothing of it: erasing a plate changes nothing that is shown. What is
-left of the plate is judged when everything has healed.
+The reference function ignores erasure, because erasing a plate changes no visible stay. After the
+cluster has healed, the checker searches every node for remains of the plate.
 """
 
 from __future__ import annotations
@@ -32,19 +32,19 @@ if TYPE_CHECKING:
 
 
 REGIONS: Final = ("CA", "NV")
-"""Messy plates have one of these, or none. Some are in Cyrillic letters."""
+"""A messy plate has one of these regions, or none. Some plates use Cyrillic letters."""
 
 
 @dataclass(slots=True)
 class Forgotten:
-    """A plate, and where it was said that it is forgotten."""
+    """An erased plate and the acknowledgement of its erasure."""
 
     plate: str
     acknowledged: Acknowledged
 
 
 class Erasures:
-    """Everybody who wants a plate of one cluster forgotten."""
+    """Sends the erasure requests of one cluster and checks their effect."""
 
     def __init__(self, workload: Workload) -> None:
         self._workload = workload
@@ -52,7 +52,7 @@ class Erasures:
         self.forgotten: list[Forgotten] = []
 
     def begin(self, every_ms: int) -> None:
-        """Ask from time to time, for any plate."""
+        """Schedule erasures of random plates at this mean interval."""
         if every_ms:
             self._workload.cluster.at(8_000, self._forget, every_ms)
 
@@ -79,12 +79,12 @@ class Erasures:
         cluster.at(cluster.time_ms + pause_ms, self._forget, every_ms)
 
     def verdict(self, name: str, node: Node, survives: Callable[[Acknowledged], bool]) -> None:
-        """Nothing that was recorded until then has one of these plates."""
+        """Check that no record older than an erasure still contains the plate."""
         state = node.state
         erased = state.stays.erased
         for each in self.forgotten:
             if survives(each.acknowledged) and not erased.get(erased_key(each.plate)):
-                raise Violation("erased", f"{name} never forgot {each.plate}", each.plate)
+                raise Violation("erased", f"{name} never erased {each.plate}", each.plate)
         left: list[tuple[str, object]] = [
             ("a record", record)
             for record in state.records()

@@ -1,4 +1,4 @@
-"""The engine of the mode `strong` as a list: what a majority of etcd's members would answer."""
+"""A fake etcd for strong mode: one in-memory log that responds as a quorum would."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ RUNS_MAX = 64
 
 
 class FakeEngine:
-    """One log. It keeps the runs that hold the last ``kept`` events."""
+    """The agreed log. It retains the runs that hold the last ``kept`` events."""
 
     def __init__(self, kept: int = 1_000_000) -> None:
         self.end = ""
@@ -18,7 +18,7 @@ class FakeEngine:
         self.wish = ""
 
     def answer(self, asked: Consult) -> Consulted:
-        """Compare the end of the log, and append the run if it follows."""
+        """Compare and swap: append the run if the request names the current end of the log."""
         if asked.end == self.end:
             if asked.run is not None:
                 assert asked.new_end.startswith(asked.run.head)
@@ -28,5 +28,5 @@ class FakeEngine:
                 self.runs = [run for run in self.runs if run.last > oldest]
             return Consulted(asked.number, True, wish=self.wish if asked.run is not None else "")
         self.wish = asked.wish or self.wish
-        news = tuple(run for run in self.runs if run.last > asked.position)
-        return Consulted(asked.number, False, self.end, news[:RUNS_MAX])
+        newer = tuple(run for run in self.runs if run.last > asked.position)
+        return Consulted(asked.number, False, self.end, newer[:RUNS_MAX])

@@ -1,8 +1,8 @@
-"""Faults planted in the product, each of which the simulator must catch.
+"""Planted faults: deliberate bugs in the product, each of which the simulator must catch.
 
-A checker that never fails checks nothing. Each plant replaces one function of the product by a
-known mistake of the field (the names of those that were found the hard way elsewhere stand beside
-them) while its context lasts; the product itself has no switch.
+This is mutation testing for the checkers. Each fault is a context manager that replaces functions
+of the product with a typical mistake. Where another system had the same bug, the docstring cites
+it. The product itself has no switch for any of them.
 """
 
 from __future__ import annotations
@@ -41,10 +41,10 @@ from tests.sim.disk import FakeDisk
 Plant: TypeAlias = Callable[[], Iterator[None]]
 
 PLANTS: dict[str, Callable[[], AbstractContextManager[None]]] = {}
-"""Name -> the fault, by what is done wrong."""
+"""Name -> the context manager that plants the fault."""
 
 SHOWN_IN: dict[str, tuple[str, ...]] = {}
-"""Name -> the worlds in which the fault shows itself soon, for faults that others hardly show."""
+"""Name -> the worlds that expose the fault quickly, if the default mix rarely does."""
 
 
 def plant(act: Plant) -> Plant:
@@ -54,7 +54,7 @@ def plant(act: Plant) -> Plant:
 
 
 def plant_in(world: str) -> Callable[[Plant], Plant]:
-    """The same, for a fault that only this world shows soon."""
+    """Register a fault that only this world exposes quickly."""
 
     def register(act: Plant) -> Plant:
         SHOWN_IN[act.__name__.replace("_", "-")] = (world,)
@@ -65,7 +65,7 @@ def plant_in(world: str) -> Callable[[Plant], Plant]:
 
 @contextmanager
 def replaced(owner: Any, name: str, value: Any) -> Iterator[None]:
-    """``owner.name`` is ``value`` meanwhile."""
+    """Set ``owner.name`` to ``value`` for the duration of the context."""
     original = getattr(owner, name)
     setattr(owner, name, value)
     try:
@@ -76,7 +76,7 @@ def replaced(owner: Any, name: str, value: Any) -> Iterator[None]:
 
 @plant
 def marks_only_on_blind_exits() -> Iterator[None]:
-    """An exit that saw a stay leaves no mark: but there may be another that it did not see."""
+    """An exit that matched a stay leaves no mark, although an unseen stay may exist."""
     original = Stays.add_mark
 
     def add_mark(self: Stays, mark: Any, **rest: Any) -> None:
@@ -88,29 +88,29 @@ def marks_only_on_blind_exits() -> Iterator[None]:
 
 
 @plant
-def marks_for_seconds() -> Iterator[None]:
-    """An exit is forgotten as soon as every known disk has it."""
+def marks_collected_too_early() -> Iterator[None]:
+    """An exit mark is collected as soon as every known disk has it."""
     with replaced(exit_marks, "MARKS_MS", 5_000):
         yield
 
 
 @plant
-def marks_dropped_with_what_they_hide() -> Iterator[None]:
-    """A mark goes for its age alone: a node that has dropped it shows what others still hide."""
+def marks_collected_by_age_alone() -> Iterator[None]:
+    """A mark is collected by age alone, so the node shows a stay that other nodes still hide."""
 
-    def never(self: ExitMarks, *rest: Any) -> bool:
+    def always(self: ExitMarks, *rest: Any) -> bool:
         return True
 
     with (
         replaced(exit_marks, "MARKS_MS", 5_000),
-        replaced(ExitMarks, "_hides_nothing", never),
+        replaced(ExitMarks, "_hides_nothing", always),
     ):
         yield
 
 
 @plant
-def chunks_applied_as_they_come() -> Iterator[None]:
-    """A replica that is not empty joins a snapshot piece by piece, and goes on meanwhile."""
+def snapshot_chunks_applied_early() -> Iterator[None]:
+    """A non-empty replica applies a snapshot chunk by chunk and keeps serving meanwhile."""
     receive_header = Snapshots.receive_header
 
     def streaming(self: Snapshots, sender: Any, header: Any, now: Any) -> None:
@@ -121,7 +121,7 @@ def chunks_applied_as_they_come() -> Iterator[None]:
             self._listener.on_join_paused(False)
 
     def keeping(self: Replica) -> None:
-        """What was joined of a broken-off snapshot stays."""
+        """Keep the applied part of an aborted snapshot."""
 
     with replaced(Snapshots, "receive_header", streaming), replaced(Replica, "wipe", keeping):
         yield
@@ -129,7 +129,7 @@ def chunks_applied_as_they_come() -> Iterator[None]:
 
 @plant
 def truncated_reply_with_full_context() -> Iterator[None]:
-    """The context of a cut reply is merged as if all of its events had come (DeltaCrdt #65)."""
+    """The context of a truncated reply is merged as if all its events had come (DeltaCrdt #65)."""
     receive_reply = Replication.receive_reply
 
     def merging(self: Replication, sender: Any, reply: Any, now: Any) -> None:
@@ -149,27 +149,27 @@ def truncated_reply_with_full_context() -> Iterator[None]:
 
 @plant
 def dots_reused_after_disk_loss() -> Iterator[None]:
-    """A new disk goes on under the old id, and does not ask how far it had come (riak_kv #679)."""
+    """A new disk reuses the old replica id without checking its highest seq (riak_kv #679)."""
     crash = FakeDisk.crash
 
-    def remembering(self: FakeDisk, rng: Any, *, keep: bool, torn: bool) -> None:
+    def crash_keeping_id(self: FakeDisk, rng: Any, *, keep: bool, torn: bool) -> None:
         replica = self._image.replica
         crash(self, rng, keep=keep, torn=torn)
         self._image.replica = replica
 
-    def believing(self: OwnId, member: str, theirs: Any, told: Any = None) -> None:
+    def unchecked(self: OwnId, member: str, theirs: Any, told: Any = None) -> None:
         self._unconfirmed.discard(member)
 
     with (
-        replaced(FakeDisk, "crash", remembering),
-        replaced(OwnId, "on_context", believing),
+        replaced(FakeDisk, "crash", crash_keeping_id),
+        replaced(OwnId, "on_context", unchecked),
     ):
         yield
 
 
 @plant
 def reply_before_the_commit() -> Iterator[None]:
-    """The client hears that it is done, and the disk has not."""
+    """The client gets its reply before the event is committed."""
 
     def at_once(self: Replies, handle: int, outcome: Any, *, is_read: bool = False) -> None:
         self._outbox.reply(handle, outcome)
@@ -180,7 +180,7 @@ def reply_before_the_commit() -> Iterator[None]:
 
 @plant
 def published_before_the_commit() -> Iterator[None]:
-    """Others hear of an event that the next crash takes back."""
+    """Peers learn of an event that a crash can still undo."""
 
     def everything(self: Replica) -> CausalContext:
         return self.state.context
@@ -191,7 +191,7 @@ def published_before_the_commit() -> Iterator[None]:
 
 @plant
 def removals_of_a_covered_event_skipped() -> Iterator[None]:
-    """An event that was covered before it came is dropped with all that it covers."""
+    """An event that was covered before it arrived does not remove the dots that it covers."""
     apply = LotState.apply
 
     def forgetful(self: LotState, event: Event) -> Any:
@@ -206,7 +206,7 @@ def removals_of_a_covered_event_skipped() -> Iterator[None]:
 
 @plant
 def early_removals_forgotten() -> Iterator[None]:
-    """A removal that arrives before what it removes is lost."""
+    """A removal that arrives before its target is lost."""
     cover = Stays.cover
 
     def only_known(self: Stays, plate: str, covers: Any, context: CausalContext) -> None:
@@ -217,8 +217,8 @@ def early_removals_forgotten() -> Iterator[None]:
 
 
 @plant
-def a_car_that_left_is_inside_as_it_was_misread() -> Iterator[None]:
-    """Of the stays of one car the latest that no exit hides is shown, whatever was corrected."""
+def misread_stay_outlives_the_exit() -> Iterator[None]:
+    """The latest unhidden stay of a cause is shown, regardless of corrections."""
 
     def latest(self: Stays, stay: Any) -> bool:
         cause = stay_cause(stay)
@@ -243,8 +243,8 @@ def a_car_that_left_is_inside_as_it_was_misread() -> Iterator[None]:
 
 
 @plant_in("lists")
-def a_list_tells_what_is_now() -> Iterator[None]:
-    """Entries of a list are recorded as of now: cars that have left come back."""
+def imports_stamped_with_the_current_time() -> Iterator[None]:
+    """Imported entries get the current time, so cars that have left reappear."""
 
     def now(*rest: Any, **more: Any) -> None:
         return None
@@ -254,8 +254,8 @@ def a_list_tells_what_is_now() -> Iterator[None]:
 
 
 @plant
-def no_confirmation() -> Iterator[None]:
-    """A node declares a member dead after two seconds of silence, whatever others hear."""
+def death_without_confirmation() -> Iterator[None]:
+    """A node declares a member dead after two seconds of silence, without confirmation by peers."""
 
     def alone(self: FailureDetector, *rest: Any) -> bool:
         return True
@@ -266,7 +266,7 @@ def no_confirmation() -> Iterator[None]:
 
 @plant
 def refutation_without_raising_the_number() -> Iterator[None]:
-    """A suspected node answers at once, and its answer looks like what was said before."""
+    """A suspected node responds at once but does not increment its refutation number."""
 
     def answering(self: FailureDetector, suspicion: Any, *_: Any) -> None:
         if suspicion.incarnation == self._shared.incarnation:
@@ -277,8 +277,8 @@ def refutation_without_raising_the_number() -> Iterator[None]:
 
 
 @plant
-def a_claim_before_the_first_exchange() -> Iterator[None]:
-    """A node that knows nothing yet of who serves what claims what looks free to it."""
+def claim_before_the_first_exchange() -> Iterator[None]:
+    """A node claims gates that appear free before it has synchronized with its peers."""
 
     def at_once(self: Readiness, now: Any) -> bool:
         return self._parts.shared.has_lot and not self._parts.snapshots.is_joining
@@ -288,8 +288,8 @@ def a_claim_before_the_first_exchange() -> Iterator[None]:
 
 
 @plant
-def the_paused_node_that_accuses_everyone() -> Iterator[None]:
-    """A node that wakes takes its own silence for that of the others."""
+def resumed_node_accuses_its_peers() -> Iterator[None]:
+    """A resumed node mistakes its own pause for the silence of its peers."""
 
     def unaware(self: FailureDetector, now: Any) -> None:
         pass
@@ -300,7 +300,7 @@ def the_paused_node_that_accuses_everyone() -> Iterator[None]:
 
 @plant
 def epoch_not_checked_at_the_gate() -> Iterator[None]:
-    """The barrier opens for whoever was once told to open it."""
+    """The barrier ignores fencing tokens."""
 
     def open_to_all(self: Barrier, gate: int, fence: Any) -> bool:
         return True
@@ -311,7 +311,7 @@ def epoch_not_checked_at_the_gate() -> Iterator[None]:
 
 @plant
 def moves_without_damping() -> Iterator[None]:
-    """Gates are shared out anew at every change of the view, and given to whoever is there."""
+    """Gates are rebalanced at every view change, to any live node."""
     share = Gates._rebalance
 
     def always(self: Gates, *rest: Any) -> bool:
@@ -333,11 +333,11 @@ def moves_without_damping() -> Iterator[None]:
 
 
 @plant
-def gates_go_on_after_a_pause() -> Iterator[None]:
-    """A node that stood still for a minute believes that it has its gates, and asks nobody."""
+def gates_served_after_a_pause() -> Iterator[None]:
+    """A node resumes after a long pause and serves its gates without contacting its peers."""
 
     def nothing(self: Gates) -> None:
-        """Goes on."""
+        """Keep serving."""
 
     with replaced(Gates, "stop", nothing):
         yield
@@ -345,7 +345,7 @@ def gates_go_on_after_a_pause() -> Iterator[None]:
 
 @plant
 def leaving_without_a_hand_over() -> Iterator[None]:
-    """A node that leaves in good order lets its gates stand there."""
+    """A node leaves gracefully without handing its gates over."""
 
     def nothing(self: Gates, now: Any) -> None:
         self.is_leaving = True
@@ -354,7 +354,7 @@ def leaving_without_a_hand_over() -> Iterator[None]:
         return True
 
     def idle(self: Gates, live: Any, now: Any) -> None:
-        """Nobody is given anything."""
+        """Hand over no gate."""
 
     with (
         replaced(Gates, "leave", nothing),
@@ -365,8 +365,8 @@ def leaving_without_a_hand_over() -> Iterator[None]:
 
 
 @plant
-def an_enter_is_not_remembered() -> Iterator[None]:
-    """A repeated question is a new question: one car, two records."""
+def retried_entry_recorded_twice() -> Iterator[None]:
+    """A retried entry request is treated as new, so one car gets two records."""
 
     def never(self: Entering, car: Any) -> bool:
         return False
@@ -376,8 +376,8 @@ def an_enter_is_not_remembered() -> Iterator[None]:
 
 
 @plant
-def lines_told_before_the_commit() -> Iterator[None]:
-    """Readers of the journal are told of what a crash may still undo."""
+def journal_published_before_the_commit() -> Iterator[None]:
+    """Journal readers receive lines that a crash can still undo."""
     original = Journal.persisted
 
     def persisted(self: Journal, token: int) -> Any:
@@ -388,30 +388,30 @@ def lines_told_before_the_commit() -> Iterator[None]:
 
 
 @plant
-def lines_that_do_not_add_up() -> Iterator[None]:
-    """A car that is read again, after its exit was missed, counts twice in the journal."""
+def journal_counts_a_car_twice() -> Iterator[None]:
+    """A car that enters again after a missed exit counts twice in the journal."""
 
     def nothing(self: Journal, more: int) -> None:
-        """Every line tells what its type says."""
+        """Never adjust the count of a line."""
 
     with replaced(Journal, "_add_up", nothing):
         yield
 
 
 @plant_in("disks")
-def a_silent_disk_is_waited_for() -> Iterator[None]:
-    """The store tells of errors only: a disk that gives no answer keeps its gates shut."""
+def no_timeout_for_a_hung_disk() -> Iterator[None]:
+    """The store has no timeout, so a node with a hung disk keeps its gates and admits no car."""
 
-    def patient(self: FakeDisk) -> list[Any]:
+    def never_time_out(self: FakeDisk) -> list[Any]:
         return []
 
-    with replaced(FakeDisk, "give_up", patient):
+    with replaced(FakeDisk, "give_up", never_time_out):
         yield
 
 
 @plant_in("rush")
 def admission_without_counting() -> Iterator[None]:
-    """Every owner gives away all the spaces that it sees."""
+    """Every gate owner admits cars into all the spaces that it sees as free."""
 
     def always(self: LocalAdmission, free: int, now: Any) -> bool:
         return True
@@ -422,7 +422,7 @@ def admission_without_counting() -> Iterator[None]:
 
 @plant_in("lots")
 def fence_without_the_incarnation() -> Iterator[None]:
-    """A node that lost its disk claims under the very fence that it used before."""
+    """A node that lost its disk claims a gate with a fencing token that it has used before."""
 
     def forgetful(gate: int, owner: str, incarnation: int) -> int:
         return gates._weight(str(gate), owner)
@@ -432,9 +432,8 @@ def fence_without_the_incarnation() -> Iterator[None]:
 
 
 @plant_in("lots")
-def exits_forgotten_where_two_records_meet() -> Iterator[None]:
-    """A node that goes on under the other lot id takes its cars along, and not the marks of
-    exits."""
+def exit_marks_lost_in_a_merge() -> Iterator[None]:
+    """A node that adopts the other lot id in a merge keeps its stays but drops its exit marks."""
     belong_to = Replica.belong_to
 
     def starting_over(self: Replica, lot: bytes) -> None:
@@ -451,10 +450,10 @@ def exits_forgotten_where_two_records_meet() -> Iterator[None]:
 
 @plant_in("lots")
 def settings_of_the_older_lot_kept() -> Iterator[None]:
-    """A spare machine that was founded first takes a running car park over."""
+    """In a merge, the settings of a spare machine's older lot override those of the live lot."""
 
     def nothing(self: LotMerge, now: Any) -> None:
-        """Whatever was written last holds."""
+        """Leave the settings to last writer wins."""
 
     with replaced(LotMerge, "reconcile", nothing):
         yield
@@ -462,18 +461,18 @@ def settings_of_the_older_lot_kept() -> Iterator[None]:
 
 @plant_in("blackout")
 def addresses_of_members_forgotten() -> Iterator[None]:
-    """A node that starts again knows where others are only if somebody tells it."""
+    """A restarted node knows only the addresses that discovery gives it."""
 
-    def nobody(self: AddressBook) -> Iterator[Any]:
+    def no_candidates(self: AddressBook) -> Iterator[Any]:
         return iter(())
 
-    with replaced(AddressBook, "candidates", nobody):
+    with replaced(AddressBook, "candidates", no_candidates):
         yield
 
 
 @plant_in("copies")
-def recorded_before_the_members_are_asked() -> Iterator[None]:
-    """A disk that was set back gives its old numbers again until somebody objects."""
+def minting_before_the_rollback_check() -> Iterator[None]:
+    """A node with a rolled-back disk reuses old sequence numbers until a peer objects."""
 
     def is_sure(self: OwnId) -> bool:
         return self._given_up is None
@@ -483,15 +482,15 @@ def recorded_before_the_members_are_asked() -> Iterator[None]:
 
 
 @plant_in("late-requests")
-def repeated_requests_count_as_of_now() -> Iterator[None]:
-    """An exit that a client has repeated for long ends the stay of a car that has come back."""
+def retries_stamped_with_the_current_time() -> Iterator[None]:
+    """A much retried exit gets the current time and ends the stay of a car that has returned."""
     with replaced(recording, "LATE_MS", 3_600_000):
         yield
 
 
 @plant
-def what_a_forgotten_member_brings_is_void() -> Iterator[None]:
-    """Letting a member go drops what only its disk had."""
+def events_of_a_decommissioned_member_dropped() -> Iterator[None]:
+    """Decommissioning a member discards the events that only its disk held."""
     apply_run = Replica.apply_run
 
     def voiding(self: Replica, run: Any) -> list[Event]:
@@ -505,19 +504,19 @@ def what_a_forgotten_member_brings_is_void() -> Iterator[None]:
 
 
 @plant_in("clocks")
-def times_from_the_future_are_taken_over() -> Iterator[None]:
-    """The clock of a node that hears of an event is from then on at least as late as that event."""
+def clock_follows_future_timestamps() -> Iterator[None]:
+    """The hybrid clock advances to the time of any received event, however far ahead."""
 
     def unbounded(self: HybridClock, physical_ms: int) -> None:
-        """Every time that is heard moves the clock, and it never goes back."""
+        """Put no limit on the clock."""
 
     with replaced(HybridClock, "limit", unbounded):
         yield
 
 
 @plant_in("listings")
-def a_plate_taken_off_early_is_listed() -> Iterator[None]:
-    """An entry that arrives after the event that replaces it is put on the list all the same."""
+def replaced_plate_list_entry_applied() -> Iterator[None]:
+    """A plate list entry that arrives after its replacement is applied anyway."""
     original = LotState._list
 
     def forgetful(self: LotState, event: Any, body: Any, covered: bool) -> None:
@@ -528,19 +527,19 @@ def a_plate_taken_off_early_is_listed() -> Iterator[None]:
 
 
 @plant_in("clocks")
-def a_mark_from_the_future_stays_there() -> Iterator[None]:
-    """A car whose exit has a time that is still to come cannot come back until then."""
+def future_exit_mark_not_restamped() -> Iterator[None]:
+    """A car whose exit is stamped in the future cannot enter again until then."""
 
     def nothing(self: Replica, plate: str, physical: int) -> None:
-        """The entry is recorded, and hidden."""
+        """Leave the mark in place, so that it hides the new entry."""
 
     with replaced(Replica, "_bring_marks_back", nothing):
         yield
 
 
 @plant_in("clocks")
-def what_a_wrong_clock_recorded_stays() -> Iterator[None]:
-    """A clock is put right, and what was recorded by it is not."""
+def no_restamping_after_a_clock_correction() -> Iterator[None]:
+    """Events are not restamped after a wrong clock is corrected."""
 
     def nothing(self: Restamping, now: Any) -> int:
         return 0

@@ -1,8 +1,8 @@
-"""What must hold when everything has healed: one state everywhere, and it tells what happened.
+"""The final checks: after healing, all nodes have one state, and it matches the ground truth.
 
-`convergence` says what still differs, or nothing (P1); `garbage` what should be gone; `unshared`
-which gates are not served as they should be (P5); `verdict`
-holds the record against the acknowledgements (P2) and against what physically happened (P3, P4).
+`convergence` reports what still differs between nodes (P1). `unshared` reports gates that are not
+assigned correctly (P5). `Judge` compares the state with the acknowledgements (P2) and with what
+physically happened (P3, P4).
 """
 
 from __future__ import annotations
@@ -20,8 +20,8 @@ from tests.sim.clock import EPOCH_MS
 from tests.sim.history import Violation
 from tests.sim.trace import dot_text, short
 
-SINCE_OFF_MS: Final = 60_000
-"""Between a car's coming and its record lie the attempts of a client."""
+ENTRY_TIME_TOLERANCE_MS: Final = 60_000
+"""The tolerance for the time of an entry, which the client's retries may delay."""
 
 if TYPE_CHECKING:
     from parkingd.protocol.node import Node
@@ -30,7 +30,7 @@ if TYPE_CHECKING:
 
 
 def convergence(cluster: Cluster) -> str | None:
-    """What is not yet the same everywhere, in a few words."""
+    """Describe a difference between the nodes; None if they have converged."""
     nodes: list[tuple[str, Node]] = []
     for machine in cluster.machines:
         if machine.node is None:
@@ -48,12 +48,12 @@ def _unfinished(name: str, node: Node) -> str | None:
     if node.lot is None:
         return f"{name} has no lot"
     if not node.state.is_contiguous():
-        return f"{name} has holes: {node.state.context.intervals}"
+        return f"{name} has gaps: {node.state.context.intervals}"
     if not node.is_synced():
-        return f"{name} says that it is not in sync"
+        return f"{name} reports that it is not in sync"
     if node.durable_seq != node.own_seq:
         return f"{name} has not committed {node.own_seq}"
-    state = node.state  # Of a replica whose every event went with its disk nothing is known.
+    state = node.state  # Skip replicas whose events were all lost with their disk.
     known = (dot for dot in state.stays.early if state.context.highest(dot[DOT_ORIGIN]))
     early = [dot for dot in known if dot[DOT_ORIGIN] not in state.metadata.released]
     if early:
@@ -62,7 +62,7 @@ def _unfinished(name: str, node: Node) -> str | None:
 
 
 def _conflicts(node: Node) -> set[str]:
-    """A plate counts as its erased key: a wrong clock may have erased more at one node."""
+    """The conflicts by erased key: a node with a wrong clock may have erased more plates."""
     stays = node.state.stays
     return set(map(stays.slot_key, stays.conflicts))
 
@@ -75,16 +75,16 @@ def _difference(name: str, node: Node, first_name: str, first: Node) -> str | No
     if node.state.root() != first.state.root():
         return f"the roots of {name} and {first_name} differ"
     if node.state.stays.visible_count != first.state.stays.visible_count:
-        return f"{name} counts {node.state.stays.visible_count}, not as {first_name}"
+        return f"{name} counts {node.state.stays.visible_count}, unlike {first_name}"
     if node.state.inside != first.state.inside:
-        return f"{name} says that {node.state.inside} cars are inside, and {first_name} does not"
+        return f"{name} reports {node.state.inside} cars inside, unlike {first_name}"
     if _conflicts(node) != _conflicts(first):
         return f"{name} lists other conflicts than {first_name}"
     return None
 
 
 def unshared(cluster: Cluster, lists: dict[str, GateList]) -> str | None:
-    """Gates without exactly one owner, named alike by all, or unfairly shared out."""
+    """Describe a gate without exactly one agreed owner, or an unfair distribution; else None."""
     names = sorted(machine.name for machine in cluster.machines)
     missing = [name for name in names if name not in lists]
     if missing:
@@ -100,18 +100,18 @@ def unshared(cluster: Cluster, lists: dict[str, GateList]) -> str | None:
             return f"{name} shows {len(lists[name].items)} gates, {names[0]} {len(first.items)}"
     shares = {name: sum(row.owner == name for row in first.items) for name in names}
     if max(shares.values()) - min(shares.values()) > 1:
-        return f"the gates are shared out unfairly: {shares}"
+        return f"the gates are distributed unfairly: {shares}"
     return None
 
 
 def held(node: Node) -> str:
-    """The vector, short."""
+    """The node's version vector in short form."""
     vector = node.state.context.vector
     return " ".join(f"{short(origin)}:{vector[origin]}" for origin in sorted(vector))
 
 
 def audit_roots(cluster: Cluster) -> None:
-    """Equal contexts without holes have equal roots, whatever was collected where."""
+    """Check that equal contexts without gaps have equal roots, regardless of garbage collection."""
     seen: dict[tuple[tuple[int, int], ...], tuple[str, bytes]] = {}
     for machine in cluster.machines:
         node = machine.node
@@ -125,12 +125,12 @@ def audit_roots(cluster: Cluster) -> None:
         known = seen.setdefault(key, (machine.name, root))
         if known[1] != root:
             raise Violation(
-                "root", f"{known[0]} and {machine.name} hold the same events and differ in roots"
+                "root", f"{known[0]} and {machine.name} hold the same events but differ in roots"
             )
 
 
 class Judge:
-    """The healed cluster against acknowledgements and physics."""
+    """Checks the healed cluster against the acknowledgements and the ground truth."""
 
     def __init__(self, cluster: Cluster, checkers: Checkers, workload: Workload) -> None:
         self.cluster = cluster
@@ -141,7 +141,7 @@ class Judge:
         self.judged = 0
 
     def verdict(self) -> None:
-        """Raise the first promise that was broken."""
+        """Raise a `Violation` for the first broken promise."""
         for machine in self.cluster.machines:
             node = machine.node
             assert node is not None
@@ -163,7 +163,7 @@ class Judge:
         return sorted({*self.history.stays, *self.history.exits})
 
     def survives(self, one: Acknowledged) -> bool:
-        """Whether the disk that acknowledged it is still there, and its lot too."""
+        """Whether the disk that acknowledged the event still exists and no seal voids the event."""
         machine = self.cluster.machines[one.machine]
         origin, seq = one.dot
         if machine.disk_age != one.disk_age:
@@ -201,16 +201,16 @@ class Judge:
         return [one.dot for one in event.acknowledged if self.survives(one)]
 
     def _check_car(self, name: str, node: Node, car: Car) -> None:
-        """The last gate event decides, if it is on record for sure."""
+        """The car's last gate event, if certainly on record, decides whether it is inside."""
         if not car.events:
             return
         last = car.events[-1]
         if self.cluster.boot_clocks.is_distrusted(car.plate, node.state.context):
             return
         if self.cluster.options.late_requests and any(e.is_given_up for e in car.events[:-1]):
-            return  # A node that went on may have admitted it when nobody stood at the gate.
+            return  # A resumed node may have admitted the car after its driver had left.
         if not last.happened:
-            return  # It asked, and no barrier opened for it: there may be a record or not.
+            return  # No barrier opened for the request, so a record may or may not exist.
         dots = self._surviving(last)
         if not dots:
             return
@@ -228,7 +228,7 @@ class Judge:
                 return
             raise Violation("P3", f"{name} does not show {car.plate}, which is inside", car.plate)
         if self.cluster.options.boot_errors_ms:
-            self._check_since(name, node, car.plate, last)
+            self._check_entry_time(name, node, car.plate, last)
         before = car.events[-2] if len(car.events) > 1 else None
         clean = before is None or (
             before.recorded and before.happened and bool(self._surviving(before))
@@ -236,14 +236,19 @@ class Judge:
         if clean and len(causes) != 1:
             raise Violation("P3", f"{name} shows {car.plate} {len(causes)} times", car.plate)
 
-    def _check_since(self, name: str, node: Node, plate: str, last: GateEvent) -> None:
-        """All clocks are right by now: so is the time at which the car is said to have come."""
+    def _check_entry_time(self, name: str, node: Node, plate: str, last: GateEvent) -> None:
+        """All clocks are correct by now, so the recorded entry time must be correct too."""
         came_ms = EPOCH_MS + last.time_ms
         for stay in node.state.stays.visible(plate):
             since_ms = stay_since_ms(stay)
-            if stay_cause(stay) == last.request and abs(since_ms - came_ms) > SINCE_OFF_MS:
+            if (
+                stay_cause(stay) == last.request
+                and abs(since_ms - came_ms) > ENTRY_TIME_TOLERANCE_MS
+            ):
                 off_s = (since_ms - came_ms) // 1000
-                raise Violation("P3", f"{name} says that {plate} came {off_s} s later", plate)
+                raise Violation(
+                    "P3", f"{name} has the entry time of {plate} off by {off_s} s", plate
+                )
 
     def _visible_causes(self, node: Node, plate: str) -> list[bytes]:
         return [self._cause((s[ORIGIN], s[SEQ])) for s in node.state.stays.visible(plate)]
@@ -259,16 +264,18 @@ class Judge:
     # --- P4 -----------------------------------------------------------------------------------
 
     def _check_twins(self, name: str, node: Node, twin: Car) -> None:
-        """Both are shown unless one saw the other; shown twice means listed as a conflict."""
+        """Both stays must be shown and listed as a conflict, unless one covers the other."""
         dots = [self._surviving(event) for event in twin.events]
         if len(dots) < 2 or not all(dots):
             return
         causes = self._visible_causes(node, twin.plate)
-        # A request that was repeated elsewhere has two dots, and either of them may have seen.
+        # A request retried at another node has two dots, and either may cover the other car.
         firsts, seconds = (self._recorded_as(event.request) for event in twin.events[:2])
-        if any(self._saw(a, b) or self._saw(b, a) for a in firsts for b in seconds):
+        if any(
+            self._is_covered_by(a, b) or self._is_covered_by(b, a) for a in firsts for b in seconds
+        ):
             return
-        if any(map(self._gave_way, (*firsts, *seconds))):
+        if any(map(self._was_superseded, (*firsts, *seconds))):
             return
         for event in twin.events:
             if event.request not in causes:
@@ -283,12 +290,12 @@ class Judge:
             if isinstance(event.body, Enter) and event.body.cause == request
         ]
 
-    def _saw(self, earlier: Dot, later: Dot) -> bool:
+    def _is_covered_by(self, earlier: Dot, later: Dot) -> bool:
         body = self.history.events[later].body
         return isinstance(body, Enter) and earlier in body.covers
 
-    def _gave_way(self, dot: Dot) -> bool:
-        """Whether its node recorded this entry late, and knew that the car had come again since."""
+    def _was_superseded(self, dot: Dot) -> bool:
+        """Whether the node recorded this entry late and removed it at once for a newer entry."""
         following = self.history.events.get((dot[DOT_ORIGIN], dot[DOT_SEQ] + 1))
         body = following.body if following is not None else None
         return isinstance(body, Removal) and dot in body.covers

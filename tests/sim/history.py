@@ -1,11 +1,11 @@
-"""The ground truth: every event that was ever minted, and what a set of events must show.
+"""The reference model: every event ever minted, and the stays that a set of events must show.
 
-The reference function is docs/protocol-cars.md#stays-and-exit-marks written down as plainly as
-possible, over indexes of all events, with no early set, no collection and no incremental counters.
-A view of a replica must equal it for the events of that replica's own context, at every step.
+The reference function is a direct transcription of docs/protocol-cars.md#stays-and-exit-marks. It
+works on indexes of all events, with no early set, no garbage collection and no incremental
+counters. At every step, a replica's view must equal its result for that replica's context.
 
-Events enter when their origin hands them to its disk. A crash takes back what the disk did not
-keep: such a dot never existed, because nothing may name it before it is committed.
+An event is added when its origin submits it to its disk. A crash removes the events that the disk
+did not keep. Such a dot never existed, because nothing may refer to it before its commit.
 """
 
 from __future__ import annotations
@@ -37,12 +37,12 @@ from parkingd.core.time.ids import (
 )
 from parkingd.protocol.limits import CAUSES_MAX
 
-COMING: Final = (Enter, Correction)
-"""Kinds of events that make a stay."""
+STAY_KINDS: Final = (Enter, Correction)
+"""The event kinds that create a stay."""
 
 
 class Violation(AssertionError):
-    """A promise was broken. ``subjects`` are plates and dots to look for in a trace."""
+    """A promise was broken. ``subjects`` are the plates and dots to search for in a trace."""
 
     def __init__(self, promise: str, text: str, *subjects: str) -> None:
         super().__init__(f"{promise}: {text}")
@@ -84,13 +84,13 @@ class History:
         self.owner: dict[ReplicaId, str] = {}
         self.founded: dict[bytes, Event] = {}
         self.erased: dict[str, str] = {}
-        """Erased key -> its plate, of every plate that somebody asked to have forgotten."""
+        """Erased key -> plate, for every plate whose erasure was requested."""
         self.minted = 0
 
-    # --- growing and taking back ----------------------------------------------------------
+    # --- adding and removing events --------------------------------------------------------
 
     def see(self, node: str, origin: ReplicaId, seq: int, packed: bytes) -> Event | None:
-        """An origin hands this event to its disk; the event if it is new."""
+        """Record an event that its origin submits to disk. Returns the event if it is new."""
         dot = (origin, seq)
         if dot in self.packed:
             if not self.is_known(origin, seq, packed):
@@ -105,7 +105,7 @@ class History:
         return event
 
     def is_known(self, origin: ReplicaId, seq: int, packed: bytes) -> bool:
-        """Whether this dot has this payload, but for plates that were erased."""
+        """Whether this dot has this payload, ignoring erased plates."""
         known = self.packed.get((origin, seq))
         if known is None or known == packed:
             return known is not None
@@ -114,7 +114,7 @@ class History:
         return erased_event(one, until) == erased_event(other, until)
 
     def _read(self, origin: ReplicaId, seq: int, packed: bytes) -> Event:
-        """The event with the plates that its car has, erased or not."""
+        """Decode an event, with erased keys replaced by the original plates."""
         event = self._unpack(origin, seq, packed)
         plates = {
             field: self.erased[key]
@@ -124,7 +124,7 @@ class History:
         return event._replace(body=event.body._replace(**plates)) if plates else event
 
     def add(self, event: Event, packed: bytes, node: str) -> None:
-        """Take a new event into the indexes."""
+        """Add a new event to the indexes."""
         dot = (event.origin, event.seq)
         self.minted += 1
         self.packed[dot] = packed
@@ -156,13 +156,13 @@ class History:
                 closers.setdefault(cause, []).append(dot)
 
     def _renews_corrected(self, enter: Enter) -> bool:
-        """Whether this entry records a corrected stay anew."""
-        is_anew = enter.flags & (FLAG_REDATED | FLAG_REREAD)
-        known = self.stays.get(enter.plate, ()) if is_anew else ()
+        """Whether this entry restamps or rereads a corrected stay."""
+        is_replacement = enter.flags & (FLAG_REDATED | FLAG_REREAD)
+        known = self.stays.get(enter.plate, ()) if is_replacement else ()
         return any(s.is_corrected for s in known if (s.origin, s.seq) in enter.covers)
 
     def take_back(self, origin: ReplicaId, above: int) -> None:
-        """The events of this origin above this seq died with an uncommitted transaction."""
+        """Remove the events of this origin above this seq: they were lost before their commit."""
         for seq in range(self.highest.get(origin, 0), above, -1):
             dot = (origin, seq)
             event = self.events.pop(dot, None)
@@ -198,7 +198,7 @@ class History:
     # --- what exists ------------------------------------------------------------------------
 
     def is_void(self, context: CausalContext, origin: ReplicaId, seq: int) -> bool:
-        """Whether a seal that this context holds says that the dot does not exist."""
+        """Whether a seal in this context voids the dot."""
         return any(
             context.contains(seal.origin, seal.seq) and not sealed_in(seal.body, seq)
             for seal in self.seals.get(origin, ())
@@ -212,7 +212,7 @@ class History:
         return origin not in self.seals or not self.is_void(context, origin, seq)
 
     def held_as(self, context: CausalContext, dot: Dot) -> Dot:
-        """The dot itself, unless this context has only an exit that records it anew."""
+        """The dot itself, or its restamped exit if this context holds only that."""
         if not context.contains(*dot):
             for by in self.coverers.get(dot, ()):
                 body = self.events[by].body
@@ -223,12 +223,12 @@ class History:
     # --- the reference function ---------------------------------------------------------------
 
     def is_open(self, context: CausalContext, stay: KnownStay) -> bool:
-        """In the context, and not covered."""
+        """Whether the stay is in the context and not covered."""
         origin, seq, *_ = stay
         return self.holds(context, origin, seq) and not self.is_covered(context, (origin, seq))
 
     def is_candidate(self, context: CausalContext, stay: KnownStay) -> bool:
-        """Open, later than every exit of its plate, its cause open."""
+        """Whether the stay and its cause are open, and it is later than every exit of its plate."""
         _, _, time, plate, cause, is_corrected = stay
         if not self.is_open(context, stay) or self._left_at(context, plate) >= time:
             return False
@@ -245,8 +245,8 @@ class History:
     def is_closed(self, context: CausalContext, cause: bytes) -> bool:
         """Whether an exit of this context closes the cause.
 
-        A later exit that covers the mark passes its causes on, the newest `CAUSES_MAX` of them:
-        what falls off the end of a full list is open again.
+        A later exit that covers the mark inherits its newest `CAUSES_MAX` causes. A cause that is
+        dropped from a full list is open again.
         """
         return any(
             self.holds(context, *dot) and self._still_closes(context, dot, cause)
@@ -288,10 +288,11 @@ class History:
         return shown
 
     def _left_at(self, context: CausalContext, plate: str) -> HybridTime:
-        """When this plate last left, as the context says; before all times if it never did.
+        """The time of the plate's last exit in this context, or -1 if there is none.
 
-        An exit that another one covers has the time of that one, which may be earlier: a clock was
-        wrong."""
+        A covered exit is replaced by the exit that covers it, which may be earlier if a clock was
+        wrong.
+        """
         left_at = -1
         for event in reversed(self.exits.get(plate, ())):
             if event.time <= left_at or not self.holds(context, event.origin, event.seq):
@@ -301,7 +302,7 @@ class History:
         return left_at
 
     def plates_of(self, event: Event) -> dict[str, None]:
-        """Every plate whose view this event may change, as keys: in an order that is fixed."""
+        """The plates whose view this event may change, as dict keys for a deterministic order."""
         body = event.body
         plates: dict[str, None] = {}
         causes: tuple[bytes, ...] = ()
@@ -322,7 +323,7 @@ class History:
                 return plates
         for dot in body.covers:
             covered = self.events.get(dot)
-            if covered is not None and isinstance(covered.body, COMING):
+            if covered is not None and isinstance(covered.body, STAY_KINDS):
                 plates[covered.body.plate] = None
                 causes = (*causes, covered.body.cause or dot_cause(dot))
         for cause in causes:
@@ -332,13 +333,13 @@ class History:
 
 
 def covers_of(event: Event) -> tuple[Dot, ...]:
-    """The dots that this event closes."""
+    """The dots that this event covers."""
     covers: tuple[Dot, ...] = getattr(event.body, "covers", ())
     return covers
 
 
 def sealed_in(seal: Seal, seq: int) -> bool:
-    """Whether this dot exists of the sealed replica."""
+    """Whether the seal includes this seq of the sealed replica."""
     return seq <= seal.upto or any(first <= seq <= last for first, last in seal.intervals)
 
 

@@ -1,5 +1,6 @@
-"""What the journal tells: every line once, in order, and nothing that a crash could take back; and
-all lines together tell how many cars are inside."""
+"""Journal checker: each line is published once, in order, and only after its commit. The lines must
+also add up to the number of cars inside.
+"""
 
 from __future__ import annotations
 
@@ -13,13 +14,13 @@ from tests.sim.machine import Machine
 
 
 class Tellings:
-    """The greatest number told of each journal: one per machine, age of its disk, and replica."""
+    """Tracks the last published line of each journal, by machine, disk generation and replica."""
 
     def __init__(self) -> None:
-        self._told: dict[tuple[int, int, int], int] = {}
+        self._published: dict[tuple[int, int, int], int] = {}
         self.count = 0
         self._inside: dict[int, tuple[Node, int]] = {}
-        """By machine: its node, and how many cars are inside by the lines of its journal."""
+        """By machine: its node, and the number of cars inside according to its journal."""
 
     def persist(
         self,
@@ -27,8 +28,9 @@ class Tellings:
         batches: tuple[Persist, ...],
         is_joining: Callable[[Node], bool],
     ) -> None:
-        """The node writes these lines, and they tell how many cars it knows now. While it takes
-        over the record of another node they do not: one line tells of its cars at the end."""
+        """Check that the lines being written add up to the node's count of cars. A node that is
+        joining a snapshot is exempt: one line accounts for those cars at the end.
+        """
         node = machine.node
         if node is None:
             return
@@ -40,21 +42,23 @@ class Tellings:
         lines = [line for batch in batches for line in batch.journal if line.type in GROWTH]
         if not lines:
             return
-        told = known[1] + sum(map(count_change, lines))
-        self._inside[machine.index] = node, told
-        if told != inside and not is_joining(node):
-            raise Violation("count", f"{machine.name} has {inside} cars, and its lines tell {told}")
+        total = known[1] + sum(map(count_change, lines))
+        self._inside[machine.index] = node, total
+        if total != inside and not is_joining(node):
+            raise Violation(
+                "count", f"{machine.name} has {inside} cars, but its journal has {total}"
+            )
 
     def told(self, machine: Machine, lines: tuple[Occurrence, ...]) -> None:
-        """These go to whoever watches this machine."""
+        """Check the lines that the node publishes to its watchers."""
         key = (machine.index, machine.disk_age, machine.replica)
-        last = self._told.get(key, 0)
+        last = self._published.get(key, 0)
         for line in lines:
             if line.seq <= last:
-                raise Violation("journal", f"{machine.name} tells line {line.seq} after {last}")
+                raise Violation("journal", f"{machine.name} sends line {line.seq} after {last}")
             last = line.seq
         if last > machine.disk.journal_seq:
             held = machine.disk.journal_seq
-            raise Violation("journal", f"{machine.name} tells line {last}, its disk has {held}")
-        self._told[key] = last
+            raise Violation("journal", f"{machine.name} sends line {last}, its disk has {held}")
+        self._published[key] = last
         self.count += len(lines)

@@ -1,6 +1,4 @@
-"""What goes wrong between the machines: partitions, single links that break or flap, and a path
-that lets only small frames through.
-"""
+"""Network faults: partitions, single links that break or flap, and paths that drop large frames."""
 
 from __future__ import annotations
 
@@ -15,28 +13,28 @@ if TYPE_CHECKING:
     from tests.sim.nemesis import Nemesis
 
 FLAPS_MAX = 12
-"""How often a flapping link goes and comes."""
+"""The upper bound on how often a flapping link goes down."""
 
 
 class Links:
-    """The misfortune of one network."""
+    """Injects faults into one network."""
 
     def __init__(self, nemesis: Nemesis) -> None:
         self._nemesis = nemesis
         self.cluster: Cluster = nemesis.cluster
-        self._cuts = 0
+        self._partition_id = 0
         self._is_over = False
 
     def heal(self) -> None:
-        """Nothing of what was begun goes on."""
-        self._cuts += 1
+        """End all network faults, including the scheduled ones."""
+        self._partition_id += 1
         self._is_over = True
         self.cluster.network.heal()
 
     # --- partitions --------------------------------------------------------------------------
 
     def partition(self, dice: random.Random) -> None:
-        """Some are cut off from the others for a while."""
+        """Partition some machines from the others for a random time."""
         options = self.cluster.options
         nodes = options.nodes
         kind = dice.choice(("isolate", "halves", "random"))
@@ -50,11 +48,12 @@ class Links:
         one_way = options.one_way and dice.random() < 0.4
         cut = self.cut(group, one_way=one_way)
         lasts_ms = 500 + int(dice.expovariate(1 / 12_000))
-        self.cluster.at(self.cluster.time_ms + lasts_ms, self.mend, cut)
+        self.cluster.at(self.cluster.time_ms + lasts_ms, self.heal_partition, cut)
 
     def cut(self, group: int, *, one_way: bool = False) -> int:
-        """Nothing from this group reaches the others, nor back unless ``one_way``. A later cut
-        replaces it. Returns what `mend` wants to know."""
+        """Drop all traffic from this group to the others, and back unless ``one_way``. A later
+        partition replaces this one. Returns the id to pass to `heal_partition`.
+        """
         nodes = self.cluster.options.nodes
         everybody = (1 << nodes) - 1
         cuts = []
@@ -62,26 +61,26 @@ class Links:
             inside = group >> index & 1
             cuts.append(everybody & ~group if inside else 0 if one_way else group)
         self.cluster.network.part(cuts)
-        self._cuts += 1
+        self._partition_id += 1
         members = [f"n{index}" for index in range(nodes) if group >> index & 1]
         self.cluster.say(None, "cut", f"{' '.join(members)} {'to' if one_way else 'from'} the rest")
-        return self._cuts
+        return self._partition_id
 
     def separate(self, groups: Sequence[int]) -> None:
-        """Machines of different groups hear nothing of each other. A later cut replaces it."""
+        """Partition the machines into these groups. A later partition replaces this one."""
         alike = [sum(1 << i for i, other in enumerate(groups) if other == one) for one in groups]
         everybody = (1 << len(groups)) - 1
         self.cluster.network.part([everybody & ~group for group in alike])
-        self._cuts += 1
+        self._partition_id += 1
         self.cluster.say(None, "cut", f"groups {groups}")
 
-    def mend(self, cut: int) -> None:
-        """The end of this partition, if it is still on."""
-        if cut == self._cuts:
+    def heal_partition(self, cut: int) -> None:
+        """Heal this partition, if it is still the current one."""
+        if cut == self._partition_id:
             self.mend_all()
 
     def mend_all(self) -> None:
-        """No partition is on any more."""
+        """Heal the current partition."""
         self.cluster.network.part([0] * self.cluster.options.nodes)
         self.cluster.say(None, "healed", "the partition")
 
@@ -95,17 +94,17 @@ class Links:
             pairs.append((other, one))
         self._break(pairs)
         lasts_ms = dice.choice((400, 1_500, 4_000, 15_000)) + dice.randrange(0, 1_000)
-        self.cluster.at(self.cluster.time_ms + lasts_ms, self._mend_links, pairs)
+        self.cluster.at(self.cluster.time_ms + lasts_ms, self._heal_links, pairs)
 
     def isolate(self, index: int, lasts_ms: int) -> None:
         """All links of one machine are cut for a while."""
         others = [each for each in range(self.cluster.options.nodes) if each != index]
         pairs = [pair for each in others for pair in ((index, each), (each, index))]
         self._break(pairs)
-        self.cluster.at(self.cluster.time_ms + lasts_ms, self._mend_links, pairs)
+        self.cluster.at(self.cluster.time_ms + lasts_ms, self._heal_links, pairs)
 
     def flap(self, dice: random.Random) -> None:
-        """One link, or all links of a node, is there and gone and there again."""
+        """Take one link, or all links of a node, down and up repeatedly."""
         nodes = self.cluster.options.nodes
         one, other = dice.sample(range(nodes), 2)
         others = [other] if dice.random() < 0.5 else [each for each in range(nodes) if each != one]
@@ -116,7 +115,7 @@ class Links:
         for _ in range(dice.randrange(2, FLAPS_MAX)):
             self.cluster.at(at_ms, self._break, pairs)
             at_ms += dice.choice((50, 500, 1_200, 2_500)) + dice.randrange(0, 300)
-            self.cluster.at(at_ms, self._mend_links, pairs)
+            self.cluster.at(at_ms, self._heal_links, pairs)
             at_ms += dice.choice((50, 500, 2_000)) + dice.randrange(0, 300)
 
     def _break(self, pairs: list[tuple[int, int]]) -> None:
@@ -126,7 +125,7 @@ class Links:
             self.cluster.network.break_link(source, target)
         self.cluster.say(None, "cut", _pairs_text(pairs))
 
-    def _mend_links(self, pairs: list[tuple[int, int]]) -> None:
+    def _heal_links(self, pairs: list[tuple[int, int]]) -> None:
         for source, target in pairs:
             self.cluster.network.mend_link(source, target)
         self.cluster.say(None, "healed", _pairs_text(pairs))
@@ -134,8 +133,9 @@ class Links:
     # --- small frames only -------------------------------------------------------------------
 
     def deafen(self, dice: random.Random) -> None:
-        """A path that lets only small frames through, and cars that come in where the node at its
-        end does not learn of it, and leave there: all that it holds is their exits."""
+        """Drop all frames with events on their way to one node. Cars then enter at other nodes and
+        leave at this one, so that it holds only their exits.
+        """
         cluster = self.cluster
         network, submit = cluster.network, self._nemesis.submit
         if network.deaf:
@@ -151,9 +151,9 @@ class Links:
             leaves_ms = enters_ms + dice.randrange(100, 3_000)
             leave = RecordExit(plate, gate, dice.randbytes(16))
             cluster.at(leaves_ms, submit, deaf, leave)
-        cluster.at(cluster.time_ms + dice.randrange(10_000, 25_000), self._undeafen)
+        cluster.at(cluster.time_ms + dice.randrange(10_000, 25_000), self._stop_dropping)
 
-    def _undeafen(self) -> None:
+    def _stop_dropping(self) -> None:
         self.cluster.network.deaf = 0
         self.cluster.say(None, "healed", "large frames")
 

@@ -1,7 +1,7 @@
-"""Operators who change the list of known plates, each at any node, while cars come and go.
+"""Workload and checker for changes to the list of known plates, made at any node.
 
-The reference function is as simple as the rule: an entry is on the list of a node if the context of
-the node has its event and none that covers it, and if its plate was not forgotten since.
+The reference model: an entry is on a node's list if the node's context has its event and no event
+that covers it, and its plate has not been erased since.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ GROUPS = ("", "season", "staff")
 
 
 class Listings:
-    """Everybody who changes the list of one cluster."""
+    """Changes the plate list of one cluster and checks the result."""
 
     def __init__(self, workload: Workload) -> None:
         self._workload = workload
@@ -35,7 +35,7 @@ class Listings:
         self.acknowledged: list[Acknowledged] = []
 
     def begin(self, every_ms: int) -> None:
-        """Change an entry from time to time."""
+        """Schedule changes at this mean interval."""
         if every_ms:
             self._workload.cluster.at(4_000, self._change, every_ms)
 
@@ -70,12 +70,11 @@ class Listings:
             ]
 
     def verdict(self, name: str, node: Node, survives: Callable[[Acknowledged], bool]) -> None:
-        """The list of this node follows from its context, and no change that was acknowledged is
-        missing there."""
+        """Check that the node's list follows from its context and has every acknowledged change."""
         state, history = node.state, self._workload.cluster.checkers.history
         for one in self.acknowledged:
             if survives(one) and not state.context.contains(*one.dot):
-                raise Violation("P2", f"{name} lacks a change of the list that was acknowledged")
+                raise Violation("P2", f"{name} lacks an acknowledged change of the plate list")
         expected = {
             dot
             for dot, event in history.events.items()
@@ -88,7 +87,7 @@ class Listings:
         wrong = [
             dot
             for dot in expected ^ set(state.plate_list.entries)
-            # A node whose clock was ahead may have forgotten what still has a time to come.
+            # A node whose clock was ahead may have erased entries stamped in the future.
             if history.events[dot].time <= state.clock.last
             or not state.stays.erased.get(erased_key(_plate_of(history.events[dot])))
         ]

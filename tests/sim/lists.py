@@ -1,8 +1,8 @@
-"""Lists of what happened earlier, imported at any node while cars come and go.
+"""Workload that imports past entries and exits at any node while cars enter and leave.
 
-A list tells an entry, and perhaps its exit, that was recorded when it happened. So it changes
-nothing: it brings back no car that has left, and ends no later stay. The checkers of the cars
-judge that.
+Each row repeats an entry, and perhaps its exit, that was already recorded when it happened. An
+import must therefore change nothing: it may neither bring back a car that has left nor end a later
+stay. The final checks of the cars verify that.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from tests.sim.workload import Asking, Car, GateEvent, Workload
 
 APART_MS: Final = 2_500
-"""The clocks of the nodes differ by less. What lies closer together has no certain order."""
+"""Exceeds the clock skew between nodes. Events closer together have no certain order."""
 
 
 class Lists:
@@ -28,7 +28,7 @@ class Lists:
         self._dice = workload.cluster.streams.stream("lists")
 
     def begin(self, every_ms: int) -> None:
-        """Import a list from time to time."""
+        """Schedule imports at this mean interval."""
         if every_ms:
             self._workload.cluster.at(10_000, self._import, every_ms)
 
@@ -38,12 +38,12 @@ class Lists:
             return
         rows = tuple(row for car in workload.cars for row in self._rows(car))
         if rows:
-            workload.ask(ImportRows(rows), _nothing)
+            workload.ask(ImportRows(rows), _ignore)
         pause_ms = 1 + int(self._dice.expovariate(1 / every_ms))
         workload.cluster.at(workload.cluster.time_ms + pause_ms, self._import, every_ms)
 
     def _rows(self, car: Car) -> list[ImportRow]:
-        """Stays of this car that are over, as a list tells them."""
+        """Import rows for a random selection of this car's finished stays."""
         rows = []
         for came, left, again in zip(
             car.events, car.events[1:], [*car.events[2:], None], strict=False
@@ -63,5 +63,5 @@ def _is_certain(event: GateEvent) -> bool:
     return event.happened and event.recorded and bool(event.acknowledged)
 
 
-def _nothing(_: Asking) -> None:
-    """Nobody waits for this answer."""
+def _ignore(_: Asking) -> None:
+    """Ignore the reply."""

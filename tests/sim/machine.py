@@ -1,4 +1,4 @@
-"""One lane computer: what survives its processes, and the process that runs on it."""
+"""One simulated lane computer."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from tests.sim.network import ROUTER_PORT, make_route
 
 
 class Machine:
-    """One lane computer: what survives its processes, and the process that runs."""
+    """The state that outlives a process, and the state of the running process."""
 
     def __init__(self, index: int, settings: NodeSettings, clock: MachineClock) -> None:
         self.index = index
@@ -25,12 +25,12 @@ class Machine:
         self.address = Address(f"10.0.0.{index + 1}", ROUTER_PORT)
         self.disk: FakeDisk
         self.disk_age = 0
-        """Counts the disks: what an earlier one acknowledged may be gone."""
+        """The disk's generation. Events acknowledged by an earlier generation may be lost."""
         self.commit_ms = 1
         self.disk_full = False
         self.disk_hangs_until_ms = 0
         self.storage_failing = False
-        """What the process has been told of its disk."""
+        """Whether a storage failure has been reported to the process."""
         self.node: Node | None = None
         self.process = 0
         self.started_ms = 0
@@ -40,64 +40,65 @@ class Machine:
         self.renewals = 0
         """How often a running node has taken a new replica id."""
         self.earlier_replicas: list[int] = []
-        """Ids that nodes on this disk have given up."""
+        """The replica ids that nodes on this disk have retired."""
         self.subscriptions: dict[str, int] = {}
-        """By host: when what is published there is heard."""
+        """By host: the time from which the subscription receives messages."""
         self.boots = 0
-        """How often it was switched on."""
+        """How often the machine was powered on."""
         self.off = False
-        """Without power: not even a refused connection comes back."""
+        """Powered off: the machine does not even refuse connections."""
         self.starting_over = False
-        """Between two nodes of one process: its sockets listen, and nobody reads them."""
+        """Between two nodes of one process: its sockets listen but are not read."""
         self.traitor: Callable[[], None] | None = None
-        """Called when the next own event is on the disk, and nobody has been told."""
+        """Called when the node's next own event is committed, before the commit is reported."""
         self.paused = False
         self.asleep_ms = 0
         """When the last pause began."""
         self.awake_ms = 0
-        """When the process began, or ran on after a pause."""
+        """When the process started or last resumed."""
         self.slow_ms = 0
         self.inbox: deque[Callable[[], None]] = deque()
         self.tracks: list[tuple[int, Track, int]] = []
         """Handle, request and deadline of the `track` requests that wait for their batch."""
         self.wake_ms = -1
-        """When the alarm rings; less than 0: none is set."""
+        """When the timer fires; negative if no timer is set."""
         self.due_ms: int | None = None
-        """The deadline of the node that the alarm was last compared with."""
+        """The node's deadline when the timer was last updated."""
         self.has_effects = False
-        """Its node has been told something in this turn."""
+        """Whether the node has been called in this turn."""
         self.committing = False
         self.committing_since_ms = 0
-        self._speak()
+        self._set_senders()
 
     @property
     def name(self) -> str:
-        """Of the node, for people and in claims."""
+        """The node's name, as shown to people and in claims."""
         return self.settings.name
 
     @property
     def is_up(self) -> bool:
-        """A process runs and is not paused."""
+        """Whether a process is running and not paused."""
         return self.node is not None and not self.paused
 
     def head_of(self, origin: ReplicaId) -> int:
-        """The greatest number of an event of this origin that its node has, or its disk."""
+        """The highest seq of this origin at the node, or on the disk if no node runs."""
         if self.node is None:
             return self.disk.head_of(origin)
         return self.node.state.context.highest(origin)
 
     def disk_hangs(self, time_ms: int) -> bool:
-        """What is written now comes back later, and no error meanwhile."""
+        """Whether writes block at this time, without an error."""
         return time_ms < self.disk_hangs_until_ms
 
     def is_hampered(self, time_ms: int) -> bool:
-        """It runs, and its processor or its disk does not work as it should."""
+        """Whether the machine's CPU is slow or its disk is full, failing or hung."""
         is_full = self.storage_failing or self.disk_full
         return bool(self.slow_ms) or is_full or self.disk_hangs(time_ms)
 
-    def _speak(self) -> None:
-        """The name of its process for others, by the way that a message of it comes: heard on SUB,
-        a request at a ROUTER, an answer on a DEALER."""
+    def _set_senders(self) -> None:
+        """Set the process's sender identity for each path: a publication on SUB, a request at a
+        ROUTER, and a reply on a DEALER.
+        """
         name, replica, incarnation = self.name, self.replica, self.incarnation
         route = make_route(self.index, self.process, self.address.host)
         self.publishing = Sender(name, replica, incarnation, None)
@@ -105,14 +106,14 @@ class Machine:
         self.answering = Sender(name, replica, incarnation, self.address)
 
     def renew(self, replica: int) -> None:
-        """Its node records under another id from now on."""
+        """Switch to a new replica id."""
         self.renewals += 1
         self.earlier_replicas.append(self.replica)
         self.replica, self.durable_seq = replica, 0
-        self._speak()
+        self._set_senders()
 
     def begin(self, node: Node, *, time_ms: int, replica: int, incarnation: int) -> None:
-        """A new process with nothing in its sockets."""
+        """Start a new process with empty sockets."""
         self.node = node
         self.off = self.starting_over = False
         self.traitor = None
@@ -122,7 +123,7 @@ class Machine:
         self.incarnation = incarnation
         self.durable_seq = node.durable_seq
         self.storage_failing = False
-        self._speak()
+        self._set_senders()
         self.subscriptions.clear()
         self.paused = False
         self.inbox.clear()

@@ -1,14 +1,15 @@
-"""The mode `strong` under trouble: whole nodes, an engine that answers late, twice or never.
+"""The simulator of strong mode: real nodes, and an etcd that responds late, twice or never.
 
-Clients repeat what had no answer. Machines die, stand still, are cut off, or lose their disks.
+Clients retry requests that got no reply. Machines crash, pause, are partitioned or lose their
+disks.
 
-An answer is right if there is one moment between the question and the answer at which the log of
-the engine says so. That is checked for every request, with all its repeats as one. After every step
-each node's part of the log is what the engine has.
+The checker tests linearizability: a reply is correct if etcd's log justifies it at some moment
+between the request and the reply. A request and its retries count as one operation. After every
+step, each node's log must be a prefix of etcd's.
 
-    python -m tests.sim.majority FIRST:END      other seeds than those of the test
+  python -m tests.sim.majority FIRST:END      run other seeds than the test does
 
-Some seeds have twelve busy seconds, and others ten quiet minutes with longer troubles.
+Seeds range from twelve busy seconds to ten quiet minutes with longer faults.
 """
 
 from __future__ import annotations
@@ -41,61 +42,61 @@ from tests.unit.scripted import Box, Stage
 NAMES = ("a", "b", "c")
 SPACES = 4
 PLATES = tuple(f"KA{number}" for number in range(9))
-TROUBLES: Final = ((12_000, 15), (40_000, 120), (150_000, 700), (600_000, 4_000))
-"""How long a run has trouble, and how often a car comes on average, in milliseconds."""
-CALM_MS = 12_000
+FAULT_PHASES: Final = ((12_000, 15), (40_000, 120), (150_000, 700), (600_000, 4_000))
+"""Pairs of the duration of the fault phase and the mean interval of requests, in milliseconds."""
+RECOVERY_MS = 12_000
 START_MS_MAX = 40_000
 WAIT_MS = 2_000
-ANSWER_MS = 500
-"""The adapter gives up after this time."""
+ETCD_TIMEOUT_MS = 500
+"""The timeout of the etcd adapter."""
 COMMIT_MS, SLOW_COMMIT_MS = 12, 600
-"""What a node has applied is on its disk so much later, on average, and at times at the latest."""
+"""The mean commit latency of a node's disk, and the maximum of an occasional slow commit."""
 SKEWS_MS = (0, 0, 3_600_000, -3_600_000)
-"""By how much a clock may be wrong, in every third seed."""
-REPEATS_MAX = 6
+"""The possible clock errors, used in every third seed."""
+RETRIES_MAX = 6
 UNDECIDED = ("no_owner", "not_ready", "draining")
 
 
 @dataclass
-class Asked:
-    """One request, with all its repeats."""
+class Operation:
+    """One request, including its retries."""
 
     command: Command
     request: bytes
     after: int
-    """How much the log had when the client first asked."""
-    told: Outcome | None = None
+    """The length of the log at the first attempt."""
+    outcome: Outcome | None = None
     upto: int = 0
-    """How much the log had when the client was told."""
-    repeats: int = 0
+    """The length of the log when the client got the reply."""
+    retries: int = 0
 
 
 class World(Stage):
-    """Three nodes, their engine, and everything that goes wrong."""
+    """Three nodes, their etcd, and the injected faults."""
 
     def __init__(self, seed: int) -> None:
         super().__init__()
         self.dice = random.Random(seed)
         self.heap: list[tuple[int, int, Callable[[], None]]] = []
         self.numbers = count()
-        self.is_calm = False
-        self.deaf_to_engine: set[str] = set()
-        self.asked: list[Asked] = []
+        self.is_healed = False
+        self.cut_from_etcd: set[str] = set()
+        self.asked: list[Operation] = []
         self.counts: Counter[str] = Counter()
         self.engine.kept = self.dice.choice((1_000_000, 1_000_000, 6))
-        self.trouble_ms, self.pause_ms = self.dice.choice(TROUBLES)
+        self.faults_ms, self.pause_ms = self.dice.choice(FAULT_PHASES)
         self.lot = LotState()
         self.moments: list[tuple[frozenset[str], int]] = [(frozenset(), SPACES)]
         """For each position of the log: the cars inside, and the spaces."""
         self.log: list[bytes] = []
         self.heads = [EMPTY]
-        """For each position of the log: what names it."""
+        """For each position of the log: the head that identifies it."""
 
     def after(self, ms: float, act: Callable[[], None]) -> None:
         heapq.heappush(self.heap, (self.mono_ms + round(ms), next(self.numbers), act))
 
     def run(self, ms: int) -> None:
-        """Time goes from one moment at which something happens to the next."""
+        """Advance virtual time from one event to the next."""
         end_ms = self.mono_ms + ms
         while self.mono_ms < end_ms:
             boxes = [box for box in self.boxes.values() if box.runs and not box.is_paused]
@@ -108,29 +109,31 @@ class World(Stage):
             while self.heap and self.heap[0][0] <= self.mono_ms:
                 heapq.heappop(self.heap)[2]()
 
-    # --- the engine ----------------------------------------------------------------------
+    # --- etcd ----------------------------------------------------------------------------
 
     def consulted(self, box: Box, asked: Consult) -> None:
-        """A question leaves this node: it may be lost, late or doubled, and so may the answer."""
+        """Send a request to etcd. It or its response may be lost, delayed or duplicated."""
         dice, process = self.dice, box.process
-        give_up = partial(self.tell, box, process, ConsultFailed(asked.number, "no answer in time"))
-        if box.name in self.deaf_to_engine:
-            self.after(ANSWER_MS, give_up)
+        give_up = partial(
+            self.deliver, box, process, ConsultFailed(asked.number, "no answer in time")
+        )
+        if box.name in self.cut_from_etcd:
+            self.after(ETCD_TIMEOUT_MS, give_up)
             return
-        fate = "well" if self.is_calm or dice.random() < 0.85 else dice.choice(FATES)
+        fate = "well" if self.is_healed or dice.random() < 0.85 else dice.choice(REQUEST_FAULTS)
         self.counts[fate] += 1
         if fate == "full" and asked.run is not None:
             full = ConsultFailed(asked.number, "no space", is_full=True)
-            self.after(dice.randrange(1, 9), partial(self.tell, box, process, full))
+            self.after(dice.randrange(1, 9), partial(self.deliver, box, process, full))
         elif fate in ("well", "twice", "full"):
             self.after(dice.expovariate(1 / 4), partial(self.arrive, box, process, asked, True))
             if fate == "twice":
                 late_ms = dice.randrange(1, 3_000)
                 self.after(late_ms, partial(self.arrive, box, process, asked, True))
         else:
-            self.after(ANSWER_MS, give_up)
+            self.after(ETCD_TIMEOUT_MS, give_up)
             if fate != "lost":
-                late_ms = 3 if fate == "unheard" else dice.randrange(ANSWER_MS, 3_000)
+                late_ms = 3 if fate == "unheard" else dice.randrange(ETCD_TIMEOUT_MS, 3_000)
                 self.after(late_ms, partial(self.arrive, box, process, asked, False))
 
     def arrive(self, box: Box, process: int, asked: Consult, is_heard: bool) -> None:
@@ -138,17 +141,17 @@ class World(Stage):
         self.read_log()
         if is_heard:
             wait_ms = self.dice.expovariate(1 / 4)
-            self.after(wait_ms, partial(self.tell, box, process, fact))
+            self.after(wait_ms, partial(self.deliver, box, process, fact))
 
-    def tell(self, box: Box, process: int, fact: object) -> None:
+    def deliver(self, box: Box, process: int, fact: object) -> None:
         if box.runs and box.process == process:
             if box.is_paused:
-                self.after(50, partial(self.tell, box, process, fact))
+                self.after(50, partial(self.deliver, box, process, fact))
             else:
                 box.observe(fact)  # type: ignore[arg-type]
 
     def read_log(self) -> None:
-        """What the log says after each of its events."""
+        """Record the state of the lot after each new event of the log."""
         for run in self.engine.runs:
             for place, packed in enumerate(run.events, run.first):
                 if place == len(self.log) + 1:
@@ -162,16 +165,16 @@ class World(Stage):
                     assert len(inside) <= SPACES, f"overbooked at {place}: {sorted(inside)}"
 
     def check_log(self, box: Box) -> None:
-        """This node holds nothing that was not agreed, nor in another order."""
+        """Check that the node's log is a prefix of the agreed log."""
         replica = box.node._shared.replica
         position = replica.agreed_position
-        assert position <= len(self.log), f"{box.name} holds what was never agreed"
+        assert position <= len(self.log), f"{box.name} holds events that were never agreed"
         assert replica.agreed_head in (None, self.heads[position]), box.name
 
     # --- clients -------------------------------------------------------------------------
 
     def client(self) -> None:
-        """Ask for something, and plan the next question."""
+        """Send a random request and schedule the next one."""
         dice = self.dice
         plate, gate = dice.choice(PLATES), dice.randrange(1, 5)
         request = dice.randbytes(16)
@@ -181,46 +184,48 @@ class World(Stage):
             Where(plate),
             ReadLot(),
         )
-        asked = Asked(dice.choice(commands), request, len(self.log))
+        asked = Operation(dice.choice(commands), request, len(self.log))
         self.asked.append(asked)
         self.ask(asked, dice.choice(NAMES))
-        if not self.is_calm:
+        if not self.is_healed:
             self.after(dice.expovariate(1 / self.pause_ms), self.client)
 
-    def ask(self, asked: Asked, name: str) -> None:
+    def ask(self, asked: Operation, name: str) -> None:
         box = self.boxes[name]
         if not box.runs or box.is_paused:
-            self.after(WAIT_MS, partial(self.repeat, asked, name))  # Nobody answers.
+            self.after(WAIT_MS, partial(self.retry, asked, name))  # No reply will come.
             return
-        assert isinstance(box, AskingBox)
+        assert isinstance(box, ClientBox)
         box.submit_for(asked)
 
-    def told(self, asked: Asked, box: Box, outcome: Outcome | None, wait_ms: int = 100) -> None:
-        """A client was answered; None: it has waited for long enough."""
-        if asked.told is not None:
+    def on_reply(
+        self, asked: Operation, box: Box, outcome: Outcome | None, wait_ms: int = 100
+    ) -> None:
+        """Handle a reply to a client. An ``outcome`` of None is a timeout."""
+        if asked.outcome is not None:
             return
         is_undecided = isinstance(outcome, Decision) and outcome.reason in UNDECIDED
         if outcome is None or isinstance(outcome, Failure) or is_undecided:
             code = outcome.code if isinstance(outcome, Failure) else "silent"
             self.counts[code] += 1
-            self.after(wait_ms, partial(self.repeat, asked, box.name))
+            self.after(wait_ms, partial(self.retry, asked, box.name))
         else:
-            asked.told, asked.upto = outcome, len(self.log)
+            asked.outcome, asked.upto = outcome, len(self.log)
 
-    def repeat(self, asked: Asked, name: str) -> None:
-        if asked.repeats < REPEATS_MAX or self.is_calm:
-            asked.repeats += 1
+    def retry(self, asked: Operation, name: str) -> None:
+        if asked.retries < RETRIES_MAX or self.is_healed:
+            asked.retries += 1
             self.ask(asked, NAMES[(NAMES.index(name) + 1) % len(NAMES)])
 
-    # --- trouble -------------------------------------------------------------------------
+    # --- faults --------------------------------------------------------------------------
 
-    def trouble(self) -> None:
-        """Something goes wrong, and is put right a little later."""
-        if self.is_calm:
+    def inject_fault(self) -> None:
+        """Inject a random fault and schedule its end."""
+        if self.is_healed:
             return
         dice = self.dice
         box = self.boxes[dice.choice(NAMES)]
-        lasts_ms = dice.randrange(200, self.trouble_ms // 7)
+        lasts_ms = dice.randrange(200, self.faults_ms // 7)
         what = dice.choice(("kill", "freeze", "cut", "deaf", "all deaf", "nothing"))
         if what == "kill" and box.runs and not box.is_paused:
             box.kill()
@@ -236,21 +241,21 @@ class World(Stage):
             self.after(lasts_ms, self.heal)
         elif what in ("deaf", "all deaf"):
             names = {box.name} if what == "deaf" else set(NAMES)
-            self.deaf_to_engine |= names
-            self.after(lasts_ms, partial(self.deaf_to_engine.difference_update, names))
+            self.cut_from_etcd |= names
+            self.after(lasts_ms, partial(self.cut_from_etcd.difference_update, names))
         self.counts[what] += 1
-        self.after(dice.expovariate(13 / self.trouble_ms), self.trouble)
+        self.after(dice.expovariate(13 / self.faults_ms), self.inject_fault)
 
     def start(self, box: Box, process: int) -> None:
-        """Start this machine again, after that process."""
+        """Restart the machine, unless a later process has started on it."""
         if not box.runs and box.process == process:
             box.start(knows=[name for name in NAMES if name != box.name])
 
-    def calm(self) -> None:
-        """Everything is put right at once."""
-        self.is_calm = True
+    def end_faults(self) -> None:
+        """End all faults at once."""
+        self.is_healed = True
         self.heal()
-        self.deaf_to_engine.clear()
+        self.cut_from_etcd.clear()
         for box in self.boxes.values():
             self.start(box, box.process)
             self.wake(box, box.process)
@@ -261,8 +266,8 @@ class World(Stage):
 
     # --- the verdict ---------------------------------------------------------------------
 
-    def judge(self) -> None:
-        """Every answer was true at some moment, and every request has had one effect at most."""
+    def check_history(self) -> None:
+        """Check that every reply is linearizable and that every request had at most one effect."""
         effects: dict[bytes, list[int]] = {}
         for place, packed in enumerate(self.log, 1):
             body = unpack_event_untrusted(AGREED, place, packed).body
@@ -274,11 +279,11 @@ class World(Stage):
         for asked in self.asked:
             places = effects.get(asked.request, [])
             assert len(places) <= 1, f"{asked} had {len(places)} effects"
-            assert asked.told is None or self.is_right(asked, places), asked
+            assert asked.outcome is None or self.is_linearizable(asked, places), asked
 
-    def is_right(self, asked: Asked, places: list[int]) -> bool:
+    def is_linearizable(self, asked: Operation, places: list[int]) -> bool:
         moments = self.moments[asked.after : asked.upto + 1]
-        match asked.told:
+        match asked.outcome:
             case Decision(decision="admitted", plate=plate):
                 is_timely = places != [] and asked.after < places[0] <= asked.upto
                 return is_timely and plate in self.moments[places[0]][0]
@@ -287,7 +292,7 @@ class World(Stage):
             case Decision(reason="already_inside", plate=plate):
                 return not places and any(plate in inside for inside, _ in moments)
             case ExitTold(matched="later"):
-                # The trouble is over, so it is recorded by now, unless its disk was lost.
+                # The faults are over, so the exit is recorded by now unless its disk was lost.
                 return places != [] or self.counts["disk lost"] > 0
             case ExitTold():
                 return places != [] or any(asked.command.plate not in i for i, _ in moments)  # type: ignore[union-attr]
@@ -298,56 +303,57 @@ class World(Stage):
         raise AssertionError(asked)
 
 
-FATES = ("lost", "unheard", "late", "twice", "full")
-"""What becomes of a question: it never arrives; its answer is lost; it arrives when nobody waits
-any more; it arrives twice; the engine has no space for it."""
+REQUEST_FAULTS = ("lost", "unheard", "late", "twice", "full")
+"""The faults of a request to etcd: it is lost; its response is lost; it arrives after the timeout;
+it arrives twice; etcd has no space for it.
+"""
 
 
-class AskingBox(Box):
-    """A machine whose questions go through the trouble of its world, and whose disk takes time."""
+class ClientBox(Box):
+    """A machine with an unreliable connection to etcd and with commit latency."""
 
     def __init__(self, world: World, name: str, replica: ReplicaId, settings: NodeSettings) -> None:
         super().__init__(world, name, replica, settings)
         self.world = world
         self.commits = False
-        self.asking: dict[int, Asked] = {}
-        """By handle: the requests of this process without an answer."""
+        self.pending: dict[int, Operation] = {}
+        """By handle: the pending requests of this process."""
         self._is_commit_planned = False
 
     def start(self, *, knows: Iterable[str] = (), has_peers: bool = False) -> Box:
-        self.asking = {}
+        self.pending = {}
         return super().start(knows=knows, has_peers=has_peers)
 
-    def submit_for(self, asked: Asked) -> None:
-        """A client asks, and gives up a little after the deadline."""
-        asking, handle = self.asking, self._handles + 1
-        asking[handle] = asked
+    def submit_for(self, asked: Operation) -> None:
+        """Submit a client request. The client gives up shortly after the deadline."""
+        pending, handle = self.pending, self._handles + 1
+        pending[handle] = asked
         self.submit(asked.command, WAIT_MS)
 
         def give_up() -> None:
-            if asking.pop(handle, None) is not None:
-                self.world.told(asked, self, None, wait_ms=1)
+            if pending.pop(handle, None) is not None:
+                self.world.on_reply(asked, self, None, wait_ms=1)
 
         self.world.after(WAIT_MS + 200, give_up)
 
     def take(self) -> None:
         if self.runs and self.node.is_idle:
-            return  # A heartbeat has said nothing new.
+            return  # A heartbeat without new information.
         super().take()
         if not self.runs:
             return
-        for handle in [handle for handle in self.asking if handle in self.replies]:
-            self.world.told(self.asking.pop(handle), self, self.answer(handle))
+        for handle in [handle for handle in self.pending if handle in self.replies]:
+            self.world.on_reply(self.pending.pop(handle), self, self.answer(handle))
         self.world.check_log(self)
         if self.disk.queued and not self._is_commit_planned:
             self._is_commit_planned = True
             dice = self.world.dice
-            is_slow = not self.world.is_calm and dice.random() < 0.02
+            is_slow = not self.world.is_healed and dice.random() < 0.02
             wait_ms = dice.randrange(SLOW_COMMIT_MS) if is_slow else dice.expovariate(1 / COMMIT_MS)
             self.world.after(wait_ms, self._commit)
 
     def _commit(self) -> None:
-        """A process that stands still commits nothing."""
+        """Commit, or postpone the commit while the process is paused."""
         self._is_commit_planned = self.is_paused
         if self.is_paused:
             self.world.after(50, self._commit)
@@ -359,22 +365,22 @@ class AskingBox(Box):
             self.world.consulted(self, self.consults.pop(0))
 
 
-def built(seed: int) -> World:
-    """Machines on which nothing runs yet."""
+def build_world(seed: int) -> World:
+    """Create the world of this seed, with no node running yet."""
     world = World(seed)
     for place, name in enumerate(NAMES, 1):
         settings = NodeSettings(
             name=name, cluster="scripted", admission=STRONG, spaces=SPACES, port=7744, pub_port=7745
         )
-        world.boxes[name] = AskingBox(world, name, ReplicaId(place), settings)
+        world.boxes[name] = ClientBox(world, name, ReplicaId(place), settings)
         if seed % 3 == 2:
             world.boxes[name].skew_ms = world.dice.choice(SKEWS_MS)
     return world
 
 
 def start_ms(seed: int) -> int:
-    """How long it takes until all of a new car park are ready, after the last one has started."""
-    world = built(seed)
+    """The time from the start of the last node of a new cluster until all nodes are ready."""
+    world = build_world(seed)
     last_ms = 0
     for name, box in world.boxes.items():
         others = [other for other in NAMES if other != name]
@@ -390,19 +396,19 @@ def start_ms(seed: int) -> int:
 
 
 def play(seed: int) -> World:
-    """One run: trouble, then calm, then the verdict."""
-    world = built(seed)
+    """Run one seed: a fault phase, a recovery phase, and the final checks."""
+    world = build_world(seed)
     for name, box in world.boxes.items():
         box.start(knows=[other for other in NAMES if other != name])
     world.after(1_000, world.client)
-    world.after(4_000, world.trouble)
-    world.run(world.trouble_ms)
-    world.calm()
-    world.run(CALM_MS // 2)
+    world.after(4_000, world.inject_fault)
+    world.run(world.faults_ms)
+    world.end_faults()
+    world.run(RECOVERY_MS // 2)
     if any(box.node._intake.late_exits.count for box in world.boxes.values()):
-        world.run(CLOCK_WAIT_MS)  # If no two clocks agree, exits wait for this long.
+        world.run(CLOCK_WAIT_MS)  # If no two clocks agree, exits are delayed this long.
     world.client()
-    world.run(CALM_MS // 2)
+    world.run(RECOVERY_MS // 2)
     for box in world.boxes.values():
         replica = box.node._shared.replica
         assert box.runs, box.end
@@ -412,8 +418,8 @@ def play(seed: int) -> World:
             == (world.moments[-1][0])
         ), box.name
         assert not box.node._intake.late_exits.count, box.name
-    assert world.asked[-1].told is not None, "nobody answers after the trouble"
-    world.judge()
+    assert world.asked[-1].outcome is not None, "no reply after the faults have ended"
+    world.check_history()
     return world
 
 
@@ -430,7 +436,9 @@ if __name__ == "__main__":
         except AssertionError:
             print(f"seed {number}", flush=True)
             raise
-        told = sum(asked.told is not None for asked in world.asked)
-        print(number, len(world.log), f"{told}/{len(world.asked)}", dict(world.counts), flush=True)
-        hours += (world.trouble_ms + CALM_MS) / 3_600_000
+        answered = sum(asked.outcome is not None for asked in world.asked)
+        print(
+            number, len(world.log), f"{answered}/{len(world.asked)}", dict(world.counts), flush=True
+        )
+        hours += (world.faults_ms + RECOVERY_MS) / 3_600_000
     print(f"{hours:.1f} cluster-hours")

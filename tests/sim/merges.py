@@ -1,10 +1,10 @@
-"""Two records that meet: whose settings hold.
+"""Merge checker: which lot's settings win when two lots merge.
 
-Each group of the world `lots` founds its record with other settings. The protocol says which
-hold afterwards; here only the plain case is judged: one record knows more nodes than the other, and
-is not much the smaller one in events. Nobody types or configures these settings. A node that ends
-forgets that it has met another record: when all nodes of a record have ended since, nothing is
-judged. Nor is it when a node starts with a part of the other record, and weighs that as its own.
+In the world `lots`, each group founds its lot with different settings. Only the clear case is
+checked: one lot has more nodes than the other, and does not have far fewer events. No operator sets
+or configures these settings. A node forgets a merge when its process ends, so the check is skipped
+if all nodes of the winning lot have ended since. It is also skipped if a node starts with a part of
+the other lot's events and counts them as its own.
 """
 
 from __future__ import annotations
@@ -18,40 +18,39 @@ if TYPE_CHECKING:
     from tests.sim.cluster import Cluster
     from tests.sim.machine import Machine
 
-LIKE: Final = 10
-"""A record with so many times the events of another one may outweigh it, whichever nodes are in
-it."""
+EVENTS_RATIO: Final = 10
+"""A lot with this many times the events of another may win, regardless of its nodes."""
 
 
 class Weight(NamedTuple):
-    """What lies behind a record."""
+    """The size and settings of one lot before the merge."""
 
     names: int
     events: int
     spaces: int
     nodes: frozenset[int]
-    """The machines on which it is."""
+    """The machines that hold the lot."""
 
 
 class Meetings:
-    """The meeting of one run."""
+    """Checks the merge of one run."""
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
         self._spaces: int | None = None
         self._defended_by: frozenset[int] = frozenset()
-        """Machines whose node has run since the records met, and defends its settings."""
+        """Machines of the winning lot whose process has run since the merge."""
         options = cluster.options
         if options.lots and max(options.lots) == 1:
             cluster.at(options.apart_ms - 1, self._weigh)
 
     def _weigh(self) -> None:
-        """The groups are about to meet."""
-        records = [record for group in (0, 1) if (record := self._record(group)) is not None]
-        # A disk that was cloned across the cut may have made the two records one already.
+        """Determine the expected winner, just before the groups connect."""
+        records = [record for group in (0, 1) if (record := self._weight_of(group)) is not None]
+        # A disk cloned across the partition may have merged the two lots already.
         if len(records) == 2 and len(set(self._lots())) > 1:
             smaller, larger = sorted(records)
-            if larger.names > smaller.names and smaller.events < LIKE * larger.events:
+            if larger.names > smaller.names and smaller.events < EVENTS_RATIO * larger.events:
                 self._spaces, self._defended_by = larger.spaces, larger.nodes
 
     def _lots(self) -> list[bytes | None]:
@@ -72,8 +71,8 @@ class Meetings:
         if len(groups) > sum(state.context.contains(*each[:2]) for each in foundings) > 0:
             self._defended_by = frozenset()
 
-    def _record(self, group: int) -> Weight | None:
-        """The record of this group; None when it has none yet, or was two records not long ago."""
+    def _weight_of(self, group: int) -> Weight | None:
+        """The weight of this group's lot; None if it has no lot yet or results from a merge."""
         cluster = self._cluster
         nodes = {
             machine.index: machine.node
@@ -93,11 +92,10 @@ class Meetings:
         return Weight(len(names), sum(context.vector.values()), metadata.spaces, frozenset(states))
 
     def verdict(self, name: str, node: Node) -> None:
-        """After everything has healed."""
+        """Check the node's settings after the cluster has healed."""
         spaces = node.state.metadata.spaces
         if self._defended_by and spaces != self._spaces:
             raise Violation(
                 "settings",
-                f"{name} has {spaces} spaces, and {self._spaces} were those of the record of more"
-                " nodes",
+                f"{name} has {spaces} spaces, but the lot with more nodes had {self._spaces}",
             )

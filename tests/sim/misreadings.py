@@ -1,8 +1,8 @@
-"""Plates that a camera misreads and an operator corrects, and cars that never came.
+"""Workload and checker for misread plates and for entries of cars that never came.
 
-A car is recorded under another plate, and some seconds later an operator corrects it: from then on
-the record has to follow the car. Somebody types the plate of a car that is not there, and removes
-it again. Requests are repeated at other nodes all the while, as by a script that had no answer.
+A car is recorded under a wrong plate, and an operator corrects it some seconds later. From then on
+the state must follow the car. An operator also enters plates of absent cars and removes them again.
+Requests are retried at other nodes throughout, as a script does when it gets no reply.
 """
 
 from __future__ import annotations
@@ -20,17 +20,17 @@ if TYPE_CHECKING:
     from parkingd.protocol.node import Node
     from tests.sim.workload import Asking, Car, GateEvent, Workload
 
-AGAIN_MS: Final = 500
+RETRY_MS: Final = 500
 TRIES_MAX: Final = 12
-"""An operator asks so often for a plate that the node asked last does not know."""
+"""How often an operator tries a correction while the chosen node does not know the plate."""
 
 
 @dataclass(slots=True)
-class Wrong:
-    """A plate that no car has, and what put it right."""
+class WrongPlate:
+    """A plate that no car has, and the acknowledgements of its correction."""
 
     plate: str
-    mended: list[Acknowledged] = field(default_factory=list)
+    corrected: list[Acknowledged] = field(default_factory=list)
 
 
 class Misreadings:
@@ -39,85 +39,89 @@ class Misreadings:
     def __init__(self, workload: Workload) -> None:
         self._workload = workload
         self._dice = workload.cluster.streams.stream("misreadings")
-        self._wrong: list[Wrong] = []
+        self._wrong: list[WrongPlate] = []
 
     def begin(self, every_ms: int) -> None:
-        """Somebody types plates of cars that are not there."""
+        """Schedule entries of absent cars at this mean interval."""
         if every_ms:
             self._workload.cluster.at(5_000, self._type, every_ms)
 
     def is_misread(self) -> bool:
-        """Whether the camera fails this time."""
+        """Draw whether the camera misreads this plate."""
         return self._dice.random() < self._workload.cluster.options.misread
 
     def enter(self, car: Car, event: GateEvent) -> None:
-        """The car is recorded under another plate, until somebody notices."""
+        """Record the car under a wrong plate, and correct it later."""
         wrong = self._new("READ")
-        mend = Correct(wrong.plate, car.plate, self._dice.randbytes(16))
+        correction = Correct(wrong.plate, car.plate, self._dice.randbytes(16))
 
-        def mended() -> None:
-            event.acknowledged = wrong.mended
+        def corrected() -> None:
+            event.acknowledged = wrong.corrected
             self._workload.come_and_go(car, self._workload.leave)
 
-        self._record(wrong, event.request, mend, mended)
+        self._record(wrong, event.request, correction, corrected)
 
     def _type(self, every_ms: int) -> None:
         workload = self._workload
         if workload.is_over:
             return
         wrong = self._new("TYPED")
-        mend = Remove(wrong.plate, None, self._dice.randbytes(16))
-        self._record(wrong, self._dice.randbytes(16), mend, lambda: None)
+        correction = Remove(wrong.plate, None, self._dice.randbytes(16))
+        self._record(wrong, self._dice.randbytes(16), correction, lambda: None)
         pause_ms = 1 + int(self._dice.expovariate(1 / every_ms))
         workload.cluster.at(workload.cluster.time_ms + pause_ms, self._type, every_ms)
 
-    def _new(self, kind: str) -> Wrong:
-        wrong = Wrong(f"{kind}{len(self._wrong)}")
+    def _new(self, kind: str) -> WrongPlate:
+        wrong = WrongPlate(f"{kind}{len(self._wrong)}")
         self._wrong.append(wrong)
         return wrong
 
     def _record(
-        self, wrong: Wrong, request: bytes, mend: Command, following: Callable[[], None]
+        self, wrong: WrongPlate, request: bytes, correction: Command, following: Callable[[], None]
     ) -> None:
-        """Record the wrong plate, perhaps at two nodes, and mend that when it has been noticed."""
+        """Record the wrong plate, perhaps at two nodes, and schedule its correction."""
         workload, cluster = self._workload, self._workload.cluster
         track = Track(wrong.plate, workload.gate(), request)
 
         def recorded(_: Asking) -> None:
             noticed_ms = cluster.time_ms + self._dice.randrange(500, 5_000)
-            cluster.at(noticed_ms, self._mend, wrong, mend, following, TRIES_MAX)
+            cluster.at(noticed_ms, self._correct, wrong, correction, following, TRIES_MAX)
 
         workload.ask(track, recorded)
         if self._dice.random() < 1 / 2:
-            repeated_ms = cluster.time_ms + self._dice.randrange(0, 1_500)
-            cluster.at(repeated_ms, workload.ask, track, _nothing)
+            retry_ms = cluster.time_ms + self._dice.randrange(0, 1_500)
+            cluster.at(retry_ms, workload.ask, track, _ignore)
 
-    def _mend(
-        self, wrong: Wrong, command: Command, following: Callable[[], None], tries: int
+    def _correct(
+        self, wrong: WrongPlate, command: Command, following: Callable[[], None], tries: int
     ) -> None:
         workload, cluster = self._workload, self._workload.cluster
 
         def answered(asking: Asking) -> None:
             if isinstance(asking.outcome, outcomes.Change) and asking.by is not None:
                 by, time_ms = asking.by, cluster.time_ms
-                wrong.mended = [
+                wrong.corrected = [
                     Acknowledged(dot, by.index, by.disk_age, time_ms)
                     for dot in asking.outcome.created
                 ]
             elif tries > 1:
                 again = (wrong, command, following, tries - 1)
-                cluster.at(cluster.time_ms + AGAIN_MS, self._mend, *again)
+                cluster.at(cluster.time_ms + RETRY_MS, self._correct, *again)
                 return
             following()
 
         workload.ask(command, answered)
 
     def verdict(self, name: str, node: Node, survives: Callable[[Acknowledged], bool]) -> None:
-        """No car has any of these plates: what was mended may not be inside."""
+        """Check that no wrong plate is inside after an acknowledged correction."""
         for wrong in self._wrong:
-            if any(survives(one) for one in wrong.mended) and node.state.stays.visible(wrong.plate):
-                raise Violation("P3", f"{name} shows {wrong.plate}, which was mended", wrong.plate)
+            if any(survives(one) for one in wrong.corrected) and node.state.stays.visible(
+                wrong.plate
+            ):
+                raise Violation(
+                    "P3", f"{name} shows the corrected plate {wrong.plate}", wrong.plate
+                )
 
 
-def _nothing(_: Asking) -> None:
-    """Nobody waits for this answer."""
+def _ignore(_: Asking) -> None:
+    """Ignore the reply."""

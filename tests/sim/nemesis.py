@@ -1,9 +1,9 @@
-"""What goes wrong and when: the schedules that the options ask for, and the end of them all.
+"""The nemesis: it injects the faults that the options select, and heals them all at the end.
 
-Here are machines, disks, clocks and careless operators; `links` breaks what is between them.
+This module covers machines, disks, clocks and operator commands. `links` covers the network.
 
-Each kind of fault has its own generator and its own chain of events, so that switching one off
-leaves the times of the others alone.
+Each kind of fault has its own random generator and its own chain of events, so that disabling one
+kind does not change the timing of the others.
 """
 
 from __future__ import annotations
@@ -26,20 +26,21 @@ if TYPE_CHECKING:
     from tests.sim.machine import Machine
 
 DEVIANCE_BEGINS_MS = 10_000
-"""The deviant clock is right until the members know each other: a wrong clock among strangers is
-believed by nobody else's fault."""
+"""The deviant clock is correct until the members know each other, because a node without peers
+cannot detect that its clock is wrong.
+"""
 
 COMMAND_WAIT_MS = 5_000
 
 PAUSES_MS: Final = (100, 600, 1_400, 1_700, 3_000, 12_000, 40_000)
 LONG_PAUSES_MS: Final = (20_000, 30_000, 40_000)
 
-PARTING: Final = frozenset({"partition", "doom"})
-"""Faults that replace the partition which is on: they wait until separate lots have met."""
+PARTITIONING: Final = frozenset({"partition", "doom"})
+"""Faults that replace the current partition. They are delayed until separate lots have merged."""
 
 
 class Nemesis:
-    """Breaks things until `FAULTS_MS`, then mends them all."""
+    """Injects faults until `FAULTS_MS`, then heals them all."""
 
     def __init__(self, cluster: Cluster) -> None:
         self.cluster = cluster
@@ -79,14 +80,14 @@ class Nemesis:
             ("churn", options.churn_every_ms, self._churn),
             ("jump", options.jump_every_ms, self._jump),
             ("copy", 20_000 if options.disk_restored else 0, self._copy),
-            ("doom", options.doom_every_ms, self._doom),
+            ("doom", options.doom_every_ms, self._lose_and_decommission),
             ("deaf", options.deaf_every_ms, self._links.deafen),
             ("link", options.link_every_ms, self._links.link),
             ("flap", options.flap_every_ms, self._links.flap),
             ("restart", options.restart_every_ms, self._restart),
-            ("betray", options.betray_every_ms, self._betray),
+            ("betray", options.betray_every_ms, self._crash_after_commit),
             ("set_gates", options.set_gates_every_ms, self._set_gates),
-            ("forget", 25_000 if options.forget else 0, self._forget_somebody),
+            ("forget", 25_000 if options.forget else 0, self._forget_lost_member),
             ("hang", options.hang_every_ms, self._disks.hang),
             ("start_full", options.start_full_every_ms, self._disks.start_full),
             ("set_back", options.set_back_every_ms, self._disks.set_back),
@@ -94,21 +95,21 @@ class Nemesis:
             ("new_id", options.new_id_every_ms, self._refuse_id),
         ):
             if every_ms:
-                self._chain(name, every_ms, act, self._dice(name))
+                self._schedule(name, every_ms, act, self._dice(name))
 
     def _found_apart(self, groups: tuple[int, ...], dice: random.Random) -> None:
-        """Groups out of reach of each other; of three, two meet before the last one comes."""
-        cluster, meet_ms = self.cluster, self.options.apart_ms
+        """Start the groups partitioned. Of three groups, two merge before the last one joins."""
+        cluster, merge_ms = self.cluster, self.options.apart_ms
         self._links.separate(groups)
         if max(groups) > 1:
-            pair_ms = dice.randrange(meet_ms // 2, meet_ms)
+            pair_ms = dice.randrange(merge_ms // 2, merge_ms)
             cluster.at(pair_ms, self._links.separate, [min(group, 1) for group in groups])
-        cluster.at(meet_ms, self._links.mend_all)
+        cluster.at(merge_ms, self._links.mend_all)
 
     def _dice(self, name: str) -> random.Random:
         return self.cluster.streams.stream(f"nemesis/{name}")
 
-    def _chain(
+    def _schedule(
         self, name: str, every_ms: int, act: Callable[[random.Random], None], dice: random.Random
     ) -> None:
         cluster = self.cluster
@@ -120,18 +121,20 @@ class Nemesis:
             act(dice)
             cluster.at(cluster.time_ms + 1 + int(dice.expovariate(1 / every_ms)), again)
 
-        is_held = not self.options.lots or name in PARTING
+        is_held = not self.options.lots or name in PARTITIONING
         quiet_ms = max(3_000, self.options.apart_ms) if is_held else 3_000
         first_ms = quiet_ms + int(dice.expovariate(1 / every_ms))
         cluster.at(first_ms, again)
 
-    def _one(self, dice: random.Random) -> Machine:
+    def _random_machine(self, dice: random.Random) -> Machine:
         return dice.choice(self.cluster.machines)
 
     # --- replicas that are lost ------------------------------------------------------------------
 
-    def _doom(self, dice: random.Random) -> None:
-        """What one node alone holds of a lost replica must survive its being let go."""
+    def _lose_and_decommission(self, dice: random.Random) -> None:
+        """Decommission a lost replica whose last events only one other node holds. They must
+        survive.
+        """
         cluster = self.cluster
         running = [machine for machine in cluster.machines if machine.is_up]
         if len(running) < 3:
@@ -155,12 +158,12 @@ class Nemesis:
         self.cluster.kill(machine, keep=False, torn=False)
 
     def submit(self, machine: Machine, command: Command) -> None:
-        """Ask, and do not wait for the answer."""
+        """Submit a command and ignore the reply."""
         if machine.is_up:
             self.cluster.submit(machine, command, COMMAND_WAIT_MS, _ignore)
 
     def isolate(self, machine: Machine, lasts_ms: int) -> None:
-        """This machine hears nobody for a while, and nobody hears it."""
+        """Partition this machine from all others for a while."""
         self._links.isolate(machine.index, lasts_ms)
 
     # --- machines --------------------------------------------------------------------------------
@@ -176,7 +179,7 @@ class Nemesis:
             cluster.at(cluster.time_ms + down_ms, self._start, machine)
 
     def _crash(self, dice: random.Random) -> None:
-        machine = self._one(dice)
+        machine = self._random_machine(dice)
         fate = dice.random()
         torn = self.options.torn and dice.random() < 0.8
         down_ms = dice.choice((100, 1_000, 5_000, 30_000)) + dice.randrange(0, 500)
@@ -191,24 +194,24 @@ class Nemesis:
             self._count("disk_lost")
             if options.forget and dice.random() < 0.5:
                 soon_ms = self.cluster.time_ms + dice.randrange(2_000, 8_000)
-                self.cluster.at(soon_ms, self._forget_somebody, dice)
+                self.cluster.at(soon_ms, self._forget_lost_member, dice)
         elif copy is not None and fate < options.disk_lost + options.disk_restored:
             image, disk_age, own_seq = copy
             if disk_age == machine.disk_age:
                 noticed = not (own_seq < machine.durable_seq and self.is_remembered(machine))
                 self._count("disk_restored" if noticed else "disk_set_back")
                 kind = "" if noticed else ", unnoticed"
-                self.cluster.say(machine, "disk", f"an older copy is put back{kind}")
+                self.cluster.say(machine, "disk", f"an older copy is restored{kind}")
                 self.cluster.lose(machine)
                 machine.disk.restore(image, noticed=noticed)
                 down_ms = down_ms if noticed else 100
         self.cluster.at(self.cluster.time_ms + down_ms, self._start, machine)
 
     def is_remembered(self, machine: Machine) -> bool:
-        """Whether all the others surely tell the machine how far it had come.
+        """Whether the other nodes are certain to report the machine's highest seq to it.
 
-        A disk that is set back unnoticed is only found out by asking; a node that can ask nobody
-        for two seconds goes on, and that is as far as the promise goes.
+        A node can detect an unnoticed disk rollback only by querying its peers. If it reaches none
+        for two seconds it proceeds, and the promise does not cover that case.
         """
         options = self.options
         if options.partition_every_ms or options.pause_every_ms or options.leave_every_ms:
@@ -233,51 +236,53 @@ class Nemesis:
         self.counts[name] = self.counts.get(name, 0) + 1
 
     def _copy(self, dice: random.Random) -> None:
-        machine = self._one(dice)
+        machine = self._random_machine(dice)
         if machine.node is not None:
             copy = (machine.disk.snapshot(), machine.disk_age, machine.durable_seq)
             self._copies[machine.index] = copy
 
     def _fill(self, dice: random.Random) -> None:
-        machine = self._one(dice)
+        machine = self._random_machine(dice)
         if not machine.disk_full and machine.node is not None:
             self.cluster.fill_disk(machine)
             lasts_ms = dice.randrange(500, 15_000)
             self.cluster.at(self.cluster.time_ms + lasts_ms, self.cluster.free_disk, machine)
 
     def _pause(self, dice: random.Random) -> None:
-        machine = self._one(dice)
+        machine = self._random_machine(dice)
         if machine.is_up:
             self.cluster.pause(machine)
-            # A car that left at a node that stands still has to be back before that goes on.
+            # A car whose exit is queued at a paused node must return before the node resumes.
             pauses_ms = LONG_PAUSES_MS if self.options.late_requests else PAUSES_MS
             lasts_ms = dice.choice(pauses_ms)
             lasts_ms += dice.randrange(0, 400)
             self.cluster.at(self.cluster.time_ms + lasts_ms, self.cluster.resume, machine)
 
     def _slow(self, dice: random.Random) -> None:
-        machine = self._one(dice)
+        machine = self._random_machine(dice)
         if machine.slow_ms:
             return
         machine.slow_ms = dice.choice((5, 40, 200))
-        self.cluster.at(self.cluster.time_ms + dice.randrange(1_000, 20_000), self._quick, machine)
+        self.cluster.at(
+            self.cluster.time_ms + dice.randrange(1_000, 20_000), self._restore_speed, machine
+        )
 
-    def _quick(self, machine: Machine) -> None:
+    def _restore_speed(self, machine: Machine) -> None:
         machine.slow_ms = 0
 
     def _leave(self, dice: random.Random) -> None:
-        self._go_and_come_back(self._one(dice), dice.randrange(9_000, 25_000))
+        self._leave_and_rejoin(self._random_machine(dice), dice.randrange(9_000, 25_000))
 
     def _churn(self, dice: random.Random) -> None:
-        self._go_and_come_back(self._one(dice), dice.randrange(4_000, 9_000))
+        self._leave_and_rejoin(self._random_machine(dice), dice.randrange(4_000, 9_000))
 
-    def _go_and_come_back(self, machine: Machine, away_ms: int) -> None:
+    def _leave_and_rejoin(self, machine: Machine, away_ms: int) -> None:
         if machine.is_up and len(self.cluster.running()) > 1:
             self.cluster.submit(machine, Leave(), COMMAND_WAIT_MS, _ignore)
             self.cluster.at(self.cluster.time_ms + away_ms, self._start, machine)
 
     def _restart(self, dice: random.Random) -> None:
-        """What a supervisor does with a process that died: start it again, where there is room."""
+        """Restart a process, possibly at another address or under a new name."""
         cluster = self.cluster
         machine, other = dice.sample(cluster.machines, 2)
         kind = dice.choices(("same", "swap", "rename"), (5, 3, 1))[0]
@@ -298,12 +303,12 @@ class Nemesis:
         cluster.at(cluster.time_ms + down_ms, self._start, machine)
 
     def _is_renaming_safe(self, machine: Machine) -> bool:
-        """A disk goes with its name; a node that starts over meanwhile keeps both."""
+        """Whether the node runs and its name is short enough to be extended."""
         return machine.node is not None and len(machine.name) < 8
 
-    def _betray(self, dice: random.Random) -> None:
-        """The next own event is on the disk, and nobody is told: not the client, not the others."""
-        machine = self._one(dice)
+    def _crash_after_commit(self, dice: random.Random) -> None:
+        """Crash the node just after its next own commit, before any client or peer learns of it."""
+        machine = self._random_machine(dice)
         if not machine.is_up:
             return
         down_ms = dice.choice((200, 3_000, 15_000)) + dice.randrange(0, 500)
@@ -321,7 +326,7 @@ class Nemesis:
         self.cluster.say(machine, "clock", f"jumps by {by_ms} ms")
 
     def _refuse_id(self, dice: random.Random) -> None:
-        """A node is told that its id was let go, as a member of version 0.1.0 tells it."""
+        """Notify a node that its replica id was decommissioned, as a 0.1.0 member does."""
         machine = dice.choice(self.cluster.machines)
         if machine.node is not None:
             self.cluster.deliver(
@@ -335,11 +340,11 @@ class Nemesis:
 
     def _set_gates(self, dice: random.Random) -> None:
         wanted = max(1, self.options.gates + dice.randrange(-2, 4))
-        self.submit(self._one(dice), SetGates(wanted, dice.randbytes(16)))
+        self.submit(self._random_machine(dice), SetGates(wanted, dice.randbytes(16)))
 
-    def _forget_somebody(self, dice: random.Random) -> None:
+    def _forget_lost_member(self, dice: random.Random) -> None:
         lost = sorted(set(self.cluster.lost_replicas.values()))
-        machine = self._one(dice)
+        machine = self._random_machine(dice)
         if lost and machine.is_up:
             command = ForgetMember(dice.choice(lost))
             self.cluster.submit(machine, command, COMMAND_WAIT_MS, _ignore)
@@ -347,7 +352,7 @@ class Nemesis:
     # --- the end ---------------------------------------------------------------------------------
 
     def heal(self) -> None:
-        """Everything works from here on; clocks keep their constant error."""
+        """End all faults. Clocks keep their constant error."""
         cluster = self.cluster
         self._links.heal()
         cluster.say(None, "healed", "everything")
@@ -362,4 +367,4 @@ class Nemesis:
 
 
 def _ignore(_: Machine, __: Reply) -> None:
-    """Whatever it says."""
+    """Ignore the reply."""

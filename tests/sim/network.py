@@ -1,14 +1,14 @@
-"""A network of fakes: every message is really encoded and decoded, and anything may happen to it.
+"""The simulated network: every message is really encoded and decoded, and subject to faults.
 
-Three ways lead from node to node, as in the product: a request to an address arrives at a ROUTER
-and carries a route back; an answer along a route arrives at the process that asked, or nowhere;
-what is published arrives at whoever subscribed to its address. Cuts stop all three, at the moment
-of arrival, so that an old frame cannot slip through one. A frame that is heard again is heard by
-the process that it was sent to: its key belongs to one connection. A published frame is encoded
-and decoded once and the message object is shared by its receivers: messages are immutable.
+There are three paths between nodes, as in the product. A request to an address arrives at a ROUTER
+and carries a return route. A reply along a route reaches only the process that sent the request. A
+publication reaches the subscribers of its address. A partition blocks all three at the time of
+arrival, so frames in flight are dropped too. A replayed frame reaches only the process that it was
+sent to, because its key belongs to one connection. A published frame is encoded and decoded once,
+and its receivers share the immutable message.
 
-A machine that runs refuses connections where no process listens, a paused process does not, and a
-machine without power says nothing at all.
+A running machine refuses connections if no process listens. A paused process accepts them, and a
+machine without power does not respond.
 """
 
 from __future__ import annotations
@@ -30,25 +30,26 @@ ROUTER_PORT: Final = 7744
 PUB_PORT: Final = 7745
 
 RECONNECT_MS: Final = 150
-"""A subscription hears a restarted publisher again after this long."""
+"""A subscription reconnects to a restarted publisher after this delay."""
 
 INBOX_MAX: Final = 2_000
-"""Messages that wait in the sockets of a paused process; the rest is lost."""
+"""The number of messages that the sockets of a paused process buffer. The rest are dropped."""
 
 ANY_PROCESS: Final = -1
 
 HANG_UP_MS_MAX: Final = 10
-"""A process has died: its peers' sockets are told, and have tried again, this much later."""
+"""The maximum delay from the death of a process until its peers try to reconnect."""
 
 ALWAYS_MS: Final = -1_000_000
-"""A link has been up since before the beginning."""
+"""The up time stamp of a link that has never been down."""
 
 _route_id: Final = struct.Struct(">II")
 
 
 class Network:
-    """Delay, loss, duplication, replay, cuts. ``cuts[i]`` is a bit set of who cannot hear i: made
-    of the partition that is on and of the single links that are broken."""
+    """Injects delay, loss, duplication, replay and partitions. ``cuts[i]`` is the bit set of
+    machines that cannot hear machine i, combining the current partition and the broken links.
+    """
 
     def __init__(self, cluster: Cluster, options: Options, streams: Streams) -> None:
         self._cluster = cluster
@@ -63,17 +64,18 @@ class Network:
         self._reorder = options.reorder
         machines = range(options.nodes)
         self._latest = [[[0, 0] for _ in machines] for _ in machines]
-        """By source and target, of requests and of what is published: when the last frame arrives.
-        TCP keeps their order."""
+        """By source and target: the arrival time of the last direct frame and of the last
+        publication, to preserve their order as TCP does.
+        """
         self.cuts = [0] * options.nodes
-        self._parted = [0] * options.nodes
+        self._partition = [0] * options.nodes
         self._broken = [0] * options.nodes
-        self._mended_ms = [[ALWAYS_MS] * options.nodes for _ in range(options.nodes)]
+        self._healed_ms = [[ALWAYS_MS] * options.nodes for _ in range(options.nodes)]
         """When each link that is up came up."""
         self._linked: dict[frozenset[int], int | None] = {}
-        """What `linked_since_ms` said since a link came or went last."""
+        """Caches `linked_since_ms` until a link goes up or down."""
         self.deaf = 0
-        """Bit set of who gets no frame with events in it."""
+        """The bit set of machines that receive no frames with events."""
         self.sent = 0
         self.lost = 0
 
@@ -89,41 +91,41 @@ class Network:
     # --- links ------------------------------------------------------------------------------
 
     def part(self, groups: list[int]) -> None:
-        """The partition from now on: ``groups[i]`` is a bit set of who cannot hear i."""
-        self._parted = groups
-        self._link()
+        """Set the partition: ``groups[i]`` is a bit set of machines that cannot hear machine i."""
+        self._partition = groups
+        self._update_links()
 
     def break_link(self, source: int, target: int) -> None:
-        """Nothing gets from the one to the other, whatever partition there is."""
+        """Drop all frames from source to target, independently of any partition."""
         self._broken[source] |= 1 << target
-        self._link()
+        self._update_links()
 
     def mend_link(self, source: int, target: int) -> None:
-        """The end of `break_link`."""
+        """Undo `break_link`."""
         self._broken[source] &= ~(1 << target)
-        self._link()
+        self._update_links()
 
-    def _link(self) -> None:
+    def _update_links(self) -> None:
         self._linked.clear()
         for source, before in enumerate(self.cuts):
-            cut = self._parted[source] | self._broken[source]
+            cut = self._partition[source] | self._broken[source]
             for target in range(len(self.cuts)):
                 if before >> target & 1 and not cut >> target & 1:
-                    self._mended_ms[source][target] = self._cluster.time_ms
+                    self._healed_ms[source][target] = self._cluster.time_ms
             self.cuts[source] = cut
 
     def is_cut(self, source: int, target: int) -> bool:
-        """Whether nothing gets from the one to the other."""
+        """Whether frames from source to target are dropped."""
         return bool(self.cuts[source] >> target & 1)
 
     def up_ms(self, source: int, target: int) -> int:
-        """For how long the link from the one to the other has been up; 0 while it is cut."""
+        """How long the link from source to target has been up; 0 while it is down."""
         if self.is_cut(source, target):
             return 0
-        return self._cluster.time_ms - self._mended_ms[source][target]
+        return self._cluster.time_ms - self._healed_ms[source][target]
 
     def linked_since_ms(self, machines: frozenset[int]) -> int | None:
-        """When the last of the links among these came up; None while one is cut."""
+        """When the last link among these machines came up; None while one is down."""
         if machines not in self._linked:
             self._linked[machines] = self._last_link_ms(machines)
         return self._linked[machines]
@@ -134,13 +136,13 @@ class Network:
             for target in machines - {source}:
                 if self.is_cut(source, target):
                     return None
-                last_ms = max(last_ms, self._mended_ms[source][target])
+                last_ms = max(last_ms, self._healed_ms[source][target])
         return last_ms
 
     # --- sending ----------------------------------------------------------------------------
 
     def publish(self, source: Machine, message: Message) -> None:
-        """To every process that subscribed to this node."""
+        """Send a message to every subscriber of this node."""
         cluster = self._cluster
         time_ms, host = cluster.time_ms, source.address.host
         decoded: Message | None = None
@@ -152,10 +154,10 @@ class Network:
                 continue  # The subscription outlived the old process and is still reconnecting.
             if decoded is None:
                 decoded = self._over_the_wire(source, None, message)
-            self._carry(source, target, ANY_PROCESS, source.publishing, decoded)
+            self._transmit(source, target, ANY_PROCESS, source.publishing, decoded)
 
     def send(self, source: Machine, to: Address | Route, message: Message) -> None:
-        """A request to an address, or an answer along a route."""
+        """Send a request to an address, or a reply along a route."""
         cluster = self._cluster
         if isinstance(to, Address):
             target = cluster.at_host(to.host)
@@ -166,7 +168,7 @@ class Network:
             index, process = route_of(to)
             target, sender = cluster.machines[index], source.answering
         decoded = self._over_the_wire(source, target.index, message)
-        self._carry(source, target, process, sender, decoded)
+        self._transmit(source, target, process, sender, decoded)
 
     def _over_the_wire(self, source: Machine, target: int | None, message: Message) -> Message:
         cluster = self._cluster.name
@@ -180,7 +182,7 @@ class Network:
         self._cluster.digest.add_frame(self._cluster.time_ms, target, frame)
         return codec.decode_untrusted(frame, cluster=cluster).message
 
-    def _carry(
+    def _transmit(
         self, source: Machine, target: Machine, process: int, sender: Sender, message: Message
     ) -> None:
         dice = self._random
@@ -207,7 +209,7 @@ class Network:
             cluster.at(at_ms + late_ms, arrive, source, target, heard, sender, message)
 
     def _delay_ms(self) -> int:
-        """At least the base, and then as waiting times are distributed: exponentially."""
+        """The base delay plus an exponentially distributed delay."""
         if not self._rate:
             return self._base_ms
         return self._base_ms + int(-log(1.0 - self._random()) / self._rate)
@@ -235,28 +237,28 @@ class Network:
     # --- connections ------------------------------------------------------------------------
 
     def _fail(self, source: Machine, target: Machine, failure: LinkFailure, after_ms: int) -> None:
-        """The connection of ``source`` to ``target`` could not be made."""
+        """Report that ``source`` could not connect to ``target``."""
         fact = ConnectionFailed(target.address, failure)
         cluster = self._cluster
         cluster.at(cluster.time_ms + after_ms, cluster.observe, source, source.process, fact)
 
     def _refuse(self, source: Machine, target: Machine, after_ms: int) -> None:
-        """Nobody listens there, and the machine says so: the refusal must find its way back."""
+        """Refuse a connection, if the target has power and its refusal can reach the source."""
         if target.off or target.starting_over or self.is_cut(target.index, source.index):
             return
         self._fail(source, target, LinkFailure.REFUSED, after_ms)
 
     def probe(self, source: Machine, address: Address) -> None:
-        """One TCP connect: a refusal comes back, and nothing otherwise."""
+        """Simulate one TCP connect. Only a refusal is reported."""
         target = self._cluster.at_host(address.host)
         if target is None or (self._loss and self._dice.random() < self._loss):
             return
         there_ms = self._delay_ms()
         cluster = self._cluster
         process = source.process
-        cluster.at(cluster.time_ms + there_ms, self._knock, source, process, address, there_ms)
+        cluster.at(cluster.time_ms + there_ms, self._connect, source, process, address, there_ms)
 
-    def _knock(self, source: Machine, process: int, address: Address, back_ms: int) -> None:
+    def _connect(self, source: Machine, process: int, address: Address, back_ms: int) -> None:
         target = self._cluster.at_host(address.host)
         if target is None or target.node is not None or source.process != process:
             return
@@ -264,9 +266,9 @@ class Network:
             self._refuse(source, target, back_ms)
 
     def hang_up(self, target: Machine) -> None:
-        """A process died: each machine that was connected tries once and is refused, mostly.
+        """A process has died: most connected machines try to reconnect once and are refused.
 
-        Not where the link is cut or the power is: then nobody says that the connection is over.
+        A machine behind a broken link does not notice that the connection has closed.
         """
         host = target.address.host
         for source in self._cluster.machines:
@@ -276,7 +278,7 @@ class Network:
                 after_ms = self._dice.randrange(1, HANG_UP_MS_MAX)
                 self._cluster.at(
                     self._cluster.time_ms + after_ms,
-                    self._knock,
+                    self._connect,
                     source,
                     source.process,
                     target.address,
@@ -289,7 +291,7 @@ def _has_events(message: Message) -> bool:
 
 
 def make_route(index: int, process: int, host: str) -> Route:
-    """The way back to one process."""
+    """The return route to one process."""
     return Route(_route_id.pack(index, process), host)
 
 

@@ -1,8 +1,8 @@
 """Seeds that the search has found and that still fail.
 
 ``.ci/search`` reports a listed seed as known and goes on. For a new failure it prints the line to
-add here. An entry goes when its fault is fixed, and a scripted test then guards the fix. A release
-needs an empty list.
+add here. An entry is removed when its fault is fixed, and a scripted test then guards the fix. A
+release needs an empty list.
 """
 
 from __future__ import annotations
@@ -41,6 +41,6 @@ OPEN_SEEDS: Final[tuple[OpenSeed, ...]] = (
         880005034,
         ("readings", "new-ids", "misreadings"),
         "cab369c",
-        "liveness: n3 declares n2 dead, which runs",
+        "liveness: n3 declares the running node n2 dead",
     ),
 )

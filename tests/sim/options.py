@@ -1,9 +1,9 @@
-"""The misfortune of one run, drawn from one seed.
+"""The faults and the workload of one run, drawn from one seed.
 
-Swarm testing: every kind of fault is off in about a third of the seeds, because a fault that is
-always there hides what the others would have found alone. Everything else of a run follows from
-these options and from generators that `Streams` derives from the same seed, one per concern, so
-that one more draw in one place does not reshuffle the rest.
+Swarm testing: every kind of fault is disabled in about a third of the seeds, because a fault that
+is always present can mask bugs that the others would find. The rest of a run follows from these
+options and from the random generators that `Streams` derives from the same seed. There is one
+generator per concern, so that an extra draw in one place does not change the others.
 """
 
 from __future__ import annotations
@@ -12,17 +12,17 @@ import random
 from dataclasses import dataclass, fields, replace
 
 FAULTS_MS = 120_000
-"""How long things go wrong."""
+"""The duration of the fault phase."""
 
 HEAL_MS_MAX = 60_000
-"""How long a healed cluster may take to become identical."""
+"""How long a healed cluster may take to converge."""
 
 TURNS_MS = (0, 0, 1, 5, 20)
 """How long a turn of the loop may last."""
 
 RUSH_CARS = 25
 RUSH_SPACES = 15
-"""Of a calm cluster, where admissions can be counted exactly."""
+"""The number of spaces in a calm cluster, where admissions can be counted exactly."""
 
 GAP_MS = 10_000
 """A car needs at least this long between two of its gate events."""
@@ -41,21 +41,21 @@ class Streams:
 
 @dataclass(frozen=True, slots=True)
 class Options:
-    """What one seed does. Probabilities are per message, means are of exponential draws."""
+    """The options of one seed. Probabilities are per message; means are of exponential draws."""
 
     seed: int
     nodes: int
     # network
     delay_ms: int
-    """Least one-way delay."""
+    """The minimum one-way delay."""
     delay_mean_ms: int
-    """Mean of what comes on top."""
+    """The mean of the additional delay."""
     reorder: float
-    """A frame may overtake those before it, as over a connection that is made anew."""
+    """The probability that a frame overtakes earlier ones, as after a reconnect."""
     loss: float
     duplication: float
     replay: float
-    """The same process hears an old frame again, up to `replay_ms_max` later."""
+    """The probability that a process receives a frame again, up to `replay_ms_max` later."""
     replay_ms_max: int
     # schedules; 0 = never
     partition_every_ms: int
@@ -67,7 +67,7 @@ class Options:
     disk_lost: float
     """Share of the crashes that destroy the disk."""
     disk_restored: float
-    """Share of the crashes after which an older copy of the disk is put back."""
+    """Share of the crashes after which an older copy of the disk is restored."""
     disk_full_every_ms: int
     slow_disk_ms: int
     """Mean commit time of one disk; the others take `commit_ms`."""
@@ -85,66 +85,67 @@ class Options:
     drift_ppm: int
     # membership
     apart_ms: int
-    """The cluster starts in two halves that meet this late: two lots."""
+    """The cluster starts as two partitioned halves, each with its own lot, that merge at this time.
+    """
     late_ms: int
     """The last node starts this late."""
     forget: bool
-    """Somebody says `members forget` while things still go wrong."""
+    """An operator runs `members forget` during the fault phase."""
     doom_every_ms: int
-    """Somebody is cut off with one other node, loses its disk, and is forgotten by the rest."""
+    """A node is partitioned with one peer, loses its disk, and is decommissioned by the rest."""
     deaf_every_ms: int
-    """One node hears what others hold and gets none of it: large frames do not reach it."""
+    """One node learns what its peers hold but receives no events: large frames do not reach it."""
     ephemeral: bool
     """One node keeps nothing on disk."""
-    # the node's own numbers
+    # node settings
     log_events_max: int
     # workload
     cars: int
     stay_mean_ms: int
     missed_exit: float
-    """Share of exits that nobody records."""
+    """Share of the exits that are not recorded."""
     twins: int
     """Cloned plates: two cars, one plate."""
     messy: int
-    """Plates on which anybody does anything, physics or not."""
+    """Plates that receive arbitrary commands, physically possible or not."""
     messy_every_ms: int
     imports: int
     client_wait_ms: int
-    # gates, members and those who ask to be let in
+    # gates, members and entry requests
     gates: int
     spaces: int
     asking: float
-    """Share of the arrivals that ask the gate's owner; the others are only recorded."""
+    """Share of the arrivals that request entry from the gate's owner; the others are only tracked.
+    """
     power: float
     """Share of the crashes that cut the power: no connection is closed, none is refused."""
     link_every_ms: int
     """A single link breaks, one way or both."""
     flap_every_ms: int
-    """A link, or all of one node, comes and goes many times in a few seconds."""
+    """One link, or all links of a node, goes down and up many times in a few seconds."""
     restart_every_ms: int
-    """A process is restarted at once: as it was, at another's address, or under another name."""
+    """A process is restarted at once: unchanged, at another node's address, or under a new name."""
     betray_every_ms: int
-    """Somebody dies at the very moment when an event of its own is on its disk."""
+    """A node crashes immediately after it has committed one of its own events."""
     churn_every_ms: int
-    """Somebody leaves in good order and is back soon."""
+    """A node leaves gracefully and soon rejoins."""
     set_gates_every_ms: int
-    """Somebody changes the number of gates."""
+    """An operator changes the number of gates."""
     calm: bool
-    """Nothing goes wrong but for joins and leaves: what is strict only then is checked then."""
-    # what only `worlds` draws
+    """No faults, only joins and leaves. Enables the checks that hold only without faults."""
+    # options that only `worlds` sets
     lots: tuple[int, ...] = ()
-    """By machine: which group it is in until `apart_ms`. Each founds a lot with settings of its
-    own."""
+    """By machine: its group until `apart_ms`. Each group founds a lot with its own settings."""
     misread: float = 0.0
     """Share of the recorded entries whose plate is misread, and corrected later."""
     typed_every_ms: int = 0
-    """Somebody records a car that is not there, and removes it again."""
+    """An operator records an absent car and removes it again."""
     lists_every_ms: int = 0
-    """Somebody imports a list of entries and exits that were recorded when they happened."""
+    """An operator imports entries and exits that were already recorded when they happened."""
     forget_every_ms: int = 0
-    """Somebody asks to have a plate forgotten."""
+    """An operator erases a plate."""
     list_every_ms: int = 0
-    """Somebody changes the list of known plates, or the spaces of a group."""
+    """An operator changes the list of known plates, or the spaces of a group."""
     turned: bool = False
     """Some exits of messy plates are recorded as entries, and corrected."""
     share: bool = False
@@ -152,50 +153,59 @@ class Options:
     read_again: float = 0.0
     """Share of the recorded entries and exits that the same camera reads a second time."""
     late_requests: bool = False
-    """What waited in the socket of a paused process is carried out, though its client has gone."""
+    """A resumed process executes the requests in its socket even if their clients have timed out.
+    """
     turns: bool = False
-    """Several things reach a node before its effects are carried out, as in one turn of a loop."""
+    """A node gets several inputs before its effects are executed, as in one turn of an event loop.
+    """
     track_batch_ms: int = 0
     """`track` requests wait for up to this long in the socket, and reach the node as one batch."""
     told: tuple[tuple[int, ...], ...] = ()
-    """By machine: the machines whose addresses each of its starts is told at once."""
+    """By machine: the machines whose addresses discovery reports immediately at each start."""
     told_later_ms: int = 0
-    """Mean time until a start is told of another machine. 0: never."""
+    """The mean delay until discovery reports any other machine; 0 means never."""
     blackout_ms: int = 0
     """When all machines lose power. The first machine comes back long after the others."""
     new_id_every_ms: int = 0
-    """A running node has to give up its replica id."""
+    """A running node has to retire its replica id."""
     hang_every_ms: int = 0
     """A disk hangs for 5 to 60 s."""
     start_full_every_ms: int = 0
     """A machine starts with a full disk."""
     set_back_every_ms: int = 0
-    """A disk is set back to an older state, and nothing on it shows that."""
+    """A disk is rolled back to an older state, with no sign of the rollback on it."""
     clone_every_ms: int = 0
     """A disk is copied into another machine."""
     boot_errors_ms: tuple[int, ...] = ()
-    """By machine: how wrong its clock is whenever it is switched on."""
+    """By machine: the error of its clock at every boot."""
     boot_error_lasts_ms: int = 0
-    """How long, until somebody puts it right."""
+    """The time until such a clock is corrected."""
     members_a_beat: float = 20.0
-    """With fewer than there are nodes, they leave heartbeats out as among many members."""
+    """If this is less than the number of nodes, they thin their heartbeats as in a large cluster.
+    """
     watchers: int = 3
-    """So many members get the heartbeats that are left out for the others."""
+    """The number of members that still receive every heartbeat under thinning."""
 
     @property
     def physical(self) -> bool:
-        """Whether the clocks are good enough to hold the record against what happened (P3).
+        """Whether the clocks are accurate enough to check the state against the ground truth (P3).
 
-        A single deviating clock is outvoted by the others, but only while they are heard.
+        A single deviating clock is outvoted by the others, but only while they are reachable.
         """
-        lonely = self.partition_every_ms or self.crash_every_ms or self.pause_every_ms
-        lonely = lonely or self.leave_every_ms or self.apart_ms or self.late_ms
-        lonely = lonely or self.doom_every_ms or self.link_every_ms or self.flap_every_ms
-        lonely = lonely or self.restart_every_ms or self.betray_every_ms or self.churn_every_ms
-        return self.deviant_ms == 0 or (self.nodes >= 3 and not lonely and self.loss <= 0.1)
+        may_be_isolated = self.partition_every_ms or self.crash_every_ms or self.pause_every_ms
+        may_be_isolated = may_be_isolated or self.leave_every_ms or self.apart_ms or self.late_ms
+        may_be_isolated = (
+            may_be_isolated or self.doom_every_ms or self.link_every_ms or self.flap_every_ms
+        )
+        may_be_isolated = (
+            may_be_isolated or self.restart_every_ms or self.betray_every_ms or self.churn_every_ms
+        )
+        return self.deviant_ms == 0 or (
+            self.nodes >= 3 and not may_be_isolated and self.loss <= 0.1
+        )
 
     def describe(self) -> str:
-        """One line that says everything that is switched on."""
+        """One line that lists all enabled options."""
         shown = []
         for entry in fields(self):
             value = getattr(self, entry.name)
@@ -275,8 +285,9 @@ def draw(seed: int) -> Options:
 
 
 def calmed(options: Options) -> Options:
-    """The same cluster with a good network and good machines: only joins and leaves are left. More
-    cars come at once than there are spaces."""
+    """The same options without faults, except joins and leaves, and with more cars arriving at once
+    than there are spaces.
+    """
     return replace(
         options,
         calm=True,

@@ -1,15 +1,15 @@
-"""Which node serves which gate in truth, and whether the claims to it are right.
+"""Gate ownership checker: which node really serves each gate, and whether its claims are valid.
 
-Every claim is looked at when it is minted, and the gates of a node are looked at again only when
-it has learned of a claim or may serve no more. Checked:
+Every claim is checked when it is minted. A node's gates are checked again only when it learns of a
+claim or must stop serving. The invariants:
 
-  P5  in a view that all its members share, and that has been calm for the detection time, every
-      gate has one owner; only a gate that moves has none, for as long as a message and two commits
-      take. A node that leaves such a view leaves no gate behind.
-  P5  nobody claims a gate from an owner that lives, serves it, and can be heard by everybody.
-  P6  no fence stands for two incarnations, and a node shows the greatest claim of its own context,
-      so that what it shows never falls.
-  P5  a gate moves at most every 5 s, and not to a node that has just started.
+  - P5: in a view that all its members share and that has been stable for the detection time, every
+  gate has one owner. A moving gate may have none, for the duration of a message and two commits. A
+  node that leaves such a view hands over all its gates.
+  - P5: no node claims a gate from a live owner that serves it and that all nodes can hear.
+  - P6: no fencing token belongs to two incarnations, and a node shows the greatest claim in its
+  context, so the token that it shows never decreases.
+  - P5: a gate moves at most once in 5 s, and never to a node that has just started.
 """
 
 from __future__ import annotations
@@ -33,31 +33,31 @@ if TYPE_CHECKING:
     from tests.sim.cluster import Cluster
     from tests.sim.machine import Machine
 
-LOOK_MS: Final = 250
+CHECK_MS: Final = 250
 """How often views are compared."""
 
 NONE: Final = frozenset[int]()
 
 DRIFT: Final = 0.998
-"""Clocks differ by up to 500 ppm each: what a node waits may be a little less in truth."""
+"""Clocks drift by up to 500 ppm each, so a node's timeout may be slightly shorter in real time."""
 
 
 class Claimant(NamedTuple):
-    """The process that made the claim with a fence."""
+    """The process that made a claim."""
 
     name: str
     incarnation: int
 
 
-class Greatest(NamedTuple):
-    """A claim as claims are compared."""
+class ClaimRank(NamedTuple):
+    """The sort key of a claim."""
 
     fence: FencingToken
     time: HybridTime
     origin: ReplicaId
 
 
-class Made(NamedTuple):
+class MintedClaim(NamedTuple):
     """A claim and when it was made."""
 
     time_ms: int
@@ -67,72 +67,75 @@ class Made(NamedTuple):
 
 @dataclass(slots=True)
 class Served:
-    """What one process serves, and what decides about it."""
+    """The gates that one process serves, and the inputs that determine them."""
 
     learned: int
     is_barred: bool
     ahead: frozenset[int]
-    """Gates that others serve under claims which it has only heard of."""
+    """Gates that other nodes serve under claims which this node has heard of but does not hold."""
     gates: frozenset[int]
 
 
 class Owners:
-    """The gates of one cluster."""
+    """Checks the gate ownership of one cluster."""
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
         self._claimants: dict[tuple[int, FencingToken], Claimant] = {}
-        self._made: dict[int, list[Made]] = {}
-        """By gate, in the order in which they were made."""
-        self._greatest: list[dict[int, Greatest]] = [{} for _ in range(cluster.options.nodes)]
+        self._made: dict[int, list[MintedClaim]] = {}
+        """By gate: its claims, in the order in which they were made."""
+        self._greatest: list[dict[int, ClaimRank]] = [{} for _ in range(cluster.options.nodes)]
         self._learned = [0] * cluster.options.nodes
         self._served: dict[int, Served] = {}
-        self._woken: dict[int, int] = {}
-        """Machines that slept for long -> the exchanges they had had when they woke."""
+        self._resumed: dict[int, int] = {}
+        """Machines that resumed after a long pause -> their count of full exchanges at that time.
+        """
         self._since_ms: dict[tuple[int, int], int] = {}
-        """(machine, gate) -> since when it serves it."""
+        """(machine, gate) -> when the machine began to serve the gate."""
         self._views = Views(cluster)
         self._acquaintances = Acquaintances(cluster)
-        self._calm: dict[NodeContext, int] = {}
-        """Since when each view has been shared and calm."""
-        self._odd: dict[tuple[NodeContext, int], tuple[int, int]] = {}
-        """(view, gate) -> owners it has that are not one, and since when."""
+        self._stable_since: dict[NodeContext, int] = {}
+        """Since when each view has been shared and stable."""
+        self._misowned: dict[tuple[NodeContext, int], tuple[int, int]] = {}
+        """(view, gate) -> its number of owners, if that is not one, and since when."""
         options = cluster.options
         self._slack_ms = 400 + 4 * (options.delay_ms + 3 * options.delay_mean_ms)
         self._slack_ms += 8 * max(options.commit_ms, options.slow_disk_ms)
         if options.loss or options.reorder or options.duplication:
             self._slack_ms += 3_000
-        self._calm_ms = 3_000 + self._slack_ms
+        self._stable_ms = 3_000 + self._slack_ms
         self.claims = 0
         self.moves = 0
         self.looked = 0
-        cluster.at(LOOK_MS, self._look)
+        cluster.at(CHECK_MS, self._check_views)
 
     def claimant(self, gate: int, fence: FencingToken) -> Claimant | None:
-        """The process that claimed this gate with this fence."""
+        """The process that claimed this gate with this fencing token."""
         return self._claimants.get((gate, fence))
 
     # --- claims --------------------------------------------------------------------------------
 
     def minted(self, machine: Machine, event: Event, claim: Claim) -> None:
-        """A node has made a claim: may it?"""
+        """Check a newly minted claim."""
         node = machine.node
         assert node is not None
         self.claims += 1
-        who = Claimant(claim.owner, claim.incarnation)
-        if who != (machine.name, machine.incarnation):
-            raise Violation("P6", f"{machine.name} claims in the name of {who}", _gate_text(claim))
+        claimant = Claimant(claim.owner, claim.incarnation)
+        if claimant != (machine.name, machine.incarnation):
+            raise Violation(
+                "P6", f"{machine.name} claims in the name of {claimant}", _gate_text(claim)
+            )
         fence = fence_of(claim)
-        known = self._claimants.setdefault((claim.gate, fence), who)
-        if known != who:
+        known = self._claimants.setdefault((claim.gate, fence), claimant)
+        if known != claimant:
             raise Violation(
                 "P6",
-                f"{fence} of gate {claim.gate} stands for {known} and {who}",
+                f"{fence} of gate {claim.gate} belongs to {known} and {claimant}",
                 _gate_text(claim),
             )
         known = self._known(machine, claim.gate)
         before = max(known, key=_rank).claim if known else None
-        made = Made(self._cluster.time_ms, event, claim)
+        made = MintedClaim(self._cluster.time_ms, event, claim)
         self._made.setdefault(claim.gate, []).append(made)
         if claim.phase == PHASE_RELEASED:
             if not node._leaving.is_leaving:
@@ -146,7 +149,7 @@ class Owners:
         if not is_handed_over:
             self._check_taken(machine, claim, before)
 
-    def _known(self, machine: Machine, gate: int) -> list[Made]:
+    def _known(self, machine: Machine, gate: int) -> list[MintedClaim]:
         """The claims to this gate that the machine has learned of, or made."""
         assert machine.node is not None
         context = machine.node.state.context
@@ -158,16 +161,16 @@ class Owners:
             and history.holds(context, *made.event[:2])
         ]
 
-    def _check_move(self, machine: Machine, claim: Claim, known: list[Made]) -> None:
-        """Damping: moves are rare, and not to who has just come."""
+    def _check_move(self, machine: Machine, claim: Claim, known: list[MintedClaim]) -> None:
+        """Check damping: a gate moves rarely, and not to a node that has just started."""
         self.moves += 1
         cluster, settings = self._cluster, machine.settings
         changed_ms = None
-        # A claim as great as this one has arrived later, in the same turn: a release is above all
-        # that its node knows.
+        # A release outranks every claim that its node knew. A claim with an equal or greater epoch
+        # must have arrived later in the same turn.
         known = [made for made in known if made.claim.epoch < claim.epoch]
         for earlier, later in pairwise(sorted(known, key=_rank)):
-            if _who(earlier.claim) != _who(later.claim):
+            if _claimant_of(earlier.claim) != _claimant_of(later.claim):
                 changed_ms = later.time_ms
         passed_ms = None if changed_ms is None else cluster.time_ms - changed_ms
         least_ms = settings.move_pause_ms * DRIFT - (max(TURNS_MS) if cluster.options.turns else 0)
@@ -181,21 +184,22 @@ class Owners:
         if target is not None and not target.starting_over:
             lived_ms = cluster.time_ms - target.started_ms
             is_young = lived_ms < settings.young_ms * DRIFT
-            if is_young and not self._takes_for_old(machine, target, lived_ms):
+            if is_young and not self._may_miss_restart(machine, target, lived_ms):
                 raise Violation(
                     "P5",
                     f"{machine.name} moves gate {claim.gate} to {target.name},"
-                    f" which began {lived_ms} ms ago",
+                    f" which started {lived_ms} ms ago",
                     _gate_text(claim),
                 )
 
-    def _takes_for_old(self, machine: Machine, target: Machine, lived_ms: int) -> bool:
-        """It has not heard that this one began anew, and could not: it was cut off or slept, or
-        even the silence of the one before is shorter than what makes a node suspect."""
+    def _may_miss_restart(self, machine: Machine, target: Machine, lived_ms: int) -> bool:
+        """Whether the machine could not know that the target restarted: it was partitioned or
+        paused, or the restart is more recent than the suspicion timeout.
+        """
         assert machine.node is not None
         known = machine.node._shared.members.get(target.name)
         if known is not None and known.incarnation == target.incarnation:
-            # The claim was made a moment before it is seen here: it may not have heard by then.
+            # The claim predates this check by up to a turn, and maybe also the target's hello.
             known_ms = machine.clock.mono_ms(self._cluster.time_ms) - known.alive_since_ms
             return self._cluster.options.turns and known_ms <= max(TURNS_MS)
         up_ms = self._cluster.network.up_ms
@@ -205,14 +209,15 @@ class Owners:
         return is_cut_off or lived_ms < machine.settings.suspect_after_ms
 
     def _check_taken(self, machine: Machine, claim: Claim, before: Claim | None) -> None:
-        """Nobody may be serving this gate whom everybody can hear; but for one who does not know
-        yet that a greater claim has come back from a disk."""
+        """Check that the gate is not taken from an owner that all nodes can hear. An owner is
+        exempt if it does not yet know of a greater claim that was recovered from a disk.
+        """
         if self._cluster.options.loss > 0.05:
             return
         for index in self._owners(claim.gate):
             owner = self._cluster.machines[index]
             serves_ms = self._cluster.time_ms - self._since_ms[index, claim.gate]
-            if owner is machine or serves_ms < self._calm_ms:
+            if owner is machine or serves_ms < self._stable_ms:
                 continue
             if owner.node is None or machine.node is None or owner.node.lot != machine.node.lot:
                 continue
@@ -231,48 +236,48 @@ class Owners:
                 )
 
     def _is_quiet(self, newcomer: Machine) -> bool:
-        """Everybody but the newcomer has been awake for long, and all links are good."""
+        """Whether all nodes but the newcomer, and all links, have been free of faults for long."""
         running = self._cluster.running()
-        are_calm = all(machine is newcomer or self._is_calm(machine) for machine in running)
-        return are_calm and self._have_links(frozenset(machine.index for machine in running))
+        are_stable = all(machine is newcomer or self._is_stable(machine) for machine in running)
+        return are_stable and self._have_links(frozenset(machine.index for machine in running))
 
     def _have_links(self, members: frozenset[int]) -> bool:
-        """All links among these have been up for long."""
+        """Whether all links among these machines have been up for long."""
         since_ms = self._cluster.network.linked_since_ms(members)
-        return since_ms is not None and self._cluster.time_ms - since_ms >= self._calm_ms
+        return since_ms is not None and self._cluster.time_ms - since_ms >= self._stable_ms
 
-    def _is_calm(self, machine: Machine) -> bool:
+    def _is_stable(self, machine: Machine) -> bool:
         cluster = self._cluster
         return (
             machine.is_up
             and not machine.is_hampered(cluster.time_ms)
             and not cluster.network.deaf
-            and cluster.time_ms - machine.awake_ms >= self._calm_ms
+            and cluster.time_ms - machine.awake_ms >= self._stable_ms
         )
 
     # --- what nodes know -----------------------------------------------------------------------
 
     def learned(self, machine: Machine, event: Event) -> None:
-        """A claim, or a setting, is in the context of this node now."""
+        """Note that a claim or a setting has entered this node's context."""
         self._learned[machine.index] += 1
         claim = event.body
         if not isinstance(claim, Claim):
             return
         greatest = self._greatest[machine.index]
-        found = Greatest(fence_of(claim), event.time, event.origin)
+        found = ClaimRank(fence_of(claim), event.time, event.origin)
         if claim.gate not in greatest or greatest[claim.gate] < found:
             greatest[claim.gate] = found
 
     def forgotten(self, machine: Machine) -> None:
-        """The node begins anew: what it knows is learned again."""
+        """Discard the claims tracked for this node, which will learn them again."""
         self._greatest[machine.index] = {}
         self._learned[machine.index] += 1
 
     def after_verb(self, machine: Machine, node: Node) -> None:
-        """Has it learned of a claim, or may it serve no more?"""
+        """Update the node's served gates if it has learned of a claim or must stop serving."""
         gates, shared, index = node._gates, node._shared, machine.index
-        if self._woken and index in self._woken:
-            self._check_woken(machine, node)
+        if self._resumed and index in self._resumed:
+            self._check_resumed(machine, node)
         is_barred = gates.is_stopped or shared.replica.failing or bool(shared.name_refusals)
         named = gates._claims.unseen._named
         ahead = frozenset(named) if named else NONE
@@ -294,29 +299,29 @@ class Owners:
         self._served[machine.index] = Served(learned, is_barred, ahead, now)
 
     def woke(self, machine: Machine) -> None:
-        """It runs on. After a long pause it may serve nothing until it has exchanged."""
-        slept_ms = self._cluster.time_ms - machine.asleep_ms
+        """The process resumes. After a long pause it may serve no gate before a full exchange."""
+        paused_ms = self._cluster.time_ms - machine.asleep_ms
         if machine.node is None:
             return
-        settings, is_sparing = machine.settings, machine.node._failure_detector.thinning.every > 1
-        stop_ms = settings.pause_stop_among_many_ms if is_sparing else settings.pause_stop_ms
-        if slept_ms > stop_ms / DRIFT:
-            self._woken[machine.index] = machine.node._replication.full_exchanges
+        settings, is_thinning = machine.settings, machine.node._failure_detector.thinning.every > 1
+        stop_ms = settings.pause_stop_among_many_ms if is_thinning else settings.pause_stop_ms
+        if paused_ms > stop_ms / DRIFT:
+            self._resumed[machine.index] = machine.node._replication.full_exchanges
 
     def ticked(self, machine: Machine, node: Node) -> None:
-        """A tick may judge the last member dead, and a hello of the same turn may bring it back."""
-        if machine.index in self._woken:
-            self._check_woken(machine, node)
+        """A tick may declare the last peer dead just before a hello of the same turn revives it."""
+        if machine.index in self._resumed:
+            self._check_resumed(machine, node)
 
-    def _check_woken(self, machine: Machine, node: Node) -> None:
-        has_exchanged = node._replication.full_exchanges > self._woken[machine.index]
+    def _check_resumed(self, machine: Machine, node: Node) -> None:
+        has_exchanged = node._replication.full_exchanges > self._resumed[machine.index]
         up = (MemberState.ALIVE, MemberState.SUSPECT)
         others = [m for m in node.members if m.lot == node.lot and m.state in up]
         if has_exchanged or not others:
-            del self._woken[machine.index]
+            del self._resumed[machine.index]
         elif node._gates.served():
             raise Violation(
-                "P6", f"{machine.name} has just woken and serves {node._gates.served()}"
+                "P6", f"{machine.name} has just resumed but serves {node._gates.served()}"
             )
 
     def _check_greatest(self, machine: Machine, node: Node) -> None:
@@ -326,7 +331,7 @@ class Owners:
             if event is None or claim is None:
                 shown = None
             else:
-                shown = Greatest(fence_of(claim), event.time, event.origin)
+                shown = ClaimRank(fence_of(claim), event.time, event.origin)
             if shown != expected:
                 raise Violation(
                     "P6",
@@ -335,13 +340,13 @@ class Owners:
                 )
 
     def closed(self, machine: Machine) -> None:
-        """Its process has ended."""
-        self._woken.pop(machine.index, None)
+        """The machine's process has ended."""
+        self._resumed.pop(machine.index, None)
         self._served.pop(machine.index, None)
         self.forgotten(machine)
 
     def count(self) -> int:
-        """How many nodes serve a gate just now."""
+        """The number of nodes that currently serve a gate."""
         return sum(1 for served in self._served.values() if served.gates)
 
     def _owners(self, gate: int) -> list[int]:
@@ -349,17 +354,17 @@ class Owners:
 
     # --- views ---------------------------------------------------------------------------------
 
-    def _look(self) -> None:
-        """Compare the views, and count the owners in those that are shared."""
+    def _check_views(self) -> None:
+        """Count the owners of each gate in every shared and stable view."""
         cluster = self._cluster
-        views, calm = self._views, self._calm
-        self._calm = {
-            view: max(calm.get(view, cluster.time_ms), views.calm_since_ms(view))
+        views, stable = self._views, self._stable_since
+        self._stable_since = {
+            view: max(stable.get(view, cluster.time_ms), views.calm_since_ms(view))
             for view in views.shared()
         }
-        odd: dict[tuple[NodeContext, int], tuple[int, int]] = {}
-        for view, since_ms in self._calm.items():
-            if cluster.time_ms - since_ms < self._calm_ms:
+        misowned: dict[tuple[NodeContext, int], tuple[int, int]] = {}
+        for view, since_ms in self._stable_since.items():
+            if cluster.time_ms - since_ms < self._stable_ms:
                 continue
             self.looked += 1
             self._acquaintances.met(view.members)
@@ -368,30 +373,32 @@ class Owners:
                 if len(owners) == 1:
                     continue
                 if owners or not (self._is_owner_heard(view, gate) or self._is_witness_deaf(view)):
-                    odd[view, gate] = self._still_odd(view, gate, owners)
-        self._odd = odd
+                    misowned[view, gate] = self._check_misowned(view, gate, owners)
+        self._misowned = misowned
         self._acquaintances.look()
-        cluster.at(cluster.time_ms + LOOK_MS, self._look)
+        cluster.at(cluster.time_ms + CHECK_MS, self._check_views)
 
-    def _still_odd(self, view: NodeContext, gate: int, owners: list[int]) -> tuple[int, int]:
+    def _check_misowned(self, view: NodeContext, gate: int, owners: list[int]) -> tuple[int, int]:
         time_ms = self._cluster.time_ms
-        count, since_ms = self._odd.get((view, gate), (len(owners), time_ms))
+        count, since_ms = self._misowned.get((view, gate), (len(owners), time_ms))
         if count != len(owners):
             since_ms = time_ms
         if time_ms - since_ms > self._slack_ms:
             names = [self._cluster.machines[index].name for index in owners]
             raise Violation(
                 "P5",
-                f"gate {gate} is served by {names or 'nobody'} for {time_ms - since_ms} ms in a"
+                f"gate {gate} is served by {names or 'no node'} for {time_ms - since_ms} ms in a"
                 f" view that {sorted(name for name, _ in view.incarnations)} share",
                 f"gate={gate}",
             )
         return len(owners), since_ms
 
     def _is_owner_heard(self, view: NodeContext, gate: int) -> bool:
-        """The owner is not in this view, because its answers to hellos are lost. But it has just
-        asked a node of the view something, so it lives, and no node here may claim its gate. That
-        holds also if the owner has released the gate since, and the release is lost as well."""
+        """Whether the owner is outside this view, because its replies to hellos are lost, but has
+        recently sent a request to a node of the view. The owner is then known to be alive, so no
+        node may claim its gate. That holds even if it has released the gate and the release was
+        lost.
+        """
         machines = self._cluster.machines
         there = (machines[index] for index in self._owners(gate))
         owners = {(machine.name, machine.incarnation) for machine in there}
@@ -408,8 +415,9 @@ class Owners:
         return False
 
     def _is_witness_deaf(self, view: NodeContext) -> bool:
-        """A node of the view hears a member that has no lot yet, and this member does not hear the
-        node. The member is a witness, and confirms no suspicion that it does not know."""
+        """Whether a node of the view hears a member that has no lot yet and cannot hear that node.
+        Such a member is a witness, and cannot confirm a suspicion that it has not received.
+        """
         cluster = self._cluster
         for index in view.members:
             node = cluster.machines[index].node
@@ -421,25 +429,25 @@ class Owners:
         return False
 
     def left(self, machine: Machine) -> None:
-        """It has left in good order: in a calm view nothing is left without an owner.
+        """Check that a node which left a stable view gracefully has left no gate without an owner.
 
-        The view has to be shared still. Views are compared four times a second, and a partition
-        that has just healed may have ended it since: then whoever was cut off serves gates under
-        greater claims, of which the others have heard and for which they have stepped down.
+        The view must still be shared. Views are compared four times a second, and a partition that
+        has just healed may have ended this one. The formerly partitioned nodes then serve gates
+        under greater claims, and the others have stepped down on hearing of them.
         """
         node = machine.node
         options = self._cluster.options
         if node is None or options.loss:
             return
         shared = self._views.shared()
-        for view, since_ms in self._calm.items():
+        for view, since_ms in self._stable_since.items():
             others = view.members - {machine.index}
             if machine.index not in view.members or not others or view not in shared:
                 continue
             calm_since_ms = max(since_ms, self._views.calm_since_ms(view))
-            if self._cluster.time_ms - calm_since_ms < self._calm_ms:
+            if self._cluster.time_ms - calm_since_ms < self._stable_ms:
                 continue
-            if any(self._is_going(index) for index in others):
+            if any(self._is_leaving(index) for index in others):
                 continue
             for gate in range(1, view.gates + 1):
                 if self._is_handed_to(machine, gate):
@@ -447,14 +455,15 @@ class Owners:
                 if not any(index in others for index in self._owners(gate)):
                     raise Violation(
                         "P5",
-                        f"{machine.name} leaves gate {gate} to nobody",
+                        f"{machine.name} leaves gate {gate} without an owner",
                         f"gate={gate}",
                     )
 
     def _is_handed_to(self, machine: Machine, gate: int) -> bool:
-        """Another node has just released this gate to the machine, and had not heard yet that the
-        machine leaves. The release need not be the greatest claim: the node that made the greatest
-        one may be in no view with these."""
+        """Whether another node has just released this gate to the machine, unaware that it was
+        leaving. The release need not be the greatest claim, because that claim may come from a node
+        outside the view.
+        """
         return any(
             made.claim.phase == PHASE_RELEASED
             and made.claim.target == machine.name != made.claim.owner
@@ -462,16 +471,16 @@ class Owners:
             for made in self._made.get(gate, ())
         )
 
-    def _is_going(self, index: int) -> bool:
+    def _is_leaving(self, index: int) -> bool:
         node = self._cluster.machines[index].node
         return node is None or node._leaving.is_leaving
 
 
-def _who(claim: Claim) -> Claimant:
+def _claimant_of(claim: Claim) -> Claimant:
     return Claimant(claim.owner, claim.incarnation)
 
 
-def _rank(made: Made) -> FencingToken:
+def _rank(made: MintedClaim) -> FencingToken:
     return fence_of(made.claim)
 
 

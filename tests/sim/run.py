@@ -1,4 +1,4 @@
-"""One seed from beginning to end: two minutes of faults, then the healed cluster must converge."""
+"""One simulation run: two minutes of faults, after which the healed cluster must converge."""
 
 from __future__ import annotations
 
@@ -45,12 +45,12 @@ QUERIES = (
 QUERIES_MS = 100
 
 YOUNG = 0
-"""The generation of what was made since the collector last ran."""
+"""The garbage collector's youngest generation."""
 
 
 @dataclass(frozen=True, slots=True)
 class Result:
-    """How a seed ended."""
+    """The result of one seed."""
 
     seed: int
     code: int
@@ -76,10 +76,10 @@ class Run:
         self.forgotten: dict[str, str] = {}
         self.judged = 0
         self.gate_lists: dict[str, outcomes.GateList] = {}
-        """What each node showed last of the gates."""
+        """The latest gate list that each node returned."""
 
     def play(self) -> int:
-        """Everything; returns how long the healed cluster took, in milliseconds.
+        """Run the simulation. Returns the milliseconds from healing to convergence.
 
         Raises:
             Violation: a promise was broken; ``promise`` P1 means that it did not converge.
@@ -110,7 +110,7 @@ class Run:
         else:
             refused = {name: text for name, text in self.forgotten.items() if text != "forgotten"}
             note = f"; could not be forgotten: {refused}" if refused else ""
-            raise Violation("P1", f"after {HEAL_MS_MAX // 1000} s of health: {reason}{note}")
+            raise Violation("P1", f"{HEAL_MS_MAX // 1000} s after healing: {reason}{note}")
         healed_ms = cluster.time_ms - FAULTS_MS
         judge = Judge(cluster, cluster.checkers, self.workload)
         judge.verdict()
@@ -120,7 +120,7 @@ class Run:
         return healed_ms
 
     def _let_cars_in(self) -> None:
-        """Every gate works: a car that asks there is let in, unless the lot is full."""
+        """Check that every gate admits a car, unless the lot is full."""
         cluster = self.cluster
         arrivals = LastArrivals(self.workload)
         node = cluster.machines[0].node
@@ -129,10 +129,10 @@ class Run:
         cluster.run(cluster.time_ms + LAST_ARRIVALS_MS)
         if arrivals.open:
             gate, answer = min(arrivals.open.items())
-            raise Violation("P5", f"nobody is let in at gate {gate}: {answer}", f"LAST{gate}")
+            raise Violation("P5", f"no car is admitted at gate {gate}: {answer}", f"LAST{gate}")
 
     def _query_all(self) -> None:
-        """Ask every node each of `QUERIES`, so that the digest covers those replies."""
+        """Send each of `QUERIES` to every node, so that the digest covers those replies."""
         cluster = self.cluster
         for machine in cluster.running():
             for query in QUERIES:
@@ -158,16 +158,17 @@ class Run:
                 self.cluster.start(machine)
 
     def _forget_lost(self) -> None:
-        """An operator lets go of the replicas whose disks are gone, each at a node that waits for
-        it: of one whose join was lost with its disk a single node may have heard (the
-        roster is who is named in the own context, or in a vector that was heard)."""
+        """Decommission the replicas whose disks are lost, each at a node that has it in its roster.
+        If a replica's join was lost with its disk, only one node may know of it: a roster holds the
+        replicas named in the node's own context or in a received vector.
+        """
         lost = dict(self.cluster.lost_replicas)
         for asked in self.cluster.machines:
             if asked.node is None:
                 continue
             state = asked.node.state
             waited = state.roster.members(state.context.vector, state.metadata.released)
-            # An id whose join is lost has no name there: it is given as its hex digits.
+            # A replica whose join is lost has no name there, so its hex id is used.
             names = {
                 lost[replica] if replica in state.metadata.names else replica_hex(replica)
                 for replica in waited
@@ -197,7 +198,7 @@ class Run:
         return cluster.digest.parts()
 
     def figures(self) -> tuple[tuple[str, int], ...]:
-        """What happened, in numbers."""
+        """The statistics of the run."""
         checkers, barriers = self.cluster.checkers, self.workload.barriers
         return (
             ("minted", checkers.history.minted),
@@ -208,11 +209,11 @@ class Run:
             ("sent", self.cluster.network.sent),
             ("lost", self.cluster.network.lost),
             ("plates_checked", checkers.looked),
-            ("judged", self.judged),
-            ("told", checkers.tellings.count),
+            ("cars_checked", self.judged),
+            ("journal_lines", checkers.tellings.count),
             ("claims", checkers.owners.claims),
             ("moves", checkers.owners.moves),
-            ("views_judged", checkers.owners.looked),
+            ("views_checked", checkers.owners.looked),
             ("declared_dead", checkers.deaths.declared),
             ("opened", barriers.opened),
             ("stayed_shut", barriers.refused),
@@ -224,11 +225,11 @@ class Run:
 
 
 def run(seed: int, *, trace: Trace | None = None, options: Options | None = None) -> Result:
-    """Play this seed; a failure is a result, not an exception.
+    """Run this seed. A failure is returned as a result, not raised.
 
-    The collector rests meanwhile: nearly all that a run makes lives as long as the run, and is
-    looked through again and again for the little that does not. What it leaves is young, and
-    collected at its end without a look at anything older.
+    The garbage collector is disabled meanwhile, because nearly all objects live as long as the run
+    and would be scanned repeatedly for little gain. At the end they are all in the youngest
+    generation, so only that one is collected.
     """
     was_enabled = gc.isenabled()
     gc.disable()
@@ -249,7 +250,7 @@ def _play(seed: int, trace: Trace | None, options: Options | None) -> Result:
     except Violation as violation:
         code = NOT_CONVERGED if violation.promise == "P1" else UNSAFE
         text, subjects = str(violation), violation.subjects
-    except Exception as error:  # noqa: BLE001 - whatever escapes from the product is a finding
+    except Exception as error:  # noqa: BLE001 - any exception fails the seed
         code = CRASHED
         text = "".join(traceback.format_exception(error))
     cluster = played.cluster

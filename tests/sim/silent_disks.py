@@ -1,7 +1,7 @@
-"""A disk that says nothing, neither that it has written nor that it cannot, is a broken disk.
+"""Hung disk checker: a disk that neither completes nor fails a write counts as failed.
 
-Its node can let no car in, so its gates belong to others (P5): it may keep them for a while only,
-unless nobody else can be reached.
+Its node can admit no car, so it must soon give up its gates (P5), unless no other node is
+reachable.
 """
 
 from __future__ import annotations
@@ -14,46 +14,46 @@ if TYPE_CHECKING:
     from tests.sim.cluster import Cluster
     from tests.sim.machine import Machine
 
-LOOK_MS: Final = 1_000
+CHECK_MS: Final = 1_000
 
-SILENT_MS: Final = 10_000
-"""So long after the disk was given something to write its node may go on serving gates."""
+HUNG_MS: Final = 10_000
+"""How long a node may keep serving gates after a write to its disk began to hang."""
 
 
 class SilentDisks:
-    """The disks of one cluster that hang."""
+    """Checks the nodes of one cluster whose disks hang."""
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
         if cluster.options.hang_every_ms:
-            cluster.at(LOOK_MS, self._look)
+            cluster.at(CHECK_MS, self._check_all)
 
-    def _look(self) -> None:
+    def _check_all(self) -> None:
         cluster = self._cluster
         for machine in cluster.running():
-            silent_ms = cluster.time_ms - machine.committing_since_ms
-            if machine.committing and silent_ms > SILENT_MS and machine.disk_hangs(cluster.time_ms):
-                self._check(machine, silent_ms)
-        cluster.at(cluster.time_ms + LOOK_MS, self._look)
+            hung_ms = cluster.time_ms - machine.committing_since_ms
+            if machine.committing and hung_ms > HUNG_MS and machine.disk_hangs(cluster.time_ms):
+                self._check(machine, hung_ms)
+        cluster.at(cluster.time_ms + CHECK_MS, self._check_all)
 
-    def _check(self, machine: Machine, silent_ms: int) -> None:
+    def _check(self, machine: Machine, hung_ms: int) -> None:
         awake_ms = self._cluster.time_ms - machine.awake_ms
-        if machine.node is None or machine.paused or awake_ms < SILENT_MS:
+        if machine.node is None or machine.paused or awake_ms < HUNG_MS:
             return
         served = machine.node._gates.served()
         others = [other for other in self._cluster.running() if other is not machine]
-        if served and any(self._is_reached(machine, other) for other in others):
+        if served and any(self._is_reachable(machine, other) for other in others):
             raise Violation(
                 "P5",
-                f"{machine.name} keeps the gates {served}, though its disk has been silent"
-                f" for {silent_ms} ms",
+                f"{machine.name} keeps the gates {served}, though its disk has hung"
+                f" for {hung_ms} ms",
                 machine.name,
             )
 
-    def _is_reached(self, machine: Machine, other: Machine) -> bool:
-        """This one has been there, and within reach, for as long as the disk was silent."""
+    def _is_reachable(self, machine: Machine, other: Machine) -> bool:
+        """Whether the other node has been healthy and reachable for longer than `HUNG_MS`."""
         up_ms = self._cluster.network.up_ms
         linked_ms = min(up_ms(machine.index, other.index), up_ms(other.index, machine.index))
         awake_ms = self._cluster.time_ms - other.awake_ms
-        is_well = not other.is_hampered(self._cluster.time_ms)
-        return is_well and other.is_up and min(linked_ms, awake_ms) > SILENT_MS
+        is_healthy = not other.is_hampered(self._cluster.time_ms)
+        return is_healthy and other.is_up and min(linked_ms, awake_ms) > HUNG_MS

@@ -28,7 +28,7 @@ def test_the_command_plays_every_seed_of_the_corpus(
     assert "2 seeds, 0 failed" in capsys.readouterr().out
 
 
-def test_the_command_takes_a_range_of_seeds_and_refuses_what_is_none(
+def test_the_command_accepts_a_seed_range_and_rejects_an_invalid_one(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     assert command.seeds_of("17:20") == range(17, 20)
@@ -97,7 +97,7 @@ def test_consecutive_seeds_of_the_search_play_every_world(player: Player) -> Non
     assert any(len(worlds) > 1 for worlds in played)
 
 
-def test_the_search_reports_an_open_seed_as_known_and_goes_on(
+def test_the_search_reports_an_open_seed_as_known_and_continues(
     player: Player, capsys: pytest.CaptureFixture[str]
 ) -> None:
     player.failing = {1}
@@ -132,7 +132,7 @@ def test_every_open_seed_names_worlds_that_exist() -> None:
     assert {name for entry in OPEN_SEEDS for name in entry.worlds} <= {*WORLDS, *command.STRONG}
 
 
-def test_a_failure_in_the_mode_strong_is_a_result_with_its_own_replay_command(
+def test_a_failure_in_strong_mode_is_reported_with_its_own_replay_command(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     def fail(seed: int) -> None:

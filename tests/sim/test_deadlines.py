@@ -1,4 +1,4 @@
-"""A node remembers its next deadline between calls. No part may want to be called earlier."""
+"""A node caches its next deadline between calls. No component may have work due earlier."""
 
 from __future__ import annotations
 
@@ -9,11 +9,11 @@ from tests.sim.run import PASSED, run
 
 
 @pytest.mark.parametrize("seed", [20, 32])
-def test_no_work_is_due_before_the_deadline_that_a_node_remembers(seed, monkeypatch):
-    late, remembered = [], Schedule.next_deadline
+def test_no_work_is_due_before_the_cached_deadline(seed, monkeypatch):
+    late, cached = [], Schedule.next_deadline
 
     def compared(schedule, now_ms):
-        due_ms = remembered(schedule, now_ms)
+        due_ms = cached(schedule, now_ms)
         late.append(due_ms > max(now_ms, schedule._earliest(now_ms)))
         return due_ms
 

@@ -1,4 +1,4 @@
-"""The mode `strong` under trouble. `.ci/run` and `.ci/search` play more seeds."""
+"""Strong mode under faults. `.ci/run` and `.ci/search` play more seeds."""
 
 from __future__ import annotations
 
@@ -8,12 +8,12 @@ from tests.sim.majority import play, start_ms
 
 
 @pytest.mark.parametrize("seed", [1, 3, 4])
-def test_every_answer_was_true_at_some_moment(seed: int) -> None:
+def test_every_reply_is_linearizable(seed: int) -> None:
     """A busy lot, a usual one, and a quiet one."""
     world = play(seed)
     assert len(world.log) > 50
     assert world.counts["well"] > 100
 
 
-def test_new_nodes_are_ready_soon_although_answers_of_the_engine_are_lost() -> None:
+def test_new_nodes_become_ready_quickly_despite_lost_etcd_responses() -> None:
     assert max(map(start_ms, range(30))) < 1_000

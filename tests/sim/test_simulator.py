@@ -1,4 +1,4 @@
-"""The simulator itself: it repeats itself exactly, its checkers can fail; and some seeds."""
+"""The simulator itself: it is deterministic, its checkers can fail, and some seeds pass."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ def event(origin: int, seq: int, time: int, body: Body) -> Event:
     return Event(origin, seq, time, body)
 
 
-def everything(history: History) -> CausalContext:
+def full_context(history: History) -> CausalContext:
     context = CausalContext()
     for origin, seq in history.events:
         context.add_span(origin, seq, seq)
@@ -60,13 +60,13 @@ def test_a_seed_keeps_every_promise(seed: int) -> None:
     )
 
 
-def test_a_seed_does_something() -> None:
+def test_a_seed_exercises_the_workload_and_the_checkers() -> None:
     figures = dict(run(2).figures)
     assert figures["minted"] > 100
     assert figures["acknowledged"] > 100
     assert figures["plates_checked"] > 500
-    assert figures["judged"] > 10
-    assert figures["told"] > 100
+    assert figures["cars_checked"] > 10
+    assert figures["journal_lines"] > 100
 
 
 def test_a_third_of_the_seeds_is_free_of_each_fault() -> None:
@@ -86,7 +86,7 @@ def test_a_third_of_the_seeds_is_free_of_each_fault() -> None:
         assert 150 < free < 260, fault
 
 
-def test_a_run_is_the_same_under_another_hash_seed() -> None:
+def test_a_run_does_not_depend_on_the_hash_seed() -> None:
     digests = set()
     for hash_seed in ("1", "2"):
         done = subprocess.run(
@@ -102,7 +102,7 @@ def test_a_run_is_the_same_under_another_hash_seed() -> None:
     assert "digest" in digests.pop()
 
 
-def test_a_trace_changes_nothing_and_reads_in_fixed_columns() -> None:
+def test_tracing_does_not_change_the_digest_and_prints_fixed_columns() -> None:
     trace = Trace()
     assert run(5, trace=trace).digest == run(5).digest
     lines = [str(line) for line in trace.lines]
@@ -135,7 +135,7 @@ def test_a_failure_is_explained_with_the_command_that_replays_it(
     [
         "reply-before-the-commit",
         "published-before-the-commit",
-        "lines-told-before-the-commit",
+        "journal-published-before-the-commit",
         "truncated-reply-with-full-context",
     ],
 )
@@ -145,8 +145,8 @@ def test_a_planted_fault_is_caught(name: str) -> None:
         assert any(run(seed).code != PASSED for seed in range(10))
 
 
-def play_with_two_that_only_a_third_one_has_met() -> None:
-    """They are never up together while the third one is."""
+def play_two_nodes_that_know_only_a_hub() -> None:
+    """Two nodes know only the hub, and are never both up while the hub is."""
     options = calmed(replace(draw(0), nodes=3, told=((), (0,), (0,))))
     cluster = Run(options).cluster
     hub, first, second = cluster.machines
@@ -163,13 +163,13 @@ def play_with_two_that_only_a_third_one_has_met() -> None:
     cluster.run(90_000)
 
 
-def test_two_nodes_that_could_know_each_other_and_do_not_meet_are_a_violation() -> None:
-    play_with_two_that_only_a_third_one_has_met()
+def test_nodes_that_know_an_address_but_do_not_connect_are_a_violation() -> None:
+    play_two_nodes_that_know_only_a_hub()
     with (
         faults.replaced(AddressBook, "away", lambda *_: ()),
-        pytest.raises(Violation, match="do not meet"),
+        pytest.raises(Violation, match="have not connected"),
     ):
-        play_with_two_that_only_a_third_one_has_met()
+        play_two_nodes_that_know_only_a_hub()
 
 
 def test_a_dot_with_two_payloads_is_a_violation() -> None:
@@ -179,13 +179,13 @@ def test_a_dot_with_two_payloads_is_a_violation() -> None:
         history.see("test", A, 1, other)
 
 
-def test_what_was_taken_back_may_be_minted_otherwise() -> None:
+def test_a_dot_lost_before_its_commit_may_be_reused() -> None:
     first = event(A, 1, 5, Enter("P", 1, None))
     history = history_of(first, event(A, 2, 6, Exit("P", 1, None, ((A, 1),), (CAUSE,))))
     history.take_back(A, 1)
-    assert history.visible(everything(history), "P") == {(A, 1)}
+    assert history.visible(full_context(history), "P") == {(A, 1)}
     history.see("test", A, 2, pack_event(event(A, 2, 9, Removal("P", None, ((A, 1),)))))
-    assert history.visible(everything(history), "P") == set()
+    assert history.visible(full_context(history), "P") == set()
 
 
 @pytest.fixture
@@ -199,7 +199,7 @@ def node_in_a_cluster() -> tuple[Cluster, Machine]:
     return cluster, machine
 
 
-def test_a_head_beyond_the_disk_is_a_violation(
+def test_a_heartbeat_that_announces_an_uncommitted_event_is_a_violation(
     node_in_a_cluster: tuple[Cluster, Machine],
 ) -> None:
     cluster, machine = node_in_a_cluster
@@ -208,27 +208,27 @@ def test_a_head_beyond_the_disk_is_a_violation(
         cluster.checkers.before_effects(machine, Effects(outgoing=(Publish(beat),)))
 
 
-def test_an_event_that_nobody_minted_is_a_violation(
+def test_sending_an_event_that_was_never_minted_is_a_violation(
     node_in_a_cluster: tuple[Cluster, Machine],
 ) -> None:
     cluster, machine = node_in_a_cluster
     packed = pack_event(event(B, 1, 5, Join("b", False)))
     delta = Delta((WireRun(B, 1, (packed,)),))
-    with pytest.raises(Violation, match="which nobody minted"):
+    with pytest.raises(Violation, match="which was never minted"):
         cluster.checkers.before_effects(machine, Effects(outgoing=(Publish(delta),)))
 
 
-def test_a_context_that_grows_out_of_nothing_is_a_violation(
+def test_a_context_with_a_dot_that_was_never_minted_is_a_violation(
     node_in_a_cluster: tuple[Cluster, Machine],
 ) -> None:
     cluster, machine = node_in_a_cluster
     assert machine.node is not None
     machine.node.state.context.add_span(B, 1, 1)
-    with pytest.raises(Violation, match="which nobody minted"):
+    with pytest.raises(Violation, match="which was never minted"):
         cluster.checkers.after_verb(machine, machine.node)
 
 
-def test_an_answer_that_names_an_uncommitted_event_is_a_violation(
+def test_a_reply_that_names_an_uncommitted_event_is_a_violation(
     node_in_a_cluster: tuple[Cluster, Machine],
 ) -> None:
     cluster, machine = node_in_a_cluster
@@ -247,25 +247,25 @@ def test_an_exit_hides_every_earlier_stay_and_no_later_one() -> None:
         event(B, 1, 6, Exit("P", 1, None)),
         event(A, 2, 7, Enter("P", 1, None)),
     )
-    assert history.visible(everything(history), "P") == {(A, 2)}
+    assert history.visible(full_context(history), "P") == {(A, 2)}
 
 
-def test_an_exit_at_the_very_time_of_a_stay_hides_it() -> None:
+def test_an_exit_hides_a_stay_with_the_same_timestamp() -> None:
     history = history_of(event(A, 1, 5, Enter("P", 1, None)), event(B, 1, 5, Exit("P", 1, None)))
-    assert history.visible(everything(history), "P") == set()
+    assert history.visible(full_context(history), "P") == set()
 
 
 def test_concurrent_stays_are_both_shown() -> None:
     history = history_of(event(A, 1, 5, Enter("P", 1, None)), event(B, 1, 6, Enter("P", 1, None)))
-    assert history.visible(everything(history), "P") == {(A, 1), (B, 1)}
+    assert history.visible(full_context(history), "P") == {(A, 1), (B, 1)}
 
 
-def test_of_equal_causes_only_the_greatest_is_shown_on_whatever_plate() -> None:
+def test_only_the_greatest_stay_of_a_cause_is_shown_across_plates() -> None:
     history = history_of(
         event(A, 1, 5, Enter("P", 1, CAUSE)),
         event(B, 1, 6, Enter("Q", 1, CAUSE)),
     )
-    context = everything(history)
+    context = full_context(history)
     assert history.visible(context, "P") == set()
     assert history.visible(context, "Q") == {(B, 1)}
 
@@ -276,7 +276,7 @@ def test_a_cause_that_an_exit_lists_is_closed_even_for_later_stays() -> None:
         event(A, 2, 6, Exit("P", 1, None, ((A, 1),), (CAUSE,))),
         event(B, 1, 7, Enter("P", 1, CAUSE)),
     )
-    assert history.visible(everything(history), "P") == set()
+    assert history.visible(full_context(history), "P") == set()
 
 
 def test_a_correction_carries_the_dot_of_a_stay_without_a_request() -> None:
@@ -284,17 +284,17 @@ def test_a_correction_carries_the_dot_of_a_stay_without_a_request() -> None:
         event(A, 1, 5, Enter("P", 1, None)),
         event(B, 1, 6, Correction("P", ((A, 1),), "Q", 1, dot_cause((A, 1)), None, 0)),
     )
-    context = everything(history)
+    context = full_context(history)
     assert history.visible(context, "P") == set()
     assert history.visible(context, "Q") == {(B, 1)}
 
 
-def test_what_a_seal_voids_counts_for_nothing() -> None:
+def test_events_voided_by_a_seal_have_no_effect() -> None:
     history = history_of(
         event(A, 1, 5, Enter("P", 1, None)),
         event(A, 2, 6, Exit("P", 1, None)),
         event(B, 1, 7, Seal(A, 1, ())),
     )
-    context = everything(history)
+    context = full_context(history)
     assert history.visible(context, "P") == {(A, 1)}
     assert history.is_void(context, A, 2)

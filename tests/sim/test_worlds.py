@@ -1,4 +1,4 @@
-"""Worlds: what each draws, and that a seed without them stays what it was."""
+"""Worlds: the options that each one sets, and that seeds without worlds are unaffected."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from tests.sim import faults, options, worlds
 from tests.sim.run import UNSAFE
 
 
-def test_a_seed_outside_of_all_worlds_is_what_its_options_say(
+def test_a_seed_without_worlds_keeps_its_base_options(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(worlds, "PASSED", frozenset())
@@ -17,7 +17,7 @@ def test_a_seed_outside_of_all_worlds_is_what_its_options_say(
         assert worlds.draw(seed) == options.draw(seed)
 
 
-def test_a_world_that_is_passed_is_drawn_in_a_third_of_the_seeds(
+def test_a_passed_world_is_drawn_in_a_third_of_the_seeds(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(worlds, "PASSED", frozenset({"lots"}))
@@ -25,21 +25,21 @@ def test_a_world_that_is_passed_is_drawn_in_a_third_of_the_seeds(
     assert 140 < sum(1 for one in drawn if one.lots) < 260
 
 
-def test_the_command_knows_every_world_and_refuses_what_is_none(
+def test_the_command_accepts_every_world_and_rejects_an_unknown_one(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     assert command.worlds_of(",".join(worlds.WORLDS)) == tuple(worlds.WORLDS)
     monkeypatch.setattr("sys.argv", ["tests.sim", "--world", "lots,atlantis"])
     with pytest.raises(SystemExit, match="2"):
         command.main()
-    assert "'atlantis' is none of rush, " in capsys.readouterr().err
+    assert "unknown world 'atlantis'; choose from rush, " in capsys.readouterr().err
 
 
-def test_each_fault_that_needs_a_world_names_one_that_there_is() -> None:
+def test_planted_faults_name_only_worlds_that_exist() -> None:
     assert {name for names in faults.SHOWN_IN.values() for name in names} <= worlds.WORLDS.keys()
 
 
-def test_groups_that_found_apart_differ_in_their_settings() -> None:
+def test_the_world_lots_assigns_every_node_to_one_of_two_or_three_groups() -> None:
     drawn = [worlds.draw(seed, ("lots",)) for seed in range(50)]
     apart = [one for one in drawn if one.lots]
     assert len(apart) > 40
@@ -58,12 +58,12 @@ def test_the_world_batches_submits_several_tracks_together() -> None:
 @pytest.mark.parametrize(
     "plant",
     [
-        "a-silent-disk-is-waited-for",
-        "exits-forgotten-where-two-records-meet",
-        "a-list-tells-what-is-now",
+        "no-timeout-for-a-hung-disk",
+        "exit-marks-lost-in-a-merge",
+        "imports-stamped-with-the-current-time",
     ],
 )
-def test_a_fault_that_only_a_world_shows_is_caught(plant: str) -> None:
+def test_a_fault_that_needs_a_world_is_caught(plant: str) -> None:
     """Nearly every seed catches each of these; `.ci/search` plants all faults, in more seeds."""
     tasks = [command.Task(seed, plant, faults.SHOWN_IN[plant]) for seed in range(10)]
     assert any(task.play().code == UNSAFE for task in tasks)
@@ -73,14 +73,14 @@ def test_a_fault_that_only_a_world_shows_is_caught(plant: str) -> None:
     ("world", "seed"),
     [
         pytest.param("blackout", 9119, id="a late entry of a wrong clock is corrected elsewhere"),
-        pytest.param("lots", 9120, id="two records have the join of a new machine in common"),
-        pytest.param("lots", 720032, id="a node has overheard an event of the other record"),
+        pytest.param("lots", 9120, id="two lots share the join event of a new machine"),
+        pytest.param("lots", 720032, id="a node has overheard an event of the other lot"),
         pytest.param("lots", 721101, id="a node has overheard events before the first hello"),
-        pytest.param("copies", 722052, id="no join is minted under an id that is given up"),
+        pytest.param("copies", 722052, id="no join is minted under a retired replica id"),
         pytest.param("copies", 720166, id="a disk is full before it has the level of a new id"),
-        pytest.param("lots,copies,clocks", 902032, id="a clone has joined two records early"),
-        pytest.param("lots,copies,clocks", 902115, id="a witness without a lot is deaf"),
-        pytest.param("late-requests,disks,addresses", 903054, id="a mend is lost with its disk"),
+        pytest.param("lots,copies,clocks", 902032, id="a clone has merged two lots early"),
+        pytest.param("lots,copies,clocks", 902115, id="a witness without a lot hears no peer"),
+        pytest.param("late-requests,disks,addresses", 903054, id="a restamped event is lost"),
         pytest.param("late-requests,disks,addresses,readings", 914068, id="a new id hides the lot"),
     ],
 )

@@ -1,7 +1,7 @@
-"""What happened, in fixed columns, for people.
+"""A human-readable trace of a run, in fixed columns.
 
-A run keeps no trace: it is repeated from its seed with one when it has failed. Lines carry the
-virtual time in seconds, the node, one word for what it is, and the rest.
+A run keeps no trace by default. A failed run is replayed from its seed with tracing on. Each line
+has the virtual time in seconds, the node, a one-word kind and a description.
 """
 
 from __future__ import annotations
@@ -12,14 +12,14 @@ from parkingd.core.events.kinds import Correction, Enter, Event, Exit, Removal, 
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import DOT_ORIGIN, DOT_SEQ
 
-LOUD = frozenset(
+ALWAYS_SHOWN = frozenset(
     {"cut", "healed", "crash", "start", "over", "stop", "pause", "disk", "clock", "fail"}
 )
-"""Words that matter whatever one is looking for."""
+"""The kinds of lines that are relevant to every failure."""
 
 
 class Line(NamedTuple):
-    """One thing that happened."""
+    """One line of the trace."""
 
     time_ms: int
     node: str
@@ -27,7 +27,7 @@ class Line(NamedTuple):
     text: str
 
     def __str__(self) -> str:
-        """Fixed columns."""
+        """Format the line in fixed columns."""
         return f"{self.time_ms / 1000:9.3f}  {self.node:<6} {self.word:<8} {self.text}"
 
 
@@ -42,24 +42,25 @@ class Trace:
         self.lines.append(Line(time_ms, node, word, text))
 
     def about(self, subjects: tuple[str, ...], *, tail: int = 30) -> list[str]:
-        """Lines that name one of the subjects, what is loud, and the last ``tail`` lines."""
+        """The lines that name a subject or have a kind in `ALWAYS_SHOWN`, and the last ``tail``
+        lines."""
         start = max(0, len(self.lines) - tail)
         return [
             str(line)
             for index, line in enumerate(self.lines)
             if index >= start
-            or line.word in LOUD
+            or line.word in ALWAYS_SHOWN
             or any(subject in line.text for subject in subjects)
         ]
 
 
 def short(replica: int) -> str:
-    """Enough of a replica id to tell it from the others of a run."""
+    """The last digits of a replica id, enough to identify it within a run."""
     return f"{replica:016x}"[-4:]
 
 
 def dot_text(dot: tuple[int, int]) -> str:
-    """Replica and seq, as they stand in every line that means this dot."""
+    """A dot as it appears in every line of the trace."""
     return f"{short(dot[DOT_ORIGIN])}.{dot[DOT_SEQ]}"
 
 

@@ -1,9 +1,8 @@
-"""Which views of the cluster are shared by all of their members, and since when one has been calm.
+"""Finds the membership views that all their members share, and since when each has been stable.
 
-A view is what a node takes for the cluster: itself and its live peers of one lot, each with its
-incarnation, and the gates of that lot. It is shared when each of its members takes just the same
-for the cluster. Views are compared four times a second and hardly ever change: the shared views are
-only worked out anew when some node's view is another than it was.
+A node's view consists of itself and its live peers in the same lot, each with its incarnation, and
+the gates of that lot. A view is shared when all its members have that same view. Views are compared
+four times a second but rarely change, so the shared views are recomputed only after a change.
 """
 
 from __future__ import annotations
@@ -15,11 +14,12 @@ if TYPE_CHECKING:
     from tests.sim.machine import Machine
 
 Incarnation: TypeAlias = tuple[str, int]
-"""The name of a member and which of its lives this is."""
+"""The name of a member and its incarnation number."""
 
-Own: TypeAlias = tuple[Incarnation, list[Incarnation], bytes, int] | None
-"""What one process takes for the cluster: itself, its peers, their lot and its gates. None: it
-does not run, or has no lot."""
+LocalView: TypeAlias = tuple[Incarnation, list[Incarnation], bytes, int] | None
+"""The view of one process: itself, its peers, their lot and its gates. None if the process is not
+running, is paused or has no lot.
+"""
 
 
 class NodeContext(NamedTuple):
@@ -37,12 +37,12 @@ class Views:
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
-        self._own: list[Own] = []
+        self._own: list[LocalView] = []
         self._shared: list[NodeContext] = []
         """The views of ``_own`` that are shared."""
 
     def shared(self) -> list[NodeContext]:
-        """The views that all their members share just now."""
+        """The views that all their members currently share."""
         own = [_own_view(machine) for machine in self._cluster.machines]
         if own != self._own:
             self._own = own
@@ -50,7 +50,7 @@ class Views:
         return self._shared
 
     def calm_since_ms(self, view: NodeContext) -> int:
-        """When the last of these woke, and the last link among them came up; now if not calm."""
+        """When the last member resumed or the last link came up; now, if a fault is active."""
         cluster = self._cluster
         network, machines = cluster.network, cluster.machines
         since_ms = network.linked_since_ms(view.members)
@@ -65,7 +65,7 @@ class Views:
         return since_ms
 
 
-def _own_view(machine: Machine) -> Own:
+def _own_view(machine: Machine) -> LocalView:
     node = machine.node
     if node is None or machine.paused or node.lot is None:
         return None
@@ -73,7 +73,7 @@ def _own_view(machine: Machine) -> Own:
     return (machine.name, machine.incarnation), peers, node.lot, node.state.metadata.gates
 
 
-def _shared_of(views: list[Own]) -> list[NodeContext]:
+def _shared_of(views: list[LocalView]) -> list[NodeContext]:
     groups: dict[tuple[frozenset[Incarnation], bytes, int], set[int]] = {}
     for index, view in enumerate(views):
         if view is not None:

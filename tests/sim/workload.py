@@ -1,12 +1,11 @@
-"""Cars, clones, careless operators and imports, and the record of what physically happened.
+"""The workload (cars, cloned plates, careless operators, imports) and its ground truth.
 
-A car enters at some node's gate, asking (see `arrivals`) or merely recorded, stays, leaves at any
-node's gate, and may come again; between two of its gate events lie at least `GAP_MS`. A client
-sends one request id with each gate event and repeats it, on the same or another node, when it gets
-no answer. What became of every gate event is kept, so that the healed cluster can be held against
-it (`judge`).
+A car enters at any node's gate, either by request (see `arrivals`) or merely tracked. It stays,
+leaves at any node's gate, and may return. Its gate events are at least `GAP_MS` apart. A client
+sends one request id per gate event and, if it gets no reply, retries at the same or another node.
+The outcome of every gate event is kept, so that `final` can check the healed cluster against it.
 
-Messy plates get anything from anybody: they are judged by the reference function alone.
+Messy plates receive arbitrary commands, and are checked against the reference function only.
 """
 
 from __future__ import annotations
@@ -48,36 +47,35 @@ if TYPE_CHECKING:
     from tests.sim.machine import Machine
 
 ATTEMPTS_MAX = 3
-PATIENT_ATTEMPTS = 10
-"""Of a client that goes on until it finds a node that does not stand still."""
+LATE_REQUEST_ATTEMPTS_MAX = 10
+"""The attempts of a client that keeps retrying until it finds a node that is not paused."""
 IMPORT_ROWS = 12
 RUSH_EVERY_MS = 8_000
 QUIET_MS = 8_000
-"""Before the end of the faults nothing new begins, so that every request has its answer."""
+"""No request starts this close to the end of the fault phase, so that all requests complete."""
 
 
 @dataclass(slots=True)
 class GateEvent:
-    """One thing a car did, and what the record knows of it."""
+    """One entry or exit of a car, and its acknowledgements."""
 
     entering: bool
     request: bytes
     time_ms: int
     recorded: bool = True
-    """False: it happened, and nobody told any node."""
+    """False: the event happened but was reported to no node."""
     happened: bool = True
-    """False: a car asked to be let in, and no barrier opened for it; there may be a record."""
+    """False: the car requested entry but no barrier opened. A record may still exist."""
     acknowledged: list[Acknowledged] = field(default_factory=list)
     again: bytes | None = None
-    """The request of a second reading. A node that was restarted between the two may record it."""
+    """The request id of a second reading. A node restarted between the readings may record it."""
     is_given_up: bool = False
-    """It asked to be let in, and no attempt had an answer that names a record; a record may still
-    come."""
+    """The car requested entry and no attempt returned a record. A record may still appear later."""
 
 
 @dataclass(slots=True)
 class Car:
-    """A plate, and everything it did, in order."""
+    """A plate and its gate events, in order."""
 
     plate: str
     events: list[GateEvent] = field(default_factory=list)
@@ -94,7 +92,7 @@ class Imported:
 
 
 class Asking:
-    """One request of one client, over its attempts."""
+    """One client request, including its retries."""
 
     def __init__(
         self,
@@ -116,12 +114,14 @@ class Asking:
         self.by: Machine | None = None
 
     def attempt(self) -> None:
-        """Ask a node that runs; nobody there counts as an attempt too."""
+        """Send the request to a running node. Finding none also counts as an attempt."""
         if self.done:
             return
         workload = self.workload
         cluster = workload.cluster
-        if self.attempts == (PATIENT_ATTEMPTS if cluster.options.late_requests else ATTEMPTS_MAX):
+        if self.attempts == (
+            LATE_REQUEST_ATTEMPTS_MAX if cluster.options.late_requests else ATTEMPTS_MAX
+        ):
             self.finish()
             return
         self.attempts += 1
@@ -130,12 +130,12 @@ class Asking:
             machine = workload.pick()
         wait_ms = cluster.options.client_wait_ms
         number = self.attempts
-        cluster.at(cluster.time_ms + wait_ms + 1, self._late, number)
+        cluster.at(cluster.time_ms + wait_ms + 1, self._time_out, number)
         if machine is not None:
             cluster.submit(machine, self.command, wait_ms, self.answered, self.first_ms)
 
     def answered(self, machine: Machine, reply: Reply) -> None:
-        """The node said something, perhaps too late: what it named is acknowledged all the same."""
+        """Handle a reply. The dots that it names count as acknowledged even if it is late."""
         outcome = reply.outcome
         if isinstance(outcome, outcomes.Entry | outcomes.Exit):
             time_ms = self.workload.cluster.time_ms
@@ -154,21 +154,21 @@ class Asking:
             if failed in RETRIED:
                 cluster = self.workload.cluster
                 delay_ms = self.workload.dice.randrange(50, 400)
-                cluster.at(cluster.time_ms + delay_ms, self._again, self.attempts)
+                cluster.at(cluster.time_ms + delay_ms, self._retry, self.attempts)
                 return
         self.finish()
 
-    def _again(self, number: int) -> None:
+    def _retry(self, number: int) -> None:
         if number == self.attempts:
             self.attempt()
 
-    def _late(self, number: int) -> None:
+    def _time_out(self, number: int) -> None:
         if not self.done and number == self.attempts:
             self.workload.late += 1
             self.attempt()
 
     def finish(self) -> None:
-        """No more attempts."""
+        """Stop retrying and report the outcome."""
         if not self.done:
             self.done = True
             self.on_done(self)
@@ -187,7 +187,7 @@ RETRIED = frozenset(
 
 
 def _failed(outcome: outcomes.Outcome) -> str | None:
-    """Why nothing was decided or done; None if something was."""
+    """The reason why the request failed; None if it did not."""
     if isinstance(outcome, outcomes.Failure):
         return outcome.code
     if isinstance(outcome, outcomes.Decision) and outcome.reason in RETRIED:
@@ -196,7 +196,7 @@ def _failed(outcome: outcomes.Outcome) -> str | None:
 
 
 class Workload:
-    """Everybody who asks something of the cluster."""
+    """All clients of the cluster."""
 
     def __init__(self, cluster: Cluster) -> None:
         self.cluster = cluster
@@ -212,19 +212,19 @@ class Workload:
         self.listings = Listings(self)
         self.failures: dict[str, int] = {}
         self.denials: dict[str, int] = {}
-        """Why cars that asked were not let in."""
+        """Counts of denied entry requests, by reason."""
         self.late = 0
         self.asked = 0
 
     def begin(self) -> None:
-        """Put everybody's first act into the loop."""
+        """Schedule the first action of every client."""
         dice, at, options = self.dice, self.cluster.at, self.cluster.options
         for car in self.cars:
             at(self._rush_ms(dice.randrange(500, 30_000)), self.enter, car)
         for twin in self.twins:
             at(dice.randrange(5_000, 80_000), self._twins_enter, twin)
         if self.messy:
-            at(dice.randrange(2_000, 8_000), self._mess)
+            at(dice.randrange(2_000, 8_000), self._send_messy_command)
         for number in range(options.imports):
             at(dice.randrange(3_000, 80_000), self._import, number)
         at(5_000, self._read)
@@ -233,15 +233,15 @@ class Workload:
         self.erasures.begin(options.forget_every_ms)
         self.listings.begin(options.list_every_ms)
         if options.share:
-            at(3_000, self.ask, SetRule("apart", "share", self._request()), _nothing)
+            at(3_000, self.ask, SetRule("apart", "share", self._request()), _ignore)
 
     @property
     def is_over(self) -> bool:
-        """Nothing new begins."""
+        """Whether it is too late to start new requests."""
         return self.cluster.time_ms > FAULTS_MS - QUIET_MS
 
     def pick(self) -> Machine | None:
-        """A node that somebody drives up to; not always one that runs."""
+        """A random running node; None if no node runs."""
         machine = self.dice.choice(self.cluster.machines)
         if machine.node is None:
             running = self.cluster.running()
@@ -251,7 +251,7 @@ class Workload:
     def ask(
         self, command: Command, on_done: Callable[[Asking], None], home: Machine | None = None
     ) -> None:
-        """A client's request, with its repetitions."""
+        """Send a client request, with retries."""
         self.asked += 1
         asking = Asking(self, command, on_done=on_done, home=home or self.pick())
         asking.attempt()
@@ -260,11 +260,11 @@ class Workload:
         return self.dice.randbytes(16)
 
     def gate(self) -> int:
-        """Any of the gates that the lot began with."""
+        """A random gate among those that the lot began with."""
         return self.dice.randrange(1, self.cluster.options.gates + 1)
 
     def drivers_delay_ms(self) -> int:
-        """From the answer to the barrier."""
+        """A random delay between the reply and the car's arrival at the barrier."""
         return self.dice.choice((0, 5, 20, 300, 4_000))
 
     def _pause_ms(self, mean_ms: int) -> int:
@@ -273,19 +273,19 @@ class Workload:
     # --- cars ------------------------------------------------------------------------------------
 
     def gate_event(self, car: Car, *, entering: bool) -> GateEvent:
-        """Something that this car does now."""
+        """Record a gate event of this car at the current time."""
         event = GateEvent(entering, self._request(), self.cluster.time_ms)
         car.events.append(event)
         return event
 
     def _rush_ms(self, at_ms: int) -> int:
-        """In a calm cluster all cars that come within a while come at the same moment."""
+        """In a calm cluster, round the arrival time up so that cars arrive in bursts."""
         if not self.cluster.options.calm:
             return at_ms
         return at_ms - at_ms % RUSH_EVERY_MS + RUSH_EVERY_MS + self.dice.randrange(0, 30)
 
     def enter(self, car: Car) -> None:
-        """It comes: it asks, or somebody just writes it down."""
+        """The car arrives, and either requests entry or is only tracked."""
         if self.is_over:
             return
         event = self.gate_event(car, entering=True)
@@ -299,7 +299,7 @@ class Workload:
         self.ask(Track(car.plate, self.gate(), event.request), self.then(car, event, self.leave))
 
     def leave(self, car: Car) -> None:
-        """It goes."""
+        """The car leaves."""
         if self.is_over:
             return
         event = self.gate_event(car, entering=False)
@@ -313,7 +313,7 @@ class Workload:
     def then(
         self, car: Car, event: GateEvent, following: Callable[[Car], None]
     ) -> Callable[[Asking], None]:
-        """What to do when this has been answered, or given up."""
+        """The callback that schedules the car's next event when this request ends."""
 
         def done(asking: Asking) -> None:
             event.acknowledged = asking.acknowledged
@@ -323,7 +323,7 @@ class Workload:
         return done
 
     def _read_again(self, asking: Asking, event: GateEvent) -> None:
-        """The camera of the same node reads the car once more, and nobody waits for the answer."""
+        """Sometimes submit a second reading of the car at the same node, and ignore the reply."""
         command, machine, cluster = asking.command, asking.by, self.cluster
         if machine is None or not isinstance(command, Track | RecordExit):
             return
@@ -339,7 +339,7 @@ class Workload:
         cluster.at(cluster.time_ms + self.dice.randrange(10, 3_000), read)
 
     def come_and_go(self, car: Car, following: Callable[[Car], None]) -> None:
-        """The next thing this car does."""
+        """Schedule the car's next gate event."""
         at_ms = self.cluster.time_ms + GAP_MS + self._pause_ms(self.cluster.options.stay_mean_ms)
         if following == self.enter:
             at_ms = self._rush_ms(at_ms)
@@ -354,7 +354,7 @@ class Workload:
             return
         homes = self.dice.sample(running, 2)
         gates = self.cluster.options.gates
-        first = self.gate()  # At one gate they would be one car that was read twice.
+        first = self.gate()  # At the same gate they would count as one car read twice.
         for home, gate in zip(homes, (first, first % gates + 1), strict=True):
             event = GateEvent(True, self._request(), self.cluster.time_ms)
             twin.events.append(event)
@@ -368,7 +368,7 @@ class Workload:
 
     # --- careless operators ----------------------------------------------------------------------
 
-    def _mess(self) -> None:
+    def _send_messy_command(self) -> None:
         if self.is_over:
             return
         dice = self.dice
@@ -387,12 +387,12 @@ class Workload:
             command = Remove(plate, None, request)
         if self.cluster.options.turned and kind != "track" and request[2] % 2:
             command = CorrectToExit(plate, request)
-        self.ask(command, _nothing)
+        self.ask(command, _ignore)
         if dice.random() < 0.3:
             delay_ms = dice.randrange(0, 1_500)
-            self.cluster.at(self.cluster.time_ms + delay_ms, self.ask, command, _nothing)
+            self.cluster.at(self.cluster.time_ms + delay_ms, self.ask, command, _ignore)
         pause_ms = 1 + self._pause_ms(self.cluster.options.messy_every_ms)
-        self.cluster.at(self.cluster.time_ms + pause_ms, self._mess)
+        self.cluster.at(self.cluster.time_ms + pause_ms, self._send_messy_command)
 
     # --- imports and reads -----------------------------------------------------------------------
 
@@ -413,7 +413,7 @@ class Workload:
             if not isinstance(outcome, outcomes.ImportResult) or asking.by is None:
                 return
             if self.cluster.options.boot_errors_ms and WARNING_TOO_OLD in outcome.warnings:
-                return  # A node whose clock is years ahead has said that it skipped these rows.
+                return  # A node whose clock is years ahead has reported that it skipped these rows.
             refused = {failure.line for failure in outcome.failed}
             for row in rows:
                 if row.line not in refused:
@@ -428,12 +428,12 @@ class Workload:
         command = self.dice.choice(
             (ReadLot(), ReadVehicles(), Where(self.dice.choice(self.cars).plate))
         )
-        self.ask(command, _nothing)
+        self.ask(command, _ignore)
         self.cluster.at(self.cluster.time_ms + self.dice.randrange(1_000, 6_000), self._read)
 
 
 def _spelled(plate: str, request: bytes) -> str:
-    """The plate as one of several people or cameras would write it; now and then it is none."""
+    """A variant spelling of the plate, as people or cameras produce. Occasionally it is invalid."""
     match request[0] % 8:
         case 0:
             return plate.replace("ME", "\u041c\u0415")  # In Cyrillic letters.
@@ -445,5 +445,5 @@ def _spelled(plate: str, request: bytes) -> str:
             return plate
 
 
-def _nothing(_: Asking) -> None:
-    """Nobody is interested in the answer."""
+def _ignore(_: Asking) -> None:
+    """Ignore the reply."""

@@ -1,8 +1,8 @@
-"""Worlds: ordinary misfortune that `options` does not draw, each behind its own name.
+"""Worlds: named scenarios with faults and workloads that `options` does not draw.
 
-A world changes the options of a seed and draws from a generator of its own, so that the seeds of
-all others stay what they are. ``--world NAME`` turns it on for every seed that is not calm. What
-the product passes belongs into `PASSED`, and is then drawn in a third of all seeds.
+A world changes the options of a seed. It has its own random generator, so it does not affect the
+draws of other worlds. ``--world NAME`` enables it for every seed that is not calm. A world that the
+product passes belongs in `PASSED`, and is then drawn in a third of all seeds.
 """
 
 from __future__ import annotations
@@ -31,12 +31,14 @@ PASSED: Final[frozenset[str]] = frozenset(
         "turns",
     }
 )
-"""Worlds that any seed may draw. The others are only drawn by their names. Of `late-requests` the
-control socket drops what the world carries out."""
+"""The worlds that any seed may draw. The others run only when named. `late-requests` executes
+requests that the real control socket drops.
+"""
 
 ALONE: Final = "shares"
-"""A world that no other can be drawn with: what else goes wrong would let in cars that nobody
-counted. It is drawn in a twelfth of all seeds."""
+"""A world that cannot be combined with others, because their faults would admit uncounted cars. It
+is drawn in a twelfth of all seeds.
+"""
 
 BOOT_ERRORS_MS: Final = (
     3_600_000,
@@ -45,12 +47,12 @@ BOOT_ERRORS_MS: Final = (
     3_600_000 - EPOCH_MS,
     -21 * 24 * 3_600_000,
 )
-"""An hour (summer time), a day, ten years ahead; 1970, and what a disk last knew."""
+"""Ahead by an hour (summer time), a day or ten years; back in 1970, or at the last shutdown."""
 
 Draw: TypeAlias = Callable[[Options, random.Random], Options]
 
 WORLDS: Final[dict[str, Draw]] = {}
-"""Name -> what it changes; the first line of its docstring is the help."""
+"""Name -> the function that changes the options. Its docstring is the help text."""
 
 
 def world(act: Draw) -> Draw:
@@ -60,7 +62,7 @@ def world(act: Draw) -> Draw:
 
 
 def draw(seed: int, named: Collection[str] = ()) -> Options:
-    """The options of this seed, in the named worlds and in some of those that are passed."""
+    """The options of this seed, with the named worlds and a random selection of `PASSED`."""
     options = kind.draw(seed)
     if options.calm:
         return options
@@ -79,14 +81,15 @@ def draw(seed: int, named: Collection[str] = ()) -> Options:
 
 @world
 def rush(options: Options, _: random.Random) -> Options:
-    """nothing goes wrong, and more cars come at once than there are spaces, as in some seeds of
-    every world"""
+    """no faults, and more cars arrive at once than there are spaces, as in the calm seeds of every
+    world
+    """
     return kind.calmed(options)
 
 
 @world
 def lots(options: Options, dice: random.Random) -> Options:
-    """groups out of reach found a lot each, run for long, and meet; cars cross between them"""
+    """partitioned groups each found a lot and merge much later; cars move between them"""
     count = 3 if options.nodes > 2 and dice.random() < 1 / 3 else 2
     groups = [*range(count), *(dice.randrange(count) for _ in range(options.nodes - count))]
     dice.shuffle(groups)
@@ -100,7 +103,7 @@ def lots(options: Options, dice: random.Random) -> Options:
 
 @world
 def clocks(options: Options, dice: random.Random) -> Options:
-    """clocks are wrong whenever a machine is switched on, and are put right later"""
+    """clocks are wrong at every boot and are corrected later"""
     errors = [0] * options.nodes
     for _ in range(dice.choice((1, 1, 1, options.nodes))):
         errors[dice.randrange(options.nodes)] = dice.choice(BOOT_ERRORS_MS)
@@ -117,7 +120,7 @@ def clocks(options: Options, dice: random.Random) -> Options:
 
 @world
 def disks(options: Options, dice: random.Random) -> Options:
-    """disks hang, and are full when a machine starts"""
+    """disks hang, or are full when a machine starts"""
     return replace(
         options,
         hang_every_ms=dice.randrange(10_000, 60_000),
@@ -127,7 +130,7 @@ def disks(options: Options, dice: random.Random) -> Options:
 
 @world
 def copies(options: Options, dice: random.Random) -> Options:
-    """disks are set back to an older state, or cloned, and nothing shows it"""
+    """disks are rolled back or cloned, with no sign of it on the disk"""
     kind = dice.choice(("back", "clone", "both"))
     return replace(
         options,
@@ -138,7 +141,7 @@ def copies(options: Options, dice: random.Random) -> Options:
 
 @world
 def late_requests(options: Options, dice: random.Random) -> Options:
-    """a process that stood still carries out what waited in its socket meanwhile"""
+    """a resumed process executes the expired requests in its socket"""
     return replace(
         options,
         late_requests=True,
@@ -150,13 +153,13 @@ def late_requests(options: Options, dice: random.Random) -> Options:
 
 @world
 def turns(options: Options, _: random.Random) -> Options:
-    """several messages, requests and reports reach a node before its effects are carried out"""
+    """several messages, requests and facts reach a node before its effects are executed"""
     return replace(options, turns=True)
 
 
 @world
 def addresses(options: Options, dice: random.Random) -> Options:
-    """a start is told no address or only some, and of the others later, or of one and no other"""
+    """discovery reports some addresses late, or only the address of one node"""
     machines = range(options.nodes)
     if dice.random() < 1 / 2:
         hub = dice.choice(machines)
@@ -168,7 +171,7 @@ def addresses(options: Options, dice: random.Random) -> Options:
 
 @world
 def blackout(options: Options, dice: random.Random) -> Options:
-    """all lose power, and the one machine whose address the others are told comes back last"""
+    """all machines lose power, and the only node that discovery reports comes back last"""
     told = tuple((0,) if index else () for index in range(options.nodes))
     options = replace(options, told=told, told_later_ms=0, restart_every_ms=0)
     return replace(
@@ -178,7 +181,7 @@ def blackout(options: Options, dice: random.Random) -> Options:
 
 @world
 def misreadings(options: Options, dice: random.Random) -> Options:
-    """plates are misread and corrected, and cars recorded that never came and removed"""
+    """misread plates are corrected, and entries of absent cars are removed"""
     return replace(
         options,
         misread=0.5,
@@ -190,8 +193,9 @@ def misreadings(options: Options, dice: random.Random) -> Options:
 
 @world
 def shares(options: Options, dice: random.Random) -> Options:
-    """more cars come at once than there are spaces, and each side of a partition leaves the other
-    its share"""
+    """more cars arrive at once than there are spaces, and each side of a partition leaves the other
+    its share
+    """
     return replace(
         kind.calmed(kind.draw(options.seed)),
         calm=False,
@@ -204,7 +208,7 @@ def shares(options: Options, dice: random.Random) -> Options:
 
 @world
 def lists(options: Options, dice: random.Random) -> Options:
-    """lists of what happened earlier are imported while cars come and go"""
+    """past entries and exits are imported while cars enter and leave"""
     return replace(
         options,
         lists_every_ms=dice.randrange(2_000, 10_000),
@@ -216,19 +220,19 @@ def lists(options: Options, dice: random.Random) -> Options:
 
 @world
 def erasures(options: Options, dice: random.Random) -> Options:
-    """plates are forgotten while their cars come and go"""
+    """plates are erased while their cars enter and leave"""
     return replace(options, forget_every_ms=dice.choice((500, 2_000, 8_000)))
 
 
 @world
 def turned(options: Options, _: random.Random) -> Options:
-    """cars that leave are recorded as entries, and corrected"""
+    """exits are recorded as entries and then corrected"""
     return replace(options, turned=True, messy=max(options.messy, 3), messy_every_ms=500)
 
 
 @world
 def listings(options: Options, dice: random.Random) -> Options:
-    """the list of known plates is changed while cars come and go"""
+    """the list of known plates changes while cars enter and leave"""
     return replace(options, list_every_ms=dice.choice((300, 1_000, 4_000)))
 
 
@@ -240,7 +244,7 @@ def readings(options: Options, _: random.Random) -> Options:
 
 @world
 def crowds(options: Options, dice: random.Random) -> Options:
-    """nodes leave heartbeats out, as they do among many members"""
+    """nodes thin their heartbeats, as in a large cluster"""
     return replace(
         options,
         members_a_beat=dice.choice((0.2, 0.4, 1.0)),

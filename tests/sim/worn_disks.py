@@ -1,8 +1,8 @@
-"""What else happens to disks: they hang, are full at a start, are set back, and are cloned.
+"""More disk faults: a disk hangs, is full at startup, is rolled back or is cloned.
 
-A disk that is set back is that of a virtual machine whose snapshot was put back, or a memory card
-of which somebody had an image. A clone is a card that was copied into another machine. Neither
-need be noticed, and whoever could say how far the replica had come may be out of reach.
+A rollback models a virtual machine restored from a snapshot, or a memory card restored from an
+image. A clone models a card copied into another machine. Neither is always detectable from the
+disk, and the peers that know the replica's highest seq may be unreachable.
 """
 
 from __future__ import annotations
@@ -19,14 +19,14 @@ if TYPE_CHECKING:
 
 
 class WornDisks:
-    """The disks of one cluster."""
+    """Injects these faults into the disks of one cluster."""
 
     def __init__(self, nemesis: Nemesis) -> None:
         self._nemesis = nemesis
         self._cluster = nemesis.cluster
 
     def hang(self, dice: random.Random) -> None:
-        """Nothing that is written comes back for a while, and no error either."""
+        """Block all writes to one disk for a while, without an error."""
         cluster = self._cluster
         machine = dice.choice(cluster.machines)
         if not machine.disk_hangs(cluster.time_ms):
@@ -35,7 +35,7 @@ class WornDisks:
             cluster.say(machine, "disk", f"hangs for {lasts_ms} ms")
 
     def start_full(self, dice: random.Random) -> None:
-        """A machine is switched off, and its disk is full when it starts again."""
+        """Power a machine off, and restart it with a full disk."""
         cluster = self._cluster
         machine = dice.choice(cluster.machines)
         if machine.node is None or machine.disk_full or machine.settings.ephemeral:
@@ -47,7 +47,7 @@ class WornDisks:
         cluster.at(begins_ms + dice.randrange(500, 30_000), cluster.free_disk, machine)
 
     def set_back(self, dice: random.Random) -> None:
-        """A disk is as it was some time ago; in half of the cases nobody can be asked at first."""
+        """Roll a disk back. In half of the cases its node restarts partitioned from all peers."""
         cluster = self._cluster
         machine = dice.choice(cluster.machines)
         if machine.node is None or machine.settings.ephemeral:
@@ -55,27 +55,27 @@ class WornDisks:
         after_ms = dice.choice((1_000, 10_000, 30_000)) + dice.randrange(1_000)
         alone_ms = dice.choice((0, 0, 4_000, 20_000))
         copy = (machine.disk.snapshot(), machine.disk_age)
-        cluster.at(cluster.time_ms + after_ms, self._put_back, machine, *copy, alone_ms)
+        cluster.at(cluster.time_ms + after_ms, self._restore, machine, *copy, alone_ms)
 
-    def _put_back(self, machine: Machine, image: Image, disk_age: int, alone_ms: int) -> None:
+    def _restore(self, machine: Machine, image: Image, disk_age: int, alone_ms: int) -> None:
         cluster = self._cluster
         if machine.node is None or machine.disk_age != disk_age:
             return
         cluster.kill(machine, keep=True, torn=False, off=True)
         cluster.lose(machine)
-        # A record without members cannot ask for them: it hears who is in reach, and goes on.
+        # A node whose roster has no peers cannot wait for them, and proceeds with those in reach.
         is_noticed = image.knows_nobody() and (
             alone_ms > 0 or not self._nemesis.is_remembered(machine)
         )
         machine.disk.restore(image, noticed=is_noticed)
         cluster.checkers.set_back.add(machine.index)
-        cluster.say(machine, "disk", f"is set back, and nobody is heard for {alone_ms} ms")
+        cluster.say(machine, "disk", f"is rolled back, and the node is isolated for {alone_ms} ms")
         if alone_ms:
             self._nemesis.isolate(machine, alone_ms)
         cluster.at(cluster.time_ms + 100, cluster.start, machine)
 
     def clone(self, dice: random.Random) -> None:
-        """A machine is replaced by another, with a copy of the disk of a third that runs on."""
+        """Replace a machine's disk with a clone of the disk of another running machine."""
         cluster = self._cluster
         origin, machine = dice.sample(cluster.machines, 2)
         if origin.node is None or machine.node is None:
@@ -84,10 +84,10 @@ class WornDisks:
             return
         cluster.kill(machine, keep=False, torn=False, off=True)
         image = origin.disk.snapshot()
-        is_noticed = dice.random() < 0.3 or image.knows_nobody()  # See `_put_back`.
+        is_noticed = dice.random() < 0.3 or image.knows_nobody()  # See `_restore`.
         machine.disk.restore(image, noticed=is_noticed)
         seen = "" if is_noticed else ", unnoticed"
-        cluster.say(machine, "disk", f"is a clone of that of {origin.name}{seen}")
+        cluster.say(machine, "disk", f"is a clone of the disk of {origin.name}{seen}")
         if dice.random() < 0.5:
             self._nemesis.isolate(machine, dice.choice((4_000, 20_000)))
         cluster.at(cluster.time_ms + 100, cluster.start, machine)
