@@ -31,7 +31,7 @@ from contextlib import closing, nullcontext
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from tests.sim import faults, majority
+from tests.sim import faults, strong_mode
 from tests.sim.corpus import GATE_SEEDS, ONCE_FAILED
 from tests.sim.open_seeds import OPEN_SEEDS
 from tests.sim.run import CRASHED, PASSED, Result, run
@@ -39,7 +39,7 @@ from tests.sim.trace import Trace
 from tests.sim.worlds import ALONE, WORLDS, draw
 
 STRONG: Final = ("strong",)
-"""Used in place of a task's worlds to select `majority`, the simulator of strong mode."""
+"""Used in place of a task's worlds to select `strong_mode`, the simulator of strong mode."""
 
 
 class Task(NamedTuple):
@@ -63,7 +63,7 @@ class Task(NamedTuple):
     def command(self) -> str:
         """The command that replays the seed, without a planted fault."""
         if self.worlds == STRONG:
-            return f"python -m tests.sim.majority {self.seed}"
+            return f"python -m tests.sim.strong_mode {self.seed}"
         worlds = f" --world {','.join(self.worlds)}" if self.worlds else ""
         return f"python -m tests.sim --seed {self.seed} --trace{worlds}"
 
@@ -79,7 +79,7 @@ def _play_strong(seed: int) -> Result:
     """Run the strong-mode simulator. It checks by assertions and has no digest or statistics."""
     code, text = PASSED, "passed"
     try:
-        majority.play(seed)
+        strong_mode.play(seed)
     except Exception:  # noqa: BLE001 - whatever escapes is a failure of this seed
         code, text = CRASHED, traceback.format_exc()
     return Result(seed, code, text, (), {}, 0, 0, 0, 0, ())

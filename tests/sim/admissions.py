@@ -37,11 +37,11 @@ class Acknowledged(NamedTuple):
 
     dot: Dot
     machine: int
-    disk_age: int
+    disk_generation: int
     time_ms: int
 
 
-class Admissions:
+class AdmissionChecker:
     """Checks the admission decisions of one cluster."""
 
     def __init__(self, cluster: Cluster) -> None:
@@ -50,7 +50,7 @@ class Admissions:
         """(machine, process, nonce) -> the entry request that it forwarded to another node."""
         self._answered: set[tuple[int, int, bytes]] = set()
         """(machine, process, request) for which another node has replied *admitted*."""
-        self.vouched: dict[bytes, list[Acknowledged]] = {}
+        self.acknowledged_entries: dict[bytes, list[Acknowledged]] = {}
         """By request: its acknowledged records."""
         self._inside: set[str] = set()
         self._overbooked = 0
@@ -107,10 +107,10 @@ class Admissions:
             raise Violation(
                 "commit first", f"{machine.name} admits {request.hex()[:8]} with no record on disk"
             )
-        vouched = self.vouched.setdefault(request, [])
+        acknowledged_entries = self.acknowledged_entries.setdefault(request, [])
         for dot in held:
-            one = Acknowledged(dot, machine.index, machine.disk_age, self._cluster.time_ms)
-            vouched.append(one)
+            one = Acknowledged(dot, machine.index, machine.disk_generation, self._cluster.time_ms)
+            acknowledged_entries.append(one)
             checkers.acknowledged.append(one)
 
     def minted(self, machine: Machine, event: Event) -> None:

@@ -18,7 +18,7 @@ from tests.sim.options import GAP_MS
 
 if TYPE_CHECKING:
     from parkingd.core.lot.gates import FencingToken
-    from tests.sim.workload import Asking, Car, GateEvent, Workload
+    from tests.sim.workload import Car, ClientCall, GateEvent, Workload
 
 ROUNDS_MAX = 4
 """A driver gives up after this many attempts."""
@@ -41,10 +41,10 @@ class Arrival:
         command = AskToEnter(self._car.plate, self._gate, self._event.request, self._seen)
         self._workload.ask(command, self._answered)
 
-    def _answered(self, asking: Asking) -> None:
+    def _answered(self, call: ClientCall) -> None:
         event, workload = self._event, self._workload
-        event.acknowledged.extend(asking.acknowledged)
-        outcome = asking.outcome
+        event.acknowledged.extend(call.acknowledged)
+        outcome = call.outcome
         if not isinstance(outcome, outcomes.Decision):
             self._give_up("unanswered")
         elif outcome.fence is not None:
@@ -62,7 +62,7 @@ class Arrival:
         assert decision.fence is not None
         if workload.barriers.opens(decision.gate, decision.fence, self._car.plate):
             self._event.happened = True
-            workload.come_and_go(self._car, workload.leave)
+            workload.schedule_next(self._car, workload.leave)
         elif self._rounds < ROUNDS_MAX:
             self._seen = workload.barriers.seen(decision.gate)
             self.ask()
@@ -75,7 +75,7 @@ class Arrival:
         self._event.is_given_up = True
         workload.denials[reason] = workload.denials.get(reason, 0) + 1
         if workload.is_over or not (reason == "already_inside" or workload.dice.random() < 0.3):
-            workload.come_and_go(car, workload.enter)
+            workload.schedule_next(car, workload.enter)
             return
         workload.cluster.at(workload.cluster.time_ms + GAP_MS, self._clear)
 
@@ -104,8 +104,8 @@ class LastArrivals:
             self._ask(AskToEnter(f"LAST{gate}", gate, request), ROUNDS_MAX)
 
     def _ask(self, command: AskToEnter, rounds: int) -> None:
-        def answered(asking: Asking) -> None:
-            outcome = asking.outcome
+        def answered(call: ClientCall) -> None:
+            outcome = call.outcome
             self.open[command.gate] = str(outcome)
             if not isinstance(outcome, outcomes.Decision):
                 return

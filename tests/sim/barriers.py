@@ -38,10 +38,10 @@ class Barriers:
         barrier = self._barriers.setdefault(gate, Barrier())
         if not barrier.admits(gate, fence):
             self.refused += 1
-            cluster.say(None, "barrier", f"{gate} stays shut for {plate}: {fence} is stale")
+            cluster.trace_line(None, "barrier", f"{gate} stays shut for {plate}: {fence} is stale")
             return False
         self.opened += 1
-        cluster.say(None, "barrier", f"{gate} opens for {plate}: {fence}")
+        cluster.trace_line(None, "barrier", f"{gate} opens for {plate}: {fence}")
         last = self._opened.get(gate)
         if last is not None and tuple(fence) < tuple(last):
             raise Violation("P6", f"gate {gate} opened for {fence} after {last}", plate)

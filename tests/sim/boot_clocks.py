@@ -56,7 +56,7 @@ class BootClocks:
             return
         self._wrong.add(machine.index)
         machine.clock.skew_ms += error_ms
-        cluster.say(machine, "clock", f"is {error_ms} ms off")
+        cluster.trace_line(machine, "clock", f"is {error_ms} ms off")
         corrected_ms = min(cluster.time_ms + cluster.options.boot_error_lasts_ms, FAULTS_MS)
         cluster.at(corrected_ms, self._correct, machine, error_ms)
 
@@ -64,9 +64,9 @@ class BootClocks:
         machine.clock.skew_ms -= error_ms
         self._wrong.discard(machine.index)
         self._corrected_ms = self._cluster.time_ms
-        self._cluster.say(machine, "clock", "is corrected")
+        self._cluster.trace_line(machine, "clock", "is corrected")
 
-    def unmended(self) -> str | None:
+    def restamping_pending(self) -> str | None:
         """Why records may still have wrong times; None if every node has had time to restamp."""
         if not self._are_clocks_settled():
             return "clocks were corrected too recently"
@@ -120,12 +120,12 @@ class BootClocks:
         """Whether this time lies outside the true time span of the run so far."""
         return not -OFF_MS <= physical_ms(time) - EPOCH_MS <= self._cluster.time_ms + OFF_MS
 
-    def died(self, machine: Machine, *, goes_on: bool, is_guess: bool) -> None:
+    def died(self, machine: Machine, *, can_restamp: bool, is_guess: bool) -> None:
         """The machine's process has ended.
 
-        ``goes_on``: the next process can restamp this one's events, but does not know which times
-        came from an import or a correction. ``is_guess``: the node was alone and took the time from
-        its stored data, not from its clock.
+        ``can_restamp``: the next process can restamp this one's events, but does not know which
+        times came from an import or a correction. ``is_guess``: the node was alone and took the
+        time from its stored data, not from its clock.
         """
         cluster = self._cluster
         options = cluster.options
@@ -135,10 +135,10 @@ class BootClocks:
         has_explicit_times = (
             options.lists_every_ms or options.imports or options.misread or options.turned
         )
-        if goes_on and not has_explicit_times:
+        if can_restamp and not has_explicit_times:
             return
         misstamped = self._misstamped.pop(machine.index, {})
         had_time = cluster.time_ms >= machine.awake_ms + RESTAMP_MS and self._are_clocks_settled()
-        if is_guess or not had_time or machine.is_hampered(cluster.time_ms):
+        if is_guess or not had_time or machine.is_degraded(cluster.time_ms):
             self.distrusted.update(misstamped.values())
             self._never_corrected.update(misstamped)

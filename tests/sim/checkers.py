@@ -35,13 +35,13 @@ from parkingd.protocol.effects import (
 )
 from parkingd.protocol.wire import codec, messages
 from tests.rows import LOG_DOT, ROW_DOT
-from tests.sim.admissions import Acknowledged, Admissions
-from tests.sim.deaths import Deaths
+from tests.sim.admissions import Acknowledged, AdmissionChecker
+from tests.sim.deaths import DeathChecker
 from tests.sim.history import History, Violation
-from tests.sim.journal_checker import Tellings
-from tests.sim.merges import Meetings
-from tests.sim.owners import Owners
-from tests.sim.silent_disks import SilentDisks
+from tests.sim.hung_disks import HungDiskChecker
+from tests.sim.journal_checker import JournalChecker
+from tests.sim.merges import MergeChecker
+from tests.sim.owners import OwnershipChecker
 from tests.sim.trace import dot_text, event_text, short
 
 if TYPE_CHECKING:
@@ -72,21 +72,21 @@ class Checkers:
         self._free_above: dict[tuple[int, ReplicaId], int] = {}
         """(machine, replica) of a rolled-back disk -> the highest seq that any node holds."""
         self._committed: dict[ReplicaId, int] = {}
-        self.set_back: set[int] = set()
+        self.rolled_back: set[int] = set()
         """Machines whose disk was rolled back and that have not started since."""
         self._views: dict[int, View] = {}
-        self.looked = 0
-        self.owners = Owners(cluster)
-        self.deaths = Deaths(cluster)
-        self.admissions = Admissions(cluster)
-        self.tellings = Tellings()
-        self.silent_disks = SilentDisks(cluster)
-        self.meetings = Meetings(cluster)
+        self.checked = 0
+        self.owners = OwnershipChecker(cluster)
+        self.deaths = DeathChecker(cluster)
+        self.admissions = AdmissionChecker(cluster)
+        self.journal = JournalChecker()
+        self.hung_disks = HungDiskChecker(cluster)
+        self.merges = MergeChecker(cluster)
 
     @property
-    def vouched(self) -> dict[bytes, list[Acknowledged]]:
+    def acknowledged_entries(self) -> dict[bytes, list[Acknowledged]]:
         """By request: its acknowledged entry records."""
-        return self.admissions.vouched
+        return self.admissions.acknowledged_entries
 
     # --- around a call into a node ---------------------------------------------------------------
 
@@ -109,9 +109,9 @@ class Checkers:
         for reply in replies:
             self._check_reply(machine, reply)
         if occurrences:
-            self.tellings.told(machine, occurrences)
+            self.journal.published(machine, occurrences)
         if persist:
-            self.tellings.persist(machine, persist, is_joining)
+            self.journal.persist(machine, persist, is_joining)
         if notices:
             self.deaths.noticed(machine, notices)
 
@@ -195,7 +195,7 @@ class Checkers:
 
     def check_plate(self, machine: Machine, node: Node, plate: str) -> None:
         """Check one plate of one node against the reference function."""
-        self.looked += 1
+        self.checked += 1
         stays = node.state.stays
         shown = {(stay[ORIGIN], stay[SEQ]) for stay in stays.visible(plate)}
         expected = self.history.visible(node.state.context, plate)
@@ -234,7 +234,7 @@ class Checkers:
 
     def _check_minted(self, machine: Machine, event: Event) -> None:
         if self._cluster.trace is not None:
-            self._cluster.say(machine, "mint", event_text(event))
+            self._cluster.trace_line(machine, "mint", event_text(event))
         match event.body:
             case Claim() as claim:
                 self.owners.minted(machine, event, claim)
@@ -320,7 +320,7 @@ class Checkers:
         assert machine.node is not None
         dot = self.history.held_as(machine.node.state.context, dot)
         self.acknowledged.append(
-            Acknowledged(dot, machine.index, machine.disk_age, self._cluster.time_ms)
+            Acknowledged(dot, machine.index, machine.disk_generation, self._cluster.time_ms)
         )
 
     # --- around a process ------------------------------------------------------------------------
@@ -344,13 +344,13 @@ class Checkers:
         node = machine.node
         assert node is not None
         self._reset_view(machine)
-        if machine.index in self.set_back:
-            self.set_back.remove(machine.index)
+        if machine.index in self.rolled_back:
+            self.rolled_back.remove(machine.index)
             self._on_rollback(machine, node)
-        self.meetings.started(node)
+        self.merges.started(node)
         self.after_verb(machine, node)
         for one in self.acknowledged:
-            if one.machine == machine.index and one.disk_age == machine.disk_age:
+            if one.machine == machine.index and one.disk_generation == machine.disk_generation:
                 self._must_hold(machine, node, one)
 
     def died(self, machine: Machine) -> None:
@@ -358,7 +358,7 @@ class Checkers:
         self._views.pop(machine.index, None)
         self.owners.closed(machine)
         self.deaths.closed(machine)
-        self.meetings.died(machine)
+        self.merges.died(machine)
         committed = self._note_committed(machine)
         if any(other.replica == machine.replica for other in self._cluster.running()):
             return  # A clone is running, and its events under this id exist.

@@ -141,7 +141,7 @@ class Cluster:
             act(*values)
         self.time_ms = until_ms
 
-    def say(self, machine: Machine | None, word: str, text: str) -> None:
+    def trace_line(self, machine: Machine | None, word: str, text: str) -> None:
         """Add a line to the trace, if tracing is on."""
         if self.trace is not None:
             self.trace.add(self.time_ms, machine.name if machine else "-", word, text)
@@ -180,7 +180,7 @@ class Cluster:
         machine.begin(
             node, time_ms=self.time_ms, replica=stored.replica, incarnation=stored.incarnation
         )
-        self.say(machine, "start", f"replica {short(stored.replica)} own_seq {node.own_seq}")
+        self.trace_line(machine, "start", f"replica {short(stored.replica)} own_seq {node.own_seq}")
         process = machine.process
         self._pump(machine, process)
         if machine.process == process:
@@ -188,14 +188,14 @@ class Cluster:
             self.at(self.time_ms + 20, self._discover, machine, process)
 
     def _discover(self, machine: Machine, process: int) -> None:
-        told = self.options.told[machine.index] if self.options.told else None
+        discovered = self.options.discovered[machine.index] if self.options.discovered else None
         for other in self.machines:
             if other is machine:
                 continue
-            if told is None or other.index in told:
+            if discovered is None or other.index in discovered:
                 self._announce_address(machine, process, other)
-            elif self.options.told_later_ms:
-                later_ms = 1 + int(self._dice.expovariate(1 / self.options.told_later_ms))
+            elif self.options.discovery_delay_ms:
+                later_ms = 1 + int(self._dice.expovariate(1 / self.options.discovery_delay_ms))
                 self.at(self.time_ms + later_ms, self._announce_address, machine, process, other)
         self.observe(machine, process, DiscoveryReady(has_peers=False))
 
@@ -210,8 +210,8 @@ class Cluster:
         if machine.node is None:
             return
         what = f"disk {'kept' if keep else 'lost'}{' torn' if torn else ''}{' off' if off else ''}"
-        self.say(machine, "crash", what)
-        self._close(machine, goes_on=keep and not off)
+        self.trace_line(machine, "crash", what)
+        self._close(machine, can_restamp=keep and not off)
         machine.off = off
         if not keep:
             self.lose(machine)
@@ -226,17 +226,19 @@ class Cluster:
         one.address, other.address = other.address, one.address
         self._hosts[one.address.host] = one
         self._hosts[other.address.host] = other
-        self.say(None, "moved", f"{one.name} to {one.address}, {other.name} to {other.address}")
+        self.trace_line(
+            None, "moved", f"{one.name} to {one.address}, {other.name} to {other.address}"
+        )
 
     def lose(self, machine: Machine) -> None:
         """Mark the disk as lost: its replica ids are retired and its acknowledgements are void."""
-        machine.disk_age += 1
+        machine.disk_generation += 1
         for replica in (*machine.earlier_replicas, machine.replica):
             self.lost_replicas[replica] = machine.name
         machine.earlier_replicas.clear()
 
-    def _close(self, machine: Machine, *, goes_on: bool) -> None:
-        """End the process. ``goes_on``: the machine keeps running and keeps its disk."""
+    def _close(self, machine: Machine, *, can_restamp: bool) -> None:
+        """End the process. ``can_restamp``: the machine keeps running and keeps its disk."""
         assert machine.node is not None
         is_guess = machine.node._shared.clock.is_guess(machine.clock.now(self.time_ms))
         machine.node = None
@@ -244,7 +246,7 @@ class Cluster:
         machine.inbox.clear()
         machine.paused = False
         self.checkers.died(machine)
-        self.boot_clocks.died(machine, goes_on=goes_on, is_guess=is_guess)
+        self.boot_clocks.died(machine, can_restamp=can_restamp, is_guess=is_guess)
 
     def _end(self, machine: Machine, end: Stop) -> None:
         """The node has requested a stop: flush its disk and close it."""
@@ -254,8 +256,8 @@ class Cluster:
         own_seq = machine.node.own_seq
         if machine.disk.close():
             machine.durable_seq = own_seq
-        self._close(machine, goes_on=not machine.settings.ephemeral)
-        self.say(machine, "stop", end.error or "left")
+        self._close(machine, can_restamp=not machine.settings.ephemeral)
+        self.trace_line(machine, "stop", end.error or "left")
         self.network.hang_up(machine)
         if machine.settings.ephemeral:
             self.lose(machine)
@@ -353,7 +355,7 @@ class Cluster:
             until_ms = self.time_ms + wait_ms  # The timeout starts when the request is read.
         now = machine.clock.now(self.time_ms)
         if self.trace is not None:
-            self.say(machine, "submit", f"#{handle} {command}")
+            self.trace_line(machine, "submit", f"#{handle} {command}")
         deadline_ms = machine.clock.mono_ms(until_ms)
         if self.options.track_batch_ms and isinstance(command, Track):
             if not machine.tracks:
@@ -382,7 +384,7 @@ class Cluster:
         if machine.is_up:
             machine.paused = True
             machine.asleep_ms = self.time_ms
-            self.say(machine, "pause", "begins")
+            self.trace_line(machine, "pause", "begins")
 
     def resume(self, machine: Machine) -> None:
         """Resume the process. Overdue timers and queued input are handled in a random order: timers
@@ -395,7 +397,7 @@ class Cluster:
         self.checkers.owners.woke(machine)
         order = self._dice.random()
         timers_every = self._dice.choice((1, 5, 30)) if order < 0.3 else 0
-        self.say(machine, "pause", f"ends, {len(machine.inbox)} waiting")
+        self.trace_line(machine, "pause", f"ends, {len(machine.inbox)} waiting")
         process = machine.process
         if order < 0.65:
             self._tick(machine, process)
@@ -427,7 +429,7 @@ class Cluster:
         effects = node.take_effects()
         if node.replica_id != machine.replica:
             before, after = short(machine.replica), short(node.replica_id)
-            self.say(machine, "renew", f"replica {before} to {after}")
+            self.trace_line(machine, "renew", f"replica {before} to {after}")
             self.checkers.renewed(machine)
             machine.renew(node.replica_id)
         if effects is not NOTHING:
@@ -487,7 +489,7 @@ class Cluster:
         for reply in replies:
             self.digest.add_reply(self.time_ms, reply)
             if self.trace is not None:
-                self.say(machine, "reply", f"#{reply.handle} {reply.outcome}")
+                self.trace_line(machine, "reply", f"#{reply.handle} {reply.outcome}")
             asked, answer = self._waiting[reply.handle]
             assert asked is machine, "a reply to another node's request"
             answer(machine, reply)
@@ -539,8 +541,8 @@ class Cluster:
                 machine.durable_seq = max(machine.durable_seq, fact.own_seq)
             self.at(self.time_ms + delay_ms, self.observe, machine, process, fact)
         machine.committing = False
-        if machine.traitor is not None and machine.durable_seq > own_seq:
-            crash, machine.traitor = machine.traitor, None
+        if machine.crash_after_commit is not None and machine.durable_seq > own_seq:
+            crash, machine.crash_after_commit = machine.crash_after_commit, None
             crash()
         elif machine.disk.queued:
             done = any(isinstance(fact, Persisted) for fact in facts)
@@ -556,14 +558,14 @@ class Cluster:
         """Commits fail from now on."""
         machine.disk_full = True
         machine.disk.fail("disk full")
-        self.say(machine, "disk", "full")
+        self.trace_line(machine, "disk", "full")
 
     def free_disk(self, machine: Machine) -> None:
         """Commits succeed again, from the next retry on."""
         if machine.disk_full:
             machine.disk_full = False
             machine.disk.recover()
-            self.say(machine, "disk", "has room")
+            self.trace_line(machine, "disk", "has room")
 
     # --- trace ------------------------------------------------------------------------------------
 
@@ -572,8 +574,8 @@ class Cluster:
         if kind == "Heartbeat":
             return
         text = self.checkers.message_text(message)
-        self.say(machine, "recv", f"{kind} from {sender.name} {text}")
+        self.trace_line(machine, "recv", f"{kind} from {sender.name} {text}")
 
     def _trace_notices(self, machine: Machine, effects: Effects) -> None:
         for notice in effects.notices:
-            self.say(machine, "notice", f"{notice.event} {dict(notice.values)}")
+            self.trace_line(machine, "notice", f"{notice.event} {dict(notice.values)}")

@@ -30,7 +30,7 @@ DRIFT: Final = 1.002
 NEVER_MS: Final = -1_000_000
 
 
-class Deaths:
+class DeathChecker:
     """Checks the suspicions and death declarations of one cluster."""
 
     def __init__(self, cluster: Cluster) -> None:

@@ -54,7 +54,7 @@ class Image:
             pending=dict(self.pending),
         )
 
-    def knows_nobody(self) -> bool:
+    def has_no_peers(self) -> bool:
         """Whether the stored roster names no other node that could be consulted."""
         state = LotState()
         load_meta(self.meta, state, EventLog())

@@ -28,7 +28,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable
 
     from parkingd.protocol.node import Node
-    from tests.sim.workload import Asking, Workload
+    from tests.sim.workload import ClientCall, Workload
 
 
 REGIONS: Final = ("CA", "NV")
@@ -66,19 +66,21 @@ class Erasures:
         for key in (plate, plate.replace("ME", "\u041c\u0415"), *regional):
             cluster.checkers.history.erased[erased_key(key)] = key
 
-        def answered(asking: Asking) -> None:
-            if isinstance(asking.outcome, outcomes.Change) and asking.by is not None:
-                by = asking.by
+        def answered(call: ClientCall) -> None:
+            if isinstance(call.outcome, outcomes.Change) and call.by is not None:
+                by = call.by
                 self.forgotten += [
-                    Forgotten(plate, Acknowledged(dot, by.index, by.disk_age, cluster.time_ms))
-                    for dot in asking.outcome.created
+                    Forgotten(
+                        plate, Acknowledged(dot, by.index, by.disk_generation, cluster.time_ms)
+                    )
+                    for dot in call.outcome.created
                 ]
 
         workload.ask(ForgetPlate(plate), answered)
         pause_ms = 1 + int(self._dice.expovariate(1 / every_ms))
         cluster.at(cluster.time_ms + pause_ms, self._forget, every_ms)
 
-    def verdict(self, name: str, node: Node, survives: Callable[[Acknowledged], bool]) -> None:
+    def check_final(self, name: str, node: Node, survives: Callable[[Acknowledged], bool]) -> None:
         """Check that no record older than an erasure still contains the plate."""
         state = node.state
         erased = state.stays.erased

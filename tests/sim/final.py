@@ -1,8 +1,8 @@
 """The final checks: after healing, all nodes have one state, and it matches the ground truth.
 
-`convergence` reports what still differs between nodes (P1). `unshared` reports gates that are not
-assigned correctly (P5). `Judge` compares the state with the acknowledgements (P2) and with what
-physically happened (P3, P4).
+`convergence` reports what still differs between nodes (P1). `misassigned_gates` reports gates that
+are not assigned correctly (P5). `FinalChecker` compares the state with the acknowledgements (P2)
+and with what physically happened (P3, P4).
 """
 
 from __future__ import annotations
@@ -71,7 +71,7 @@ def _difference(name: str, node: Node, first_name: str, first: Node) -> str | No
     if node.lot != first.lot:
         return f"{name} has lot {_lot_text(node.lot)}, {first_name} {_lot_text(first.lot)}"
     if node.state.context != first.state.context:
-        return f"{name} holds {held(node)}, {first_name} {held(first)}"
+        return f"{name} holds {vector_text(node)}, {first_name} {vector_text(first)}"
     if node.state.root() != first.state.root():
         return f"the roots of {name} and {first_name} differ"
     if node.state.stays.visible_count != first.state.stays.visible_count:
@@ -83,7 +83,7 @@ def _difference(name: str, node: Node, first_name: str, first: Node) -> str | No
     return None
 
 
-def unshared(cluster: Cluster, lists: dict[str, GateList]) -> str | None:
+def misassigned_gates(cluster: Cluster, lists: dict[str, GateList]) -> str | None:
     """Describe a gate without exactly one agreed owner, or an unfair distribution; else None."""
     names = sorted(machine.name for machine in cluster.machines)
     missing = [name for name in names if name not in lists]
@@ -104,7 +104,7 @@ def unshared(cluster: Cluster, lists: dict[str, GateList]) -> str | None:
     return None
 
 
-def held(node: Node) -> str:
+def vector_text(node: Node) -> str:
     """The node's version vector in short form."""
     vector = node.state.context.vector
     return " ".join(f"{short(origin)}:{vector[origin]}" for origin in sorted(vector))
@@ -129,7 +129,7 @@ def audit_roots(cluster: Cluster) -> None:
             )
 
 
-class Judge:
+class FinalChecker:
     """Checks the healed cluster against the acknowledgements and the ground truth."""
 
     def __init__(self, cluster: Cluster, checkers: Checkers, workload: Workload) -> None:
@@ -138,9 +138,9 @@ class Judge:
         self.history = checkers.history
         self.workload = workload
         self.lot = next(machine.node.lot for machine in cluster.machines if machine.node)
-        self.judged = 0
+        self.cars_checked = 0
 
-    def verdict(self) -> None:
+    def check_final(self) -> None:
         """Raise a `Violation` for the first broken promise."""
         for machine in self.cluster.machines:
             node = machine.node
@@ -152,10 +152,10 @@ class Judge:
                     self._check_car(machine.name, node, car)
             self._check_acknowledged(machine.name, node)
             self._check_imports(machine.name, node)
-            self.workload.misreadings.verdict(machine.name, node, self.survives)
-            self.workload.erasures.verdict(machine.name, node, self.survives)
-            self.workload.listings.verdict(machine.name, node, self.survives)
-            self.checkers.meetings.verdict(machine.name, node)
+            self.workload.misreadings.check_final(machine.name, node, self.survives)
+            self.workload.erasures.check_final(machine.name, node, self.survives)
+            self.workload.listings.check_final(machine.name, node, self.survives)
+            self.checkers.merges.check_final(machine.name, node)
             for twin in self.workload.twins:
                 self._check_twins(machine.name, node, twin)
 
@@ -166,7 +166,7 @@ class Judge:
         """Whether the disk that acknowledged the event still exists and no seal voids the event."""
         machine = self.cluster.machines[one.machine]
         origin, seq = one.dot
-        if machine.disk_age != one.disk_age:
+        if machine.disk_generation != one.disk_generation:
             return False
         seals = self.history.seals.get(origin)
         node = self.cluster.machines[0].node
@@ -185,7 +185,7 @@ class Judge:
 
     def _check_imports(self, name: str, node: Node) -> None:
         for row in self.workload.imported:
-            if self.cluster.machines[row.machine].disk_age != row.disk_age:
+            if self.cluster.machines[row.machine].disk_generation != row.disk_generation:
                 continue
             stays = self.history.by_cause.get(row.request, ())
             if any(
@@ -214,7 +214,7 @@ class Judge:
         dots = self._surviving(last)
         if not dots:
             return
-        self.judged += 1
+        self.cars_checked += 1
         causes = self._visible_causes(node, car.plate)
         if not last.entering:
             if causes:

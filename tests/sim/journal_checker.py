@@ -13,7 +13,7 @@ from tests.sim.history import Violation
 from tests.sim.machine import Machine
 
 
-class Tellings:
+class JournalChecker:
     """Tracks the last published line of each journal, by machine, disk generation and replica."""
 
     def __init__(self) -> None:
@@ -49,9 +49,9 @@ class Tellings:
                 "count", f"{machine.name} has {inside} cars, but its journal has {total}"
             )
 
-    def told(self, machine: Machine, lines: tuple[Occurrence, ...]) -> None:
+    def published(self, machine: Machine, lines: tuple[Occurrence, ...]) -> None:
         """Check the lines that the node publishes to its watchers."""
-        key = (machine.index, machine.disk_age, machine.replica)
+        key = (machine.index, machine.disk_generation, machine.replica)
         last = self._published.get(key, 0)
         for line in lines:
             if line.seq <= last:

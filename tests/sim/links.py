@@ -63,7 +63,9 @@ class Links:
         self.cluster.network.part(cuts)
         self._partition_id += 1
         members = [f"n{index}" for index in range(nodes) if group >> index & 1]
-        self.cluster.say(None, "cut", f"{' '.join(members)} {'to' if one_way else 'from'} the rest")
+        self.cluster.trace_line(
+            None, "cut", f"{' '.join(members)} {'to' if one_way else 'from'} the rest"
+        )
         return self._partition_id
 
     def separate(self, groups: Sequence[int]) -> None:
@@ -72,17 +74,17 @@ class Links:
         everybody = (1 << len(groups)) - 1
         self.cluster.network.part([everybody & ~group for group in alike])
         self._partition_id += 1
-        self.cluster.say(None, "cut", f"groups {groups}")
+        self.cluster.trace_line(None, "cut", f"groups {groups}")
 
     def heal_partition(self, cut: int) -> None:
         """Heal this partition, if it is still the current one."""
         if cut == self._partition_id:
-            self.mend_all()
+            self.heal_all_partitions()
 
-    def mend_all(self) -> None:
+    def heal_all_partitions(self) -> None:
         """Heal the current partition."""
         self.cluster.network.part([0] * self.cluster.options.nodes)
-        self.cluster.say(None, "healed", "the partition")
+        self.cluster.trace_line(None, "healed", "the partition")
 
     # --- single links ------------------------------------------------------------------------
 
@@ -123,16 +125,16 @@ class Links:
             return
         for source, target in pairs:
             self.cluster.network.break_link(source, target)
-        self.cluster.say(None, "cut", _pairs_text(pairs))
+        self.cluster.trace_line(None, "cut", _pairs_text(pairs))
 
     def _heal_links(self, pairs: list[tuple[int, int]]) -> None:
         for source, target in pairs:
-            self.cluster.network.mend_link(source, target)
-        self.cluster.say(None, "healed", _pairs_text(pairs))
+            self.cluster.network.heal_link(source, target)
+        self.cluster.trace_line(None, "healed", _pairs_text(pairs))
 
     # --- small frames only -------------------------------------------------------------------
 
-    def deafen(self, dice: random.Random) -> None:
+    def drop_events(self, dice: random.Random) -> None:
         """Drop all frames with events on their way to one node. Cars then enter at other nodes and
         leave at this one, so that it holds only their exits.
         """
@@ -142,7 +144,7 @@ class Links:
             return
         deaf, *others = dice.sample(cluster.machines, len(cluster.machines))
         network.deaf = 1 << deaf.index
-        cluster.say(deaf, "cut", "gets no events")
+        cluster.trace_line(deaf, "cut", "gets no events")
         for number in range(4):
             plate, gate = f"DEAF{number}", 1 + number % cluster.options.gates
             enters_ms = cluster.time_ms + dice.randrange(1, 1_000)
@@ -155,7 +157,7 @@ class Links:
 
     def _stop_dropping(self) -> None:
         self.cluster.network.deaf = 0
-        self.cluster.say(None, "healed", "large frames")
+        self.cluster.trace_line(None, "healed", "large frames")
 
 
 def _pairs_text(pairs: list[tuple[int, int]]) -> str:

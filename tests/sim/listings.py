@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable
 
     from parkingd.protocol.node import Node
-    from tests.sim.workload import Asking, Workload
+    from tests.sim.workload import ClientCall, Workload
 
 GROUPS = ("", "season", "staff")
 
@@ -62,14 +62,15 @@ class Listings:
             cluster.time_ms + 1 + int(dice.expovariate(1 / every_ms)), self._change, every_ms
         )
 
-    def _done(self, asking: Asking) -> None:
-        if isinstance(asking.outcome, outcomes.Change) and asking.by is not None:
-            by, time_ms = asking.by, self._workload.cluster.time_ms
+    def _done(self, call: ClientCall) -> None:
+        if isinstance(call.outcome, outcomes.Change) and call.by is not None:
+            by, time_ms = call.by, self._workload.cluster.time_ms
             self.acknowledged += [
-                Acknowledged(dot, by.index, by.disk_age, time_ms) for dot in asking.outcome.created
+                Acknowledged(dot, by.index, by.disk_generation, time_ms)
+                for dot in call.outcome.created
             ]
 
-    def verdict(self, name: str, node: Node, survives: Callable[[Acknowledged], bool]) -> None:
+    def check_final(self, name: str, node: Node, survives: Callable[[Acknowledged], bool]) -> None:
         """Check that the node's list follows from its context and has every acknowledged change."""
         state, history = node.state, self._workload.cluster.checkers.history
         for one in self.acknowledged:

@@ -14,7 +14,7 @@ from parkingd.protocol.api.list_arguments import ImportRow
 from tests.sim.clock import EPOCH_MS
 
 if TYPE_CHECKING:
-    from tests.sim.workload import Asking, Car, GateEvent, Workload
+    from tests.sim.workload import Car, ClientCall, GateEvent, Workload
 
 APART_MS: Final = 2_500
 """Exceeds the clock skew between nodes. Events closer together have no certain order."""
@@ -63,5 +63,5 @@ def _is_certain(event: GateEvent) -> bool:
     return event.happened and event.recorded and bool(event.acknowledged)
 
 
-def _ignore(_: Asking) -> None:
+def _ignore(_: ClientCall) -> None:
     """Ignore the reply."""

@@ -24,7 +24,7 @@ class Machine:
         self.clock = clock
         self.address = Address(f"10.0.0.{index + 1}", ROUTER_PORT)
         self.disk: FakeDisk
-        self.disk_age = 0
+        self.disk_generation = 0
         """The disk's generation. Events acknowledged by an earlier generation may be lost."""
         self.commit_ms = 1
         self.disk_full = False
@@ -49,7 +49,7 @@ class Machine:
         """Powered off: the machine does not even refuse connections."""
         self.starting_over = False
         """Between two nodes of one process: its sockets listen but are not read."""
-        self.traitor: Callable[[], None] | None = None
+        self.crash_after_commit: Callable[[], None] | None = None
         """Called when the node's next own event is committed, before the commit is reported."""
         self.paused = False
         self.asleep_ms = 0
@@ -90,7 +90,7 @@ class Machine:
         """Whether writes block at this time, without an error."""
         return time_ms < self.disk_hangs_until_ms
 
-    def is_hampered(self, time_ms: int) -> bool:
+    def is_degraded(self, time_ms: int) -> bool:
         """Whether the machine's CPU is slow or its disk is full, failing or hung."""
         is_full = self.storage_failing or self.disk_full
         return bool(self.slow_ms) or is_full or self.disk_hangs(time_ms)
@@ -101,9 +101,9 @@ class Machine:
         """
         name, replica, incarnation = self.name, self.replica, self.incarnation
         route = make_route(self.index, self.process, self.address.host)
-        self.publishing = Sender(name, replica, incarnation, None)
-        self.asking = Sender(name, replica, incarnation, route)
-        self.answering = Sender(name, replica, incarnation, self.address)
+        self.as_publisher = Sender(name, replica, incarnation, None)
+        self.as_requester = Sender(name, replica, incarnation, route)
+        self.as_responder = Sender(name, replica, incarnation, self.address)
 
     def renew(self, replica: int) -> None:
         """Switch to a new replica id."""
@@ -116,7 +116,7 @@ class Machine:
         """Start a new process with empty sockets."""
         self.node = node
         self.off = self.starting_over = False
-        self.traitor = None
+        self.crash_after_commit = None
         self.asleep_ms = time_ms
         self.started_ms = self.awake_ms = time_ms
         self.replica = replica

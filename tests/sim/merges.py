@@ -32,7 +32,7 @@ class Weight(NamedTuple):
     """The machines that hold the lot."""
 
 
-class Meetings:
+class MergeChecker:
     """Checks the merge of one run."""
 
     def __init__(self, cluster: Cluster) -> None:
@@ -91,7 +91,7 @@ class Meetings:
         names = {join.name for join in metadata.names.values()}
         return Weight(len(names), sum(context.vector.values()), metadata.spaces, frozenset(states))
 
-    def verdict(self, name: str, node: Node) -> None:
+    def check_final(self, name: str, node: Node) -> None:
         """Check the node's settings after the cluster has healed."""
         spaces = node.state.metadata.spaces
         if self._defended_by and spaces != self._spaces:

@@ -18,7 +18,7 @@ from tests.sim.history import Violation
 
 if TYPE_CHECKING:
     from parkingd.protocol.node import Node
-    from tests.sim.workload import Asking, Car, GateEvent, Workload
+    from tests.sim.workload import Car, ClientCall, GateEvent, Workload
 
 RETRY_MS: Final = 500
 TRIES_MAX: Final = 12
@@ -57,7 +57,7 @@ class Misreadings:
 
         def corrected() -> None:
             event.acknowledged = wrong.corrected
-            self._workload.come_and_go(car, self._workload.leave)
+            self._workload.schedule_next(car, self._workload.leave)
 
         self._record(wrong, event.request, correction, corrected)
 
@@ -83,7 +83,7 @@ class Misreadings:
         workload, cluster = self._workload, self._workload.cluster
         track = Track(wrong.plate, workload.gate(), request)
 
-        def recorded(_: Asking) -> None:
+        def recorded(_: ClientCall) -> None:
             noticed_ms = cluster.time_ms + self._dice.randrange(500, 5_000)
             cluster.at(noticed_ms, self._correct, wrong, correction, following, TRIES_MAX)
 
@@ -97,12 +97,12 @@ class Misreadings:
     ) -> None:
         workload, cluster = self._workload, self._workload.cluster
 
-        def answered(asking: Asking) -> None:
-            if isinstance(asking.outcome, outcomes.Change) and asking.by is not None:
-                by, time_ms = asking.by, cluster.time_ms
+        def answered(call: ClientCall) -> None:
+            if isinstance(call.outcome, outcomes.Change) and call.by is not None:
+                by, time_ms = call.by, cluster.time_ms
                 wrong.corrected = [
-                    Acknowledged(dot, by.index, by.disk_age, time_ms)
-                    for dot in asking.outcome.created
+                    Acknowledged(dot, by.index, by.disk_generation, time_ms)
+                    for dot in call.outcome.created
                 ]
             elif tries > 1:
                 again = (wrong, command, following, tries - 1)
@@ -112,7 +112,7 @@ class Misreadings:
 
         workload.ask(command, answered)
 
-    def verdict(self, name: str, node: Node, survives: Callable[[Acknowledged], bool]) -> None:
+    def check_final(self, name: str, node: Node, survives: Callable[[Acknowledged], bool]) -> None:
         """Check that no wrong plate is inside after an acknowledged correction."""
         for wrong in self._wrong:
             if any(survives(one) for one in wrong.corrected) and node.state.stays.visible(
@@ -123,5 +123,5 @@ class Misreadings:
                 )
 
 
-def _ignore(_: Asking) -> None:
+def _ignore(_: ClientCall) -> None:
     """Ignore the reply."""

@@ -17,9 +17,9 @@ from parkingd.protocol.api.commands import Command, ForgetMember, Leave, SetGate
 from parkingd.protocol.effects import Reply
 from parkingd.protocol.wire.messages import Sender, forgotten_refusal
 from tests.sim.disk import Image
+from tests.sim.disk_faults import DiskFaults
 from tests.sim.links import Links
 from tests.sim.options import FAULTS_MS
-from tests.sim.worn_disks import WornDisks
 
 if TYPE_CHECKING:
     from tests.sim.cluster import Cluster
@@ -48,7 +48,7 @@ class Nemesis:
         self.counts: dict[str, int] = {}
         self._copies: dict[int, tuple[Image, int, int]] = {}
         self._links = Links(self)
-        self._disks = WornDisks(self)
+        self._disks = DiskFaults(self)
 
     def begin(self) -> None:
         """Start the machines and every schedule."""
@@ -63,7 +63,7 @@ class Nemesis:
         elif options.apart_ms:
             half = max(1, options.nodes // 2)
             cut = self._links.cut((1 << half) - 1)
-            cluster.at(options.apart_ms, self._links.mend, cut)
+            cluster.at(options.apart_ms, self._links.heal_partition, cut)
         if options.blackout_ms:
             cluster.at(options.blackout_ms, self._black_out)
         if options.deviant_ms:
@@ -80,17 +80,17 @@ class Nemesis:
             ("churn", options.churn_every_ms, self._churn),
             ("jump", options.jump_every_ms, self._jump),
             ("copy", 20_000 if options.disk_restored else 0, self._copy),
-            ("doom", options.doom_every_ms, self._lose_and_decommission),
-            ("deaf", options.deaf_every_ms, self._links.deafen),
+            ("doom", options.lost_replica_every_ms, self._lose_and_decommission),
+            ("deaf", options.drop_events_every_ms, self._links.drop_events),
             ("link", options.link_every_ms, self._links.link),
             ("flap", options.flap_every_ms, self._links.flap),
             ("restart", options.restart_every_ms, self._restart),
-            ("betray", options.betray_every_ms, self._crash_after_commit),
+            ("betray", options.commit_crash_every_ms, self._crash_after_commit),
             ("set_gates", options.set_gates_every_ms, self._set_gates),
             ("forget", 25_000 if options.forget else 0, self._forget_lost_member),
             ("hang", options.hang_every_ms, self._disks.hang),
             ("start_full", options.start_full_every_ms, self._disks.start_full),
-            ("set_back", options.set_back_every_ms, self._disks.set_back),
+            ("set_back", options.rollback_every_ms, self._disks.roll_back),
             ("clone", options.clone_every_ms, self._disks.clone),
             ("new_id", options.new_id_every_ms, self._refuse_id),
         ):
@@ -104,7 +104,7 @@ class Nemesis:
         if max(groups) > 1:
             pair_ms = dice.randrange(merge_ms // 2, merge_ms)
             cluster.at(pair_ms, self._links.separate, [min(group, 1) for group in groups])
-        cluster.at(merge_ms, self._links.mend_all)
+        cluster.at(merge_ms, self._links.heal_all_partitions)
 
     def _dice(self, name: str) -> random.Random:
         return self.cluster.streams.stream(f"nemesis/{name}")
@@ -151,7 +151,7 @@ class Nemesis:
         cluster.at(dies_ms, self._lose, doomed)
         forget_ms = dies_ms + dice.randrange(2_300, 4_000)
         cluster.at(forget_ms, self.submit, dice.choice(others), ForgetMember(doomed.name))
-        cluster.at(forget_ms + dice.randrange(500, 6_000), self._links.mend, cut)
+        cluster.at(forget_ms + dice.randrange(500, 6_000), self._links.heal_partition, cut)
         cluster.at(forget_ms + dice.randrange(500, 20_000), self._start, doomed)
 
     def _lose(self, machine: Machine) -> None:
@@ -196,18 +196,20 @@ class Nemesis:
                 soon_ms = self.cluster.time_ms + dice.randrange(2_000, 8_000)
                 self.cluster.at(soon_ms, self._forget_lost_member, dice)
         elif copy is not None and fate < options.disk_lost + options.disk_restored:
-            image, disk_age, own_seq = copy
-            if disk_age == machine.disk_age:
-                noticed = not (own_seq < machine.durable_seq and self.is_remembered(machine))
+            image, disk_generation, own_seq = copy
+            if disk_generation == machine.disk_generation:
+                noticed = not (
+                    own_seq < machine.durable_seq and self.is_head_known_to_peers(machine)
+                )
                 self._count("disk_restored" if noticed else "disk_set_back")
                 kind = "" if noticed else ", unnoticed"
-                self.cluster.say(machine, "disk", f"an older copy is restored{kind}")
+                self.cluster.trace_line(machine, "disk", f"an older copy is restored{kind}")
                 self.cluster.lose(machine)
                 machine.disk.restore(image, noticed=noticed)
                 down_ms = down_ms if noticed else 100
         self.cluster.at(self.cluster.time_ms + down_ms, self._start, machine)
 
-    def is_remembered(self, machine: Machine) -> bool:
+    def is_head_known_to_peers(self, machine: Machine) -> bool:
         """Whether the other nodes are certain to report the machine's highest seq to it.
 
         A node can detect an unnoticed disk rollback only by querying its peers. If it reaches none
@@ -218,7 +220,7 @@ class Nemesis:
             return False
         if options.link_every_ms or options.flap_every_ms or options.restart_every_ms:
             return False
-        if options.betray_every_ms or options.churn_every_ms:
+        if options.commit_crash_every_ms or options.churn_every_ms:
             return False
         others = [other for other in self.cluster.machines if other is not machine]
         dot = (machine.replica, machine.durable_seq)
@@ -238,7 +240,7 @@ class Nemesis:
     def _copy(self, dice: random.Random) -> None:
         machine = self._random_machine(dice)
         if machine.node is not None:
-            copy = (machine.disk.snapshot(), machine.disk_age, machine.durable_seq)
+            copy = (machine.disk.snapshot(), machine.disk_generation, machine.durable_seq)
             self._copies[machine.index] = copy
 
     def _fill(self, dice: random.Random) -> None:
@@ -317,13 +319,13 @@ class Nemesis:
             self.cluster.kill(machine, keep=not machine.settings.ephemeral, torn=False)
             self.cluster.at(self.cluster.time_ms + down_ms, self._start, machine)
 
-        machine.traitor = die
+        machine.crash_after_commit = die
 
     # --- clocks ----------------------------------------------------------------------------------
 
     def _deviate(self, machine: Machine, by_ms: int) -> None:
         machine.clock.skew_ms += by_ms
-        self.cluster.say(machine, "clock", f"jumps by {by_ms} ms")
+        self.cluster.trace_line(machine, "clock", f"jumps by {by_ms} ms")
 
     def _refuse_id(self, dice: random.Random) -> None:
         """Notify a node that its replica id was decommissioned, as a 0.1.0 member does."""
@@ -355,10 +357,10 @@ class Nemesis:
         """End all faults. Clocks keep their constant error."""
         cluster = self.cluster
         self._links.heal()
-        cluster.say(None, "healed", "everything")
+        cluster.trace_line(None, "healed", "everything")
         for machine in cluster.machines:
             machine.slow_ms = 0
-            machine.traitor = None
+            machine.crash_after_commit = None
             machine.commit_ms = min(machine.commit_ms, 10)
             cluster.free_disk(machine)
             cluster.resume(machine)

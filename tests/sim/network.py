@@ -100,7 +100,7 @@ class Network:
         self._broken[source] |= 1 << target
         self._update_links()
 
-    def mend_link(self, source: int, target: int) -> None:
+    def heal_link(self, source: int, target: int) -> None:
         """Undo `break_link`."""
         self._broken[source] &= ~(1 << target)
         self._update_links()
@@ -154,7 +154,7 @@ class Network:
                 continue  # The subscription outlived the old process and is still reconnecting.
             if decoded is None:
                 decoded = self._over_the_wire(source, None, message)
-            self._transmit(source, target, ANY_PROCESS, source.publishing, decoded)
+            self._transmit(source, target, ANY_PROCESS, source.as_publisher, decoded)
 
     def send(self, source: Machine, to: Address | Route, message: Message) -> None:
         """Send a request to an address, or a reply along a route."""
@@ -163,10 +163,10 @@ class Network:
             target = cluster.at_host(to.host)
             if target is None or to.port != ROUTER_PORT:
                 return
-            process, sender = ANY_PROCESS, source.asking
+            process, sender = ANY_PROCESS, source.as_requester
         else:
             index, process = route_of(to)
-            target, sender = cluster.machines[index], source.answering
+            target, sender = cluster.machines[index], source.as_responder
         decoded = self._over_the_wire(source, target.index, message)
         self._transmit(source, target, process, sender, decoded)
 

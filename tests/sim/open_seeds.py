@@ -15,7 +15,7 @@ class OpenSeed(NamedTuple):
 
     seed: int
     worlds: tuple[str, ...]
-    """The names for ``--world``; empty for the default mix; ``("strong",)`` for `majority`."""
+    """The names for ``--world``; empty for the default mix; ``("strong",)`` for `strong_mode`."""
     commit: str
     """A commit on which the seed fails. On a later one the seed may draw another history."""
     failure: str

@@ -91,9 +91,9 @@ class Options:
     """The last node starts this late."""
     forget: bool
     """An operator runs `members forget` during the fault phase."""
-    doom_every_ms: int
+    lost_replica_every_ms: int
     """A node is partitioned with one peer, loses its disk, and is decommissioned by the rest."""
-    deaf_every_ms: int
+    drop_events_every_ms: int
     """One node learns what its peers hold but receives no events: large frames do not reach it."""
     ephemeral: bool
     """One node keeps nothing on disk."""
@@ -114,7 +114,7 @@ class Options:
     # gates, members and entry requests
     gates: int
     spaces: int
-    asking: float
+    request_share: float
     """Share of the arrivals that request entry from the gate's owner; the others are only tracked.
     """
     power: float
@@ -125,7 +125,7 @@ class Options:
     """One link, or all links of a node, goes down and up many times in a few seconds."""
     restart_every_ms: int
     """A process is restarted at once: unchanged, at another node's address, or under a new name."""
-    betray_every_ms: int
+    commit_crash_every_ms: int
     """A node crashes immediately after it has committed one of its own events."""
     churn_every_ms: int
     """A node leaves gracefully and soon rejoins."""
@@ -160,9 +160,9 @@ class Options:
     """
     track_batch_ms: int = 0
     """`track` requests wait for up to this long in the socket, and reach the node as one batch."""
-    told: tuple[tuple[int, ...], ...] = ()
+    discovered: tuple[tuple[int, ...], ...] = ()
     """By machine: the machines whose addresses discovery reports immediately at each start."""
-    told_later_ms: int = 0
+    discovery_delay_ms: int = 0
     """The mean delay until discovery reports any other machine; 0 means never."""
     blackout_ms: int = 0
     """When all machines lose power. The first machine comes back long after the others."""
@@ -172,7 +172,7 @@ class Options:
     """A disk hangs for 5 to 60 s."""
     start_full_every_ms: int = 0
     """A machine starts with a full disk."""
-    set_back_every_ms: int = 0
+    rollback_every_ms: int = 0
     """A disk is rolled back to an older state, with no sign of the rollback on it."""
     clone_every_ms: int = 0
     """A disk is copied into another machine."""
@@ -195,10 +195,16 @@ class Options:
         may_be_isolated = self.partition_every_ms or self.crash_every_ms or self.pause_every_ms
         may_be_isolated = may_be_isolated or self.leave_every_ms or self.apart_ms or self.late_ms
         may_be_isolated = (
-            may_be_isolated or self.doom_every_ms or self.link_every_ms or self.flap_every_ms
+            may_be_isolated
+            or self.lost_replica_every_ms
+            or self.link_every_ms
+            or self.flap_every_ms
         )
         may_be_isolated = (
-            may_be_isolated or self.restart_every_ms or self.betray_every_ms or self.churn_every_ms
+            may_be_isolated
+            or self.restart_every_ms
+            or self.commit_crash_every_ms
+            or self.churn_every_ms
         )
         return self.deviant_ms == 0 or (
             self.nodes >= 3 and not may_be_isolated and self.loss <= 0.1
@@ -257,7 +263,7 @@ def draw(seed: int) -> Options:
         apart_ms=dice.randrange(5_000, 45_000) if on(1 / 6) else 0,
         late_ms=dice.randrange(5_000, 80_000) if on(1 / 3) else 0,
         forget=on(1 / 2),
-        doom_every_ms=dice.randrange(25_000, 60_000) if nodes > 2 and on(1 / 4) else 0,
+        lost_replica_every_ms=dice.randrange(25_000, 60_000) if nodes > 2 and on(1 / 4) else 0,
         ephemeral=on(1 / 6),
         log_events_max=dice.choice((8, 20, 60)) if on(1 / 2) else 1_000_000,
         cars=dice.choice((4, 10, 25, 40)),
@@ -268,15 +274,15 @@ def draw(seed: int) -> Options:
         messy_every_ms=dice.choice((300, 1_000, 3_000)),
         imports=dice.choice((1, 3)) if on(1 / 3) else 0,
         client_wait_ms=dice.choice((500, 2_000, 4_000)),
-        deaf_every_ms=dice.randrange(20_000, 60_000) if on(1 / 3) else 0,
+        drop_events_every_ms=dice.randrange(20_000, 60_000) if on(1 / 3) else 0,
         gates=dice.choice((1, 3, 4, 4, 6, 12)),
         spaces=dice.choice((5, 15, 100, 100)),
-        asking=dice.choice((0.0, 0.3, 0.8, 1.0)),
+        request_share=dice.choice((0.0, 0.3, 0.8, 1.0)),
         power=dice.choice((0.0, 0.3, 0.7)),
         link_every_ms=dice.randrange(6_000, 30_000) if on(1 / 2) else 0,
         flap_every_ms=dice.randrange(15_000, 50_000) if on(1 / 3) else 0,
         restart_every_ms=dice.randrange(10_000, 50_000) if on(1 / 3) else 0,
-        betray_every_ms=dice.randrange(8_000, 30_000) if on(1 / 4) else 0,
+        commit_crash_every_ms=dice.randrange(8_000, 30_000) if on(1 / 4) else 0,
         churn_every_ms=dice.randrange(6_000, 20_000) if on(1 / 5) else 0,
         set_gates_every_ms=dice.randrange(15_000, 50_000) if on(1 / 6) else 0,
         calm=on(1 / 12),
@@ -308,15 +314,15 @@ def calmed(options: Options) -> Options:
         deviant_ms=0,
         jump_every_ms=0,
         apart_ms=0,
-        doom_every_ms=0,
-        deaf_every_ms=0,
+        lost_replica_every_ms=0,
+        drop_events_every_ms=0,
         missed_exit=0.0,
         twins=0,
         messy=0,
         imports=0,
-        asking=1.0,
+        request_share=1.0,
         link_every_ms=0,
         flap_every_ms=0,
         restart_every_ms=0,
-        betray_every_ms=0,
+        commit_crash_every_ms=0,
     )

@@ -23,10 +23,10 @@ from parkingd.core.lot.gates import PHASE_RELEASED, FencingToken, fence_of
 from parkingd.core.time.ids import HybridTime, ReplicaId
 from parkingd.protocol.members import MemberState
 from parkingd.protocol.membership.unknown_nodes import was_heard
-from tests.sim.acquaintances import Acquaintances
+from tests.sim.discovery import DiscoveryChecker
 from tests.sim.history import Violation
 from tests.sim.options import TURNS_MS
-from tests.sim.views import NodeContext, Views
+from tests.sim.views import SharedView, Views
 
 if TYPE_CHECKING:
     from parkingd.protocol.node import Node
@@ -76,7 +76,7 @@ class Served:
     gates: frozenset[int]
 
 
-class Owners:
+class OwnershipChecker:
     """Checks the gate ownership of one cluster."""
 
     def __init__(self, cluster: Cluster) -> None:
@@ -93,10 +93,10 @@ class Owners:
         self._since_ms: dict[tuple[int, int], int] = {}
         """(machine, gate) -> when the machine began to serve the gate."""
         self._views = Views(cluster)
-        self._acquaintances = Acquaintances(cluster)
-        self._stable_since: dict[NodeContext, int] = {}
+        self._discovery = DiscoveryChecker(cluster)
+        self._stable_since: dict[SharedView, int] = {}
         """Since when each view has been shared and stable."""
-        self._misowned: dict[tuple[NodeContext, int], tuple[int, int]] = {}
+        self._misowned: dict[tuple[SharedView, int], tuple[int, int]] = {}
         """(view, gate) -> its number of owners, if that is not one, and since when."""
         options = cluster.options
         self._slack_ms = 400 + 4 * (options.delay_ms + 3 * options.delay_mean_ms)
@@ -106,7 +106,7 @@ class Owners:
         self._stable_ms = 3_000 + self._slack_ms
         self.claims = 0
         self.moves = 0
-        self.looked = 0
+        self.checked = 0
         cluster.at(CHECK_MS, self._check_views)
 
     def claimant(self, gate: int, fence: FencingToken) -> Claimant | None:
@@ -221,7 +221,7 @@ class Owners:
                 continue
             if owner.node is None or machine.node is None or owner.node.lot != machine.node.lot:
                 continue
-            if self._acquaintances.may_miss(machine, owner):
+            if self._discovery.may_miss(machine, owner):
                 continue
             serving = owner.node.state.metadata.claim(claim.gate)
             assert serving is not None
@@ -250,7 +250,7 @@ class Owners:
         cluster = self._cluster
         return (
             machine.is_up
-            and not machine.is_hampered(cluster.time_ms)
+            and not machine.is_degraded(cluster.time_ms)
             and not cluster.network.deaf
             and cluster.time_ms - machine.awake_ms >= self._stable_ms
         )
@@ -359,15 +359,15 @@ class Owners:
         cluster = self._cluster
         views, stable = self._views, self._stable_since
         self._stable_since = {
-            view: max(stable.get(view, cluster.time_ms), views.calm_since_ms(view))
+            view: max(stable.get(view, cluster.time_ms), views.stable_since_ms(view))
             for view in views.shared()
         }
-        misowned: dict[tuple[NodeContext, int], tuple[int, int]] = {}
+        misowned: dict[tuple[SharedView, int], tuple[int, int]] = {}
         for view, since_ms in self._stable_since.items():
             if cluster.time_ms - since_ms < self._stable_ms:
                 continue
-            self.looked += 1
-            self._acquaintances.met(view.members)
+            self.checked += 1
+            self._discovery.record_view(view.members)
             for gate in range(1, view.gates + 1):
                 owners = [index for index in self._owners(gate) if index in view.members]
                 if len(owners) == 1:
@@ -375,10 +375,10 @@ class Owners:
                 if owners or not (self._is_owner_heard(view, gate) or self._is_witness_deaf(view)):
                     misowned[view, gate] = self._check_misowned(view, gate, owners)
         self._misowned = misowned
-        self._acquaintances.look()
+        self._discovery.check()
         cluster.at(cluster.time_ms + CHECK_MS, self._check_views)
 
-    def _check_misowned(self, view: NodeContext, gate: int, owners: list[int]) -> tuple[int, int]:
+    def _check_misowned(self, view: SharedView, gate: int, owners: list[int]) -> tuple[int, int]:
         time_ms = self._cluster.time_ms
         count, since_ms = self._misowned.get((view, gate), (len(owners), time_ms))
         if count != len(owners):
@@ -393,7 +393,7 @@ class Owners:
             )
         return len(owners), since_ms
 
-    def _is_owner_heard(self, view: NodeContext, gate: int) -> bool:
+    def _is_owner_heard(self, view: SharedView, gate: int) -> bool:
         """Whether the owner is outside this view, because its replies to hellos are lost, but has
         recently sent a request to a node of the view. The owner is then known to be alive, so no
         node may claim its gate. That holds even if it has released the gate and the release was
@@ -414,7 +414,7 @@ class Owners:
                     return True
         return False
 
-    def _is_witness_deaf(self, view: NodeContext) -> bool:
+    def _is_witness_deaf(self, view: SharedView) -> bool:
         """Whether a node of the view hears a member that has no lot yet and cannot hear that node.
         Such a member is a witness, and cannot confirm a suspicion that it has not received.
         """
@@ -444,8 +444,8 @@ class Owners:
             others = view.members - {machine.index}
             if machine.index not in view.members or not others or view not in shared:
                 continue
-            calm_since_ms = max(since_ms, self._views.calm_since_ms(view))
-            if self._cluster.time_ms - calm_since_ms < self._stable_ms:
+            stable_since_ms = max(since_ms, self._views.stable_since_ms(view))
+            if self._cluster.time_ms - stable_since_ms < self._stable_ms:
                 continue
             if any(self._is_leaving(index) for index in others):
                 continue

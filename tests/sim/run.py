@@ -11,7 +11,7 @@ from parkingd.protocol.api import commands, outcomes
 from parkingd.protocol.effects import Reply
 from tests.sim.arrivals import LastArrivals
 from tests.sim.cluster import Cluster
-from tests.sim.final import Judge, audit_roots, convergence, unshared
+from tests.sim.final import FinalChecker, audit_roots, convergence, misassigned_gates
 from tests.sim.history import Violation
 from tests.sim.machine import Machine
 from tests.sim.nemesis import COMMAND_WAIT_MS, Nemesis
@@ -74,7 +74,7 @@ class Run:
         self.workload = Workload(self.cluster)
         self.nemesis = Nemesis(self.cluster)
         self.forgotten: dict[str, str] = {}
-        self.judged = 0
+        self.cars_checked = 0
         self.gate_lists: dict[str, outcomes.GateList] = {}
         """The latest gate list that each node returned."""
 
@@ -101,9 +101,9 @@ class Run:
                 self._forget_lost()
                 next_forget_ms += 6_000
             reason = (
-                cluster.boot_clocks.unmended()
+                cluster.boot_clocks.restamping_pending()
                 or convergence(cluster)
-                or unshared(cluster, self.gate_lists)
+                or misassigned_gates(cluster, self.gate_lists)
             )
             if reason is None:
                 break
@@ -112,9 +112,9 @@ class Run:
             note = f"; could not be forgotten: {refused}" if refused else ""
             raise Violation("P1", f"{HEAL_MS_MAX // 1000} s after healing: {reason}{note}")
         healed_ms = cluster.time_ms - FAULTS_MS
-        judge = Judge(cluster, cluster.checkers, self.workload)
-        judge.verdict()
-        self.judged = judge.judged
+        final_checker = FinalChecker(cluster, cluster.checkers, self.workload)
+        final_checker.check_final()
+        self.cars_checked = final_checker.cars_checked
         self._let_cars_in()
         self._query_all()
         return healed_ms
@@ -208,12 +208,12 @@ class Run:
             ("late", self.workload.late),
             ("sent", self.cluster.network.sent),
             ("lost", self.cluster.network.lost),
-            ("plates_checked", checkers.looked),
-            ("cars_checked", self.judged),
-            ("journal_lines", checkers.tellings.count),
+            ("plates_checked", checkers.checked),
+            ("cars_checked", self.cars_checked),
+            ("journal_lines", checkers.journal.count),
             ("claims", checkers.owners.claims),
             ("moves", checkers.owners.moves),
-            ("views_checked", checkers.owners.looked),
+            ("views_checked", checkers.owners.checked),
             ("declared_dead", checkers.deaths.declared),
             ("opened", barriers.opened),
             ("stayed_shut", barriers.refused),

@@ -138,10 +138,10 @@ def test_a_failure_in_strong_mode_is_reported_with_its_own_replay_command(
     def fail(seed: int) -> None:
         raise AssertionError(f"seed {seed} is not linearizable")
 
-    monkeypatch.setattr(command.majority, "play", fail)
+    monkeypatch.setattr(command.strong_mode, "play", fail)
     result = command.Task(7, None, command.STRONG).play()
     assert result.code == CRASHED
     command.explain(result, None, command.STRONG)
     printed = capsys.readouterr().out
     assert "seed 7 is not linearizable" in printed
-    assert "replay with: python -m tests.sim.majority 7" in printed
+    assert "replay with: python -m tests.sim.strong_mode 7" in printed

@@ -147,7 +147,7 @@ def test_a_planted_fault_is_caught(name: str) -> None:
 
 def play_two_nodes_that_know_only_a_hub() -> None:
     """Two nodes know only the hub, and are never both up while the hub is."""
-    options = calmed(replace(draw(0), nodes=3, told=((), (0,), (0,))))
+    options = calmed(replace(draw(0), nodes=3, discovered=((), (0,), (0,))))
     cluster = Run(options).cluster
     hub, first, second = cluster.machines
     cluster.start(hub)

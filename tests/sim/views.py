@@ -22,7 +22,7 @@ running, is paused or has no lot.
 """
 
 
-class NodeContext(NamedTuple):
+class SharedView(NamedTuple):
     """A view that all its members share."""
 
     members: frozenset[int]
@@ -38,10 +38,10 @@ class Views:
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
         self._own: list[LocalView] = []
-        self._shared: list[NodeContext] = []
+        self._shared: list[SharedView] = []
         """The views of ``_own`` that are shared."""
 
-    def shared(self) -> list[NodeContext]:
+    def shared(self) -> list[SharedView]:
         """The views that all their members currently share."""
         own = [_own_view(machine) for machine in self._cluster.machines]
         if own != self._own:
@@ -49,7 +49,7 @@ class Views:
             self._shared = _shared_of(own)
         return self._shared
 
-    def calm_since_ms(self, view: NodeContext) -> int:
+    def stable_since_ms(self, view: SharedView) -> int:
         """When the last member resumed or the last link came up; now, if a fault is active."""
         cluster = self._cluster
         network, machines = cluster.network, cluster.machines
@@ -58,7 +58,7 @@ class Views:
             return cluster.time_ms
         for index in view.members:
             machine = machines[index]
-            if machine.is_hampered(cluster.time_ms):
+            if machine.is_degraded(cluster.time_ms):
                 return cluster.time_ms
             if machine.awake_ms > since_ms:
                 since_ms = machine.awake_ms
@@ -73,14 +73,14 @@ def _own_view(machine: Machine) -> LocalView:
     return (machine.name, machine.incarnation), peers, node.lot, node.state.metadata.gates
 
 
-def _shared_of(views: list[LocalView]) -> list[NodeContext]:
+def _shared_of(views: list[LocalView]) -> list[SharedView]:
     groups: dict[tuple[frozenset[Incarnation], bytes, int], set[int]] = {}
     for index, view in enumerate(views):
         if view is not None:
             itself, peers, lot, gates = view
             groups.setdefault((frozenset((itself, *peers)), lot, gates), set()).add(index)
     return [
-        NodeContext(frozenset(members), *key)
+        SharedView(frozenset(members), *key)
         for key, members in groups.items()
         if len(members) == len(key[0])
     ]

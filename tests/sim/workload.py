@@ -88,10 +88,10 @@ class Imported:
     plate: str
     request: bytes
     machine: int
-    disk_age: int
+    disk_generation: int
 
 
-class Asking:
+class ClientCall:
     """One client request, including its retries."""
 
     def __init__(
@@ -99,7 +99,7 @@ class Asking:
         workload: Workload,
         command: Command,
         *,
-        on_done: Callable[[Asking], None],
+        on_done: Callable[[ClientCall], None],
         home: Machine | None = None,
     ) -> None:
         self.workload = workload
@@ -140,11 +140,11 @@ class Asking:
         if isinstance(outcome, outcomes.Entry | outcomes.Exit):
             time_ms = self.workload.cluster.time_ms
             self.acknowledged.append(
-                Acknowledged(outcome.dot, machine.index, machine.disk_age, time_ms)
+                Acknowledged(outcome.dot, machine.index, machine.disk_generation, time_ms)
             )
         if isinstance(outcome, outcomes.Decision) and outcome.request is not None:
-            vouched = self.workload.cluster.checkers.vouched
-            self.acknowledged.extend(vouched.get(outcome.request, ()))
+            acknowledged_entries = self.workload.cluster.checkers.acknowledged_entries
+            self.acknowledged.extend(acknowledged_entries.get(outcome.request, ()))
         if self.done or not reply.last:
             return
         self.outcome, self.by = outcome, machine
@@ -249,12 +249,12 @@ class Workload:
         return machine if machine.node is not None else None
 
     def ask(
-        self, command: Command, on_done: Callable[[Asking], None], home: Machine | None = None
+        self, command: Command, on_done: Callable[[ClientCall], None], home: Machine | None = None
     ) -> None:
         """Send a client request, with retries."""
         self.asked += 1
-        asking = Asking(self, command, on_done=on_done, home=home or self.pick())
-        asking.attempt()
+        call = ClientCall(self, command, on_done=on_done, home=home or self.pick())
+        call.attempt()
 
     def _request(self) -> bytes:
         return self.dice.randbytes(16)
@@ -289,7 +289,7 @@ class Workload:
         if self.is_over:
             return
         event = self.gate_event(car, entering=True)
-        if self.dice.random() < self.cluster.options.asking:
+        if self.dice.random() < self.cluster.options.request_share:
             event.happened = False
             Arrival(self, car, event).ask()
             return
@@ -305,26 +305,26 @@ class Workload:
         event = self.gate_event(car, entering=False)
         if self.dice.random() < self.cluster.options.missed_exit:
             event.recorded = False
-            self.come_and_go(car, self.enter)
+            self.schedule_next(car, self.enter)
             return
         command = RecordExit(car.plate, self.gate(), event.request)
         self.ask(command, self.then(car, event, self.enter))
 
     def then(
         self, car: Car, event: GateEvent, following: Callable[[Car], None]
-    ) -> Callable[[Asking], None]:
+    ) -> Callable[[ClientCall], None]:
         """The callback that schedules the car's next event when this request ends."""
 
-        def done(asking: Asking) -> None:
-            event.acknowledged = asking.acknowledged
-            self._read_again(asking, event)
-            self.come_and_go(car, following)
+        def done(call: ClientCall) -> None:
+            event.acknowledged = call.acknowledged
+            self._read_again(call, event)
+            self.schedule_next(car, following)
 
         return done
 
-    def _read_again(self, asking: Asking, event: GateEvent) -> None:
+    def _read_again(self, call: ClientCall, event: GateEvent) -> None:
         """Sometimes submit a second reading of the car at the same node, and ignore the reply."""
-        command, machine, cluster = asking.command, asking.by, self.cluster
+        command, machine, cluster = call.command, call.by, self.cluster
         if machine is None or not isinstance(command, Track | RecordExit):
             return
         if not cluster.options.read_again or self.dice.random() >= cluster.options.read_again:
@@ -338,7 +338,7 @@ class Workload:
 
         cluster.at(cluster.time_ms + self.dice.randrange(10, 3_000), read)
 
-    def come_and_go(self, car: Car, following: Callable[[Car], None]) -> None:
+    def schedule_next(self, car: Car, following: Callable[[Car], None]) -> None:
         """Schedule the car's next gate event."""
         at_ms = self.cluster.time_ms + GAP_MS + self._pause_ms(self.cluster.options.stay_mean_ms)
         if following == self.enter:
@@ -360,8 +360,8 @@ class Workload:
             twin.events.append(event)
             command = Track(twin.plate, gate, event.request)
 
-            def done(asking: Asking, event: GateEvent = event) -> None:
-                event.acknowledged = asking.acknowledged
+            def done(call: ClientCall, event: GateEvent = event) -> None:
+                event.acknowledged = call.acknowledged
 
             delay_ms = self.dice.randrange(0, 1_000)
             self.cluster.at(self.cluster.time_ms + delay_ms, self.ask, command, done, home)
@@ -408,17 +408,19 @@ class Workload:
             for line in range(IMPORT_ROWS)
         )
 
-        def done(asking: Asking) -> None:
-            outcome = asking.outcome
-            if not isinstance(outcome, outcomes.ImportResult) or asking.by is None:
+        def done(call: ClientCall) -> None:
+            outcome = call.outcome
+            if not isinstance(outcome, outcomes.ImportResult) or call.by is None:
                 return
             if self.cluster.options.boot_errors_ms and WARNING_TOO_OLD in outcome.warnings:
                 return  # A node whose clock is years ahead has reported that it skipped these rows.
             refused = {failure.line for failure in outcome.failed}
             for row in rows:
                 if row.line not in refused:
-                    by = asking.by
-                    self.imported.append(Imported(row.plate, row.request, by.index, by.disk_age))
+                    by = call.by
+                    self.imported.append(
+                        Imported(row.plate, row.request, by.index, by.disk_generation)
+                    )
 
         self.ask(ImportRows(rows), done)
 
@@ -445,5 +447,5 @@ def _spelled(plate: str, request: bytes) -> str:
             return plate
 
 
-def _ignore(_: Asking) -> None:
+def _ignore(_: ClientCall) -> None:
     """Ignore the reply."""

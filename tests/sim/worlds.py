@@ -134,7 +134,7 @@ def copies(options: Options, dice: random.Random) -> Options:
     kind = dice.choice(("back", "clone", "both"))
     return replace(
         options,
-        set_back_every_ms=0 if kind == "clone" else dice.randrange(15_000, 60_000),
+        rollback_every_ms=0 if kind == "clone" else dice.randrange(15_000, 60_000),
         clone_every_ms=0 if kind == "back" else dice.randrange(25_000, 80_000),
     )
 
@@ -163,17 +163,21 @@ def addresses(options: Options, dice: random.Random) -> Options:
     machines = range(options.nodes)
     if dice.random() < 1 / 2:
         hub = dice.choice(machines)
-        told = tuple(() if index == hub else (hub,) for index in machines)
-        return replace(options, told=told, restart_every_ms=0)
-    told = tuple(tuple(other for other in machines if dice.random() < 1 / 4) for _ in machines)
-    return replace(options, told=told, told_later_ms=dice.choice((3_000, 10_000, 20_000)))
+        discovered = tuple(() if index == hub else (hub,) for index in machines)
+        return replace(options, discovered=discovered, restart_every_ms=0)
+    discovered = tuple(
+        tuple(other for other in machines if dice.random() < 1 / 4) for _ in machines
+    )
+    return replace(
+        options, discovered=discovered, discovery_delay_ms=dice.choice((3_000, 10_000, 20_000))
+    )
 
 
 @world
 def blackout(options: Options, dice: random.Random) -> Options:
     """all machines lose power, and the only node that discovery reports comes back last"""
-    told = tuple((0,) if index else () for index in range(options.nodes))
-    options = replace(options, told=told, told_later_ms=0, restart_every_ms=0)
+    discovered = tuple((0,) if index else () for index in range(options.nodes))
+    options = replace(options, discovered=discovered, discovery_delay_ms=0, restart_every_ms=0)
     return replace(
         options, blackout_ms=dice.randrange(30_000, 60_000), loss=0, partition_every_ms=0
     )
@@ -185,7 +189,7 @@ def misreadings(options: Options, dice: random.Random) -> Options:
     return replace(
         options,
         misread=0.5,
-        asking=min(options.asking, 0.3),
+        request_share=min(options.request_share, 0.3),
         typed_every_ms=dice.randrange(1_000, 8_000),
         partition_every_ms=dice.randrange(5_000, 20_000),
     )
@@ -239,7 +243,7 @@ def listings(options: Options, dice: random.Random) -> Options:
 @world
 def readings(options: Options, _: random.Random) -> Options:
     """cameras read a car twice, at the entry and at the exit"""
-    return replace(options, read_again=0.5, asking=min(options.asking, 0.3))
+    return replace(options, read_again=0.5, request_share=min(options.request_share, 0.3))
 
 
 @world
@@ -262,4 +266,4 @@ def new_ids(options: Options, dice: random.Random) -> Options:
 def batches(options: Options, dice: random.Random) -> Options:
     """several track requests reach a node together, as they do in a busy daemon"""
     wait_ms = dice.choice((100, 250, 400))
-    return replace(options, track_batch_ms=wait_ms, asking=0.1, cars=3 * options.cars)
+    return replace(options, track_batch_ms=wait_ms, request_share=0.1, cars=3 * options.cars)

@@ -7,7 +7,7 @@ The checker tests linearizability: a reply is correct if etcd's log justifies it
 between the request and the reply. A request and its retries count as one operation. After every
 step, each node's log must be a prefix of etcd's.
 
-  python -m tests.sim.majority FIRST:END      run other seeds than the test does
+  python -m tests.sim.strong_mode FIRST:END      run other seeds than the test does
 
 Seeds range from twelve busy seconds to ten quiet minutes with longer faults.
 """

@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from tests.sim.nemesis import Nemesis
 
 
-class WornDisks:
+class DiskFaults:
     """Injects these faults into the disks of one cluster."""
 
     def __init__(self, nemesis: Nemesis) -> None:
@@ -32,7 +32,7 @@ class WornDisks:
         if not machine.disk_hangs(cluster.time_ms):
             lasts_ms = min(dice.randrange(5_000, 60_000), FAULTS_MS - cluster.time_ms)
             machine.disk_hangs_until_ms = cluster.time_ms + lasts_ms
-            cluster.say(machine, "disk", f"hangs for {lasts_ms} ms")
+            cluster.trace_line(machine, "disk", f"hangs for {lasts_ms} ms")
 
     def start_full(self, dice: random.Random) -> None:
         """Power a machine off, and restart it with a full disk."""
@@ -46,7 +46,7 @@ class WornDisks:
         cluster.at(begins_ms, cluster.start, machine)
         cluster.at(begins_ms + dice.randrange(500, 30_000), cluster.free_disk, machine)
 
-    def set_back(self, dice: random.Random) -> None:
+    def roll_back(self, dice: random.Random) -> None:
         """Roll a disk back. In half of the cases its node restarts partitioned from all peers."""
         cluster = self._cluster
         machine = dice.choice(cluster.machines)
@@ -54,22 +54,24 @@ class WornDisks:
             return
         after_ms = dice.choice((1_000, 10_000, 30_000)) + dice.randrange(1_000)
         alone_ms = dice.choice((0, 0, 4_000, 20_000))
-        copy = (machine.disk.snapshot(), machine.disk_age)
+        copy = (machine.disk.snapshot(), machine.disk_generation)
         cluster.at(cluster.time_ms + after_ms, self._restore, machine, *copy, alone_ms)
 
-    def _restore(self, machine: Machine, image: Image, disk_age: int, alone_ms: int) -> None:
+    def _restore(self, machine: Machine, image: Image, disk_generation: int, alone_ms: int) -> None:
         cluster = self._cluster
-        if machine.node is None or machine.disk_age != disk_age:
+        if machine.node is None or machine.disk_generation != disk_generation:
             return
         cluster.kill(machine, keep=True, torn=False, off=True)
         cluster.lose(machine)
         # A node whose roster has no peers cannot wait for them, and proceeds with those in reach.
-        is_noticed = image.knows_nobody() and (
-            alone_ms > 0 or not self._nemesis.is_remembered(machine)
+        is_noticed = image.has_no_peers() and (
+            alone_ms > 0 or not self._nemesis.is_head_known_to_peers(machine)
         )
         machine.disk.restore(image, noticed=is_noticed)
-        cluster.checkers.set_back.add(machine.index)
-        cluster.say(machine, "disk", f"is rolled back, and the node is isolated for {alone_ms} ms")
+        cluster.checkers.rolled_back.add(machine.index)
+        cluster.trace_line(
+            machine, "disk", f"is rolled back, and the node is isolated for {alone_ms} ms"
+        )
         if alone_ms:
             self._nemesis.isolate(machine, alone_ms)
         cluster.at(cluster.time_ms + 100, cluster.start, machine)
@@ -84,10 +86,10 @@ class WornDisks:
             return
         cluster.kill(machine, keep=False, torn=False, off=True)
         image = origin.disk.snapshot()
-        is_noticed = dice.random() < 0.3 or image.knows_nobody()  # See `_restore`.
+        is_noticed = dice.random() < 0.3 or image.has_no_peers()  # See `_restore`.
         machine.disk.restore(image, noticed=is_noticed)
         seen = "" if is_noticed else ", unnoticed"
-        cluster.say(machine, "disk", f"is a clone of the disk of {origin.name}{seen}")
+        cluster.trace_line(machine, "disk", f"is a clone of the disk of {origin.name}{seen}")
         if dice.random() < 0.5:
             self._nemesis.isolate(machine, dice.choice((4_000, 20_000)))
         cluster.at(cluster.time_ms + 100, cluster.start, machine)

@@ -32,7 +32,7 @@ Disk: TypeAlias = tuple[int, int]
 """The index of a machine and the generation of its disk."""
 
 
-class Acquaintances:
+class DiscoveryChecker:
     """Tracks the addresses that each machine of a cluster must know."""
 
     def __init__(self, cluster: Cluster) -> None:
@@ -40,14 +40,14 @@ class Acquaintances:
         self._known: dict[Disk, dict[Disk, tuple[int, Address]]] = {}
         """By disk: when each other disk was last seen by any node, and at which address."""
 
-    def met(self, members: Iterable[int]) -> None:
+    def record_view(self, members: Iterable[int]) -> None:
         """Record that these machines have shared a stable view until now."""
         cluster = self._cluster
         together = [cluster.machines[index] for index in members]
         shared = {_disk(m): (cluster.time_ms, m.address) for m in together}
         for machine in together:
-            for disk, met in self._known.get(_disk(machine), {}).items():
-                shared[disk] = max(met, shared.get(disk, met), key=lambda it: it[0])
+            for disk, seen in self._known.get(_disk(machine), {}).items():
+                shared[disk] = max(seen, shared.get(disk, seen), key=lambda it: it[0])
         for machine in together:
             self._known[_disk(machine)] = shared
 
@@ -60,7 +60,7 @@ class Acquaintances:
             or self._reachable_ms(newcomer, other) < HELLO_INTERVAL_MS
         )
 
-    def look(self) -> None:
+    def check(self) -> None:
         """Check that all nodes that can discover each other have connected."""
         if self._cluster.options.loss:
             return
@@ -73,8 +73,8 @@ class Acquaintances:
                 )
 
     def _knows(self, one: Machine, other: Machine) -> bool:
-        told = self._cluster.options.told
-        if not told or other.index in told[one.index]:
+        discovered = self._cluster.options.discovered
+        if not discovered or other.index in discovered[one.index]:
             return True
         _, address = self._known.get(_disk(one), {}).get(_disk(other), (0, None))
         return address == other.address
@@ -86,7 +86,7 @@ class Acquaintances:
         if since_ms is None or cluster.network.deaf:
             return 0
         for machine in (one, other):
-            if not machine.is_up or machine.is_hampered(cluster.time_ms):
+            if not machine.is_up or machine.is_degraded(cluster.time_ms):
                 return 0
             since_ms = max(since_ms, machine.awake_ms)
         return cluster.time_ms - since_ms
@@ -104,4 +104,4 @@ def _are_connected(one: Machine, other: Machine) -> bool:
 
 
 def _disk(machine: Machine) -> Disk:
-    return machine.index, machine.disk_age
+    return machine.index, machine.disk_generation

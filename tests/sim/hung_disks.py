@@ -20,7 +20,7 @@ HUNG_MS: Final = 10_000
 """How long a node may keep serving gates after a write to its disk began to hang."""
 
 
-class SilentDisks:
+class HungDiskChecker:
     """Checks the nodes of one cluster whose disks hang."""
 
     def __init__(self, cluster: Cluster) -> None:
@@ -55,5 +55,5 @@ class SilentDisks:
         up_ms = self._cluster.network.up_ms
         linked_ms = min(up_ms(machine.index, other.index), up_ms(other.index, machine.index))
         awake_ms = self._cluster.time_ms - other.awake_ms
-        is_healthy = not other.is_hampered(self._cluster.time_ms)
+        is_healthy = not other.is_degraded(self._cluster.time_ms)
         return is_healthy and other.is_up and min(linked_ms, awake_ms) > HUNG_MS

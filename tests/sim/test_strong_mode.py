@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.sim.majority import play, start_ms
+from tests.sim.strong_mode import play, start_ms
 
 
 @pytest.mark.parametrize("seed", [1, 3, 4])
