@@ -371,7 +371,7 @@ def retried_entry_recorded_twice() -> Iterator[None]:
     def never(self: Entering, car: Any) -> bool:
         return False
 
-    with replaced(Entering, "_is_repeated", never):
+    with replaced(Entering, "_replay_if_repeated", never):
         yield
 
 

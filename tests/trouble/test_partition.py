@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from parkingd.protocol.requests.changes.rereads import AT_ONCE_MS
+from parkingd.protocol.requests.changes.rereads import SIMULTANEOUS_MS
 from tests.daemon.harness import Cluster, Daemon, agree
 from tests.polling import until
 from tests.trouble.cable import Cable
@@ -55,7 +55,7 @@ def test_what_each_side_of_a_partition_recorded_is_on_both_when_it_heals(
         repeated = daemon.read("track", "RETRIED1", 1, "--request-id", "ab" * 16)
         assert repeated["warnings"] == []
 
-    time.sleep(2 * AT_ONCE_MS / 1_000)  # Else the two entries of BOTH1 count as one reading.
+    time.sleep(2 * SIMULTANEOUS_MS / 1_000)  # Else the two entries of BOTH1 count as one reading.
     cable.mend()
     mended_s = time.monotonic()
     agree(ends)

@@ -1,1 +1,1 @@
-"""Whether a car may come in."""
+"""Admission control: anti-passback and capacity checks for a car at a gate."""

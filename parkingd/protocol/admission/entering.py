@@ -1,20 +1,20 @@
-"""`enter`: a car asks to be let in, and the owner of the gate decides.
+"""Admission (`enter`): the owner of a gate enforces anti-passback and capacity for each car.
 
-A node that is asked about a gate of another node passes the question on to the owner that it knows,
-with the request id and the time that is left. A node that gets such a question and is not the owner
-answers `not_owner`, and names the owner that it knows. The first node asks again, always with the
-same id: when the gate changes hands, after `not_owner`, and when no answer came for a while. At the
-deadline the answer is `no_owner`, with the id to repeat. One request id has one effect, so none of
-this can let a car in twice.
+A node that receives a request for another node's gate forwards it to the owner, with the request id
+and the remaining time. If the recipient is not the owner, it responds `not_owner` and names the
+owner that it knows. The forwarding node retries with the same id when the gate changes owner, after
+`not_owner`, and after a timeout. At the deadline the client gets `no_owner` and the id for its own
+retry. The request id is an idempotency key, so no retry can admit a car twice.
 
-A barrier may have seen a greater fence than any node knows, because the only disk with that claim
-is lost. The barrier then refuses the fence of the answer. The client asks again, with the fence
-that the barrier has seen, and the owner claims the gate anew above it, unless the node that made
-the lost claim may still be serving.
+A barrier may have seen a greater fencing token than any node knows, because the only disk with that
+claim was lost. The barrier then rejects the token of the response. The client retries with the
+token that the barrier has seen, and the owner claims the gate again above it, unless the node that
+made the lost claim may still be serving.
 
-Only effects are remembered: a car that was denied may ask again. An admission is answered when it
-is on disk. If the gate was lost meanwhile, the answer carries the fence of the greatest claim that
-is known by then, and never an older one. See docs/protocol-admission.md#admission."""
+Denials are not remembered: a denied request may be retried. An admission is returned once it is on
+disk. If the gate has changed owner by then, the response carries the token of the greatest known
+claim, never an older one. See docs/protocol-admission.md#admission.
+"""
 
 from __future__ import annotations
 
@@ -63,26 +63,26 @@ READ_FROM_STATE: Final = (
     Denial.GATE_CLOSED,
     Denial.PLATE_DENIED,
 )
-"""Denials that rest on what this node has recorded: they are told when that is on its disk."""
+"""Denials that depend on the replica's state. They are returned once that state is on disk."""
 
 CARS_MAX: Final = 4_096
-"""So many cars may wait for a decision at one node. More are refused at once."""
-LOOK_AGAIN_MS: Final = 20
-"""A car is considered again after this time when the answer was `not_owner`, and while the
-admission mode cannot tell yet: a few round trips."""
+"""Maximum number of pending requests at one node. Further requests are refused at once."""
+RETRY_MS: Final = 20
+"""Retry delay after a `not_owner` response, and while the admission mode is undecided: a few round
+trips."""
 NONCES_MAX: Final = 64
-"""So many of a member's last questions are remembered, and older ones count as repeated. Fewer than
-that overtake each other on their way."""
+"""Size of the duplicate-detection window per member. Older nonces count as duplicates, because the
+network reorders fewer requests than this."""
 LATE_MS: Final = 250
-"""The age of a question is known this well. Half: a question that overtook a change of the sender's
-clock is asked again. Double: a car may be let in so much later than its client has given up."""
-OWNER_LOOK_MS: Final = 200
-"""A car at a gate without an owner is considered again after this time. The next claim to the gate
-is noticed at once; this is for everything else that may help."""
+"""Tolerance for the age of a forwarded request. If halved, a request that overtook a change of the
+sender's clock needs a retry. If doubled, a car may be admitted longer after its client gave up."""
+OWNER_POLL_MS: Final = 200
+"""Polling interval for a request at a gate without an owner. A new claim to the gate triggers a
+retry at once; polling covers every other change."""
 
 
 class Entering:
-    """The cars that clients of this node, and other nodes, ask about."""
+    """Handles the `enter` requests of this node's clients, and those that other nodes forward."""
 
     def __init__(
         self,
@@ -93,8 +93,8 @@ class Entering:
         consensus: Consensus,
         recounting: Recounting,
     ) -> None:
-        """``modes``: every admission mode that this version knows, by its name in a lot."""
-        assert tuple(modes) == ADMISSION_MODES, "what `status` warns of must be what is decided"
+        """``modes``: the admission modes that this version supports, by name."""
+        assert tuple(modes) == ADMISSION_MODES, "`status` warns of modes outside this list"
         self._shared = shared
         self._gates = gates
         self._modes = modes
@@ -102,18 +102,18 @@ class Entering:
         self._consensus = consensus
         self._recounting = recounting
         self.waiting: dict[PendingEnter, None] = {}
-        """Cars that have no answer yet, in the order in which they came; read only."""
-        self._asked: dict[int, PendingEnter] = {}
-        """By the nonce of this node's question to the owner: the car that waits for the answer."""
+        """The pending requests, in order of arrival; read only."""
+        self._forwarded: dict[int, PendingEnter] = {}
+        """Nonce of a request that this node has forwarded -> the car that awaits the response."""
         self._nonces: dict[str, tuple[tuple[ReplicaId, int], list[int]]] = {}
-        """By member: its process, and the nonces of its last questions, ascending."""
+        """Member name -> its process, and the nonces of its latest requests, ascending."""
         self.has_news = False
-        """Something has changed that may decide about a waiting car."""
+        """The state has changed in a way that may decide a pending request."""
 
-    # --- questions -----------------------------------------------------------------------
+    # --- requests -------------------------------------------------------------------------
 
     def on_request(self, handle: int, command: AskToEnter, deadline_ms: int, now: Now) -> None:
-        """A client asks. It gets exactly one answer, by the deadline."""
+        """Handle a client's request. The client gets exactly one response, by the deadline."""
         request = command.request
         if request is None:
             request = self._shared.rng.randbytes(REQUEST_ID_BYTES)
@@ -122,24 +122,24 @@ class Entering:
         )
         if len(self.waiting) >= CARS_MAX:
             reason = "too many cars wait for a decision at this node"
-            self._tell(car, Failure(ErrorCode.OVERLOADED, reason, "try later"))
+            self._respond(car, Failure(ErrorCode.OVERLOADED, reason, "try later"))
             return
         self._consider(car, now)
 
     def receive_ask(self, sender: Sender, ask: EnterAsk, now: Now) -> None:
-        """Another node asks about a car at a gate that this node serves, as far as the other
-        knows."""
+        """Handle a request that another node has forwarded, because it considers this node the
+        owner of the gate."""
         if not isinstance(sender.link, Route) or len(self.waiting) >= CARS_MAX:
             self._shared.counters["enter_asks_dropped"] += 1
             return
-        if self._is_late_copy(sender, ask.nonce):
+        if self._is_duplicate(sender, ask.nonce):
             self._shared.counters["enter_asks_repeated"] += 1
             return
-        if self._has_waited_too_long(sender, ask, now):
+        if self._is_expired(sender, ask, now):
             self._shared.counters["enter_asks_late"] += 1
             return
         deadline_ms = now.mono_ms + ask.remaining_ms
-        believed = (ask.epoch, ask.owner)
+        known_claim = (ask.epoch, ask.owner)
         car = PendingEnter(
             ask.plate,
             ask.gate,
@@ -148,15 +148,14 @@ class Entering:
             None,
             sender.link,
             ask.nonce,
-            believed,
+            known_claim,
             ask.seen,
         )
         self._consider(car, now)
 
-    def _is_late_copy(self, sender: Sender, nonce: int) -> bool:
-        """Whether this very question has arrived before. Only effects are remembered. So a late
-        copy of a question that was denied, because the car was inside, would admit the car after it
-        has left."""
+    def _is_duplicate(self, sender: Sender, nonce: int) -> bool:
+        """Whether this message is a duplicate. Denials are not remembered, so a delayed duplicate
+        of a request that was denied as `already_inside` would admit the car after it has left."""
         process = sender.replica, sender.incarnation
         known, nonces = self._nonces.get(sender.name, (process, []))
         if known != process:
@@ -168,37 +167,37 @@ class Entering:
         del nonces[:-NONCES_MAX]
         return False
 
-    def _has_waited_too_long(self, sender: Sender, ask: EnterAsk, now: Now) -> bool:
-        """Whether the client has given up by now, because the question was held up on its way. The
-        car may have come in at another gate since then."""
+    def _is_expired(self, sender: Sender, ask: EnterAsk, now: Now) -> bool:
+        """Whether the request was delayed in transit beyond its client's deadline. The car may have
+        entered at another gate since then."""
         member = self._shared.members.get(sender.name)
         if member is None or ask.wall_ms is None:
             return False
         return member.age_ms(ask.wall_ms, now) > ask.remaining_ms + LATE_MS
 
     def receive_answer(self, answer: EnterAnswer, now: Now) -> None:
-        """The node that was asked has decided, or it is not the owner. A second answer to one
-        question is ignored."""
-        car = self._asked.pop(answer.nonce, None)
+        """Handle the response to a forwarded request: a decision, a failure or `not_owner`.
+        Duplicate responses are ignored."""
+        car = self._forwarded.pop(answer.nonce, None)
         if car is None or car not in self.waiting:
             self._shared.counters["enter_answers_unasked"] += 1
             return
-        car.asked = None
+        car.forward_nonce = None
         if answer.answer == NOT_OWNER or (answer.answer == DENIED and self._is_recorded(car)):
             self._shared.counters["enter_not_owner"] += 1
-            car.asked_fence, car.next_ms = None, now.mono_ms + LOOK_AGAIN_MS
-            return  # The owner is asked again then, or as soon as news arrive.
+            car.forward_fence, car.next_ms = None, now.mono_ms + RETRY_MS
+            return  # Retry then, or as soon as the state changes.
         del self.waiting[car]
         if answer.answer == FAILED:
-            # The words are the owner's: its "this node" is not the node that the client asked.
-            whose = f"{answer.owner}, which serves gate {car.gate}, says: " if answer.owner else ""
-            self._tell(car, Failure(answer.reason, whose + answer.detail, answer.hint))
+            # The owner wrote the message, so "this node" in it is not the client's node.
+            prefix = f"{answer.owner}, which serves gate {car.gate}, says: " if answer.owner else ""
+            self._respond(car, Failure(answer.reason, prefix + answer.detail, answer.hint))
             return
         claim = Claim(car.gate, answer.epoch, answer.owner, answer.incarnation, 0, None)
         is_admitted = answer.answer == ADMITTED
-        is_own_repeat = is_admitted and car.questions > 1
-        warnings = () if is_own_repeat else answer.warnings  # `repeated` by this node itself.
-        self._tell(
+        is_own_retry = is_admitted and car.attempts > 1
+        warnings = () if is_own_retry else answer.warnings  # This node retried, not the client.
+        self._respond(
             car,
             Decision(
                 ADMITTED if is_admitted else DENIED,
@@ -216,59 +215,59 @@ class Entering:
             ),
         )
 
-    # --- considering ---------------------------------------------------------------------
+    # --- decisions ------------------------------------------------------------------------
 
     def _consider(self, car: PendingEnter, now: Now) -> None:
-        """Answer this car, or ask the owner and let the car wait."""
+        """Respond to the request, or forward it to the owner and keep it pending."""
         if not self._settle(car, now):
-            if car.asked is None:
+            if car.forward_nonce is None:
                 is_ours = self._gates.served_under(car.gate) is not None
-                car.next_ms = now.mono_ms + (LOOK_AGAIN_MS if is_ours else OWNER_LOOK_MS)
+                car.next_ms = now.mono_ms + (RETRY_MS if is_ours else OWNER_POLL_MS)
             self.waiting[car] = None
 
     def _settle(self, car: PendingEnter, now: Now) -> bool:
-        """Answer this car if that is possible now. False: the car has to wait."""
+        """Respond to the request if that is possible now. Returns False if it stays pending."""
         shared = self._shared
-        if not self._is_plate(car):
+        if not self._resolve_plate(car):
             return self._deny(car, Denial.INVALID_PLATE, now)
         if shared.is_strong:
-            return self._ask_majority(car, now)
+            return self._propose(car, now)
         if not shared.has_lot:
             return self._expire(car, Denial.NOT_READY, now)
         self._look_up(car, now)
         if not self._is_gate(car.gate):
             return self._deny(car, Denial.UNKNOWN_GATE, now)
         is_served = self._is_served(car, now)
-        is_shut = self._is_shut(car) or self._is_fence_awaited(car, now)
-        if (is_served or not is_shut) and self._is_repeated(car):
+        is_fenced_out = self._is_fenced_out(car) or self._is_fence_awaited(car, now)
+        if (is_served or not is_fenced_out) and self._replay_if_repeated(car):
             return True
         return self._settle_new(car, now, is_served=is_served)
 
     def _settle_new(self, car: PendingEnter, now: Now, *, is_served: bool) -> bool:
-        """As `_settle`, for a request that has admitted nobody yet."""
+        """The part of `_settle` for a request id that has had no effect yet."""
         shared = self._shared
         if now.mono_ms > car.deadline_ms + LATE_MS:
-            # This process stood still. The car may have come in at another gate since then.
+            # The process stalled. The car may have entered at another gate since then.
             return self._expire(car, Denial.NO_OWNER, now)
         if self._gates.is_leaving and not shared.peers_in_lot():
             return self._deny(car, Denial.DRAINING, now)
         if is_served:
             return self._decide(car, now)
         if shared.replica.failing and self._gates.is_own(car.gate):
-            self._tell(car, storage_failure(recorded=False))
+            self._respond(car, storage_failure(recorded=False))
             return True
         if car.handle is None:
-            self._answer(car, NOT_OWNER, NOT_OWNER)
+            self._send_answer(car, NOT_OWNER, NOT_OWNER)
             return True
-        self._pass_on(car, now)
-        if self._mode is None and not car.questions:
+        self._forward(car, now)
+        if self._mode is None and not car.attempts:
             is_late = now.mono_ms >= car.deadline_ms
             if is_late or not shared.peers_in_lot():
                 return self._deny_in_unknown_mode(car, now)
         return self._expire(car, Denial.NO_OWNER, now)
 
-    def _is_plate(self, car: PendingEnter) -> bool:
-        """Find the key of the plate that was given, if it is one."""
+    def _resolve_plate(self, car: PendingEnter) -> bool:
+        """Set ``car.key`` from the given text. Returns whether the text is a valid plate."""
         key = key_of(self._shared, car.plate)
         if key in UNREAD_WORDS:
             key = unreadable_key(car.request)
@@ -276,7 +275,7 @@ class Entering:
         return key is not None
 
     def _look_up(self, car: PendingEnter, now: Now) -> None:
-        """Find what the list of known plates says of the car."""
+        """Look the car up in the list of known plates."""
         now_ms = self._shared.clock.cluster_time_ms(now)
         car.listed = self._shared.replica.state.plate_list.find(car.key, now_ms)
 
@@ -284,53 +283,52 @@ class Entering:
         return 1 <= gate <= min(self._shared.replica.state.metadata.gates, GATES_MAX)
 
     def _is_served(self, car: PendingEnter, now: Now) -> bool:
-        """Whether this node may decide, under a fence that the barrier will not refuse."""
+        """Whether this node may decide, under a fencing token that the barrier will accept."""
         fence = self._gates.served_under(car.gate)
         if fence is None or self._gates.is_leaving or self._is_stale(car, fence):
             return False
         return car.seen is None or self._gates.claim_above(car.gate, car.seen, now)
 
-    def _is_shut(self, car: PendingEnter) -> bool:
-        """Whether the barrier would refuse the greatest fence that this node could answer with."""
+    def _is_fenced_out(self, car: PendingEnter) -> bool:
+        """Whether the barrier would reject the greatest fencing token that this node knows."""
         claim = self._shared.replica.state.metadata.claim(car.gate)
         return car.seen is not None and (claim is None or fence_of(claim) < car.seen)
 
     def _is_fence_awaited(self, car: PendingEnter, now: Now) -> bool:
-        """Whether a greater claim to the gate exists that has not arrived here. The barrier may
-        refuse a smaller fence, and the owner's answer or that claim will tell the right one. At the
-        deadline the greatest claim that this node knows has to do."""
+        """Whether a greater claim to the gate exists but has not arrived here. The barrier may
+        reject an older token, so the node waits for that claim or for the owner's response. At the
+        deadline it uses the greatest claim that it knows."""
         return self._gates.is_claim_awaited(car.gate) and now.mono_ms < car.deadline_ms
 
     def _is_stale(self, car: PendingEnter, fence: FencingToken) -> bool:
-        """Whether the asking node knows a later claim of another owner. This node may have lost the
-        gate then, and must not decide."""
-        epoch, owner = car.believed
+        """Whether the forwarding node knows a later claim by another owner. This node may then have
+        lost the gate, and must not decide."""
+        epoch, owner = car.known_claim
         is_other = owner not in ("", self._shared.settings.name)
         return epoch > fence.epoch and is_other
 
     def _is_recorded(self, car: PendingEnter) -> bool:
-        """This node's own record shows that this request has admitted the car already. Then a
-        denial means only that the owner has not received that event yet, and the owner is asked
-        again."""
+        """Whether the local replica shows that this request has already admitted the car. A denial
+        then only means that the owner lacks that event, so the request is retried."""
         return self._shared.replica.state.stays.request_effect(car.request) is not None
 
-    def _is_repeated(self, car: PendingEnter) -> bool:
-        """If this request has had its effect already: give the same answer, under the greatest
-        claim that is known now."""
+    def _replay_if_repeated(self, car: PendingEnter) -> bool:
+        """Idempotency: if the request id has already had an effect, return the same response under
+        the greatest claim now known. Returns whether a response was sent."""
         state = self._shared.replica.state
         effect = repeated(state, car.request, VERB_ENTER, car.key)
         if effect is None:
             return False
         if isinstance(effect, Failure):
-            self._tell(car, effect)
+            self._respond(car, effect)
             return True
         _, _, _, _, _, car.gate, *_ = effect
         claim = state.metadata.claim(car.gate)
-        self._admit(car, claim, () if car.questions else (WARNING_REPEATED,))
+        self._admit(car, claim, () if car.attempts else (WARNING_REPEATED,))
         return True
 
     def _decide(self, car: PendingEnter, now: Now) -> bool:
-        """This node owns the gate: apply the rules of every mode, then the mode of the lot."""
+        """Decide the request: apply the rules common to all modes, then the lot's mode."""
         if not self._shared.is_strong and not self._may_mint(now):
             # The state cannot be read either: a snapshot may be half joined.
             return self._expire(car, Denial.NOT_READY, now)
@@ -356,21 +354,23 @@ class Entering:
         self._admit(car, self._shared.replica.state.metadata.claim(car.gate), warnings)
         return True
 
-    def _ask_majority(self, car: PendingEnter, now: Now) -> bool:
-        """In a lot of the mode `strong` every node decides about every gate, as a majority has to
-        agree anyway. The owner of the gate only sees to it that the barrier accepts the answer.
-        False: the car has to wait for that."""
+    def _propose(self, car: PendingEnter, now: Now) -> bool:
+        """In the mode `strong` every node decides for every gate, because the etcd quorum orders
+        the decisions. The owner of the gate only supplies a fencing token that the barrier accepts.
+        Returns False while the request waits for such a token."""
         failure = self._consensus.refusal() or self._refusal()
         if failure is not None:
-            self._tell(car, failure)
+            self._respond(car, failure)
         elif car.handle is None:
             self._raise_fence(car, now)
-            self._answer(car, NOT_OWNER, NOT_OWNER)  # The other node has the client, and decides.
+            self._send_answer(
+                car, NOT_OWNER, NOT_OWNER
+            )  # The other node has the client, and decides.
         elif self._shared.has_lot and self._is_gate(car.gate) and not self._raise_fence(car, now):
-            self._pass_on(car, now)
+            self._forward(car, now)
             return self._expire(car, Denial.NO_OWNER, now)
         else:
-            decide, refuse = partial(self._decide_agreed, car), partial(self._tell, car)
+            decide, refuse = partial(self._decide_agreed, car), partial(self._respond, car)
             self._consensus.ask(Request(decide, refuse, car.deadline_ms), now)
         return True
 
@@ -380,21 +380,21 @@ class Entering:
         return storage_failure(recorded=False) if self._shared.replica.failing else None
 
     def _raise_fence(self, car: PendingEnter, now: Now) -> bool:
-        """Whether the barrier will accept the greatest fence that is known here. The owner of the
-        gate claims it anew if nothing else helps."""
+        """Whether the barrier will accept the greatest fencing token known here. If this node owns
+        the gate, it first claims the gate again above the barrier's token where necessary."""
         gate = car.gate
         if not self._shared.has_lot or self._shared.replica.state.metadata.claim(gate) is None:
             return False
         if car.seen is not None and self._gates.served_under(gate) is not None:
             self._gates.claim_above(gate, car.seen, now)
-        return not self._is_shut(car)
+        return not self._is_fenced_out(car)
 
     def _decide_agreed(self, car: PendingEnter, now: Now) -> None:
-        """Decide on a state that a majority may confirm."""
+        """Decide within a consensus round. The decision holds only if the quorum confirms it."""
         self._look_up(car, now)
         if not self._is_gate(car.gate):
             self._deny(car, Denial.UNKNOWN_GATE, now)
-        elif not self._is_repeated(car):
+        elif not self._replay_if_repeated(car):
             self._decide(car, now)
 
     @property
@@ -403,8 +403,8 @@ class Entering:
         return self._modes.get(self._shared.replica.state.metadata.admission)
 
     def _denied_by_rules(self, car: PendingEnter) -> Denial | None:
-        """The rules that hold in every admission mode. A raised barrier stops no car that the list
-        of known plates denies."""
+        """The checks common to all modes: closed gate, denied plate and anti-passback. A gate that
+        is held open admits denied plates."""
         state = self._shared.replica.state
         mode = state.metadata.mode(car.gate)
         if mode == CLOSED:
@@ -428,7 +428,7 @@ class Entering:
         return event.seq
 
     def _admit(self, car: PendingEnter, claim: Claim | None, warnings: tuple[str, ...]) -> None:
-        """Answer when the admission is on disk, under the greatest claim that is known by then."""
+        """Respond once the admission is on disk, under the greatest claim known by then."""
         decision = Decision(
             ADMITTED,
             "ok",
@@ -442,7 +442,7 @@ class Entering:
             group=car.group,
             request=car.request,
         )
-        self._shared.replies.when_durable(decision, partial(self._tell, car))
+        self._shared.replies.when_durable(decision, partial(self._respond, car))
 
     def _deny_in_unknown_mode(self, car: PendingEnter, now: Now) -> bool:
         """No other node serves the gate, and this node may not (`NodeContext.knows_admission`)."""
@@ -483,13 +483,13 @@ class Entering:
             car.request,
         )
         if reason in READ_FROM_STATE:
-            shared.replies.when_durable(decision, partial(self._tell, car), is_read=True)
+            shared.replies.when_durable(decision, partial(self._respond, car), is_read=True)
         else:
-            self._tell(car, decision)
+            self._respond(car, decision)
         return True
 
-    def _pass_on(self, car: PendingEnter, now: Now) -> None:
-        """Ask the owner of the gate, unless it was asked under this claim and may still answer."""
+    def _forward(self, car: PendingEnter, now: Now) -> None:
+        """Forward the request to the gate's owner, unless it is in flight under the same claim."""
         shared = self._shared
         claim = shared.replica.state.metadata.claim(car.gate)
         owner = self._gates.owner_of(car.gate, now)
@@ -499,20 +499,20 @@ class Entering:
         fence = fence_of(claim)
         if member is None or member.state in GONE:
             return
-        if car.asked_fence == fence and now.mono_ms < car.next_ms:
+        if car.forward_fence == fence and now.mono_ms < car.next_ms:
             return
-        if car.asked is not None:
-            self._asked.pop(car.asked, None)
-        car.questions += 1
-        car.asked, car.asked_fence = shared.next_nonce(), fence
+        if car.forward_nonce is not None:
+            self._forwarded.pop(car.forward_nonce, None)
+        car.attempts += 1
+        car.forward_nonce, car.forward_fence = shared.next_nonce(), fence
         car.next_ms = now.mono_ms + shared.settings.forward_retry_ms
-        self._asked[car.asked] = car
+        self._forwarded[car.forward_nonce] = car
         remaining_ms = max(0, car.deadline_ms - now.mono_ms)
         shared.counters["enters_passed_on"] += 1
         shared.outbox.send(
             member.address,
             EnterAsk(
-                car.asked,
+                car.forward_nonce,
                 car.plate,
                 car.gate,
                 car.request,
@@ -525,39 +525,39 @@ class Entering:
         )
 
     def _expire(self, car: PendingEnter, reason: Denial, now: Now) -> bool:
-        """Deny the car if its deadline has passed without a decision. False: it may wait longer."""
+        """Deny the request if its deadline has passed. Returns False if it stays pending."""
         if now.mono_ms < car.deadline_ms:
             return False
-        if car.asked is not None:
-            self._asked.pop(car.asked, None)
+        if car.forward_nonce is not None:
+            self._forwarded.pop(car.forward_nonce, None)
         hint = "repeat it with the same request id: it may have been admitted"
         return self._deny(car, reason, now, hint)
 
-    # --- answers -------------------------------------------------------------------------
+    # --- responses ------------------------------------------------------------------------
 
-    def _tell(self, car: PendingEnter, outcome: Outcome) -> None:
+    def _respond(self, car: PendingEnter, outcome: Outcome) -> None:
         assert isinstance(outcome, Decision | Failure), outcome
         if isinstance(outcome, Decision) and outcome.decision == ADMITTED:
-            outcome = self._renewed(car, outcome)
+            outcome = self._with_latest_fence(car, outcome)
         is_inside = isinstance(outcome, Decision) and outcome.reason == Denial.ALREADY_INSIDE
-        if is_inside and self._is_repeated(car):
-            return  # The same request was admitted by another way, while the disk was busy.
+        if is_inside and self._replay_if_repeated(car):
+            return  # Another attempt of this request was admitted while the disk was busy.
         if car.handle is not None:
             self._shared.outbox.reply(car.handle, outcome)
         elif isinstance(outcome, Failure):
-            self._answer(car, FAILED, outcome.code, outcome)
+            self._send_answer(car, FAILED, outcome.code, outcome)
         else:
-            self._answer(car, outcome.decision, outcome.reason, outcome)
+            self._send_answer(car, outcome.decision, outcome.reason, outcome)
 
-    def _renewed(self, car: PendingEnter, decision: Decision) -> Decision:
-        """The gate may have changed hands while the disk was busy. The claim that an owner has
-        answered under may also be greater than every claim that has arrived here."""
+    def _with_latest_fence(self, car: PendingEnter, decision: Decision) -> Decision:
+        """Give the decision the greatest fencing token. The gate may have changed owner while the
+        disk was busy, or the owner may have responded under a claim that has not arrived here."""
         claim = self._shared.replica.state.metadata.claim(car.gate)
         if claim is None or (decision.fence is not None and decision.fence >= fence_of(claim)):
             return decision
         return replace(decision, epoch=claim.epoch, owner=claim.owner, fence=fence_of(claim))
 
-    def _answer(
+    def _send_answer(
         self, car: PendingEnter, answer: str, reason: str, outcome: Decision | Failure | None = None
     ) -> None:
         assert car.route is not None
@@ -584,24 +584,24 @@ class Entering:
     # --- time ----------------------------------------------------------------------------
 
     def look_again(self, now: Now) -> None:
-        """Consider waiting cars again: all after news, else those whose time has come."""
+        """Retry the pending requests: all after a state change, otherwise those that are due."""
         if not self.waiting:
             return
-        is_news, self.has_news = self.has_news, False
+        is_changed, self.has_news = self.has_news, False
         for car in list(self.waiting):
-            if is_news or now.mono_ms >= min(car.next_ms, car.deadline_ms):
+            if is_changed or now.mono_ms >= min(car.next_ms, car.deadline_ms):
                 del self.waiting[car]
                 self._consider(car, now)
         if not self.waiting and self._mode is not None:
             self._mode.nobody_waits()
 
     def ask_for_room(self, now: Now) -> None:
-        """Ask the other owners what the admission mode has to know for the cars that wait."""
+        """Let the admission mode query the other owners on behalf of the pending requests."""
         if self._mode is not None:
             self._mode.tick(now)
 
     def next_deadline(self, now_ms: int) -> int | None:
-        """When to look again, monotonic milliseconds."""
+        """The time of the next tick, in monotonic milliseconds."""
         if not self.waiting:
             return None
         return min(min(car.next_ms, car.deadline_ms) for car in self.waiting)

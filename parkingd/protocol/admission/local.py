@@ -1,14 +1,14 @@
-"""The admission mode `local`: an owner admits while its own record shows a free space.
+"""The admission mode `local`: an owner admits cars while its own replica shows a free space.
 
-Several owners decide at the same time, and none of them knows the others' last admissions. So each
-owner counts its own admissions that some other owner may not have heard of. While these are at most
-its share of the free spaces, it admits at once: then all owners together cannot fill more spaces
-than there are. With fewer free spaces than owners, each owner may be one car ahead. An owner that
-wants to admit more asks the other owners what they hold, and waits a moment for their answers.
+Owners decide concurrently, without knowing each other's latest admissions. So each owner counts its
+admissions that some other owner has not acknowledged. While that count is within its share of the
+free spaces, it admits at once, and the owners together cannot exceed the capacity. With fewer free
+spaces than owners, each owner may be one car ahead. To admit more, an owner starts an anti-entropy
+exchange with the other owners and briefly waits for their acknowledgements.
 
-An owner that does not answer, because it is frozen or cut off, is left out. Then the lot may be
-overbooked, as in a partition, and `status` shows that. In a lot with the rule ``share`` the spaces
-that such a member may give away are kept for it: see `fair_shares`.
+An owner that does not respond, because it is paused or partitioned, is ignored. The lot may then be
+overbooked, which `status` reports. Under the rule ``share``, the spaces that such a member may give
+away are reserved for it: see `fair_shares`.
 """
 
 from __future__ import annotations
@@ -26,37 +26,37 @@ from parkingd.protocol.api.denials import Denial, kept_for, kept_for_groups
 from parkingd.protocol.members import Member
 from parkingd.protocol.node_context import NodeContext
 
-ASK_PAUSE_MS = 15
-"""Pause between two questions to the other owners. An answer may have crossed the last admission of
-this node, and then the question has to be repeated."""
+QUERY_DELAY_MS = 15
+"""Delay between two queries to the other owners. A response may have crossed this node's latest
+admission in transit, and the query must then be retried."""
 
 
 class LocalAdmission:
-    """The mode `local` at one node: the room that this node may give away."""
+    """The mode `local` at one node: limits the admissions that are not acknowledged yet."""
 
     def __init__(
         self,
         shared: NodeContext,
-        ask: Callable[[Member, Now], None],
+        exchange: Callable[[Member, Now], None],
         claimants: Callable[[], set[str]],
     ) -> None:
-        """``ask`` starts an exchange with a member. The member answers what it holds, and sends
-        what this node lacks. ``claimants``: the nodes that have a gate, or are about to get one."""
+        """``exchange`` starts an anti-entropy exchange: the member reports what it holds and sends
+        what this node lacks. ``claimants``: the nodes that own a gate or are about to."""
         self._shared = shared
-        self._ask = ask
+        self._exchange = exchange
         self._claimants = claimants
-        self.kept = FairShares(shared, ask, self._unconfirmed_by)
-        self._unheard: deque[int] = deque()
+        self.kept = FairShares(shared, exchange, self._unacked_by)
+        self._unacked: deque[int] = deque()
         """The seqs of this node's admissions that some other owner may not have yet."""
         self._blocked_ms: int | None = None
-        """Since when a car waits for the answers of other owners; None: no car does."""
-        self._asked_ms = 0
-        """When the other owners were last asked."""
+        """Since when a request has been waiting for acknowledgements; None if none is."""
+        self._queried_ms = 0
+        """When the other owners were last queried."""
         self._kept_from: tuple[GroupRow, ...] = ()
-        """The groups whose free spaces were not for the car that was denied last."""
+        """The groups whose reserved spaces were withheld from the last car that was denied."""
 
     def judge(self, car: PendingEnter, now: Now) -> Verdict | Denial:
-        """A gate that is held open lets every car in: a raised barrier asks nobody for room."""
+        """Decide the request. A gate that is held open skips the capacity check."""
         state = self._shared.replica.state
         if state.metadata.mode(car.gate) == OPEN:
             return Verdict.ADMIT
@@ -68,7 +68,7 @@ class LocalAdmission:
         return Verdict.ADMIT if self.may_admit(free, now) else Verdict.WAIT
 
     def hint(self, denial: Denial) -> str:
-        """Which spaces are free and not for this car."""
+        """Name the groups and members for which the free spaces are reserved."""
         if denial is not Denial.FULL or self._shared.replica.state.free <= 0:
             return ""
         why = [kept_for(name, spaces) for name, spaces in self.kept.listed()]
@@ -77,11 +77,11 @@ class LocalAdmission:
         return "; ".join(why)
 
     def may_admit(self, free: int, now: Now) -> bool:
-        """Whether this node may give away one more of these free spaces before it asks others."""
+        """Whether this node may fill one of ``free`` spaces without querying the other owners."""
         others = self._other_owners(now)
-        self._forget_heard(others)
-        share = (free + len(self._unheard)) // (1 + len(others))
-        if len(self._unheard) < max(1, share):
+        self._drop_acked(others)
+        share = (free + len(self._unacked)) // (1 + len(others))
+        if len(self._unacked) < max(1, share):
             self._blocked_ms = None
             return True
         if self._blocked_ms is None:
@@ -89,13 +89,13 @@ class LocalAdmission:
         return False
 
     def admitted(self, seq: int) -> None:
-        """A car was admitted by the own event ``seq``."""
-        self._unheard.append(seq)
+        """Note that the local event ``seq`` has admitted a car."""
+        self._unacked.append(seq)
 
     def replica_renewed(self) -> None:
-        """The seqs of this node begin anew. A member that holds the first of them counts as having
-        heard of the admissions before it."""
-        self._unheard = deque([1] * len(self._unheard))
+        """Reset the seqs, because this node has a new replica id. A member that holds the first new
+        event counts as having acknowledged all earlier admissions."""
+        self._unacked = deque([1] * len(self._unacked))
         for member in self._shared.members.all():
             member.holds_own_seq, member.reported_held = 0, (0, member.reported_held[1])
 
@@ -113,45 +113,45 @@ class LocalAdmission:
         if not is_late:
             return others
         for member in others:
-            if self._is_unheard_by(member):
+            if self._is_ack_missing(member):
                 self.kept.fell_silent(member, now)
-        return [m for m in others if not self._is_unheard_by(m)]
+        return [m for m in others if not self._is_ack_missing(m)]
 
-    def _is_unheard_by(self, member: Member) -> bool:
-        return bool(self._unheard) and member.holds_own_seq < self._unheard[0]
+    def _is_ack_missing(self, member: Member) -> bool:
+        return bool(self._unacked) and member.holds_own_seq < self._unacked[0]
 
-    def _unconfirmed_by(self, member: Member) -> int:
-        self._believe(member)
-        return sum(seq > member.holds_own_seq for seq in self._unheard)
+    def _unacked_by(self, member: Member) -> int:
+        self._accept_ack(member)
+        return sum(seq > member.holds_own_seq for seq in self._unacked)
 
-    def _forget_heard(self, others: list[Member]) -> None:
+    def _drop_acked(self, others: list[Member]) -> None:
         for member in others:
-            self._believe(member)
-        heard = min((m.holds_own_seq for m in others), default=None)
-        while self._unheard and (heard is None or self._unheard[0] <= heard):
-            self._unheard.popleft()
+            self._accept_ack(member)
+        acked = min((m.holds_own_seq for m in others), default=None)
+        while self._unacked and (acked is None or self._unacked[0] <= acked):
+            self._unacked.popleft()
 
-    def _believe(self, member: Member) -> None:
-        """A member's statement "I have your admissions" counts only when this node has every event
-        that the member had made by then. Otherwise all owners could confirm each other, and none
-        would have counted all cars."""
+    def _accept_ack(self, member: Member) -> None:
+        """Accept a member's acknowledgement, but only once this node has every event that the
+        member had minted by then. Otherwise all owners could acknowledge each other without any of
+        them having counted all cars."""
         held, head = member.reported_held
         if self._shared.replica.state.context.upto(member.replica) >= head:
             member.holds_own_seq = max(member.holds_own_seq, held)
 
     def tick(self, now: Now) -> None:
-        """While a car waits for room: ask the owners that may not have heard of the last
+        """While a request waits for room, query the owners that have not acknowledged the latest
         admissions."""
-        if self._blocked_ms is None or now.mono_ms - self._asked_ms < ASK_PAUSE_MS:
+        if self._blocked_ms is None or now.mono_ms - self._queried_ms < QUERY_DELAY_MS:
             return
         replica = self._shared.replica
         if replica.durable_seq < replica.own_seq:
-            return  # No other node hears of an admission before it is on this disk.
-        self._asked_ms = now.mono_ms
+            return  # An admission is not replicated before it is on the local disk.
+        self._queried_ms = now.mono_ms
         for member in self._other_owners(now):
-            if self._is_unheard_by(member):
-                self._ask(member, now)
+            if self._is_ack_missing(member):
+                self._exchange(member, now)
 
     def nobody_waits(self) -> None:
-        """No car waits for room any more."""
+        """Note that no request waits for room any more."""
         self._blocked_ms = None

@@ -1,9 +1,9 @@
-"""Cars that ask to be let in, and are inside by the record: their exit may have been misread.
+"""Soft and strict anti-passback for a car whose exit may have been misread.
 
-A car that left under a misread plate is inside until somebody settles that exit. When the car comes
-back, its own arrival says so: it cannot be at the gate and inside. With the policy `soft` of the
-lot the car is let in and the exit that is most like it is settled. With `strict` the car is denied,
-and the denial names the command that settles the case.
+A car that left under a misread plate is listed as inside until that exit is settled. Its next
+arrival at a gate is evidence that it had left. Under the policy `soft`, the car is admitted and the
+exit with the most similar plate is settled. Under `strict`, the car is denied, and the hint names
+the command that settles the exit.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from parkingd.protocol.node_context import NodeContext
 
 
 def is_inside(state: LotState, plate: str) -> bool:
-    """Whether the car with this plate is denied as inside."""
+    """The anti-passback check: whether this plate is denied as `already_inside`."""
     inside = state.stays.visible(plate)
     if not inside:
         return False
@@ -27,8 +27,8 @@ def is_inside(state: LotState, plate: str) -> bool:
 
 
 def settle_exit(shared: NodeContext, plate: str, now: Now) -> bytes | None:
-    """If the car is inside by the record, settle the exit with which it had left. Returns the
-    request of that exit."""
+    """If the car is listed as inside, settle the unmatched exit by which it probably left. Returns
+    the request id of that exit."""
     stays = shared.replica.state.stays
     inside = stays.visible(plate)
     found = likely_exit(stays.requests, inside) if inside else None
@@ -42,7 +42,7 @@ def settle_exit(shared: NodeContext, plate: str, now: Now) -> bytes | None:
 
 
 def way_out(state: LotState, plate: str, gate: int) -> str:
-    """What a person can do for a car that is denied as inside."""
+    """The hint for an `already_inside` denial: the command that an operator can run."""
     inside = state.stays.visible(plate)
     found = likely_exit(state.stays.requests, inside) if inside else None
     if found is None or is_unreadable(found[1][EFFECT_PLATE]):

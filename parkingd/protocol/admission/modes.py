@@ -1,7 +1,7 @@
-"""The admission mode of a lot decides whether there is room for one more car.
+"""The interface of an admission mode, which decides whether there is room for one more car.
 
-A lot is founded in one mode and keeps it. The owner of a gate first applies the rules that hold in
-every mode (`Entering`): the gate is not closed, and the car is not inside. Then it asks the mode.
+A lot keeps the mode in which it was founded. `Entering` first applies the checks common to all
+modes (closed gate, denied plate, anti-passback), and then calls the mode.
 
 docs/recipes.md#an-admission-mode says how to add a mode.
 """
@@ -17,27 +17,27 @@ from parkingd.protocol.api.denials import Denial
 
 
 class Verdict(Enum):
-    """What a mode says of a car that it does not deny."""
+    """The result for a car that the mode does not deny."""
 
     ADMIT = "admit"
     WAIT = "wait"
-    """The mode cannot tell yet. The car is judged again soon, until its deadline."""
+    """The mode cannot decide yet. The request is retried until its deadline."""
 
 
 class AdmissionMode(Protocol):
-    """How the owners of all gates together keep to the number of spaces."""
+    """A strategy by which the owners of all gates together enforce the capacity."""
 
     def judge(self, car: PendingEnter, now: Now) -> Verdict | Denial:
-        """Whether this car may come in now."""
+        """Decide whether this car may enter now."""
 
     def hint(self, denial: Denial) -> str:
-        """Why the car that was judged last was denied, as far as the reason does not say it."""
+        """Explain the latest denial, where its reason alone is not enough."""
 
     def admitted(self, seq: int) -> None:
-        """The car that was judged last is admitted by the own event ``seq``."""
+        """Note that the local event ``seq`` has admitted the car of the latest verdict."""
 
     def tick(self, now: Now) -> None:
-        """Time has passed, or something was heard: ask again for what a waiting car needs."""
+        """Send or retry the queries that the pending requests depend on."""
 
     def nobody_waits(self) -> None:
-        """No car waits for a verdict any more."""
+        """Note that no request is pending any more."""

@@ -1,4 +1,4 @@
-"""A car that waits for a decision."""
+"""The state of a pending `enter` request."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from parkingd.protocol.wire.messages import Route
 
 @dataclass(slots=True, eq=False)
 class PendingEnter:
-    """One `enter` that has not been answered yet: of a client, or passed on by another node."""
+    """An `enter` request without a response yet, from a client or forwarded by another node."""
 
     plate: str
     """The plate as it was typed."""
@@ -19,30 +19,30 @@ class PendingEnter:
     request: bytes
     deadline_ms: int
     handle: int | None
-    """The client that waits for the answer; None: another node does."""
+    """The client's handle; None if another node forwarded the request."""
     route: Route | None = None
-    """The way back to that node."""
+    """The return path to the forwarding node."""
     nonce: int = 0
-    """The number that the other node gave to its question."""
-    believed: tuple[int, str] = (0, "")
-    """(epoch, owner) of the greatest claim to the gate that the other node knows."""
+    """The nonce that the forwarding node chose."""
+    known_claim: tuple[int, str] = (0, "")
+    """(epoch, owner) of the greatest claim to the gate that the forwarding node knows."""
     seen: FencingToken | None = None
-    """The greatest fence that the barrier has seen, if it has refused a smaller one."""
-    asked: int | None = None
-    """The nonce of this node's own question to the owner, while an answer may come."""
-    asked_fence: FencingToken | None = None
-    """The fence of the claim under which the owner was asked."""
-    questions: int = 0
-    """How often this node has asked the owner. An effect that is found after a question was made by
-    that question."""
+    """The greatest fencing token that the barrier has seen, if it has rejected a smaller one."""
+    forward_nonce: int | None = None
+    """The nonce with which this node forwarded the request, while a response may still arrive."""
+    forward_fence: FencingToken | None = None
+    """The fencing token of the claim under which the request was forwarded."""
+    attempts: int = 0
+    """How often this node has forwarded the request. An effect that is found after an attempt is
+    attributed to that attempt."""
     next_ms: int = 0
-    """When to consider the car again, monotonic milliseconds."""
+    """The time of the next retry, in monotonic milliseconds."""
     key: str = ""
     """The plate, normalised."""
     listed: Listed | None = None
-    """What the list of known plates says of the car."""
+    """The car's entry in the list of known plates."""
 
     @property
     def group(self) -> str:
-        """The group of the car; empty: none."""
+        """The car's group, or the empty string."""
         return "" if self.listed is None else self.listed[GROUP]

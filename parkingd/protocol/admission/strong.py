@@ -1,7 +1,7 @@
-"""The admission mode `strong`: an owner admits a car when a majority has agreed to it.
+"""The admission mode `strong`: a car is admitted once the etcd quorum has committed its entry.
 
-The record on which the owner decides is then the whole record: see `consensus`. So no owner has to
-leave anything to the others, and no lot is overbooked, whichever nodes die meanwhile.
+Decisions are linearizable, because each is made on the complete record: see `consensus`. So no node
+reserves spaces for another, and admissions never exceed the capacity, whichever nodes fail.
 """
 
 from __future__ import annotations
@@ -22,10 +22,10 @@ class StrongAdmission:
     def __init__(self, shared: NodeContext) -> None:
         self._shared = shared
         self._kept_from: tuple[GroupRow, ...] = ()
-        """The groups whose free spaces were not for the car that was denied last."""
+        """The groups whose reserved spaces were withheld from the last car that was denied."""
 
     def judge(self, car: PendingEnter, now: Now) -> Verdict | Denial:
-        """A car for which the same round might take the last space waits for the next round."""
+        """Decide the request. It waits for the next round if drafts may take the last space."""
         replica = self._shared.replica
         if replica.state.metadata.mode(car.gate) == OPEN:
             return Verdict.ADMIT
@@ -37,16 +37,16 @@ class StrongAdmission:
         return Verdict.WAIT if drafted_entries(replica.drafts) >= room else Verdict.ADMIT
 
     def hint(self, denial: Denial) -> str:
-        """Which spaces are free and not for this car."""
+        """Name the groups for which the free spaces are reserved."""
         if denial is not Denial.FULL or self._shared.replica.state.free <= 0:
             return ""
         return kept_for_groups(self._kept_from) if self._kept_from else ""
 
     def admitted(self, seq: int) -> None:
-        """The next decision sees it."""
+        """Do nothing: the next decision sees the draft."""
 
     def tick(self, now: Now) -> None:
-        """Nothing is asked of the other owners."""
+        """Do nothing: this mode sends no queries to other owners."""
 
     def nobody_waits(self) -> None:
-        """Nothing was asked."""
+        """Do nothing: this mode has no queries to cancel."""

@@ -1,1 +1,1 @@
-"""How a majority agrees to what is told and recorded about cars, in a lot of the mode `strong`."""
+"""The mode `strong`: linearizable reads and writes through an etcd quorum."""

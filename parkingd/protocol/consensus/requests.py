@@ -1,4 +1,4 @@
-"""A request that waits for a majority, and what a round has decided about it."""
+"""A request that waits for the etcd quorum, and a round's tentative decision about it."""
 
 from __future__ import annotations
 
@@ -15,26 +15,26 @@ Act: TypeAlias = Callable[[], None]
 
 @dataclass(slots=True, eq=False)
 class Request:
-    """One request: of a client, of another node, or of this node itself."""
+    """A request from a client, from another node, or from this node itself."""
 
     decide: Callable[[Now], None]
-    """Decide on the state in memory. The events are drafts, and the answers are held back. A
-    request may be decided several times. If there is neither a draft nor an answer, the request
-    waits for the next round."""
+    """Decide on the state in memory. Events become drafts, and responses are held back. It may be
+    called in several rounds. If it yields neither a draft nor a response, the request waits for the
+    next round."""
     refuse: Callable[[Failure], None]
-    """No majority has answered in time."""
+    """Fail the request, for example because no quorum responded before the deadline."""
     deadline_ms: int
 
 
 class Decided(NamedTuple):
-    """What follows when the decision about one request stands."""
+    """The deferred actions of one request, which run once the quorum confirms the decision."""
 
     acts: list[Act]
     has_drafts: bool
 
 
 def subjects(events: list[Event]) -> set[str | bytes]:
-    """What these events are about: of two events of one run, none may be about the same."""
+    """The plates and request ids that these events touch. A run touches each at most once."""
     found: set[str | bytes] = set()
     for event in events:
         match event.body:
@@ -52,6 +52,6 @@ def subjects(events: list[Event]) -> set[str | bytes]:
 
 
 def is_alone(events: list[Event]) -> bool:
-    """Whether these events have to be a run of their own, because a setting changes what holds for
-    all others."""
+    """Whether these events need a run of their own, because a setting affects the decisions about
+    all other requests."""
     return any(isinstance(event.body, Setting) for event in events)

@@ -1,26 +1,26 @@
-"""The rounds in which a majority agrees: nothing about cars is told or recorded without one.
+"""Linearizable reads and writes by compare-and-swap on a replicated log in etcd.
 
-How it works. The engine keeps one log for the lot, and appends to it only for a node that names the
-end of the log. So an event exists when the engine has appended it, and a node that was told "yes,
-that is the end" had everything that existed when it asked.
+etcd keeps one log per lot, and appends to it only for a node that names the current head. So an
+event exists once the etcd quorum has committed it, and a node whose head matched held every event
+that existed when it sent the transaction. A *round* is one such transaction.
 
-1. One question is on its way at a time. Requests that come meanwhile wait for the next question.
-2. All that wait are decided on the state in memory. What they would record are drafts, which take
-   no effect, and the answers are held back.
-3. A run has one draft for each plate, and no more admissions than there are free spaces. A setting
-   is a run of its own. Requests that do not fit wait for the next round.
-4. *Yes*: the drafts are events. They take effect, and everything that was decided is answered, as
-   a majority has the events on its disks. The disk of this node follows.
-5. *No*: the news take effect. What was asked before the question and needs no event is answered on
-   that state. All else is decided anew.
-6. *No answer*: nothing is known. The next question settles it, because one run can follow one head.
-7. A request id that has had its effect has no other, so a request may be in several questions.
-8. Agreed events take effect in the order of the log only, whichever node brings them (`Replica`).
-9. A request past its deadline is in no further question.
-10. A node whose runs are refused again and again, because it is farther from the engine than the
-    others, tells its wish to be next. A node that reads a new wish lets that node go first.
-11. An engine that names an earlier end than this node held when it asked, or another log, has lost
-    what was agreed. Then this node refuses everything about cars until the engine knows it again.
+1. One round is in flight at a time. Requests that arrive meanwhile wait for the next round.
+2. All waiting requests are decided on the state in memory. The events that they would record are
+   drafts, which have no effect yet, and the responses are held back.
+3. A run has one draft per plate, and no more admissions than there are free spaces. A setting has a
+   run of its own. Requests that do not fit wait for the next round.
+4. *Success*: the drafts are applied as events and all responses are sent, because a quorum has the
+   events on disk. The local disk is written afterwards.
+5. *Conflict*: the newer events are applied. Requests that arrived before the round and record
+   nothing are answered from that state. All others are decided again.
+6. *Timeout*: the outcome is unknown. The next round resolves it: only one run can follow a head.
+7. Requests are idempotent by their id, so a request may take part in several rounds.
+8. Agreed events are applied in log order only, whichever node delivers them (`Replica`).
+9. A request past its deadline takes part in no further round.
+10. A node that is farther from etcd than the others could starve. After repeated conflicts it
+   requests the next turn (a *wish*), and a node that reads a new wish yields to it.
+11. If etcd reports an earlier head than this node held, or a different log, it has lost committed
+   events. The node then refuses all requests about cars until etcd has that head again.
 """
 
 from __future__ import annotations
@@ -46,28 +46,28 @@ from parkingd.protocol.wire.codec import pack_event
 from parkingd.protocol.wire.messages import Delta, Run
 
 WAITING_MAX: Final = 4_096
-"""So many requests may wait. More are refused at once."""
+"""Capacity of the request queue. Further requests are refused at once (backpressure)."""
 REQUESTS_MAX: Final = 1_024
-"""So many requests are decided in one round, which takes a few milliseconds."""
+"""Maximum number of requests in one round. Deciding them takes a few milliseconds."""
 RUN_EVENTS_MAX: Final = 256
-"""Events of one run. The list of one import may have more."""
-LOOK_MS: Final = 1_000
-"""How often the node asks when no client does: it hears news, and notices a silent engine."""
-ANSWER_MS: Final = 1_500
-"""A question without any fact for this long was lost. The adapter gives up much earlier."""
-AGAIN_MS: Final = 20
-"""Pause after a question that nobody answered."""
-REFUSALS_MAX: Final = 2
-"""After so many refused runs in a row a node tells its wish to be next."""
-GIVE_WAY_MS: Final = 150
-"""For so long a node that reads a new wish asks nothing. Half: a node that is 60 ms away is refused
-again. Double: cars wait longer at the other nodes."""
-BEHIND_MS: Final = 200
-"""Pause while members bring the events that the engine does not keep any more."""
-SILENT_MS: Final = 3_000
-"""After this time without an answer the node refuses at once, so that clients ask another node, and
-serves no gate. Half: a new leader of the engine costs refusals. Double: cars wait longer at the
-gates of a node that is cut off."""
+"""Maximum number of events in one run. A single import request may exceed it."""
+POLL_MS: Final = 1_000
+"""Polling interval of an idle node. Polling fetches new events and detects a loss of quorum."""
+ROUND_TIMEOUT_MS: Final = 1_500
+"""A round without any result for this long is lost. The adapter times out much earlier."""
+RETRY_MS: Final = 20
+"""Delay before the next round after a timeout."""
+CONFLICTS_MAX: Final = 2
+"""After this many consecutive conflicts, a node requests the next turn (rule 10)."""
+YIELD_MS: Final = 150
+"""How long a node yields after it reads a new wish. If halved, a node that is 60 ms away conflicts
+again. If doubled, cars wait longer at the other nodes."""
+CATCH_UP_MS: Final = 200
+"""Delay between rounds while members supply the events that etcd has already deleted."""
+QUORUM_TIMEOUT_MS: Final = 3_000
+"""After this long without a quorum, the node serves no gate and fails fast, so that clients try
+another node. If halved, a leader election in etcd causes refusals. If doubled, cars wait longer at
+the gates of a partitioned node."""
 
 _FAILURE_WARNINGS: Final[dict[str, WarningKind]] = {
     ErrorCode.ENGINE_LOST: WarningKind.ENGINE_LOST,
@@ -77,65 +77,65 @@ _FAILURE_WARNINGS: Final[dict[str, WarningKind]] = {
 
 @dataclass(frozen=True, slots=True)
 class Round:
-    """One question on its way."""
+    """One etcd transaction in flight."""
 
     number: int
-    asked_ms: int
+    started_ms: int
     head: Head | None
-    """The end of the log as it was held here."""
+    """The head of the log that this node held at the start of the round."""
     position: int
     run: LogRun | None
     requests: tuple[Request, ...]
-    """All that had asked before the question."""
+    """The requests that arrived before the round started."""
     decided: dict[Request, Decided]
     founds: bytes | None
     """The lot that the run founds."""
 
 
 class Consensus:
-    """One per node. It rests unless the lot is in the mode `strong`."""
+    """Runs the rounds of one node. It is idle unless the lot is in the mode `strong`."""
 
     def __init__(
         self,
         shared: NodeContext,
         founding: Founding,
         replication: Replication,
-        may_ask: Callable[[], bool],
+        is_available: Callable[[], bool],
         now: Now,
     ) -> None:
-        """``may_ask``: whether the state can be read and changed now."""
+        """``is_available``: whether the state can be read and changed now."""
         self._shared = shared
         self._founding = founding
         self._replication = replication
-        self._may_ask = may_ask
+        self._is_available = is_available
         self.waiting: dict[Request, None] = {}
-        """Requests without an answer, in the order in which they came; read only."""
+        """The pending requests, in order of arrival; read only."""
         self._round: Round | None = None
         self._last_run = ""
-        """The head of the run that this node proposed last, until it is known to be agreed."""
-        self._refusals = 0
-        """How many runs of this node were refused since the last one that was agreed."""
-        self._wish_heard = ""
-        """The last wish for which this node gave way."""
+        """The head of the last run that this node proposed, until it is known to be committed."""
+        self._conflicts = 0
+        """The number of conflicts since this node last committed a run."""
+        self._last_wish = ""
+        """The last wish to which this node yielded."""
         self._next_ms = now.mono_ms
-        """Not before this time is there another question."""
-        self._look_ms = now.mono_ms
-        """When to ask although no request waits."""
-        self._why = ""
-        """Why the last question that failed has no answer."""
+        """The earliest time of the next round."""
+        self._poll_ms = now.mono_ms
+        """When to poll etcd even if no request is pending."""
+        self._last_error = ""
+        """The reason why the last failed round got no response."""
         self._silent_since_ms: int | None = None
-        """When the first question failed that has had no answer after it."""
+        """When the current series of failed rounds began."""
         self._failure: Failure | None = None
-        """Why the engine cannot be used, beyond its silence."""
+        """Why etcd is unusable although it responds: it is full, or has lost events."""
         self.round_ms: int | None = None
-        """How long the last answer took."""
+        """The latency of the last completed round."""
         self.behind = 0
-        """How many agreed events were missing here when the engine answered last."""
+        """How many committed events this node lacked at etcd's last response."""
 
     # --- requests ------------------------------------------------------------------------
 
     def ask(self, request: Request, now: Now) -> None:
-        """Decide about this request when a majority has said on which state."""
+        """Queue the request for the next round, or refuse it at once."""
         failure = self.refusal()
         if failure is None and len(self.waiting) >= WAITING_MAX:
             reason = "too many requests wait for a majority at this node"
@@ -146,42 +146,42 @@ class Consensus:
             request.refuse(failure)
 
     def refusal(self) -> Failure | None:
-        """Why this node refuses everything about cars now; None: it does not."""
+        """The failure with which all requests about cars are refused now, if there is one."""
         if self._failure is not None and self._failure.code == ErrorCode.ENGINE_LOST:
             return self._failure
         return no_majority() if self._shared.is_quorum_lost else None
 
     def majority(self, exits_waiting: int) -> Majority | None:
-        """What people are shown of the engine."""
+        """The state of the etcd quorum, as `status` shows it."""
         shared = self._shared
         if not shared.is_strong:
             return None
         is_heard = self.round_ms is not None and self.refusal() is None
         return Majority(is_heard, self.round_ms, self.behind, exits_waiting)
 
-    # --- questions -----------------------------------------------------------------------
+    # --- starting a round -----------------------------------------------------------------
 
     def consult(self, now: Now) -> Consult | None:
-        """The next question, if it is time for one. To be called at the end of each turn."""
-        if self._round is not None or now.mono_ms < self._next_ms or not self._may_ask():
+        """Start the next round if one is due. Call this at the end of each turn."""
+        if self._round is not None or now.mono_ms < self._next_ms or not self._is_available():
             return None
         is_wanted = self.waiting or self._shared.is_quorum_wanted
-        if not is_wanted and now.mono_ms < self._look_ms:
+        if not is_wanted and now.mono_ms < self._poll_ms:
             return None
         self._shared.is_quorum_wanted = False
         replica = self._shared.replica
         self._expire(now)
-        asked = tuple(islice(self.waiting, REQUESTS_MAX))
+        batch = tuple(islice(self.waiting, REQUESTS_MAX))
         head, position = replica.agreed_head, replica.agreed_position
         drafts: list[Event] = []
         decided: dict[Request, Decided] = {}
         founds = None
         if head == EMPTY and not self._shared.has_lot and not self._shared.peers_in_lot():
-            # The first node founds the lot: the engine takes this run only if it has no log.
+            # The first node founds the lot: etcd accepts this run only if it has no log.
             founds = self._founding.new_lot(now)
             drafts = self._drafts_of(lambda: self._founding.mint_founding(founds, now))
         elif head is not None and self._shared.has_lot:
-            drafts, decided = self._decide(asked, now)
+            drafts, decided = self._decide(batch, now)
         lot = (founds or replica.lot or b"").hex()
         run = None
         new_end = ""
@@ -193,17 +193,17 @@ class Consensus:
             new_end = f"{new_head} {lot}"
             self._last_run = run.head
         number = self._shared.next_nonce()
-        self._round = Round(number, now.mono_ms, head, position, run, asked, decided, founds)
+        self._round = Round(number, now.mono_ms, head, position, run, batch, decided, founds)
         self._shared.counters["engine_questions"] += 1
         end = None if head is None else "" if head == EMPTY else f"{head} {lot}"
-        wishes = run is not None and self._refusals >= REFUSALS_MAX
+        wishes = run is not None and self._conflicts >= CONFLICTS_MAX
         wish = f"{self._shared.settings.name} {position}" if wishes else ""
         return Consult(number, end, position, run, new_end, wish)
 
     def _decide(
         self, requests: tuple[Request, ...], now: Now
     ) -> tuple[list[Event], dict[Request, Decided]]:
-        """Decide about all of these on the state in memory: rules 2 and 3."""
+        """Decide these requests on the state in memory (rules 2 and 3)."""
         replica, replies = self._shared.replica, self._shared.replies
         decided: dict[Request, Decided] = {}
         taken: set[str | bytes] = set()
@@ -219,11 +219,11 @@ class Consensus:
                 request.decide(now)
                 new = drafts[count:]
                 is_full = is_full or (count > 0 and is_alone(new))
-                about = subjects(new)
-                if new and (is_full or taken & about):
+                touched = subjects(new)
+                if new and (is_full or taken & touched):
                     del drafts[count:]
                 elif new or acts:
-                    taken |= about
+                    taken |= touched
                     decided[request] = Decided(acts, bool(new))
         finally:
             replica.drafts = replies.acts = None
@@ -239,144 +239,144 @@ class Consensus:
             replica.drafts = None
         return drafts
 
-    # --- answers -------------------------------------------------------------------------
+    # --- finishing a round ----------------------------------------------------------------
 
     def consulted(self, fact: Consulted, now: Now) -> None:
-        """A majority has answered."""
-        asked = self._round
-        if asked is None or fact.number != asked.number:
+        """Handle the response of the etcd quorum: a success or a conflict."""
+        round_ = self._round
+        if round_ is None or fact.number != round_.number:
             self._shared.counters["engine_answers_late"] += 1
             return
         self._round = None
-        self._heard(asked, now)
-        if not self._may_ask():
-            return  # A snapshot is being joined. The engine tells all of this again.
+        self._note_response(round_, now)
+        if not self._is_available():
+            return  # A snapshot is being joined. A later round returns the same events.
         if fact.is_agreed:
-            if asked.run is not None or not self._is_full:
-                self._settle_failure(None)
+            if round_.run is not None or not self._is_full:
+                self._set_failure(None)
             self.behind = 0
-            if asked.run is not None:
-                self._give_way(fact.wish, now)
-                self._take_own(asked.run, now)
-                if asked.founds is not None:
-                    self._shared.replica.belong_to(asked.founds)
-                    self._founding.has_founded(asked.founds)
-            elif self.waiting and not asked.decided:
-                self._next_ms = now.mono_ms + AGAIN_MS  # None of them can be decided yet.
-            self._give(asked.decided)
+            if round_.run is not None:
+                self._yield_turn(fact.wish, now)
+                self._apply_own(round_.run, now)
+                if round_.founds is not None:
+                    self._shared.replica.belong_to(round_.founds)
+                    self._founding.has_founded(round_.founds)
+            elif self.waiting and not round_.decided:
+                self._next_ms = now.mono_ms + RETRY_MS  # None of them can be decided yet.
+            self._confirm(round_.decided)
         else:
-            self._learn(asked, fact, now)
+            self._catch_up(round_, fact, now)
 
-    def _heard(self, asked: Round, now: Now) -> None:
+    def _note_response(self, round_: Round, now: Now) -> None:
         self._next_ms = now.mono_ms
         self._silent_since_ms = None
-        self._look_ms = now.mono_ms + LOOK_MS
-        self.round_ms = now.mono_ms - asked.asked_ms
-        self._shared.quorum_confirmed_ms = asked.asked_ms
+        self._poll_ms = now.mono_ms + POLL_MS
+        self.round_ms = now.mono_ms - round_.started_ms
+        self._shared.quorum_confirmed_ms = round_.started_ms
         if self._shared.is_quorum_lost:
             self._shared.is_quorum_lost = False
             self._shared.clear_warnings(WarningKind.NO_QUORUM)
             self._shared.outbox.notice(Level.WARNING, "majority_heard")
 
-    def _give_way(self, wish: str, now: Now) -> None:
-        """A run of this node is agreed. Let the node go first that was refused meanwhile."""
-        self._refusals = 0
-        if wish != self._wish_heard:
-            self._wish_heard = wish
+    def _yield_turn(self, wish: str, now: Now) -> None:
+        """After a commit, yield to a node that has requested the next turn (rule 10)."""
+        self._conflicts = 0
+        if wish != self._last_wish:
+            self._last_wish = wish
             if wish.partition(" ")[0] != self._shared.settings.name:
-                self._next_ms = now.mono_ms + GIVE_WAY_MS
+                self._next_ms = now.mono_ms + YIELD_MS
 
     @property
     def _is_full(self) -> bool:
-        """The engine has refused a run, and has not taken one since."""
+        """Whether etcd has rejected a run for lack of space, and has accepted none since."""
         return self._failure is not None and self._failure.code == ErrorCode.ENGINE_FULL
 
-    def _take_own(self, run: LogRun, now: Now) -> None:
-        """The run of this node is agreed: rule 4."""
+    def _apply_own(self, run: LogRun, now: Now) -> None:
+        """Apply and publish a committed run of this node (rule 4)."""
         self._last_run = ""
         replica = self._shared.replica
         before = replica.state.fullness()
-        self._take(run, now)
+        self._apply(run, now)
         for part in replica.runs_of(AGREED, run.first, run.last):
             self._shared.outbox.publish(Delta((part,)))
         if replica.state.fullness_writes(before):
             self._remember_fullness(before, now)
 
-    def _take(self, run: LogRun, now: Now) -> None:
+    def _apply(self, run: LogRun, now: Now) -> None:
         self._replication.take((Run(AGREED, run.first, run.events),), now)
 
     def _remember_fullness(self, before: tuple[bool, bool], now: Now) -> None:
-        """Write down that the lot has become full, or is not full any more: see `registers`."""
+        """Record that the lot has become full, or is no longer full: see `registers`."""
         replica = self._shared.replica
 
         def decide(now: Now) -> None:
             self._shared.replies.when_decided(lambda: None)
             replica.remember_fullness(before, self._shared.event_time_ms(now))
 
-        self.ask(Request(decide, lambda _: None, now.mono_ms + SILENT_MS), now)
+        self.ask(Request(decide, lambda _: None, now.mono_ms + QUORUM_TIMEOUT_MS), now)
 
-    def _learn(self, asked: Round, fact: Consulted, now: Now) -> None:
-        """The log goes on behind what was held here: rule 5, or rule 10."""
+    def _catch_up(self, round_: Round, fact: Consulted, now: Now) -> None:
+        """Handle a conflict: catch up with the log (rule 5), or detect its loss (rule 11)."""
         shared, replica = self._shared, self._shared.replica
         text, _, lot = fact.end.rpartition(" ")
         end = head_of(text)
-        is_other_lot = asked.position > 0 and lot != (shared.lot or b"").hex()
-        if is_other_lot or self._is_lost(asked, fact, end):
-            self._settle_failure(self._lost(asked))
-            self._look_ms = now.mono_ms + LOOK_MS
+        is_other_lot = round_.position > 0 and lot != (shared.lot or b"").hex()
+        if is_other_lot or self._is_lost(round_, fact, end):
+            self._set_failure(self._lost(round_))
+            self._poll_ms = now.mono_ms + POLL_MS
             return
         if not self._is_full:
-            self._settle_failure(None)
+            self._set_failure(None)
         assert end is not None
         shared.counters["engine_news"] += 1
-        self._refusals += asked.run is not None
+        self._conflicts += round_.run is not None
         if replica.agreed_position == 0 and shared.lot != bytes.fromhex(lot):
             replica.belong_to(bytes.fromhex(lot))
         self.behind = max(0, end.position - replica.agreed_position)
         for run in fact.runs:
             if run.head == self._last_run:
-                self._take_own(run, now)  # Its question had no answer.
+                self._apply_own(run, now)  # Its round timed out, but was committed.
             else:
-                self._take(run, now)
+                self._apply(run, now)
         position = replica.agreed_position
         if position < end.position:
-            if position == asked.position:  # The engine does not keep these events any more.
-                self._next_ms = now.mono_ms + BEHIND_MS
+            if position == round_.position:  # etcd has already deleted these events.
+                self._next_ms = now.mono_ms + CATCH_UP_MS
                 self._replication.pull_all()
-            self._look_ms = self._next_ms
+            self._poll_ms = self._next_ms
         elif position == end.position:
             if replica.agreed_head is None:
                 replica.set_agreed_head(end)
             if replica.agreed_head != end:
-                self._settle_failure(self._lost(asked))
+                self._set_failure(self._lost(round_))
             elif shared.has_lot:
                 self.behind = 0
-                still = tuple(each for each in asked.requests if each in self.waiting)
-                _, decided = self._decide(still, now)
-                self._give({r: each for r, each in decided.items() if not each.has_drafts})
+                pending = tuple(each for each in round_.requests if each in self.waiting)
+                _, decided = self._decide(pending, now)
+                self._confirm({r: each for r, each in decided.items() if not each.has_drafts})
 
     @staticmethod
-    def _is_lost(asked: Round, fact: Consulted, end: Head | None) -> bool:
-        """Whether the engine no longer has the log that this node held when it asked."""
-        if end is None or end.position < asked.position:
+    def _is_lost(round_: Round, fact: Consulted, end: Head | None) -> bool:
+        """Whether etcd has lost the log that this node held at the start of the round."""
+        if end is None or end.position < round_.position:
             return True
-        if asked.head is None:
+        if round_.head is None:
             return False
-        follows = [run.after for run in fact.runs if run.first == asked.position + 1]
-        is_other_end = end.position == asked.position and end != asked.head
-        return is_other_end or any(after != str(asked.head) for after in follows)
+        follows = [run.after for run in fact.runs if run.first == round_.position + 1]
+        is_other_end = end.position == round_.position and end != round_.head
+        return is_other_end or any(after != str(round_.head) for after in follows)
 
-    def _lost(self, asked: Round) -> Failure:
+    def _lost(self, round_: Round) -> Failure:
         shared = self._shared
-        held = f"{asked.head or asked.position} {(shared.lot or b'').hex()}"
+        held = f"{round_.head or round_.position} {(shared.lot or b'').hex()}"
         return Failure(
             ErrorCode.ENGINE_LOST,
             f"the engine has lost what was agreed: here the log ended with '{held}'",
             "see docs/howto-strong.md: the engine has to know that log again",
         )
 
-    def _settle_failure(self, failure: Failure | None) -> None:
-        """Remember why the engine cannot be used, and tell the clients that wait."""
+    def _set_failure(self, failure: Failure | None) -> None:
+        """Set or clear the reason why etcd is unusable. A lost log fails all pending requests."""
         shared = self._shared
         shared.clear_warnings(*_FAILURE_WARNINGS.values())
         if failure is not None and (self._failure is None or self._failure.code != failure.code):
@@ -389,8 +389,8 @@ class Consensus:
             if failure.code == ErrorCode.ENGINE_LOST:
                 self._refuse(list(self.waiting), failure)
 
-    def _give(self, decided: dict[Request, Decided]) -> None:
-        """These decisions stand."""
+    def _confirm(self, decided: dict[Request, Decided]) -> None:
+        """Run the deferred actions of decisions that the quorum has confirmed."""
         replies = self._shared.replies
         replies.is_agreed = True
         try:
@@ -403,43 +403,43 @@ class Consensus:
             replies.is_agreed = False
 
     def unanswered(self, fact: ConsultFailed, now: Now) -> None:
-        """Nobody knows what became of the question: rule 6."""
-        asked = self._round
-        if asked is None or fact.number != asked.number:
+        """Handle a round that failed or whose outcome is unknown (rule 6)."""
+        round_ = self._round
+        if round_ is None or fact.number != round_.number:
             return
         self._shared.counters["engine_unanswered"] += 1
-        self._why = fact.reason
+        self._last_error = fact.reason
         self._round = None
-        self._next_ms = now.mono_ms + (BEHIND_MS if self._shared.is_quorum_lost else AGAIN_MS)
-        self._look_ms = min(self._look_ms, self._next_ms)
+        self._next_ms = now.mono_ms + (CATCH_UP_MS if self._shared.is_quorum_lost else RETRY_MS)
+        self._poll_ms = min(self._poll_ms, self._next_ms)
         if self._silent_since_ms is None:
             self._silent_since_ms = now.mono_ms
         if fact.is_full:
-            self._heard(asked, now)
+            self._note_response(round_, now)
             hint = "see docs/howto-strong.md: compact it, defragment it and disarm the alarm"
             failure = Failure(ErrorCode.ENGINE_FULL, fact.reason, hint)
-            self._settle_failure(failure)
-            self._next_ms = now.mono_ms + BEHIND_MS
-            self._refuse([r for r, each in asked.decided.items() if each.has_drafts], failure)
+            self._set_failure(failure)
+            self._next_ms = now.mono_ms + CATCH_UP_MS
+            self._refuse([r for r, each in round_.decided.items() if each.has_drafts], failure)
 
     # --- time ----------------------------------------------------------------------------
 
     def tick(self, now: Now) -> None:
-        """Refuse what has waited for too long, and notice that no majority answers."""
+        """Time out rounds and requests, and detect a loss of quorum."""
         shared = self._shared
         if not shared.is_strong:
             return
-        if self._round is not None and now.mono_ms - self._round.asked_ms >= ANSWER_MS:
+        if self._round is not None and now.mono_ms - self._round.started_ms >= ROUND_TIMEOUT_MS:
             self.unanswered(ConsultFailed(self._round.number, "lost"), now)
         since_ms = self._silent_since_ms
         if (
             since_ms is not None
-            and now.mono_ms - since_ms >= SILENT_MS
+            and now.mono_ms - since_ms >= QUORUM_TIMEOUT_MS
             and not shared.is_quorum_lost
         ):
             shared.is_quorum_lost = True
-            shared.warn(WarningKind.NO_QUORUM.of(reason=self._why))
-            shared.outbox.notice(Level.ERROR, "majority_silent", reason=self._why)
+            shared.warn(WarningKind.NO_QUORUM.of(reason=self._last_error))
+            shared.outbox.notice(Level.ERROR, "majority_silent", reason=self._last_error)
             self._refuse(list(self.waiting), no_majority())
         self._expire(now)
 
@@ -456,20 +456,20 @@ class Consensus:
                 request.refuse(failure)
 
     def next_deadline(self, now_ms: int) -> int | None:
-        """When to look again, monotonic milliseconds."""
+        """The time of the next tick, in monotonic milliseconds."""
         if not self._shared.is_strong:
             return None
         due_ms = [request.deadline_ms for request in self.waiting]
         if self._round is not None:
-            due_ms.append(self._round.asked_ms + ANSWER_MS)
-        elif self._may_ask():
+            due_ms.append(self._round.started_ms + ROUND_TIMEOUT_MS)
+        elif self._is_available():
             is_wanted = self.waiting or self._shared.is_quorum_wanted
-            due_ms.append(max(self._next_ms, 0 if is_wanted else self._look_ms))
+            due_ms.append(max(self._next_ms, 0 if is_wanted else self._poll_ms))
         return min(due_ms, default=None)
 
 
 def no_majority() -> Failure:
-    """The answer while no majority can be heard."""
+    """The failure that clients get while the quorum is unreachable."""
     return Failure(
         ErrorCode.NO_MAJORITY,
         "no majority has agreed in time: it is not known whether this was recorded",
@@ -478,7 +478,7 @@ def no_majority() -> Failure:
 
 
 def not_ready() -> Failure:
-    """The answer while the engine is heard, and other nodes still have to bring the record."""
+    """The failure while etcd responds, but members must still supply missing events."""
     return Failure(
         ErrorCode.NOT_READY,
         "this node still lacks a part of what was agreed",
@@ -487,5 +487,5 @@ def not_ready() -> Failure:
 
 
 def drafted_entries(drafts: list[Event] | None) -> int:
-    """How many cars the events that are being drafted let in."""
+    """The number of entries among the drafts of the current round."""
     return sum(isinstance(event.body, Enter) for event in drafts or ())

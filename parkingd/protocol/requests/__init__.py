@@ -1,1 +1,1 @@
-"""What a request does to the lot, and what it shows of it."""
+"""Client requests: the commands that change the lot, and the queries that read it."""

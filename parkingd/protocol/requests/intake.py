@@ -1,9 +1,9 @@
-"""Requests about the lot, on their way to the part of the node that answers them.
+"""Request dispatch: routes each read or write of the lot to the component that handles it.
 
-A request is performed at once, or waits until the node may perform it: a write until this replica
-may mint, a read until there is a lot, everything while a snapshot is being joined. A request that
-has waited until its deadline is told `not_ready`, and that nothing was recorded. Long answers go
-page by page, one page a turn of the loop, so that none of them holds up the heartbeats.
+A request runs at once, or is queued until the node is ready for it: a write until the replica may
+mint, a read until there is a lot, and every request while a snapshot is being joined. A request
+that is still queued at its deadline fails with `not_ready` and has no effect. Long responses are
+paginated, one page per turn of the event loop, so that they do not delay heartbeats.
 
 The table `commands.VERBS` says which requests need a quorum, and which need a level.
 """
@@ -63,16 +63,18 @@ from parkingd.protocol.requests.queries.repairs import Repairs
 from parkingd.protocol.requests.queries.reports import Reports
 
 WAITING_MAX: Final = 1_024
-"""So many requests may wait for the node to be ready. More are refused at once."""
+"""Capacity of the request queue. Further requests are refused at once (backpressure)."""
 
-NOT_KNOWN: Final = "no majority answers, so this node cannot know whether its record is up to date"
+MAY_BE_STALE: Final = (
+    "no majority answers, so this node cannot know whether its record is up to date"
+)
 
 RETRY_MS: Final = 100
-"""How often the node looks at waiting requests when nothing else happens."""
+"""Polling interval for queued requests while the node is otherwise idle."""
 
 
 class Intake:
-    """Requests of one node that are about the lot."""
+    """Dispatches the reads and writes that one node receives."""
 
     def __init__(
         self,
@@ -105,14 +107,14 @@ class Intake:
         self._may_mint = may_mint
         self._may_know_requests = may_know_requests
         self.waiting: list[tuple[int, Read | Write, int]] = []
-        """(handle, request, deadline) of the requests that wait; read only."""
+        """(handle, request, deadline) of each queued request; read only."""
         self.pages: list[tuple[int, Iterator[Outcome], Outcome]] = []
-        """(handle, pages to come, next page) of the long answers under way; read only."""
+        """(handle, remaining pages, next page) of each paginated response; read only."""
 
     def on_request(self, handle: int, command: Read | Write, deadline_ms: int, now: Now) -> None:
-        """Perform the request, or let it wait until ``deadline_ms`` (monotonic)."""
+        """Perform the request, or queue it until ``deadline_ms`` (monotonic)."""
         if self._shared.is_strong and VERB_OF_COMMAND[type(command)].needs_quorum:
-            self._agree(handle, command, deadline_ms, now)
+            self._propose(handle, command, deadline_ms, now)
         elif self._can_perform(command, now):
             self._perform(handle, command, now)
         elif len(self.waiting) >= WAITING_MAX:
@@ -122,9 +124,9 @@ class Intake:
             self.waiting.append((handle, command, deadline_ms))
 
     def on_tracks(self, requests: Sequence[tuple[int, Track, int]], now: Now) -> None:
-        """Take (handle, request, deadline) of many cars, each as `on_request` does."""
+        """Handle a batch of (handle, request, deadline), as if by `on_request` for each."""
         shared = self._shared
-        handles, crowd, deadlines_ms = zip(*requests, strict=True)
+        handles, batch, deadlines_ms = zip(*requests, strict=True)
         if (
             not shared.is_strong
             and now.mono_ms < min(deadlines_ms)
@@ -133,17 +135,17 @@ class Intake:
             and self._may_mint(now)
             and not shared.replica.pending
         ):
-            answers = track_batch(shared, self._recording, self._rereads, crowd, now)
-            shared.replies.answer_all(zip(handles, answers, strict=True))
+            outcomes = track_batch(shared, self._recording, self._rereads, batch, now)
+            shared.replies.answer_all(zip(handles, outcomes, strict=True))
             return
         for handle, command, deadline_ms in requests:
             if now.mono_ms < deadline_ms:
                 self.on_request(handle, command, deadline_ms, now)
-            else:  # The process stood still while it gathered the requests.
+            else:  # The process stalled while it collected the batch.
                 shared.outbox.reply(handle, TOO_LATE)
 
-    def _agree(self, handle: int, command: Read | Write, deadline_ms: int, now: Now) -> None:
-        """Perform the request on a state that a majority confirms."""
+    def _propose(self, handle: int, command: Read | Write, deadline_ms: int, now: Now) -> None:
+        """Perform the request linearizably, on a state that the etcd quorum confirms."""
         refusal = self._refusal() if isinstance(command, Write) else None
         if refusal is not None:
             self._shared.outbox.reply(handle, refusal)
@@ -152,7 +154,7 @@ class Intake:
             self._import(handle, command, ImportResult(0, 0, ()), deadline_ms, now)
             return
         if isinstance(command, CarChange | SetLot):
-            # One round may have to repeat another.
+            # A request id makes the retry in a later round idempotent.
             request = command.request or self._shared.rng.randbytes(REQUEST_ID_BYTES)
             command = replace(command, request=request)
         decide = partial(self._perform, handle, command)
@@ -160,31 +162,31 @@ class Intake:
         self._consensus.ask(Request(decide, refuse, deadline_ms), now)
 
     def _refuse(self, handle: int, command: Read | Write, now: Now, failure: Failure) -> None:
-        """No majority has agreed. A car that leaves is not kept for that."""
+        """Fail a request that the quorum has not confirmed. An exit is queued for later instead."""
         if failure.code == Code.NO_MAJORITY and not isinstance(command, Write):
-            failure = replace(failure, reason=NOT_KNOWN, hint="ask another node, or try later")
+            failure = replace(failure, reason=MAY_BE_STALE, hint="ask another node, or try later")
         late = self.late_exits.keep(command, now) if isinstance(command, RecordExit) else None
         self._shared.replies.answer(handle, late or failure)
 
     def _import(
-        self, handle: int, command: ImportRows, so_far: ImportResult, deadline_ms: int, now: Now
+        self, handle: int, command: ImportRows, totals: ImportResult, deadline_ms: int, now: Now
     ) -> None:
-        """Import the rows in their order, in as many rounds as some plate has rows: each row is
-        judged by what those before it have recorded."""
-        first, rest = _apart(command)
+        """Import the rows in order. A second row of one plate starts a new round, because each row
+        is checked against what the rows before it have recorded."""
+        first, rest = _split_at_duplicate(command)
 
         def decide(now: Now) -> None:
             done = self._recording.perform(first, now)
             assert isinstance(done, ImportResult)
             result = ImportResult(
-                so_far.accepted + done.accepted,
-                so_far.skipped + done.skipped,
-                so_far.failed + done.failed,
-                tuple(dict.fromkeys(so_far.warnings + done.warnings)),
+                totals.accepted + done.accepted,
+                totals.skipped + done.skipped,
+                totals.failed + done.failed,
+                tuple(dict.fromkeys(totals.warnings + done.warnings)),
             )
             if rest.rows:
-                go_on = partial(self._import, handle, rest, result, deadline_ms, now)
-                self._shared.replies.when_decided(go_on)
+                import_rest = partial(self._import, handle, rest, result, deadline_ms, now)
+                self._shared.replies.when_decided(import_rest)
             else:
                 self._shared.replies.answer(handle, result)
 
@@ -192,8 +194,8 @@ class Intake:
         self._consensus.ask(Request(decide, refuse, deadline_ms), now)
 
     def retry(self, now: Now) -> None:
-        """Look at the waiting requests again. No request is performed after its deadline, not even
-        by a node that stood still: a car that left a minute ago may be back by now."""
+        """Retry the queued requests. No request is performed after its deadline, not even by a node
+        that stalled: a car that left a minute ago may be back by now."""
         if not self.waiting:
             return
         waiting, self.waiting = self.waiting, []
@@ -213,7 +215,7 @@ class Intake:
             if self._leaving.is_leaving or replica.failing:
                 return True  # The request is refused at once.
             if VERB_OF_COMMAND[type(command)].level and are_levels_awaited(self._shared):
-                return False  # Members that have just started seem to be of version 0.1.0.
+                return False  # Members that have just started still appear to run version 0.1.0.
             if _has_id(command) and not self._may_know_requests():
                 return False  # Another node may have recorded it, and the car may be back.
             return self._may_mint(now) and not replica.pending
@@ -231,17 +233,17 @@ class Intake:
         elif isinstance(command, ReadDigest):
             self._roots.ask(handle, now)
         elif isinstance(answer := self._read(command, now), Iterator):
-            pages = iter(list(answer)) if self._shared.is_strong else answer  # All of one moment.
-            replies.when_decided(partial(self._begin_pages, handle, pages))
+            pages = iter(list(answer)) if self._shared.is_strong else answer  # One point in time.
+            replies.when_decided(partial(self._start_pagination, handle, pages))
         else:
             replies.answer(handle, answer, is_read=True)
 
     def _write(self, command: Write, now: Now) -> Outcome:
-        too_old = self._level_refusal(command)
+        refusal = self._level_refusal(command)
         if isinstance(command, ForgetPlate):
-            return forget_plate(self._shared, command.plate, too_old, now)
-        if too_old is not None:
-            return too_old
+            return forget_plate(self._shared, command.plate, refusal, now)
+        if refusal is not None:
+            return refusal
         if isinstance(command, CarChange):
             return self._recording.perform(command, now)
         if isinstance(command, SetLot):
@@ -290,7 +292,7 @@ class Intake:
 
     # --- pages ---------------------------------------------------------------------------
 
-    def _begin_pages(self, handle: int, pages: Iterator[Outcome]) -> None:
+    def _start_pagination(self, handle: int, pages: Iterator[Outcome]) -> None:
         self.pages.append((handle, pages, next(pages)))
 
     def _may_page(self) -> bool:
@@ -299,19 +301,19 @@ class Intake:
         return is_durable or replica.failing or replica.is_stalling
 
     def send_pages(self) -> None:
-        """Send the next page of every long answer."""
+        """Send the next page of every paginated response."""
         if not self.pages or not self._may_page():
             return
-        going_on: list[tuple[int, Iterator[Outcome], Outcome]] = []
+        unfinished: list[tuple[int, Iterator[Outcome], Outcome]] = []
         for handle, pages, page in self.pages:
             following = next(pages, None)
             self._shared.outbox.reply(handle, page, last=following is None)
             if following is not None:
-                going_on.append((handle, pages, following))
-        self.pages = going_on
+                unfinished.append((handle, pages, following))
+        self.pages = unfinished
 
     def next_deadline(self, now_ms: int) -> int | None:
-        """When to look again, monotonic milliseconds."""
+        """The time of the next tick, in monotonic milliseconds."""
         if self.pages and self._may_page():
             return now_ms
         if self.waiting:
@@ -319,8 +321,8 @@ class Intake:
         return None
 
 
-def _apart(command: ImportRows) -> tuple[ImportRows, ImportRows]:
-    """The rows up to the first whose car has a row before it, and the others."""
+def _split_at_duplicate(command: ImportRows) -> tuple[ImportRows, ImportRows]:
+    """Split the rows before the first one that repeats a plate."""
     plates: set[str] = set()
     for place, row in enumerate(command.rows):
         plate = without_region(normalise_plate(row.plate) or row.plate)
@@ -331,7 +333,7 @@ def _apart(command: ImportRows) -> tuple[ImportRows, ImportRows]:
 
 
 def _has_id(command: Write) -> bool:
-    """Whether the client may have repeated this request at another node."""
+    """Whether the client may have retried this request on another node."""
     if isinstance(command, ImportRows):
         return True
     return isinstance(command, CarChange | SetLot) and command.request is not None

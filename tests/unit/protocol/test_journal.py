@@ -16,7 +16,7 @@ from parkingd.protocol.api.commands import (
 from parkingd.protocol.api.event_types import EVENT_TYPES
 from parkingd.protocol.api.outcomes import Change, Decision, Lot
 from parkingd.protocol.journal import count_change
-from parkingd.protocol.requests.queries.warning_monitor import CALM_MS, FORGET_MS
+from parkingd.protocol.requests.queries.warning_monitor import DEBOUNCE_MS, EXPIRY_MS
 from parkingd.protocol.wire.messages import Delta
 from tests.unit.scripted import Box, Stage
 
@@ -232,10 +232,10 @@ def test_a_warning_begins_and_ends_and_another_number_is_no_other_warning() -> N
         a.exit(plate)
     stage.pass_ms(3_000)
     a.track("KD4")
-    stage.pass_ms(CALM_MS)
+    stage.pass_ms(DEBOUNCE_MS)
     assert not a.lines("warning_ended"), "it came back within the calm"
     a.exit("KD4")
-    stage.pass_ms(CALM_MS + 2_000)
+    stage.pass_ms(DEBOUNCE_MS + 2_000)
     assert len(a.lines("warning")) == 1
     (ended,) = a.lines("warning_ended")
     assert ended.detail == (("text", "overbooked by 1"), ("code", "overbooked"))
@@ -285,7 +285,7 @@ def test_a_line_is_too_old_from_the_first_second_on_and_then_minute_by_minute() 
     stage.pass_ms(1_100)
     (first,) = [batch.journal_before for batch in a.batches if batch.journal_before is not None]
     assert a.now.wall_ms - 10_000 <= first + 7 * DAY_MS <= a.now.wall_ms
-    stage.pass_ms(3 * FORGET_MS + 2_000)
+    stage.pass_ms(3 * EXPIRY_MS + 2_000)
     told = [batch.journal_before for batch in a.batches if batch.journal_before is not None]
     assert len(told) == 1 + 3
     assert told == sorted(told)

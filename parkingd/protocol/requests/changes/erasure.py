@@ -1,8 +1,8 @@
-"""``forget``: one plate leaves the record of the past, and the list of known plates, on every node.
+"""Erasure (`forget`): removes a plate from the history and the known plates of every node.
 
 The command writes one register of the lot for each key of the plate (see `core.events.erased`).
-Every node that gets the register takes the plate out of its own marks, requests, log, journal and
-database; a member that is away does so when it is back.
+Every node that receives the register erases the plate from its marks, requests, log, journal and
+database. An unreachable member does so when it returns.
 """
 
 from __future__ import annotations
@@ -26,10 +26,10 @@ from parkingd.protocol.requests.changes.recording import invalid_plate
 WARNING_AWAY: Final = "members_away"
 
 
-def forget_plate(shared: NodeContext, text: str, too_old: Failure | None, now: Now) -> Outcome:
-    """Erase this plate, and say what is kept of it. A car that is inside has to leave first.
+def forget_plate(shared: NodeContext, text: str, refusal: Failure | None, now: Now) -> Outcome:
+    """Erase the plate, and report what is retained. A car that is inside must leave first.
 
-    ``too_old``: the refusal for a member of too low a level, if the request is otherwise valid.
+    ``refusal`` is returned for an otherwise valid request if a member's level is too low.
     """
     plate = normalise_plate(text)
     if plate is None:
@@ -46,23 +46,23 @@ def forget_plate(shared: NodeContext, text: str, too_old: Failure | None, now: N
     if any(map(stays.visible, keys)):
         hint = f"`parkingd-ctl exit {plate} GATE` if it has left; then ask again"
         return Failure(ErrorCode.STILL_INSIDE, f"{plate} is inside: it has to leave first", hint)
-    if too_old is not None:
-        return too_old
+    if refusal is not None:
+        return refusal
     dots = []
     for key in keys:
         body = Setting(erasure_register(erased_key(key)), 1, None)
         event = shared.replica.mint(body, shared.event_time_ms(now))
         dots.append((event.origin, event.seq))
     what = f"{plate} is forgotten; a hash of it is kept, so that what arrives late is forgotten too"
-    away = _away(shared)
+    away = _unreachable(shared)
     if away:
         what += f"; {', '.join(away)} will forget it when back"
     return Change((), tuple(dots), (WARNING_AWAY,) if away else (), what)
 
 
-def _away(shared: NodeContext) -> list[str]:
-    """The names of members that are waited for and cannot be heard."""
+def _unreachable(shared: NodeContext) -> list[str]:
+    """The names of the members in the roster that are unreachable."""
     state = shared.replica.state
-    heard = {shared.replica_id, *(member.replica for member in shared.members.alive())}
-    waited = state.roster.members(state.context.vector, state.metadata.released)
-    return sorted({state.metadata.name_of(replica) for replica in waited if replica not in heard})
+    alive = {shared.replica_id, *(member.replica for member in shared.members.alive())}
+    roster = state.roster.members(state.context.vector, state.metadata.released)
+    return sorted({state.metadata.name_of(replica) for replica in roster if replica not in alive})

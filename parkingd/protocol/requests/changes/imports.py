@@ -1,8 +1,8 @@
-"""Rows of a list: entries and exits, each recorded at the time that the list tells.
+"""Bulk import of entries and exits, each recorded with the timestamp of its row.
 
-A list may be recorded again at any time and on any node, also when rows were added to it. What is
-known already is skipped, and so is an entry from before the last exit of its car. An entry from a
-time of which exits have been forgotten is skipped with a warning, since that car may have left long
+An import is idempotent: it may be repeated at any time and on any node, also with added rows. Known
+rows are skipped, and so is an entry that precedes the last exit of its car. An entry from a period
+whose exit marks have been collected is skipped with a warning, because that car may have left long
 ago.
 """
 
@@ -29,15 +29,15 @@ from parkingd.protocol.replication.exit_marks import exits_known_since_ms
 NOT_A_PLATE: Final = "not a plate: 1 to 16 letters or digits, separators do not count"
 REUSED: Final = "its request id was used for another"
 WARNING_TOO_OLD: Final = "too_old"
-"""Entries were skipped because exits of their time are no longer known."""
+"""Entries were skipped because the exit marks of their period have been collected."""
 
 
 _NEVER_MS: Final = 1 << 62
 
 
-def _gather(new: NewCars, row: ImportRow, usual_ms: range, physical_ms: int) -> bool:
-    """Gather this row if it is the entry of a car that is outside, at a usual time, as nearly all
-    rows of a first import are."""
+def _add_to_batch(new: NewCars, row: ImportRow, usual_ms: range, physical_ms: int) -> bool:
+    """Add the row to the batch if it is an entry, at an ordinary time, of a car that is outside.
+    Nearly all rows of a first import are."""
     _, text, gate, since_ms, request, left_ms = row
     if left_ms is not None or not (since_ms is None or usual_ms.start <= since_ms < usual_ms.stop):
         return False
@@ -49,17 +49,17 @@ def _gather(new: NewCars, row: ImportRow, usual_ms: range, physical_ms: int) -> 
     return True
 
 
-class Lists:
-    """Records the rows of lists at one node."""
+class Importer:
+    """Records imported rows at one node."""
 
     def __init__(self, shared: NodeContext) -> None:
         self._shared = shared
         self._doubtful_ms = _NEVER_MS
-        """From this wall time on, a list says nothing of what was read here since the machine was
-        switched on: the node only guesses the time, and may be far behind."""
+        """Rows from this wall time on cannot be ordered against readings made since the machine
+        booted, because the node's time is only an estimate and may be far behind."""
 
     def record(self, command: ImportRows, now: Now) -> ImportResult:
-        """Record what is new in these rows."""
+        """Record the rows that are not known yet."""
         accepted = skipped = 0
         failed = []
         known_since_ms = exits_known_since_ms(self._shared, now)
@@ -70,10 +70,10 @@ class Lists:
         usual_ms = range(known_since_ms, min(physical_ms + AHEAD_MS_MAX + 1, self._doubtful_ms))
         warnings: tuple[str, ...] = ()
         for row in command.rows:
-            if _gather(new, row, usual_ms, physical_ms):
+            if _add_to_batch(new, row, usual_ms, physical_ms):
                 accepted += 1
                 continue
-            new.record()  # What follows is judged by all rows before it.
+            new.record()  # This row must be checked against all rows before it.
             is_new = self._record(row, physical_ms, known_since_ms)
             if isinstance(is_new, str) and is_new != WARNING_TOO_OLD:
                 failed.append(RowFailure(row.line, is_new))
@@ -86,7 +86,7 @@ class Lists:
         return ImportResult(accepted, skipped, tuple(failed), warnings)
 
     def _record(self, row: ImportRow, physical_ms: int, known_since_ms: int) -> bool | str:
-        """Whether the row was recorded; a text says why that cannot be done."""
+        """Record one row. Returns whether it was new, or the reason why it was rejected."""
         plate = key_of(self._shared, row.plate)
         if plate in UNREAD_WORDS:
             plate = unreadable_key(row.request)
@@ -101,7 +101,7 @@ class Lists:
     def _enter(
         self, row: ImportRow, plate: str, physical_ms: int, known_since_ms: int
     ) -> bool | str:
-        """Whether the entry was recorded; a text says why that cannot be done."""
+        """Record an entry. Returns whether it was new, or the reason why it was rejected."""
         replica = self._shared.replica
         stays = replica.state.stays
         if stays.is_settled(row.request):
@@ -114,9 +114,9 @@ class Lists:
         at = backdated_time(row.since_ms, physical_ms)
         if at is not None and stays.latest_mark_time(plate) >= at:
             return False
-        is_to_come = row.since_ms is not None and row.since_ms > physical_ms + AHEAD_MS_MAX
+        is_future = row.since_ms is not None and row.since_ms > physical_ms + AHEAD_MS_MAX
         since_ms = row.since_ms or 0
-        if is_to_come and self._has_left_since(plate, since_ms, physical_ms):
+        if is_future and self._has_left_since(plate, since_ms, physical_ms):
             return False
         is_doubtful = since_ms >= self._doubtful_ms
         exits = (mark for mark in stays.marks_of(plate) if not is_of_removal(mark))
@@ -142,7 +142,7 @@ class Lists:
     def _leave(
         self, row: ImportRow, plate: str, physical_ms: int, known_since_ms: int
     ) -> bool | str:
-        """The same for an exit."""
+        """Record an exit. Returns whether it was new, or the reason why it was rejected."""
         replica = self._shared.replica
         stays = replica.state.stays
         effect = repeated(replica.state, row.request, VERB_EXIT, plate)
@@ -150,13 +150,13 @@ class Lists:
             return REUSED
         assert row.left_ms is not None
         at = backdated_time(row.left_ms, physical_ms, is_exit=True)
-        is_to_come = row.left_ms > physical_ms + AHEAD_MS_MAX
-        if is_to_come:
+        is_future = row.left_ms > physical_ms + AHEAD_MS_MAX
+        if is_future:
             at = self._before_readings(plate)
             if at is None and self._has_left_since(plate, row.left_ms, physical_ms):
                 return False
         is_doubtful = row.left_ms >= self._doubtful_ms
-        if is_doubtful and not is_to_come:
+        if is_doubtful and not is_future:
             here = filter(self._shared.clock_offsets.of, stays.visible(plate))
             read = [time_of(stay) for stay in here if not is_imported(stay)]
             at = min(read) - 1 if read else at
@@ -178,21 +178,21 @@ class Lists:
             replica.intended_times_ms[event.origin, event.seq] = row.left_ms
         return True
 
-    # A list tells what is over. So if it tells of a time to come, the clock of this node is behind,
-    # and what was read here came after that.
+    # An import describes the past. So a row with a future timestamp means that this node's clock is
+    # behind, and that the local readings happened after that row.
 
     def _before_readings(self, plate: str) -> HybridTime | None:
-        """When a car left by a list that tells of a time to come; None: now."""
+        """The time for an exit with a future timestamp: before the local readings; None: now."""
         stays = self._shared.replica.state.stays.visible(plate)
         read = [time_of(stay) for stay in stays if not is_imported(stay)]
         return min(read) - 1 if read else None
 
-    def _has_left_since(self, plate: str, told_ms: int, physical_ms: int) -> bool:
-        """Whether this car was seen on its way out, after what the list tells. If a list told of
-        the exit, the list also told since when the car had been inside: since a time to come."""
+    def _has_left_since(self, plate: str, row_ms: int, physical_ms: int) -> bool:
+        """Whether the car has an exit after the imported row. An exit mark whose entry time is in
+        the future came from an import itself, and counts only by its timestamp."""
         latest_ms = physical_ms + AHEAD_MS_MAX
         stays = self._shared.replica.state.stays
-        is_later = hybrid.physical_ms(stays.latest_mark_time(plate)) >= told_ms
+        is_later = hybrid.physical_ms(stays.latest_mark_time(plate)) >= row_ms
         return is_later or any(
             mark[SINCE] is None or mark[SINCE] <= latest_ms for mark in stays.marks_of(plate)
         )

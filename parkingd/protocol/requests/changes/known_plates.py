@@ -1,7 +1,7 @@
-"""The list of known plates, as operators read and change it.
+"""The commands that read and change the list of known plates.
 
-Each change is one event that replaces what the list said of the plate (see `core.cars.plate_list`).
-A change that would change nothing is skipped, so a file may be imported again and again.
+Each change is one event that replaces the plate's entries (see `core.cars.plate_list`). A change
+without effect is skipped, so importing a file is idempotent.
 """
 
 from __future__ import annotations
@@ -33,13 +33,13 @@ from parkingd.protocol.requests.changes.imports import NOT_A_PLATE
 from parkingd.protocol.requests.changes.recording import invalid_plate
 
 PAGE_ROWS: Final = 2_000
-"""So many rows are made in one turn of the loop."""
+"""Rows per page. One page is built per turn of the event loop."""
 
 LIST_FULL: Final = f"the list is full: {LISTED_MAX:,} plates fit"
 
 
 class PlateListing:
-    """The list at one node."""
+    """Reads and changes the list of known plates at one node."""
 
     def __init__(self, shared: NodeContext) -> None:
         self._shared = shared
@@ -47,8 +47,7 @@ class PlateListing:
     # --- changes -------------------------------------------------------------------------
 
     def perform(self, command: ListChange, now: Now) -> Change | ImportResult | Failure:
-        """Check and mint. Returns the answer, which the caller gives when the events are on
-        disk."""
+        """Validate and mint. The caller sends the returned response once the events are on disk."""
         match command:
             case ListPlate(row=row):
                 return self._put_one(row, now)
@@ -64,8 +63,8 @@ class PlateListing:
         if isinstance(created, str):
             hint = "take off what nobody needs: `parkingd-ctl list remove PLATE`"
             return Failure(ErrorCode.LIST_FULL, created, hint)
-        is_over = row.until_ms is not None and row.until_ms <= self._shared.event_time_ms(now)
-        warnings = ("that time is over: the entry counts as not there",) if is_over else ()
+        is_expired = row.until_ms is not None and row.until_ms <= self._shared.event_time_ms(now)
+        warnings = ("that time is over: the entry counts as not there",) if is_expired else ()
         what = f"{normalise_plate(row.plate)} " + ("is denied" if row.is_denied else "is known")
         what += f", of the group {row.group}" if row.group else ""
         return Change((), () if created is None else (created,), warnings, what)
@@ -83,8 +82,8 @@ class PlateListing:
         return ImportResult(accepted, skipped, tuple(failed))
 
     def _put(self, row: ListRow, now: Now) -> Dot | str | None:
-        """The dot of the change; None if the list says just that already; a text says why it cannot
-        be done."""
+        """Store one row. Returns the dot of its event, None if the list already has that entry, or
+        an error message."""
         key = normalise_plate(row.plate)
         if key is None or key in UNREAD_WORDS:
             return NOT_A_PLATE
@@ -118,8 +117,8 @@ class PlateListing:
     # --- reading -------------------------------------------------------------------------
 
     def pages(self, group: str) -> Iterator[PlateList]:
-        """The plates of this group, or all, in pages. Entries that are over are listed too, until
-        somebody takes them off."""
+        """The plates of this group, or all plates, in pages. Expired entries are listed until an
+        operator removes them."""
         entries = self._shared.replica.state.plate_list.counting()
         if group:
             entries = [each for each in entries if is_same_group(each[GROUP], group)]
@@ -134,5 +133,5 @@ class PlateListing:
 
 
 def _dots(entries: tuple[Listed, ...]) -> tuple[Dot, ...]:
-    """What one event can replace. More entries of one plate than that are left for the next."""
+    """The dots that one event can cover. Any further entries are left to the next change."""
     return tuple([dot_of(entry) for entry in entries[:COVERS_MAX]])

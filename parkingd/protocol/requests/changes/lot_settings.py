@@ -1,9 +1,9 @@
-"""Settings of the lot, as an operator changes and reads them while the lot runs.
+"""The commands that read and change the settings of a running lot.
 
-Each change of a register is one event, with the reason and with the old value at the node where it
-was changed. The two registers of a threshold are always written together, so that two operators at
-two nodes cannot mix their pairs. ``current`` is compared with what this node knows. Two nodes that
-cannot hear each other may both find the value unchanged; then the later change stays.
+Each change of a register is one event, which carries the reason and the old value at the node that
+made it. The two registers of a threshold are always written together, so that concurrent changes
+cannot mix their pairs. ``current`` makes a change conditional on the value at this node. Two
+partitioned nodes may both pass that check; then the last writer wins.
 """
 
 from __future__ import annotations
@@ -59,7 +59,7 @@ class LotSettings:
     # --- changes -------------------------------------------------------------------------
 
     def perform(self, command: SetLot, now: Now) -> Outcome:
-        """Check and mint. Returns the answer, which the caller gives when the event is on disk."""
+        """Validate and mint. The caller sends the returned response once the event is on disk."""
         match command:
             case SetSpaces(spaces=spaces, current=current):
                 return self._set(command, (("spaces", spaces),), current, now)
@@ -78,10 +78,10 @@ class LotSettings:
             case SetRule(key=key, value=value, current=current):
                 return self._set(command, ((key, value),), current, now)
             case SetMode(gate=gate, mode=mode, current=held):
-                refusal = self._no_gate(gate)
+                refusal = self._unknown_gate(gate)
                 return refusal or self._set(command, ((gate_key(gate), mode),), held, now)
             case NameGate(gate=gate, name=name):
-                refusal = self._no_gate(gate) or self._name_taken(gate, name)
+                refusal = self._unknown_gate(gate) or self._name_taken(gate, name)
                 return refusal or self._set(command, ((gate_name_key(gate), name),), None, now)
 
     def _set_group(self, command: SetGroupSpaces, now: Now) -> Outcome:
@@ -100,7 +100,7 @@ class LotSettings:
             command, ((group_register(group), value),), command.current, now, (change,)
         )
 
-    def _no_gate(self, gate: int) -> Failure | None:
+    def _unknown_gate(self, gate: int) -> Failure | None:
         gates = self._record.gates
         if gate <= gates:
             return None
@@ -121,8 +121,8 @@ class LotSettings:
         now: Now,
         changes: tuple[SettingChange, ...] = (),
     ) -> Outcome:
-        """``current``: the value that the first of these registers must have; None: any.
-        ``changes``: what people are told, where a register has its value in another form."""
+        """``current``: the value that the first register must have, or None for any. ``changes``:
+        the values to display, where they differ from the stored form."""
         shared = self._shared
         changes = changes or tuple(
             [SettingChange(shown(key), self._value(key), new) for key, new in values]
@@ -151,7 +151,7 @@ class LotSettings:
         return Change((), tuple(created), (), what, changes)
 
     def _pair(self, command: SetThreshold) -> tuple[tuple[str, int], ...] | Failure:
-        """Both registers of a threshold. Without ``clear`` the distance between them stays."""
+        """Both registers of a threshold. Without ``clear``, the hysteresis keeps its width."""
         now = self._record.thresholds
         clear = command.clear
         if command.key == ALMOST_FULL:
@@ -168,8 +168,8 @@ class LotSettings:
         return (command.key, command.percent), (key, clear)
 
     def warned(self, outcome: Outcome) -> Outcome:
-        """The same answer, with what the change has brought about. To be called when the change has
-        taken effect."""
+        """The response with warnings about the consequences of the change. Call this once the
+        change has taken effect."""
         if isinstance(outcome, Change) and outcome.settings:
             return replace(outcome, warnings=self._warnings())
         return outcome

@@ -1,9 +1,8 @@
-"""Full and almost full, where groups of known plates have spaces of their own.
+"""The states *full* and *almost full* of a lot that reserves spaces for groups.
 
-Such a lot is full for everybody else while spaces of a group are free. That depends on the list of
-known plates, and on the time, because entries of the list end. So no node looks at it with each
-car, but once a second. The living node with the lowest replica id remembers it for all: see
-`registers`.
+Such a lot can be full for other cars while reserved spaces are free. That depends on the list of
+known plates, and on the time, because its entries expire. So the state is evaluated once a second,
+not for each car. The live node with the lowest replica id records it for all: see `registers`.
 """
 
 from __future__ import annotations
@@ -18,12 +17,12 @@ from parkingd.protocol.consensus.requests import Request
 from parkingd.protocol.consensus.rounds import Consensus
 from parkingd.protocol.node_context import NodeContext
 
-ANSWER_MS: Final = 3_000
-"""How long one attempt may wait for a majority. After that there is another one."""
+ATTEMPT_TIMEOUT_MS: Final = 3_000
+"""Timeout of one attempt to reach the etcd quorum. The attempt is then retried."""
 
 
 class OpenSpaces:
-    """One per node."""
+    """Keeps the fullness registers up to date for cars that belong to no group."""
 
     def __init__(
         self, shared: NodeContext, consensus: Consensus, may_mint: Callable[[Now], bool]
@@ -33,18 +32,18 @@ class OpenSpaces:
         self._may_mint = may_mint
 
     def tick(self, now: Now) -> None:
-        """Remember how full the lot is for cars of no group. To be called each second."""
+        """Record how full the lot is for cars without a group. Call this once a second."""
         shared = self._shared
         if not shared.has_lot or not shared.replica.state.metadata.has_groups:
             return
         own = shared.replica_id
-        is_first = all(member.replica > own for member in shared.peers_in_lot())
-        if not is_first or not self._may_mint(now) or self._consensus.refusal() is not None:
+        is_lowest = all(member.replica > own for member in shared.peers_in_lot())
+        if not is_lowest or not self._may_mint(now) or self._consensus.refusal() is not None:
             return
         if not self._changes(now):
             return
         if shared.is_strong:
-            request = Request(self._write, lambda _: None, now.mono_ms + ANSWER_MS)
+            request = Request(self._write, lambda _: None, now.mono_ms + ATTEMPT_TIMEOUT_MS)
             self._consensus.ask(request, now)
         else:
             self._write(now)

@@ -1,8 +1,8 @@
-"""What a request does to the record of cars, and the answer to it.
+"""The commands that record entries, exits, corrections and removals of cars.
 
-A write is decided on the state in memory, minted, and answered when the disk has it. A request id
-that has had an effect gets the answer of that effect again, whichever node recorded it. An id that
-was used for another plate or command is refused.
+A write is decided on the state in memory, minted, and acknowledged once it is on disk. Writes are
+idempotent: a retry with the same request id gets the original response, whichever node recorded the
+effect. An id that was used for another plate or command is refused.
 """
 
 from __future__ import annotations
@@ -82,7 +82,7 @@ from parkingd.protocol.car_events.entries import (
 from parkingd.protocol.car_events.idempotency import WARNING_REPEATED, repeated
 from parkingd.protocol.car_events.plate_keys import key_of
 from parkingd.protocol.node_context import NodeContext
-from parkingd.protocol.requests.changes.imports import NOT_A_PLATE, Lists
+from parkingd.protocol.requests.changes.imports import NOT_A_PLATE, Importer
 from parkingd.protocol.requests.changes.recounting import Recounting
 from parkingd.protocol.requests.changes.rereads import Rereads
 
@@ -95,18 +95,18 @@ WARNING_UNKNOWN_GATE = "unknown_gate"
 WARNING_UNREADABLE = "unreadable"
 
 LEVEL_OF_CORRECTED_STAYS: Final = 2
-"""Members of this level know that a corrected stay comes before the others of its cause. For an
-older member it has to be the latest of them."""
+"""Members of this level rank a corrected stay above the other stays of its cause. For older
+members, the corrected stay must have the latest timestamp."""
 
 MATCHED_WORDS = {MATCHED_NONE: "none", MATCHED_EXACT: "exact", MATCHED_CONFLICT: "conflict"}
 
 LATE_MS: Final = 5_000
-"""What a client asked for longer ago than this is recorded as of this long after it asked. Half: an
-exit may get an earlier time than its entry, because the clocks of nodes may differ by 5 s. Double:
-an exit that was repeated for so long may end the stay of a car that has come back."""
+"""A request older than this is timestamped this long after the client first sent it. If halved, an
+exit may get an earlier time than its entry, because the clocks of nodes may differ by 5 s. If
+doubled, an exit that was retried for that long may end the stay of a car that has come back."""
 
 AHEAD_MS_MAX: Final = 60_000
-"""A time that is told may be so far ahead of the clock of this node, and counts as now then."""
+"""A client's timestamp may be this far ahead of the node's clock. It then counts as now."""
 
 
 class Recording:
@@ -114,12 +114,12 @@ class Recording:
 
     def __init__(self, shared: NodeContext, rereads: Rereads, recounting: Recounting) -> None:
         self._shared = shared
-        self._lists = Lists(shared)
+        self._importer = Importer(shared)
         self._rereads = rereads
         self._recounting = recounting
 
     def perform(self, command: CarChange, now: Now) -> Outcome:
-        """Decide and mint. Returns the answer, which the caller gives when the event is on disk."""
+        """Decide and mint. The caller sends the returned response once the event is on disk."""
         match command:
             case Track():
                 return self._track(command, now)
@@ -132,7 +132,7 @@ class Recording:
             case Remove():
                 return self._remove(command, now)
             case ImportRows():
-                return self._lists.record(command, now)
+                return self._importer.record(command, now)
 
     # --- entries and exits ---------------------------------------------------------------
 
@@ -148,7 +148,7 @@ class Recording:
             return Entry(plate, gate, (origin, seq), hybrid.physical_ms(time), (WARNING_REPEATED,))
         if not self._is_gate(command.gate):
             return self._unknown_gate(command.gate)
-        at = self._told(command, plate, now)
+        at = self._timestamp(command, plate, now)
         if isinstance(at, Failure):
             return at
         replica = self._shared.replica
@@ -173,12 +173,12 @@ class Recording:
             physical_ms=physical_ms,
             at=at,
         )
-        self._note_told(command, event, physical_ms, at)
+        self._note_time_source(command, event, physical_ms, at)
         warnings: tuple[str, ...] = (WARNING_MISSED_EXIT,) if inside else unread
         if at is not None and replica.state.stays.latest_mark_time(plate) >= at:
             warnings = (WARNING_LEFT_LATER,)
         elif at is not None and any(time_of(stay) > at for stay in inside):
-            # The car came again since then, and its later stay counts.
+            # The car has entered again since then, and the later stay takes precedence.
             causes = () if command.request is None else (command.request,)
             replica.mint(Removal(plate, None, ((event.origin, event.seq),), causes), physical_ms)
             warnings = (WARNING_CAME_AGAIN,)
@@ -201,11 +201,11 @@ class Recording:
             return effect
         if effect is not None:
             self._note_reading(command, plate, now)
-            return _left_before(effect, plate, command.gate)
-        at = self._told(command, plate, now)
+            return _replayed_exit(effect, plate, command.gate)
+        at = self._timestamp(command, plate, now)
         if isinstance(at, Failure):
             return at
-        again = self._left_again(plate, command, at, now)
+        again = self._duplicate_exit(plate, command, at, now)
         if again is not None:
             return again
         inside = self._shared.replica.state.stays.visible(plate)
@@ -219,7 +219,7 @@ class Recording:
             physical_ms=physical_ms,
             at=at,
         )
-        self._note_told(command, event, physical_ms, at)
+        self._note_time_source(command, event, physical_ms, at)
         warnings = [*unread] if self._is_gate(command.gate) else [*unread, WARNING_UNKNOWN_GATE]
         if body.matched == MATCHED_NONE:
             warnings.append(WARNING_UNMATCHED)
@@ -236,10 +236,10 @@ class Recording:
     def _count_unmatched(self) -> None:
         self._shared.counters["exits_unmatched"] += 1
 
-    def _left_again(
+    def _duplicate_exit(
         self, plate: str, command: RecordExit, at: HybridTime | None, now: Now
     ) -> Exit | None:
-        """The answer of the exit that this reading tells once more, if there is one."""
+        """If this reading duplicates an earlier exit, the response of that exit."""
         read = _read_at(command, at, now)
         if read is None:
             return None
@@ -311,7 +311,7 @@ class Recording:
         return Change(closed, ((event.origin, event.seq),), warnings, f"{old} is now {new}")
 
     def _correct_to_exit(self, command: CorrectToExit, now: Now) -> Outcome:
-        """The last entry of this car was its exit: a camera saw it on its way out."""
+        """Turn the car's last entry into an exit: the camera read the car on its way out."""
         plate = key_of(self._shared, command.plate)
         if plate is None:
             return invalid_plate(command.plate)
@@ -319,7 +319,7 @@ class Recording:
         if isinstance(effect, Failure):
             return effect
         if effect is not None:
-            return _left_before(effect, plate, 0)
+            return _replayed_exit(effect, plate, 0)
         stays = self._shared.replica.state.stays
         inside = stays.visible(plate)
         if not inside:
@@ -333,7 +333,7 @@ class Recording:
             command.request,
             physical_ms=self._shared.event_time_ms(now),
             at=time_of(misread),
-            since_ms=_came_before(stays, misread),
+            since_ms=_previous_entry_ms(stays, misread),
             misread=misread,
         )
         warnings = (WARNING_UNMATCHED,) if body.matched == MATCHED_NONE else ()
@@ -368,9 +368,9 @@ class Recording:
         return Change(dots, (), (), f"{plate} was removed")
 
     def _settle(self, plate: str, dot: Dot, reason: str, now: Now) -> Outcome:
-        """The car of an unmatched exit had been recorded under this plate: remove that stay.
+        """Settle an unmatched exit: remove the stay that its car had under ``plate``.
 
-        A car that came in under this plate after the exit is not touched.
+        A car that entered under this plate after the exit is not affected.
         """
         stays = self._shared.replica.state.stays
         found = find_unmatched(stays.requests, dot)
@@ -398,20 +398,20 @@ class Recording:
         self._recounting.was_settled(request, now)
         return Change(dots, (), (), f"{plate} was removed: it left as {left_as}")
 
-    # --- what the commands share -----------------------------------------------------------------
+    # --- shared by the commands -----------------------------------------------------------
 
     def _note_reading(self, command: Track | RecordExit, plate: str, now: Now) -> None:
-        """The car stands at the gate at this moment, also when its client asks once more."""
+        """Note that the car is at the gate now. A client's retry also counts as a reading."""
         if command.time_ms is None:
             came = isinstance(command, Track)
             note = partial(self._rereads.note, plate, command.gate, now, came=came)
             self._shared.replies.when_decided(note)
 
     def _key_of_reading(self, command: Track | RecordExit, now: Now) -> tuple[str, tuple[str, ...]]:
-        """The key of what a camera has read, and a warning if that is no plate.
+        """The plate key of a camera reading, and a warning if the plate is unreadable.
 
-        A car without a readable plate has a key of its own, made from the request or from the event
-        that will record it. When such a car leaves, it is the one that has been inside for longest.
+        An unreadable plate gets a unique key, derived from the request id or from the event's dot.
+        An unreadable exit is matched to the unreadable car that has been inside longest.
         """
         plate = key_of(self._shared, command.plate)
         if plate is not None and plate not in UNREAD_WORDS:
@@ -446,16 +446,16 @@ class Recording:
             return effect
         return repeated(state, request, verb, plate)
 
-    def _told(
+    def _timestamp(
         self, command: Track | RecordExit, plate: str, now: Now
     ) -> HybridTime | Failure | None:
-        """When it happened; None: now."""
+        """The timestamp for the event, or None for the current time."""
         is_exit = isinstance(command, RecordExit)
         time_ms, asked_ms = command.time_ms, command.asked_ms
         physical_ms = self._shared.event_time_ms(now)
         if time_ms is None:
             late_ms = 0 if asked_ms is None else now.mono_ms - asked_ms - LATE_MS
-            if late_ms <= 0 or self._is_dated_ahead(plate, physical_ms):
+            if late_ms <= 0 or self._has_future_timestamp(plate, physical_ms):
                 return None
             time_ms = physical_ms - late_ms
         if time_ms > physical_ms + AHEAD_MS_MAX:
@@ -464,19 +464,19 @@ class Recording:
             )
         return backdated_time(time_ms, physical_ms, is_exit=is_exit)
 
-    def _is_dated_ahead(self, plate: str, physical_ms: int) -> bool:
-        """Whether a wrong clock has put something about this car into the future. Then nothing says
-        what came before it."""
+    def _has_future_timestamp(self, plate: str, physical_ms: int) -> bool:
+        """Whether a wrong clock has given a stay or exit of this car a future timestamp. A delayed
+        request cannot be ordered against such an event."""
         stays = self._shared.replica.state.stays
         latest = max(map(time_of, stays.stays_of(plate)), default=0)
         latest = max(latest, stays.latest_mark_time(plate))
         return hybrid.physical_ms(latest) > physical_ms + LATE_MS
 
-    def _note_told(
+    def _note_time_source(
         self, command: Track | RecordExit, event: Event, physical_ms: int, at: HybridTime | None
     ) -> None:
-        """Note whose time the event has, for the case that the clock is put right. A time that lies
-        ahead of the clock counts as now until then."""
+        """Note the source of the event's timestamp, for restamping after a clock correction. Until
+        then, a timestamp that is ahead of the clock counts as now."""
         dot = event.origin, event.seq
         if command.time_ms is None and at is not None:
             self._shared.clock_offsets.has_waited(dot)
@@ -494,7 +494,7 @@ class Recording:
 
 
 def _read_at(command: Track | RecordExit, at: HybridTime | None, now: Now) -> Now | None:
-    """When a camera has read this car; None: a person or a list tells of it."""
+    """When a camera read this car; None if an operator or an import supplied the time."""
     if at is None:
         return now
     if command.time_ms is not None or command.asked_ms is None:
@@ -503,17 +503,17 @@ def _read_at(command: Track | RecordExit, at: HybridTime | None, now: Now) -> No
     return Now(now.mono_ms - late_ms, now.wall_ms - late_ms)
 
 
-def _left_before(effect: RequestEffect, plate: str, gate: int) -> Exit:
-    """The answer to an exit whose request is repeated."""
+def _replayed_exit(effect: RequestEffect, plate: str, gate: int) -> Exit:
+    """The response to a retried exit."""
     time, _, _, origin, seq, known_gate, matched, since = effect
     stay_s = _stay_s(hybrid.physical_ms(time), since)
     words = MATCHED_WORDS[matched]
     return Exit(plate, known_gate or gate, words, stay_s, (origin, seq), (WARNING_REPEATED,))
 
 
-def _came_before(stays: Stays, stay: Stay) -> int | None:
-    """Wall milliseconds at which this car had come, before this stay took the place of an earlier
-    one; None: no request of the last day says so."""
+def _previous_entry_ms(stays: Stays, stay: Stay) -> int | None:
+    """The wall time in milliseconds of the earlier entry that this stay replaced; None if no
+    request of the last day shows one."""
     left = max(
         [time_of(m) for m in stays.marks_of(stay[PLATE]) if time_of(m) < time_of(stay)], default=0
     )
@@ -528,7 +528,7 @@ def _came_before(stays: Stays, stay: Stay) -> int | None:
 
 
 def invalid_plate(text: str) -> Failure:
-    """The text cannot be normalised to a plate."""
+    """The failure for a text that cannot be normalised to a plate."""
     shown = repr(text) if text.isprintable() else ascii(text[:32])
     if len(text) > 32:
         shown = f"{text[:32]!a}..."
@@ -537,7 +537,7 @@ def invalid_plate(text: str) -> Failure:
 
 
 def not_inside(plate: str, dot: Dot | None = None) -> Failure:
-    """The plate has no stay here; with ``dot``: it has others, but not this one."""
+    """The failure for a plate that is not inside, or that has no stay with this ``dot``."""
     if dot is not None:
         reason = f"{plate} is inside, but has no stay {replica_hex(dot[DOT_ORIGIN])}:{dot[DOT_SEQ]}"
         hint = f"`parkingd-ctl where {plate}` lists its stays"

@@ -1,12 +1,12 @@
-"""The number of cars inside is put right when cars come or leave without being recognised.
+"""Count correction: adjusts the number of cars inside when cars pass unrecognised.
 
-`core/cars/unrecognised` says what speaks for that. The node that has recorded an exit, or a car
-that came again, looks at it a moment later: by then a camera has corrected itself, and what the
-other nodes have recorded has arrived. While this node may lack events of others, it waits, because
-the entry of that car may be among them.
+`core.cars.unrecognised` defines the evidence. The node that recorded an exit or a second entry
+evaluates it after a short delay, by which time a camera has corrected its reading and the events of
+other nodes have arrived. While the node may lack events, it waits, because the car's entry may be
+among them.
 
-After a restart the node looks at its own exits of the last day again. What was counted is
-remembered, so nothing counts twice.
+After a restart the node evaluates its own exits of the last day again. Evidence that was used is
+recorded, so nothing counts twice.
 """
 
 from __future__ import annotations
@@ -40,48 +40,48 @@ from parkingd.protocol.consensus.rounds import Consensus
 from parkingd.protocol.limits import REQUEST_MEMORY_MS
 from parkingd.protocol.node_context import NodeContext
 
-LOOK_AFTER_MS: Final = 500
-"""Half: a camera that corrects itself is too late. Double: the count is wrong for longer."""
+EVALUATE_AFTER_MS: Final = 500
+"""If halved, a camera's correction comes too late. If doubled, the count is wrong for longer."""
 
-PATIENCE_MS: Final = 3_600_000
-"""So long this node waits for members that it cannot hear. A car that came in there and has left
-here counts as one that was misread afterwards, if another one is like it."""
+PARTITION_TIMEOUT_MS: Final = 3_600_000
+"""How long a case waits for unreachable members. After that, a car that entered at such a member
+and left here counts as misread if a similar plate is inside."""
 
 CASES_MAX: Final = 10_000
-"""So many cases may wait. More come from a camera that reads nothing, and are not counted."""
+"""Capacity of the queue. Further cases indicate a broken camera, and are dropped."""
 
-PLATES_AT_ONCE: Final = 10_000
-"""So many plates inside are searched in one turn of the loop: some 30 ms."""
+SLICE_PLATES: Final = 10_000
+"""Plates searched per turn of the event loop, which takes about 30 ms."""
 
 LEVEL_OF_RECOUNTS: Final = 2
-"""Members of this level count alike."""
+"""Members of this level apply count corrections."""
 
-ANSWER_MS: Final = 10_000
-"""How long one attempt may wait for a majority. After that there is another one."""
+ATTEMPT_TIMEOUT_MS: Final = 10_000
+"""Timeout of one attempt to reach the etcd quorum. The attempt is then retried."""
 
 
 @dataclass(slots=True, eq=False)
 class Case:
-    """Something to look at, once."""
+    """An observation that may change the count. It is evaluated once."""
 
     since_ms: int
-    """Monotonic."""
+    """When the case was queued, in monotonic milliseconds."""
     exit: bytes | None = None
-    """The request of an exit that may be that of a car which was not recognised."""
+    """The request id of an exit whose car may not have been recognised."""
     gone: tuple[Stay, ...] = ()
-    """Stays whose car had not been inside any more, all of one plate."""
+    """The stays of one plate whose car turned out to have left."""
     before: HybridTime = 0
-    """When that was found."""
+    """When the car turned out to have left."""
     twins: tuple[str, str] | None = None
     """Two plates under which one car was read at its entry."""
     twin: Stay | None = None
-    """A stay that was taken for that of another car, and that has ended under its own plate."""
-    is_below: bool = False
-    """Fewer than no cars would be inside."""
+    """A stay that was counted as a duplicate of another, but has ended under its own plate."""
+    is_negative: bool = False
+    """The corrected count is negative."""
 
 
 class Search:
-    """Looks for the plates inside that are like those of some exits, a slice at a time."""
+    """An incremental search for the plates inside that resemble those of some exits."""
 
     def __init__(self, stays: Stays, cases: Sequence[Case]) -> None:
         self.cases = cases
@@ -99,9 +99,9 @@ class Search:
         self._plates_inside = stays.entry_plates() if self._found else []
         self._searched = 0
 
-    def go_on(self) -> bool:
+    def advance(self) -> bool:
         """Search the next slice. Returns whether that was the last one."""
-        part = self._plates_inside[self._searched : self._searched + PLATES_AT_ONCE]
+        part = self._plates_inside[self._searched : self._searched + SLICE_PLATES]
         self._searched += len(part)
         for plate, cost, other in search(self._index, part):
             self._found[plate].append((cost, other))
@@ -110,18 +110,17 @@ class Search:
         return self._searched >= len(self._plates_inside)
 
     def alike(self, case: Case) -> tuple[str, ...]:
-        """The plates inside that are like the one with which the car of this case left, best
-        first."""
+        """The plates inside that resemble the plate of this case's exit, most similar first."""
         found = self._found.get(self._plates.get(case, ""), ())
         return tuple(other for _, other in sorted(found))
 
     def apart(self, case: Case) -> Sequence[str]:
-        """The plates inside that differ from that plate in two characters."""
+        """The plates inside that differ from the plate of this case's exit in two characters."""
         return self._apart.get(self._plates.get(case, ""), ())
 
 
 class Recounting:
-    """One per node."""
+    """Queues and evaluates the cases of one node."""
 
     def __init__(
         self,
@@ -130,52 +129,52 @@ class Recounting:
         may_mint: Callable[[Now], bool],
         may_lack_events: Callable[[], bool],
     ) -> None:
-        """``may_lack_events``: whether a member may have recorded what this node has not heard."""
+        """``may_lack_events``: whether a member may have events that this node has not received."""
         self._shared = shared
         self._consensus = consensus
         self._may_mint = may_mint
         self._may_lack_events = may_lack_events
         self._cases: list[Case] = []
         self._search: Search | None = None
-        self._has_looked_back = False
+        self._has_rescanned = False
 
     @property
     def has_cases(self) -> bool:
-        """Whether there is something to look at, sooner or later."""
+        """Whether any case remains to be evaluated, now or later."""
         if not self._shared.replica.state.metadata.is_likely:
             return False
-        is_new = not self._has_looked_back
-        return bool(self._cases) or self._search is not None or is_new or self._is_below
+        is_new = not self._has_rescanned
+        return bool(self._cases) or self._search is not None or is_new or self._is_negative
 
     @property
-    def _counts(self) -> bool:
-        """Whether the lot wants it, and every member would count alike."""
+    def _is_enabled(self) -> bool:
+        """Whether count correction is enabled, and every member supports it."""
         is_wanted = self._shared.replica.state.metadata.is_likely
         return is_wanted and self._shared.common_level() >= LEVEL_OF_RECOUNTS
 
-    # --- what is noted -------------------------------------------------------------------
+    # --- observations ---------------------------------------------------------------------
 
     def left(self, request: bytes, now: Now) -> None:
-        """This exit matched no car, or one without a readable plate."""
+        """Note an exit that matched no car, or a car with an unreadable plate."""
         self._note(Case(now.mono_ms, exit=request))
 
     def was_settled(self, request: bytes, now: Now) -> None:
-        """Somebody has said whose exit this was, and took that car off the list."""
-        if self._counts:
+        """Note that this exit was settled, which removed the stay of its car."""
+        if self._is_enabled:
             self._record(has_counted(self._shared.replica.state.stays, request), (), now)
 
     def was_gone(self, stays: tuple[Stay, ...], now: Now) -> None:
-        """The car of these stays came again, or a person took it off the list."""
+        """Note that the car of these stays entered again, or that an operator removed it."""
         case = Case(now.mono_ms, gone=stays, before=self._shared.replica.state.clock.last + 1)
-        if not self._counts or not self._look_at_gone(case, now):
-            self._note(case)  # What speaks for it may be on its way.
+        if not self._is_enabled or not self._evaluate_gone(case, now):
+            self._note(case)  # The evidence may still be in transit.
 
     def read_twice(self, plate: str, other: str, now: Now) -> None:
-        """One car has come in under two plates."""
+        """Note that one car was read under two plates at its entry."""
         self._note(Case(now.mono_ms, twins=(plate, other)))
 
     def left_as_itself(self, stay: Stay, now: Now) -> None:
-        """The car of this stay has left under the plate under which it came."""
+        """Note that the car of this stay left under the plate with which it entered."""
         if is_twin(self._shared.replica.state.stays, stay):
             self._note(Case(now.mono_ms, twin=stay))
 
@@ -183,50 +182,50 @@ class Recounting:
         if self._shared.replica.state.metadata.is_likely and len(self._cases) < CASES_MAX:
             self._shared.replies.when_decided(partial(self._cases.append, case))
 
-    # --- what is made of it --------------------------------------------------------------
+    # --- evaluation -----------------------------------------------------------------------
 
     def tick(self, now: Now) -> None:
-        """Look at what is due. To be called with each heartbeat."""
+        """Evaluate the cases that are due. Call this with each heartbeat."""
         shared = self._shared
         if not shared.has_lot or not self._may_mint(now) or self._consensus.refusal() is not None:
             return
-        if not self._has_looked_back:
-            self._has_looked_back = True
-            self._look_back(now)
-        if self._is_below and not any(case.is_below for case in self._cases):
-            self._note(Case(now.mono_ms, is_below=True))
-        due_ms = now.mono_ms - PATIENCE_MS
+        if not self._has_rescanned:
+            self._has_rescanned = True
+            self._rescan_exits(now)
+        if self._is_negative and not any(case.is_negative for case in self._cases):
+            self._note(Case(now.mono_ms, is_negative=True))
+        due_ms = now.mono_ms - PARTITION_TIMEOUT_MS
         if not self._may_lack_events():
-            # A member that has just become silent may have recorded what does not arrive any more.
+            # A member that has just fallen silent may hold events that will not arrive.
             heard_ms = min((m.last_heard_ms for m in shared.members.alive()), default=now.mono_ms)
-            due_ms = max(due_ms, min(now.mono_ms - LOOK_AFTER_MS, heard_ms - 1))
+            due_ms = max(due_ms, min(now.mono_ms - EVALUATE_AFTER_MS, heard_ms - 1))
         due = [case for case in self._cases if case.since_ms <= due_ms]
-        if self._search is None and due and self._counts:
+        if self._search is None and due and self._is_enabled:
             self._cases = [case for case in self._cases if case.since_ms > due_ms]
             self._search = Search(shared.replica.state.stays, due)
-        if self._search is None or not self._search.go_on():
+        if self._search is None or not self._search.advance():
             return
         search, self._search = self._search, None
-        # A car that came again says which exit was its own. So nobody else is looked for.
+        # Exits go last: a returning car identifies its own exit, which then needs no guess.
         for case in sorted(search.cases, key=lambda case: case.exit is not None):
             decide = partial(self._decide, case, search.alike(case), search.apart(case))
             if shared.is_strong:
-                again = partial(self._again, case)
-                self._consensus.ask(Request(decide, again, now.mono_ms + ANSWER_MS), now)
+                requeue = partial(self._requeue, case)
+                self._consensus.ask(Request(decide, requeue, now.mono_ms + ATTEMPT_TIMEOUT_MS), now)
             else:
                 decide(now)
 
-    def _again(self, case: Case, _: object) -> None:
+    def _requeue(self, case: Case, _: object) -> None:
         self._cases.append(case)
 
-    def _look_back(self, now: Now) -> None:
+    def _rescan_exits(self, now: Now) -> None:
         own = self._shared.replica_id
         for request, effect in open_exits(self._shared.replica.state.stays):
             if effect[EFFECT_ORIGIN] == own:
                 self.left(request, now)
 
     def _decide(self, case: Case, alike: Sequence[str], apart: Sequence[str], now: Now) -> None:
-        self._shared.replies.when_decided(lambda: None)  # The case is closed, whatever comes of it.
+        self._shared.replies.when_decided(lambda: None)  # Closes the case, even without an event.
         state = self._shared.replica.state
         stays = state.stays
         change = 0
@@ -236,32 +235,32 @@ class Recounting:
                 marks = exit_evidence(stays, case.exit, alike, apart, state.metadata.reread_ms)
             change = -1 if marks else 0
         elif case.gone:
-            self._look_at_gone(case, now)
+            self._evaluate_gone(case, now)
         elif case.twins is not None:
             marks = twins(stays, *case.twins)
             change = -1 if marks else 0
         elif case.twin is not None:
             marks = distinct_cars_evidence(stays, case.twin)
             change = 1 if marks else 0
-        elif case.is_below:
+        elif case.is_negative:
             change = max(0, -state.metadata.recount - stays.visible_count)
         self._record(change, marks, now)
 
-    def _look_at_gone(self, case: Case, now: Now) -> bool:
-        """Put the count right for a car that came again, or that was taken off the list. Returns
-        whether it is known how that car had left."""
+    def _evaluate_gone(self, case: Case, now: Now) -> bool:
+        """Correct the count for a car that entered again or was removed. Returns whether its exit
+        was identified."""
         state = self._shared.replica.state
         change, marks = undo_adjustment(state.stays, case.gone, case.before)
         day_ago_ms = physical_ms(case.before) - REQUEST_MEMORY_MS
         if not marks and not change and stay_since_ms(case.gone[0]) < day_ago_ms:
-            # Its exit is forgotten. Most of those that nobody recognised have lowered the count.
+            # Its exit has expired. Assume that it lowered the count, as most such exits do.
             change = int(state.metadata.recount < 0)
         self._record(change, marks, now)
         return bool(marks or change)
 
     @property
-    def _is_below(self) -> bool:
-        """Whether fewer than no cars would be inside, and this node has to put that right."""
+    def _is_negative(self) -> bool:
+        """Whether the corrected count is negative, and this node is the one to repair it."""
         state = self._shared.replica.state
         if state.stays.visible_count + state.metadata.recount >= 0:
             return False

@@ -1,16 +1,16 @@
-"""One car that is read several times at one gate has come, or left, once.
+"""Debouncing of camera readings: several readings of a car at one gate are one entry or exit.
 
 A camera reads a car again while it waits at the barrier, and two lane computers may read one car at
-the same moment. The setting `reread-seconds` of the lot says how soon after a reading another one
-of the same plate at the same gate tells nothing new. While a car stands there and is read again and
-again, the time begins anew with each reading.
+the same moment. A reading is a duplicate if the same plate was read at the same gate within the
+lot's `reread-seconds`. Each reading restarts that window, so a car may wait at the barrier for any
+length of time.
 
-Nothing is recorded of such a reading but its request id: a repeat of that request has no effect
-either, on whichever node.
+Only the request id of a duplicate is recorded, so that a retry of that request has no effect on any
+node either.
 
-A node that does not hear every member cannot know whether the car left, or came back, between two
-readings. It records the stay or the exit anew, with the time of the second reading: so what a
-member recorded between the two is right before it, and ends or begins nothing that came later.
+A node that cannot reach every member does not know whether the car left, or came back, between two
+readings. It restamps the stay or the exit with the time of the second reading. Whatever a member
+recorded between the two readings is then ordered before it, and cannot override it.
 """
 
 from __future__ import annotations
@@ -41,42 +41,42 @@ from parkingd.core.time.ids import REQUEST_ID_BYTES, Dot, HybridTime, Now
 from parkingd.protocol.car_events.entries import requests_of
 from parkingd.protocol.node_context import NodeContext
 
-AT_ONCE_MS: Final = 200
-"""Two readings are of the same moment when one node hears of the other's so soon after its own."""
+SIMULTANEOUS_MS: Final = 200
+"""Readings at two nodes are simultaneous if the remote one arrives this soon after the local."""
 
-UNSURE_MS: Final = 5_000
-"""While events of other nodes may be missing here, only a reading within this time counts as the
-same. Half: a car that waits before the camera is recorded twice. Double: a car that came in at the
-other side of a partition meanwhile has not left."""
+PARTITION_WINDOW_MS: Final = 5_000
+"""Upper limit of the duplicate window while events of other nodes may be missing. If halved, a car
+that waits at the camera is recorded twice. If doubled, the exit of a car that entered on the other
+side of a partition meanwhile is missed."""
 
-IN_A_ROW: Final = 4
-"""Cars pass a camera one after the other, so only the last ones may be the car that it reads now.
-Half: a car that stands at the barrier while two others are read beside it is not recognised.
-Double: more plates are compared for each entry."""
+RECENT_ENTRIES: Final = 4
+"""How many recent readings of a gate are compared with a new one; cars pass a camera in sequence.
+If halved, a car that waits at the barrier while two others are read beside it is not recognised. If
+doubled, each entry costs more comparisons."""
 
-UNREAD_AGAIN_MS: Final = 20
-"""A camera sent one reading twice when two without a plate come so soon after each other. Half: a
-busy lane computer counts such a car twice. Double: cars are lost that a script records in a row."""
+UNREADABLE_WINDOW_MS: Final = 20
+"""Two unreadable readings within this time are one reading sent twice. If halved, a busy lane
+computer counts such a car twice. If doubled, cars that a script records in a row are lost."""
 
 READINGS_MAX: Final = 1_000
-"""No node reads more cars within the time in which a reading may be repeated."""
+"""Upper bound of the cars that one node reads within the duplicate window."""
 
 
 def _cause_of(request: bytes) -> bytes:
-    """The cause of a stay that is recorded anew. Nodes that are given the same reading choose the
-    same, so that they record one stay; the request itself ends any other stay that it makes."""
+    """The cause of a restamped stay. It is derived from the request id, so nodes that receive the
+    same reading record one stay. The request id itself closes any other stay that it creates."""
     return blake2b(request, digest_size=REQUEST_ID_BYTES, person=b"again").digest()
 
 
 def _read_ms(known: Stay | Mark) -> int:
-    """Wall milliseconds at which this car was read. A list may have told of it much later."""
+    """The wall time in milliseconds at which the car was read. An import may be much later."""
     if len(known) == STAY_FIELDS and is_imported(known):
         return stay_since_ms(known)
     return hybrid.physical_ms(time_of(known))
 
 
 class Rereads:
-    """What was read at this node lately."""
+    """The recent readings of one node."""
 
     def __init__(
         self,
@@ -84,26 +84,27 @@ class Rereads:
         may_mint: Callable[[Now], bool],
         may_lack_events: Callable[[], bool],
     ) -> None:
-        """``may_lack_events``: whether a member may have recorded what this node has not heard."""
+        """``may_lack_events``: whether a member may have events that this node has not received."""
         self._shared = shared
         self._may_mint = may_mint
         self._may_lack_events = may_lack_events
         self._last: dict[tuple[str, int, bool], int] = {}
-        """(plate, gate, whether the car came) -> monotonic milliseconds of the last reading; the
-        oldest first."""
-        self._came: dict[int, deque[tuple[str, str]]] = defaultdict(lambda: deque(maxlen=IN_A_ROW))
-        """Gate -> the plates that came there last, each with its folded form, the newest at the
-        end."""
+        """(plate, gate, is an entry) -> time of the last reading in monotonic milliseconds, oldest
+        first."""
+        self._recent_entries: dict[int, deque[tuple[str, str]]] = defaultdict(
+            lambda: deque(maxlen=RECENT_ENTRIES)
+        )
+        """Gate -> the plates of its latest entries, each with its folded form, oldest first."""
 
     def note(self, plate: str, gate: int, now: Now, *, came: bool) -> None:
-        """This car is read at this moment."""
+        """Note that the car is being read now."""
         if came:
-            self._came[gate].append((plate, folded(plate)))
+            self._recent_entries[gate].append((plate, folded(plate)))
         self._note((plate, gate, came), now)
 
     def note_unlike(self, plate: str, gate: int, now: Now) -> bool:
-        """As `note` for a car that comes, unless `alike` may find a car for it: then False."""
-        form, before = folded(plate), self._came[gate]
+        """Like `note` for an entry, but returns False instead if `alike` may find a match."""
+        form, before = folded(plate), self._recent_entries[gate]
         for other in near(form, before):
             if plate_distance(plate, other):
                 return False
@@ -115,40 +116,40 @@ class Rereads:
         self._last.pop(reading, None)
         self._last[reading] = now.mono_ms
         if len(self._last) > 2 * READINGS_MAX:
-            # Many at once: to find the first entry of a dict takes as long as it has lost entries.
+            # Evict in bulk: finding the first key of a dict is linear in its deleted entries.
             for oldest in list(islice(self._last, READINGS_MAX)):
                 del self._last[oldest]
 
     def unread_just_now(self, gate: int, now: Now, *, came: bool) -> str | None:
-        """The key of the car without a readable plate that this gate has read at this moment, and
-        no other car after it."""
+        """The key of the last car that this gate read, if the reading was unreadable and happened
+        just now."""
         for (plate, at, has_come), last_ms in reversed(self._last.items()):
-            if now.mono_ms - last_ms >= UNREAD_AGAIN_MS:
+            if now.mono_ms - last_ms >= UNREADABLE_WINDOW_MS:
                 return None
             if at == gate and has_come == came:
                 return plate if is_unreadable(plate) else None
         return None
 
     def is_known(self, known: Stay | Mark | None, gate: int, now: Now, *, came: bool) -> bool:
-        """Whether a reading of this moment at this gate tells the same as this stay or mark."""
+        """Whether a reading at this gate and time is a duplicate of this stay or mark."""
         if known is None or known[GATE] != gate:
             return False
         reread_ms = self._shared.replica.state.metadata.reread_ms
         if self._may_lack_events():
-            reread_ms = min(reread_ms, UNSURE_MS)
+            reread_ms = min(reread_ms, PARTITION_WINDOW_MS)
         last_ms = self._last.get((known[PLATE], gate, came), -reread_ms)
         since_ms = self._shared.event_time_ms(now) - _read_ms(known)
         return abs(since_ms) < reread_ms or abs(now.mono_ms - last_ms) < reread_ms
 
     def came_again(self, stay: Stay, request: bytes | None, now: Now, at: HybridTime | None) -> Dot:
-        """This car, which is inside, was read once more. Returns the event that stands for it.
-        ``at``: when that was, if the client has repeated its request for long."""
-        self._ignore(stay[PLATE], request, now, came=True)
+        """Handle a duplicate reading of an entry. Returns the dot of the event that represents it.
+        ``at``: the time of the reading, if the client has been retrying for a long time."""
+        self._record_request_id(stay[PLATE], request, now, came=True)
         replica, physical_ms = self._shared.replica, self._shared.event_time_ms(now)
         stays = replica.state.stays
         cause = None if request is None else _cause_of(request)
-        is_told = cause is not None and stays.request_effect(cause) is not None
-        if is_told or not self._may_lack_events():
+        is_recorded = cause is not None and stays.request_effect(cause) is not None
+        if is_recorded or not self._may_lack_events():
             return dot_of(stay)
         earlier = requests_of(stays, (stay,))
         body = restamped_entry(stay)
@@ -159,9 +160,9 @@ class Rereads:
         return event.origin, event.seq
 
     def left_again(self, mark: Mark, request: bytes | None, now: Now, at: HybridTime | None) -> Dot:
-        """This car, which has left, was read once more. Returns the event that stands for it.
-        ``at`` is as for an entry."""
-        self._ignore(mark[PLATE], request, now, came=False)
+        """Handle a duplicate reading of an exit. Returns the dot of the event that represents it.
+        ``at`` is as in `came_again`."""
+        self._record_request_id(mark[PLATE], request, now, came=False)
         if not self._may_lack_events():
             return dot_of(mark)
         event = self._record(restamped_exit(mark), now, at)
@@ -173,28 +174,30 @@ class Rereads:
             return replica.mint_at(body, at)
         return replica.mint(body, self._shared.event_time_ms(now))
 
-    def _ignore(self, plate: str, request: bytes | None, now: Now, *, came: bool) -> None:
-        """Remember on all nodes that this request has had its effect."""
+    def _record_request_id(
+        self, plate: str, request: bytes | None, now: Now, *, came: bool
+    ) -> None:
+        """Record the request id, so that a retry is idempotent on every node."""
         if request is not None:
             body = Removal(plate, request, (), (request,) if came else ())
             self._shared.replica.mint(body, self._shared.event_time_ms(now))
 
     def has_just_read(self, now: Now) -> bool:
-        """Whether this node has read any car so lately that `on_entered` has to look."""
+        """Whether any local reading is recent enough for `on_entered` to find a duplicate."""
         last_ms = next(reversed(self._last.values()), None)
-        return last_ms is not None and now.mono_ms - last_ms <= AT_ONCE_MS
+        return last_ms is not None and now.mono_ms - last_ms <= SIMULTANEOUS_MS
 
     def on_entered(self, event: Event, now: Now) -> None:
-        """Another node has recorded an entry. If this node has read the same car at the same
-        moment, one of the two stays goes: the node that made the later one removes it.
+        """Handle an entry from another node. If this node read the same car at the same moment, the
+        node that minted the later of the two stays removes it.
 
-        Events pass in milliseconds between nodes that hear each other. What comes later was
-        recorded while they could not, and is a conflict that a person has to judge.
+        Connected nodes exchange events within milliseconds. An entry that arrives later was
+        recorded during a partition, and is a conflict that an operator must resolve.
         """
         _, _, _, body = event
         assert isinstance(body, Enter)
         read_ms = self._last.get((body.plate, body.gate, True))
-        if read_ms is None or now.mono_ms - read_ms > AT_ONCE_MS or not self._may_mint(now):
+        if read_ms is None or now.mono_ms - read_ms > SIMULTANEOUS_MS or not self._may_mint(now):
             return
         shared = self._shared
         stays = shared.replica.state.stays
@@ -202,18 +205,18 @@ class Rereads:
         latest = max(inside, key=lambda stay: (time_of(stay), *dot_of(stay)), default=None)
         if latest is None or latest[ORIGIN] != shared.replica_id:
             return
-        # An old entry may arrive at this moment too, and ahead of its exit.
+        # An old entry may also arrive just now, ahead of its exit.
         others = (stay for stay in inside if dot_of(stay) != dot_of(latest))
-        if any(abs(_read_ms(latest) - _read_ms(stay)) < UNSURE_MS for stay in others):
+        if any(abs(_read_ms(latest) - _read_ms(stay)) < PARTITION_WINDOW_MS for stay in others):
             requests = requests_of(stays, (latest,))
             removal = Removal(body.plate, None, (dot_of(latest),), requests)
             shared.replica.mint(removal, shared.event_time_ms(now))
 
     def alike(self, plate: str, gate: int, now: Now) -> tuple[str, ...]:
-        """Cars that are inside, and that this gate read just before under a plate like this one."""
-        before = near(folded(plate), self._came.get(gate, ()))
+        """The cars inside that this gate has just read under a plate similar to this one."""
+        before = near(folded(plate), self._recent_entries.get(gate, ()))
         alike = {other: None for other in before if plate_distance(plate, other)}
-        if not alike:  # Nearly no plate is like the ones before it.
+        if not alike:  # The common case.
             return ()
         state = self._shared.replica.state
         return tuple(

@@ -1,8 +1,8 @@
-"""The `track` requests of one moment: cars that are plainly outside are recorded together.
+"""Fast path for a batch of `track` requests: ordinary entries are minted together.
 
-Such a car closes no stay, is no second reading and gets no warning, so `recording` has nothing to
-decide about it. Every other request goes there, in its place in the order. Events and answers are
-the same as if each request had come alone.
+An ordinary entry closes no stay, is not a duplicate reading and gets no warning, so `recording` has
+nothing to decide about it. Every other request goes through `recording`, in order. The events and
+responses are the same as if the requests had arrived one by one.
 """
 
 from __future__ import annotations
@@ -20,16 +20,16 @@ from parkingd.protocol.requests.changes.rereads import Rereads
 
 
 def track_batch(
-    shared: NodeContext, recording: Recording, rereads: Rereads, crowd: Sequence[Track], now: Now
+    shared: NodeContext, recording: Recording, rereads: Rereads, batch: Sequence[Track], now: Now
 ) -> list[Outcome]:
-    """Decide and mint. Returns the answers, which the caller gives when the events are on disk."""
+    """Decide and mint. The caller sends the returned responses once the events are on disk."""
     new = NewCars(shared.replica, shared.event_time_ms(now))
-    lately_ms = now.mono_ms - LATE_MS
-    answers: list[Outcome] = []
-    for command in crowd:
+    recent_ms = now.mono_ms - LATE_MS
+    outcomes: list[Outcome] = []
+    for command in batch:
         text, gate, request = command.plate, command.gate, command.request
         is_now = command.time_ms is None and (
-            command.asked_ms is None or command.asked_ms >= lately_ms
+            command.asked_ms is None or command.asked_ms >= recent_ms
         )
         if (
             is_now
@@ -39,9 +39,9 @@ def track_batch(
         ):
             new.add(plate, text, gate, request)
         else:
-            answers += _recorded(new)
-            answers.append(recording.perform(command, now))
-    return answers + _recorded(new)
+            outcomes += _recorded(new)
+            outcomes.append(recording.perform(command, now))
+    return outcomes + _recorded(new)
 
 
 def _recorded(new: NewCars) -> list[Outcome]:

@@ -1,7 +1,7 @@
-"""Warnings about settings that were dropped when two records met.
+"""Warnings about settings that were dropped when two lots merged.
 
-What a meeting dropped is in the record, in the reason of an ordinary setting (`merge_notes`). So
-every node warns alike, until somebody sets that value again or a day has passed.
+A merge stores the dropped values in the reason of an ordinary setting (`merge_notes`). So every
+node shows the same warning, until an operator changes that setting or a day has passed.
 """
 
 from __future__ import annotations
@@ -21,44 +21,43 @@ from parkingd.protocol.requests.changes.lot_settings import shown
 from parkingd.protocol.settings import DAY_MS
 
 _VERBS: Final = {OPEN: "open", CLOSED: "close"}
-"""The words of `parkingd-ctl gate` for two modes. The word for the third mode is its name."""
+"""The `parkingd-ctl gate` verbs for two modes. The verb for the third mode is its name."""
 
 
 class DroppedSettings:
-    """One per node."""
+    """Derives the warnings from the merge notes in the lot metadata."""
 
     def __init__(self, shared: NodeContext) -> None:
         self._shared = shared
         self._seen: dict[Dot, int] = {}
-        """Since when this process knows each of these events, in monotonic milliseconds: its own
-        time may lie years ahead, as it is above that of the write which it replaces."""
+        """When this process first saw each event, in monotonic milliseconds. The event's own time
+        may be years ahead, because it must exceed that of the write which it replaces."""
         self._noted: tuple[object, list[tuple[Keys, RegisterState]]] = (None, [])
-        """A cache: the registers that dropped something, and the settings for which the list was
-        made."""
+        """A cache: the version of the settings, and the registers that had dropped a value."""
 
     def warnings(self, now: Now) -> Iterator[NodeWarning]:
-        """One warning for each value, with the command that brings it back."""
+        """One warning for each dropped value, with the command that restores it."""
         metadata = self._shared.replica.state.metadata
         before, self._seen = self._seen, {}
         yesterday_ms = self._shared.event_time_ms(now) - DAY_MS
-        for keys, it in self._dropping(metadata):
-            if it.dot is None or not _is_there(metadata, keys):
+        for keys, it in self._with_dropped_values(metadata):
+            if it.dot is None or not _exists(metadata, keys):
                 continue
             since_ms = self._seen[it.dot] = before.get(it.dot, now.mono_ms)
             if now.mono_ms - since_ms >= DAY_MS or physical_ms(it.time) <= yesterday_ms:
                 continue
             for by, values in it.note.dropped:
-                if _is_possible(keys, values):
+                if _is_valid(keys, values):
                     yield WarningKind.SETTING_DROPPED.of(
-                        key=_named(keys),
-                        value=_said(it.values),
+                        key=_display_name(keys),
+                        value=_format_values(it.values),
                         name=by,
-                        old=_said(values),
+                        old=_format_values(values),
                         command=_command(keys, values),
                     )
 
-    def _dropping(self, metadata: LotMetadata) -> list[tuple[Keys, RegisterState]]:
-        """The registers whose last write says that a meeting has dropped a value."""
+    def _with_dropped_values(self, metadata: LotMetadata) -> list[tuple[Keys, RegisterState]]:
+        """The registers whose last write notes that a merge dropped a value."""
         key = (metadata, metadata.settings_changed)
         cached_key, noted = self._noted
         if cached_key != key:
@@ -68,23 +67,23 @@ class DroppedSettings:
         return noted
 
 
-def _is_there(metadata: LotMetadata, keys: Keys) -> bool:
+def _exists(metadata: LotMetadata, keys: Keys) -> bool:
     return (gate_of(keys[0]) or 0) <= metadata.gates
 
 
-def _is_possible(keys: Keys, values: Values) -> bool:
-    """A reason may come from anybody who has the cookie, and people copy the command."""
+def _is_valid(keys: Keys, values: Values) -> bool:
+    """Validate a note: anyone with the cookie can write one, and users copy the command."""
     if gate_of(keys[0]) is not None:
         return len(values) == 1 and values[0] in MODES
     return len(values) == len(keys) and all(isinstance(value, int) for value in values)
 
 
-def _named(keys: Keys) -> str:
+def _display_name(keys: Keys) -> str:
     gate = gate_of(keys[0])
     return shown(keys[0]) if gate is None else f"gate {gate}"
 
 
-def _said(values: Values) -> str:
+def _format_values(values: Values) -> str:
     return ", clear at ".join(map(str, values))
 
 

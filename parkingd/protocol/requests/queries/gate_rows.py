@@ -1,4 +1,4 @@
-"""The gates as people see them: one row for each gate, and the warnings about gates."""
+"""The rows of the `gates` table, and the warnings about gates."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ class GateRows:
         self._gates = gates
 
     def rows(self, now: Now) -> tuple[GateRow, ...]:
-        """Every gate, by number; none without a lot."""
+        """One row for each gate, in numerical order; empty without a lot."""
         if not self._shared.has_lot:
             return ()
         live = self._gates.live(now)

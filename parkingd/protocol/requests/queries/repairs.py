@@ -1,11 +1,10 @@
-"""Conflicts and unmatched exits: what an operator has to decide, with the plates that may explain
-it.
+"""Queries for the cases that an operator must resolve: conflicts and unmatched exits.
 
-A conflict is shown with all stays of its plate. An unmatched exit is shown with the most alike
-plates that are inside. Only a car that came in before the exit is suggested.
+A conflict is shown with all stays of its plate. An unmatched exit is shown with the most similar
+plates that are inside. Only cars that entered before the exit are suggested.
 
-A search looks at every plate inside. It goes slice by slice, one slice a turn of the loop, and
-hands out empty pages meanwhile. So it never holds up the heartbeats, however many cars are inside.
+The search scans every plate inside, one slice per turn of the event loop, and yields empty pages
+meanwhile. So it never delays heartbeats, however many cars are inside.
 """
 
 from __future__ import annotations
@@ -31,14 +30,14 @@ UNMATCHED_PAGE: Final = 100
 """Exits in one page. Each of them has up to `ALIKE_MAX` suggestions."""
 
 UNMATCHED_MAX: Final = 1_000
-"""So many exits are shown. More than that come from a failing camera or a lost record, and no
-operator reads them all."""
+"""Maximum number of exits shown. More indicate a failing camera or a lost record, and no operator
+would read them all."""
 
 SLICE_PLATES: Final = 2_000
-"""So many plates are searched in one turn of the loop. That takes 3 to 5 ms."""
+"""Plates searched per turn of the event loop, which takes 3 to 5 ms."""
 
 ALIKE_MAX: Final = 5
-"""So many plates are suggested for one exit."""
+"""Maximum number of plates suggested for one exit."""
 
 
 class Repairs:
@@ -74,7 +73,7 @@ class Repairs:
             for wanted, cost, plate in search(index, plates[start : start + SLICE_PLATES]):
                 alike[wanted].append((cost, plate))
             for plate in filter(is_unreadable, plates[start : start + SLICE_PLATES]):
-                for candidates in alike.values():  # It may be any of these cars.
+                for candidates in alike.values():  # An unreadable plate may match any exit.
                     candidates.append((UNREAD_COST, plate))
             yield UnmatchedList(())
         for found in alike.values():
@@ -87,7 +86,7 @@ class Repairs:
     def _row(
         self, effect: RequestEffect, alike: Mapping[str, Sequence[tuple[int, str]]]
     ) -> UnmatchedRow:
-        """One exit, with the most alike plates that came in before it and are still inside."""
+        """One exit, with the most similar plates that entered before it and are still inside."""
         time, _, plate, origin, seq, gate, _, _ = effect
         state = self._shared.replica.state
         suggested: dict[str, None] = {}

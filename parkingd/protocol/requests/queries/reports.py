@@ -1,4 +1,4 @@
-"""What a node shows of the lot, of itself and of its cluster. Nothing here changes the state."""
+"""Read-only queries about the lot, this node and its cluster."""
 
 from __future__ import annotations
 
@@ -69,17 +69,17 @@ from parkingd.protocol.settings import DAY_MS
 from parkingd.protocol.wire.codec import unpack_event_untrusted
 
 PAGE_ROWS: Final = 2_000
-"""So many rows are made in one turn of the loop. That takes a few milliseconds."""
+"""Rows per page. One page is built per turn of the event loop, in a few milliseconds."""
 
 WARNING_NOT_SYNCED: Final = "not_synced"
-"""This node has not heard from the others since it started: it may lack what they recorded."""
+"""This node has not synchronised with its members since it started, so its data may be stale."""
 
 OVERDUE_MS: Final = 24 * 3600 * 1000
-"""An exit mark that stays for a day longer than it has to waits for a member."""
+"""An exit mark that outlives its retention by this long is waiting for a member."""
 
 
 class Reports:
-    """What one node answers to requests that read."""
+    """Builds the responses to read requests."""
 
     def __init__(
         self,
@@ -91,19 +91,19 @@ class Reports:
         majority: Callable[[], Majority | None],
         now: Now,
     ) -> None:
-        """``fair_shares``: members that cannot be heard, and the spaces that are kept for them.
-        ``may_be_catching_up``: see `Readiness.may_be_catching_up`."""
+        """``fair_shares``: the unreachable members, and the spaces that are reserved for each.
+        ``may_lack_news``: see `Readiness.may_lack_news`."""
         self._shared = shared
         self._failure_detector = failure_detector
         self._gates = gates
-        self._kept_spaces = fair_shares
+        self._fair_shares = fair_shares
         self._may_lack_news = may_be_catching_up
         self._majority = majority
         self._dropped = DroppedSettings(shared)
         self._started_ms = now.mono_ms
 
     def answer(self, command: Report, now: Now) -> Outcome | Iterator[Outcome]:
-        """The answer, or the pages of a long one."""
+        """The response, or its pages if it is paginated."""
         match command:
             case ReadLot():
                 return self.lot(now)
@@ -174,10 +174,10 @@ class Reports:
             state=word,
             admission=record.admission,
             conflicts=conflicts,
-            warnings=self._reading_warnings(),
+            warnings=self._read_warnings(),
             thresholds=record.thresholds,
             gate_names=tuple(record.gate_names().items()),
-            kept=self._kept_spaces(),
+            kept=self._fair_shares(),
             groups=groups.rows,
             free_for_all=groups.room() if groups.rows else None,
             listed=stays.visible_count,
@@ -187,17 +187,17 @@ class Reports:
         """Every stay, in pages. A car that is inside from the first page to the last is listed
         exactly once."""
         plates = self._shared.replica.state.stays.entry_plates()
-        warnings = self._reading_warnings()
+        warnings = self._read_warnings()
         for start in range(0, max(1, len(plates)), PAGE_ROWS):
             rows, texts = self._rows_and_texts(plates[start : start + PAGE_ROWS])
             yield VehicleList(rows, warnings, texts)
 
     def longest_stays(self, count: int) -> Iterator[VehicleList]:
-        """The plates of the stays that began first, the oldest first, on one page. All stays of a
-        plate that is inside more than once stand together."""
+        """The ``count`` oldest stays on one page, oldest first. All stays of a plate that is inside
+        more than once are listed together."""
         oldest = self._shared.replica.state.stays.oldest(count)
         rows, texts = self._rows_and_texts(list(dict.fromkeys(stay[PLATE] for stay in oldest)))
-        yield VehicleList(rows, self._reading_warnings(), texts)
+        yield VehicleList(rows, self._read_warnings(), texts)
 
     def vehicle(self, text: str) -> Vehicle | Failure:
         """The stays of one plate."""
@@ -208,17 +208,17 @@ class Reports:
         asked = normalise_plate(text) or plate
         keys = dict.fromkeys((plate, without_region(plate), *others))
         rows, texts = self._rows_and_texts([key for key in keys if may_be_same_car(key, asked)])
-        return Vehicle(plate, bool(rows), rows, self._reading_warnings(), texts)
+        return Vehicle(plate, bool(rows), rows, self._read_warnings(), texts)
 
     def rows(self, plates: Sequence[str]) -> tuple[VehicleRow, ...]:
-        """The stays of these plates that are inside."""
+        """The visible stays of these plates."""
         return self._rows_and_texts(plates)[0]
 
     def _rows_and_texts(
         self, plates: Sequence[str]
     ) -> tuple[tuple[VehicleRow, ...], tuple[PlateText, ...]]:
-        """The stays of these plates that are inside, and the texts of those whose key has other
-        letters.
+        """The visible stays of these plates, and the original text of each plate whose key has
+        different letters.
 
         The name of each replica is looked up once, because there may be a hundred thousand plates.
         """
@@ -242,7 +242,7 @@ class Reports:
             for stay in shown:
                 seq, origin, _, plate, gate, _, extra = stay
                 text = None if extra is None else extra[EXTRA_RAW]
-                if text and _tells_more(text, plate):
+                if text and _differs_from_key(text, plate):
                     texts.append((len(rows), text))
                 if origin not in names:
                     names[origin] = state.metadata.name_of(origin)
@@ -308,7 +308,7 @@ class Reports:
         return {state.value: counts[state.value] for state in MemberState}
 
     def warnings(self, rows: tuple[GateRow, ...], now: Now) -> Iterator[NodeWarning]:
-        """All warnings of this node. ``rows``: what `gates` says now."""
+        """All warnings of this node. ``rows``: the current result of `GateRows.rows`."""
         shared, settings = self._shared, self._shared.settings
         state = shared.replica.state
         for warnings in shared.warnings.values():
@@ -329,7 +329,7 @@ class Reports:
         if shared.has_lot:
             yield from self._gates.warnings(rows)
             yield from self._lot_warnings()
-            yield from self._configured_otherwise()
+            yield from self._configuration_warnings()
             yield from self._dropped.warnings(now)
         if state.has_later_records:
             for member in shared.members.alive():
@@ -347,7 +347,7 @@ class Reports:
         state, record = shared.replica.state, shared.replica.state.metadata
         if state.free < 0:
             yield WarningKind.OVERBOOKED.of(cars=-state.free)
-        for name, count in self._kept_spaces():
+        for name, count in self._fair_shares():
             words = "space is" if count == 1 else "spaces are"
             yield WarningKind.SPACES_RESERVED.of(count=count, spaces_are=words, name=name)
         if count := len(state.stays.conflicts):
@@ -360,9 +360,9 @@ class Reports:
             version = shared.settings.version
             yield WarningKind.UNKNOWN_ADMISSION_MODE.of(mode=record.admission, version=version)
 
-    def _configured_otherwise(self) -> Iterator[NodeWarning]:
-        """Values of the configuration that differ from the lot. They count only for the node that
-        founds the lot."""
+    def _configuration_warnings(self) -> Iterator[NodeWarning]:
+        """Warn of configured values that differ from the lot's. The configuration applies only when
+        a node founds the lot."""
         shared = self._shared
         if not shared.configured:
             return
@@ -380,7 +380,7 @@ class Reports:
                 yield WarningKind.CONFIGURATION_DIFFERS.of(key=key, value=value, own=own, note=note)
 
     def _overdue_marks(self, now: Now) -> Iterator[NodeWarning]:
-        """Exit marks that would be gone if a member had seen them."""
+        """Warn of exit marks that cannot be collected because a member has not received them."""
         shared = self._shared
         state = shared.replica.state
         overdue_ms = shared.clock.expiry_time_ms(now) - MARKS_MS - OVERDUE_MS
@@ -394,8 +394,8 @@ class Reports:
         if names:
             yield WarningKind.TOMBSTONES_RETAINED.of(names=", ".join(names))
 
-    def _reading_warnings(self) -> tuple[str, ...]:
-        """What a reader of the record has to know of it."""
+    def _read_warnings(self) -> tuple[str, ...]:
+        """The warnings that accompany every read: a failing disk, or possibly stale data."""
         warnings = (STORAGE_WARNING,) if self._shared.replica.failing else ()
         return (*warnings, WARNING_NOT_SYNCED) if self._may_lack_news() else warnings
 
@@ -438,8 +438,8 @@ def _log_row(event: Event) -> LogRow:
     return (event.origin, event.seq, physical_ms(event.time), kind, plate, gate, detail)
 
 
-def _tells_more(text: str, plate: str) -> bool:
-    """Whether a plate as it was given has other letters than its key."""
+def _differs_from_key(text: str, plate: str) -> bool:
+    """Whether the original text of a plate has letters that its key lacks."""
     if text.isascii():
         return plate.startswith(UNREADABLE)
     return any(letter.isalnum() and letter not in plate for letter in text.upper())

@@ -1,4 +1,4 @@
-"""`wait --for`: a request that is answered when all its conditions hold, or at its deadline."""
+"""`wait --for`: a long poll that returns when all its conditions hold, or at its deadline."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from parkingd.protocol.requests.queries.gate_rows import SERVED, GateRows
 
 
 class Waits:
-    """The clients that wait at this node."""
+    """The pending `wait` requests of one node."""
 
     def __init__(
         self,
@@ -27,15 +27,14 @@ class Waits:
         self._is_synced = is_synced
         self._is_ready = is_ready
         self.waiting: list[tuple[int, WaitFor, int]] = []
-        """(handle, request, deadline) of each of them; read only."""
+        """(handle, request, deadline) of each pending request; read only."""
 
     def add(self, handle: int, command: WaitFor, deadline_ms: int) -> None:
-        """Answer this request when its conditions hold, at the latest at ``deadline_ms``
-        (monotonic)."""
+        """Queue the request until its conditions hold, or until ``deadline_ms`` (monotonic)."""
         self.waiting.append((handle, command, deadline_ms))
 
     def check(self, now: Now) -> None:
-        """Answer the requests whose conditions hold or whose deadline has passed."""
+        """Respond to the requests whose conditions hold or whose deadline has passed."""
         for wait in list(self.waiting):
             handle, command, deadline_ms = wait
             states = tuple(self._state(c, now) for c in command.conditions)
@@ -69,7 +68,7 @@ class Waits:
         else:
             assert condition.key == "inside", condition.key
             replica = self._shared.replica
-            # While own events wait for the disk, other nodes do not know of all cars yet.
+            # Until local events are on disk, other nodes cannot know of all cars.
             waiting = replica.own_seq - replica.durable_seq
             value = replica.state.inside if not waiting else -1
         met = value >= condition.value if condition.at_least else value == condition.value

@@ -1,11 +1,11 @@
-"""Warnings and gates without an owner: the journal notes when they begin and end.
+"""Writes a journal line when a warning, or the lack of a gate's owner, begins or ends.
 
-Nothing tells a node that a warning begins or ends. So it compares, once a second, the warnings and
-the gates without an owner with those of the last look. What lasts for less than a second gets no
-line. A warning that comes back within `CALM_MS` has not ended: a clock that wavers around its limit
-must not fill the disk.
+Warnings are derived from the state, so no event announces them. The monitor polls once a second and
+compares the result with the previous one; a shorter condition may get no line. A warning that
+returns within `DEBOUNCE_MS` has not ended, so a clock that oscillates around its limit cannot fill
+the disk.
 
-Once a minute the node also says which lines of the journal are too old to be kept.
+Once a minute the monitor also expires the journal lines that are past their retention.
 """
 
 from __future__ import annotations
@@ -19,48 +19,46 @@ from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.requests.queries.gate_rows import UNOWNED, GateRows
 from parkingd.protocol.requests.queries.reports import Reports
 
-CALM_MS: Final = 10_000
-"""A warning has ended when it was not seen for this long."""
+DEBOUNCE_MS: Final = 10_000
+"""A warning has ended once it has been absent for this long."""
 
-FORGET_MS: Final = 60_000
-"""How often the journal forgets old lines. A line may be kept for this much longer."""
+EXPIRY_MS: Final = 60_000
+"""Interval between expiries of old journal lines. A line may outlive its retention by this much."""
 
 
 class WarningMonitor:
-    """One per node."""
+    """Polls the warnings and gates of one node."""
 
     def __init__(self, shared: NodeContext, gates: GateRows, reports: Reports, now: Now) -> None:
         self._shared = shared
         self._gates = gates
         self._reports = reports
         self._warnings: dict[object, tuple[NodeWarning, int]] = {}
-        """By kind and subject: the warning, and when it was last seen."""
+        """(kind, subject) -> the warning, and when it was last seen."""
         self._unowned: dict[int, bool] = {}
-        """Gates without an owner at the last look, and whether that was noted."""
-        self._next_forgetting_ms = now.mono_ms
+        """Gate without an owner at the last poll -> whether the journal has a line about it."""
+        self._next_expiry_ms = now.mono_ms
 
     def look(self, now: Now) -> None:
-        """Compare with the last look. `Node` calls this about once a second."""
+        """Journal the changes since the last poll. `Node` calls this about once a second."""
         rows = self._gates.rows(now)
-        self._look_at_warnings(rows, now)
+        self._check_warnings(rows, now)
         if self._shared.has_lot:
-            self._look_at_gates(rows, now)
-        if now.mono_ms >= self._next_forgetting_ms and not self._shared.clock_offsets.has_jumped(
-            now
-        ):
-            self._next_forgetting_ms = now.mono_ms + FORGET_MS
+            self._check_gates(rows, now)
+        if now.mono_ms >= self._next_expiry_ms and not self._shared.clock_offsets.has_jumped(now):
+            self._next_expiry_ms = now.mono_ms + EXPIRY_MS
             shared = self._shared
             oldest_ms = shared.clock.expiry_time_ms(now) - shared.settings.journal_ms
             shared.journal.forget(max(0, oldest_ms))
 
-    def _look_at_warnings(self, rows: tuple[GateRow, ...], now: Now) -> None:
+    def _check_warnings(self, rows: tuple[GateRow, ...], now: Now) -> None:
         for warning in self._reports.warnings(rows, now):
             key = (warning.kind, warning.subject)
             if key not in self._warnings:
                 self._note("warning", warning, now)
             self._warnings[key] = (warning, now.mono_ms)
         for seen, (warning, seen_ms) in list(self._warnings.items()):
-            if now.mono_ms - seen_ms >= CALM_MS:
+            if now.mono_ms - seen_ms >= DEBOUNCE_MS:
                 del self._warnings[seen]
                 self._note("warning_ended", warning, now)
 
@@ -68,7 +66,7 @@ class WarningMonitor:
         detail = (("text", warning.text), ("code", warning.kind.code))
         self._shared.journal.note(type_, now, detail=detail)
 
-    def _look_at_gates(self, rows: tuple[GateRow, ...], now: Now) -> None:
+    def _check_gates(self, rows: tuple[GateRow, ...], now: Now) -> None:
         journal = self._shared.journal
         before, self._unowned = self._unowned, {}
         for row in rows:

@@ -1,4 +1,4 @@
-"""Room in the lot, and the disk: what an owner waits for before it lets a car in."""
+"""Capacity and durability: what an owner waits for before it admits a car."""
 
 from __future__ import annotations
 
@@ -32,18 +32,18 @@ def gate_of(box: Box) -> int:
 
 
 def fill(box: Box, cars: int) -> None:
-    """Record so many cars as inside."""
+    """Record this number of cars as inside."""
     for number in range(cars):
         box.track(f"F{number}")
 
 
 def inside(*boxes: Box) -> set[int]:
-    """How many cars are inside, as each shows it."""
+    """The numbers of cars inside that these nodes report."""
     return {box.ask(ReadLot(), Lot).inside for box in boxes}
 
 
 def enter_soon(stage: Stage, box: Box, plate: str, gate: int) -> Decision:
-    """The answer to a car for which the owner may have to ask the others first."""
+    """Request entry and wait for the decision, for which the owner may query other owners."""
     handle = ask_in(box, plate, gate)
     wait_until(stage, lambda: box.answer(handle) is not None, 100)
     return decision(box, handle)
@@ -53,7 +53,7 @@ def enter_soon(stage: Stage, box: Box, plate: str, gate: int) -> Decision:
 
 
 def learn_escrow(box: Box) -> None:
-    """This node runs a later version, in which the mode is like `local`."""
+    """Simulate a later version, which supports a mode `escrow` that behaves like `local`."""
     box.node._shared.admission_modes = ("local", "escrow")
     modes = box.node._entering._modes
     modes["escrow"] = modes["local"]
@@ -73,16 +73,20 @@ def test_a_node_that_does_not_know_the_admission_mode_leaves_every_gate_to_the_o
     assert set(owners(b).values()) == {None}, "a has gone back to the earlier version"
 
 
-def test_a_car_is_told_why_no_node_may_let_it_in() -> None:
+def test_the_denial_explains_that_no_node_supports_the_admission_mode() -> None:
     stage = Stage()
     (a,) = stage.found("a", admission="escrow")
     a.ask(SetMode(1, "open", None), Change)
-    said = enter(a, "KA1", 1, REQUEST)
-    assert (said.decision, said.reason, said.request) == ("denied", "not_ready", REQUEST)
-    assert said.warnings == ("unknown_admission_mode",)
-    assert "a does not know the admission mode 'escrow'" in said.hint
-    assert "upgrade" in said.hint
-    assert "may have been admitted" not in said.hint
+    response = enter(a, "KA1", 1, REQUEST)
+    assert (response.decision, response.reason, response.request) == (
+        "denied",
+        "not_ready",
+        REQUEST,
+    )
+    assert response.warnings == ("unknown_admission_mode",)
+    assert "a does not know the admission mode 'escrow'" in response.hint
+    assert "upgrade" in response.hint
+    assert "may have been admitted" not in response.hint
     assert not a.shown("KA1")
 
 
@@ -107,24 +111,26 @@ def test_status_names_an_unknown_admission_mode_and_the_next_step() -> None:
 # --- the disk --------------------------------------------------------------------------------
 
 
-@pytest.mark.parametrize("asker", ["a", "b"])
-def test_a_car_is_admitted_when_it_is_on_the_owners_disk_and_not_before(asker: str) -> None:
+@pytest.mark.parametrize("receiver", ["a", "b"])
+def test_an_admission_is_returned_only_once_it_is_on_the_disk_of_the_owner(receiver: str) -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     b.commits = False
-    handle = ask_in(stage.boxes[asker], "KA1", gate_of(b))
+    handle = ask_in(stage.boxes[receiver], "KA1", gate_of(b))
     stage.pass_ms(900)
     assert b.shown("KA1"), "it is decided"
-    assert stage.boxes[asker].answer(handle) is None
+    assert stage.boxes[receiver].answer(handle) is None
     assert not a.shown("KA1")
     b.commits = True
     b.persist()
     stage.pass_ms(10)
-    assert decision(stage.boxes[asker], handle).decision == "admitted"
+    assert decision(stage.boxes[receiver], handle).decision == "admitted"
 
 
-def test_a_gate_lost_while_the_disk_was_busy_is_answered_with_the_greatest_fence() -> None:
-    """b decides, its disk stands still for five seconds, and a has the gate by then."""
+def test_an_admission_carries_the_latest_fencing_token_if_the_gate_moved_during_the_commit() -> (
+    None
+):
+    """b decides, its disk stalls for five seconds, and a owns the gate by then."""
     stage = Stage()
     a, b = stage.found("a", "b")
     gate = gate_of(b)
@@ -138,28 +144,28 @@ def test_a_gate_lost_while_the_disk_was_busy_is_answered_with_the_greatest_fence
     assert claim(b, gate).owner == "a"
     b.commits = True
     b.persist()
-    said = decision(b, handle)
-    assert (said.decision, said.owner) == ("admitted", "a")
-    assert said.fence == fence_of(claim(a, gate)) > old
+    response = decision(b, handle)
+    assert (response.decision, response.owner) == ("admitted", "a")
+    assert response.fence == fence_of(claim(a, gate)) > old
 
 
-@pytest.mark.parametrize("asker", ["a", "b"])
-def test_an_owner_whose_disk_has_failed_says_storage_failed(asker: str) -> None:
+@pytest.mark.parametrize("receiver", ["a", "b"])
+def test_an_owner_whose_disk_has_failed_returns_storage_failed(receiver: str) -> None:
     stage = Stage()
     _, b = stage.found("a", "b")
     gate = gate_of(b)
     b.disk.fail("disk full")
-    handle = ask_in(stage.boxes[asker], "KA1", gate, REQUEST)
-    failure = stage.boxes[asker].answer(handle)
+    handle = ask_in(stage.boxes[receiver], "KA1", gate, REQUEST)
+    failure = stage.boxes[receiver].answer(handle)
     assert isinstance(failure, Failure)
     assert failure.code == ErrorCode.STORAGE_FAILED
     assert "request-id" in failure.hint
-    again = stage.boxes[asker].answer(ask_in(stage.boxes[asker], "KA2", gate))
+    again = stage.boxes[receiver].answer(ask_in(stage.boxes[receiver], "KA2", gate))
     assert isinstance(again, Failure)
     assert (again.code, b.shown("KA2")) == (ErrorCode.STORAGE_FAILED, set())
 
 
-def test_a_car_that_met_a_failing_disk_is_let_in_once_when_it_asks_again() -> None:
+def test_a_retry_after_a_disk_failure_admits_the_car_once() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     gate = gate_of(b)
@@ -177,59 +183,59 @@ def test_a_car_that_met_a_failing_disk_is_let_in_once_when_it_asks_again() -> No
 # --- leaving ---------------------------------------------------------------------------------
 
 
-def test_a_node_that_leaves_alone_says_that_it_is_draining() -> None:
+def test_the_last_node_denies_with_draining_while_it_leaves() -> None:
     stage = Stage()
     (a,) = stage.found("a")
     a.submit(Leave(), 10_000)
-    said = enter(a, "KA1")
-    assert (said.decision, said.reason) == ("denied", "draining")
+    response = enter(a, "KA1")
+    assert (response.decision, response.reason) == ("denied", "draining")
 
 
-def test_a_car_that_asks_a_node_that_leaves_is_let_in_by_the_node_that_takes_the_gate() -> None:
+def test_a_leaving_node_forwards_the_request_to_the_next_owner() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     gate = gate_of(b)
-    stage.holds = (Pull, PullReply)  # So that it does not leave at once.
+    stage.holds = (Pull, PullReply)  # Keeps b from leaving at once.
     b.submit(Leave(), 10_000)
     handle = ask_in(b, "KB1", gate)
     stage.pass_ms(50)
     assert b.runs
-    said = decision(b, handle)
-    assert (said.decision, said.owner) == ("admitted", claim(a, gate).owner)
-    assert said.owner in "ac"
+    response = decision(b, handle)
+    assert (response.decision, response.owner) == ("admitted", claim(a, gate).owner)
+    assert response.owner in "ac"
     assert a.shown("KB1") == c.shown("KB1")
 
 
-# --- room ------------------------------------------------------------------------------------
+# --- capacity -----------------------------------------------------------------------------
 
 
-@pytest.mark.parametrize("asker", ["a", "b", "c"])
-def test_the_answer_says_how_many_spaces_are_left(asker: str) -> None:
+@pytest.mark.parametrize("receiver", ["a", "b", "c"])
+def test_the_response_reports_the_free_spaces(receiver: str) -> None:
     stage = Stage()
     a, b, _ = stage.found("a", "b", "c", spaces=5)
-    box = stage.boxes[asker]
+    box = stage.boxes[receiver]
     gate = gate_of(b)
     assert [enter_soon(stage, box, f"K{n}", gate).free for n in range(4)] == [4, 3, 2, 1]
     a.ask(SetSpaces(3, None), Change)
-    said = enter(box, "K9", gate)
-    assert (said.reason, said.free) == ("full", -1)
+    response = enter(box, "K9", gate)
+    assert (response.reason, response.free) == ("full", -1)
     a.exit("K0")
     a.exit("K1")
     assert enter_soon(stage, box, "K9", gate).free == 0
 
 
-def test_the_last_space_is_given_away_once_when_all_owners_hear_each_other() -> None:
+def test_connected_owners_give_the_last_space_away_once() -> None:
     stage = Stage()
     boxes = stage.found("a", "b", "c", spaces=10)
     fill(boxes[0], 9)
     for number, box in enumerate(boxes):
-        said = enter(box, f"K{number}", gate_of(box))
-        assert said.reason == ("ok" if number == 0 else "full")
+        response = enter(box, f"K{number}", gate_of(box))
+        assert response.reason == ("ok" if number == 0 else "full")
     assert inside(*boxes) == {10}
 
 
 def arrive(stage: Stage, boxes: list[Box], cars: int) -> Counter[str]:
-    """So many cars ask at once, everywhere, at every gate; what the answers are."""
+    """Send ``cars`` concurrent requests to random nodes and gates; count the reasons returned."""
     dice = random.Random(cars)
     gates = [gate_of(box) for box in boxes]
     handles = [
@@ -247,7 +253,7 @@ def test_of_600_arrivals_at_three_owners_of_100_spaces_at_most_102_are_let_in(mo
     stage = Stage()
     boxes = stage.found("a", "b", "c", spaces=100, gates=3)
     if mode == "late":
-        stage.flows = False  # Nobody hears of anybody before all have asked.
+        stage.flows = False  # No message is delivered until all requests have arrived.
     elif mode == "busy disks":
         for box in boxes:
             box.commits = False
@@ -274,8 +280,8 @@ def gate_of_owner(box: Box, boxes: list[Box]) -> int:
     return next(gate for gate in range(1, len(boxes) + 1) if claim(box, gate).owner == box.name)
 
 
-def test_an_owner_that_does_not_answer_is_left_out_after_a_quarter_of_a_second() -> None:
-    """c serves a gate, and stands still while a lets in the last cars."""
+def test_an_unresponsive_owner_is_ignored_after_250_ms() -> None:
+    """c serves a gate, and is paused while a admits the last cars."""
     stage = Stage()
     a, _, c = stage.found("a", "b", "c", spaces=10)
     fill(a, 8)
@@ -291,7 +297,7 @@ def test_an_owner_that_does_not_answer_is_left_out_after_a_quarter_of_a_second()
     assert enter(a, "K3", gate_of(a)).reason == "full"
 
 
-def test_an_owner_that_answers_is_waited_for_and_both_agree_on_the_last_space() -> None:
+def test_an_owner_waits_for_acknowledgements_before_it_fills_the_last_space() -> None:
     """b's last admission is on its way to a."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c", spaces=10)
@@ -301,14 +307,14 @@ def test_an_owner_that_answers_is_waited_for_and_both_agree_on_the_last_space() 
     assert enter(a, "K2", gate_of(a)).reason == "ok"
     handle = ask_in(a, "K3", gate_of(a))
     stage.pass_ms(100)
-    assert a.answer(handle) is None, "10 spaces, 9 cars that it knows of: it asks first"
+    assert a.answer(handle) is None, "10 spaces, 9 known cars: a queries the other owners first"
     stage.release()
     stage.pass_ms(30)
     assert decision(a, handle).reason == "full"
     assert inside(a, b, c) == {10}
 
 
-def test_a_car_that_waits_for_room_is_answered_by_its_deadline() -> None:
+def test_a_request_that_waits_for_room_is_denied_at_its_deadline() -> None:
     stage = Stage()
     a, _, c = stage.found("a", "b", "c", spaces=10)
     fill(a, 8)
@@ -316,11 +322,15 @@ def test_a_car_that_waits_for_room_is_answered_by_its_deadline() -> None:
     enter(a, "K1", gate_of(a))
     handle = ask_in(a, "K2", gate_of(a), REQUEST, wait_ms=100)
     stage.pass_ms(100)
-    said = decision(a, handle)
-    assert (said.decision, said.reason, said.request) == ("denied", "not_ready", REQUEST)
+    response = decision(a, handle)
+    assert (response.decision, response.reason, response.request) == (
+        "denied",
+        "not_ready",
+        REQUEST,
+    )
 
 
-def test_a_partition_may_overbook_and_that_shows() -> None:
+def test_a_partition_may_overbook_the_lot_and_every_node_reports_it() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c", spaces=10)
     fill(a, 8)
@@ -328,8 +338,8 @@ def test_a_partition_may_overbook_and_that_shows() -> None:
     stage.pass_ms(5_000)
     for box, letter in ((a, "A"), (b, "B")):
         gate = gate_of(box)
-        said = [enter_soon(stage, box, f"K{letter}{n}", gate) for n in range(3)]
-        assert [each.reason for each in said] == ["ok", "ok", "full"]
+        response = [enter_soon(stage, box, f"K{letter}{n}", gate) for n in range(3)]
+        assert [each.reason for each in response] == ["ok", "ok", "full"]
     stage.heal()
     stage.pass_ms(5_000)
     for box in (a, b, c):
@@ -337,7 +347,7 @@ def test_a_partition_may_overbook_and_that_shows() -> None:
         assert (lot.inside, lot.overbooked, lot.state) == (12, 2, "full")
 
 
-def test_questions_beyond_what_a_node_keeps_are_refused_at_once() -> None:
+def test_requests_beyond_the_queue_limit_are_refused_at_once() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     gate = gate_of(b)
@@ -351,14 +361,14 @@ def test_questions_beyond_what_a_node_keeps_are_refused_at_once() -> None:
     assert len(a.has_sent(EnterAsk)) == 4_096
 
 
-def test_a_lot_that_shows_in_an_answer_is_the_one_the_owner_sees() -> None:
-    """a has not heard of two cars that b has tracked."""
+def test_the_response_reports_the_free_spaces_as_the_owner_sees_them() -> None:
+    """a has not received two entries that b has recorded."""
     stage = Stage()
     a, b = stage.found("a", "b", spaces=10)
     stage.holds = (Delta,)
     b.track("KB1")
     b.track("KB2")
-    said = enter(a, "KA1", gate_of(b))
-    assert isinstance(said, Decision)
-    assert (said.free, said.owner) == (7, "b")
+    response = enter(a, "KA1", gate_of(b))
+    assert isinstance(response, Decision)
+    assert (response.free, response.owner) == (7, "b")
     assert b.has_sent(EnterAnswer)[-1].free == 7

@@ -1,4 +1,4 @@
-"""`enter`: a car asks anywhere, the owner of the gate decides, and one id has one effect."""
+"""`enter`: any node takes the request, the gate's owner decides, and retries are idempotent."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ from tests.unit.watching import (
 
 
 def inside(*boxes: Box) -> set[int]:
-    """How many cars are inside, as each shows it."""
+    """The numbers of cars inside that these nodes report."""
     return {box.node.state.stays.visible_count for box in boxes}
 
 
@@ -42,28 +42,28 @@ def gate_of(box: Box) -> int:
     return min(serves(box))
 
 
-def asked(box: Box) -> list[EnterAsk]:
-    """Every question that it passed on."""
+def forwarded(box: Box) -> list[EnterAsk]:
+    """Every request that this node has forwarded."""
     return box.has_sent(EnterAsk)
 
 
 def outcome(box: Box, handle: int) -> Outcome | None:
-    """The answer, if there is one."""
+    """The response, if there is one."""
     return box.answer(handle)
 
 
 # --- who decides -----------------------------------------------------------------------------
 
 
-@pytest.mark.parametrize("asker", ["a", "b", "c"])
-def test_whichever_node_is_asked_the_owner_of_the_gate_decides(asker: str) -> None:
+@pytest.mark.parametrize("receiver", ["a", "b", "c"])
+def test_the_owner_of_the_gate_decides_whichever_node_receives_the_request(receiver: str) -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     gate = gate_of(b)
-    said = enter(stage.boxes[asker], "ka-1", gate, REQUEST)
+    response = enter(stage.boxes[receiver], "ka-1", gate, REQUEST)
     (dot,) = b.shown("KA1")
     assert dot[DOT_ORIGIN] == b.replica
-    assert said == Decision(
+    assert response == Decision(
         "admitted",
         "ok",
         "KA1",
@@ -77,7 +77,7 @@ def test_whichever_node_is_asked_the_owner_of_the_gate_decides(asker: str) -> No
     assert a.shown("KA1") == c.shown("KA1") == {dot}
 
 
-def test_a_car_that_was_admitted_is_marked_so_and_one_that_was_tracked_is_not() -> None:
+def test_only_an_admitted_car_carries_the_admitted_flag() -> None:
     stage = Stage()
     (a,) = stage.found("a")
     enter(a, "KA1")
@@ -88,23 +88,23 @@ def test_a_car_that_was_admitted_is_marked_so_and_one_that_was_tracked_is_not() 
     assert flags[1] is None or not flags[1][EXTRA_FLAGS] & FLAG_ADMITTED
 
 
-def test_a_question_is_passed_on_once_and_never_a_second_time() -> None:
-    """a takes b for the owner; the gate has moved to c."""
+def test_a_forwarded_request_is_not_forwarded_again() -> None:
+    """a considers b the owner, but the gate has moved to c."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     gate = gate_of(c)
     ask = EnterAsk(7, "KA1", gate, REQUEST, 1, "b", 4_000)
     b.receive(a.sender(a.route), ask)
     stage.pass_ms(1_000)
-    assert not asked(b)
+    assert not forwarded(b)
     (answer,) = b.has_sent(EnterAnswer)
     assert (answer.nonce, answer.answer) == (7, "not_owner")
     assert (answer.owner, answer.epoch) == ("c", claim(c, gate).epoch)
     assert inside(a, b, c) == {0}
 
 
-def test_a_node_that_is_told_not_owner_asks_again_with_the_same_id_and_the_owner_answers() -> None:
-    """The gate goes from b to c; a hears of it only after b has turned its question away."""
+def test_after_not_owner_the_request_is_retried_with_the_same_id_at_the_new_owner() -> None:
+    """The gate moves from b to c; a learns of that only after b has rejected its request."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     gate = gate_of(b)
@@ -119,15 +119,18 @@ def test_a_node_that_is_told_not_owner_asks_again_with_the_same_id_and_the_owner
     assert outcome(a, handle) is None
     stage.release()
     stage.pass_ms(100)
-    said = decision(a, handle)
-    assert (said.decision, said.owner, said.epoch) == ("admitted", *claims(a)[gate][::-1])
-    assert said.owner != "b"
-    assert {ask.request for ask in asked(a)} == {REQUEST}
-    assert {ask.owner for ask in asked(a)} >= {"b"}
+    response = decision(a, handle)
+    assert (response.decision, response.owner, response.epoch) == (
+        "admitted",
+        *claims(a)[gate][::-1],
+    )
+    assert response.owner != "b"
+    assert {ask.request for ask in forwarded(a)} == {REQUEST}
+    assert {ask.owner for ask in forwarded(a)} >= {"b"}
     assert inside(a, c) == {1}
 
 
-def test_an_owner_that_knows_less_than_the_asker_does_not_decide() -> None:
+def test_an_owner_with_an_older_claim_than_the_forwarding_node_does_not_decide() -> None:
     stage = Stage()
     a, b, _ = stage.found("a", "b", "c")
     gate = gate_of(b)
@@ -139,7 +142,7 @@ def test_an_owner_that_knows_less_than_the_asker_does_not_decide() -> None:
     assert [answer.answer for answer in b.has_sent(EnterAnswer)][1:] == ["admitted"]
 
 
-# --- owners that die, answers that are lost ------------------------------------------------------
+# --- failed owners and lost responses -----------------------------------------------------
 
 
 def test_when_the_owner_dies_before_it_decides_the_new_owner_does() -> None:
@@ -153,15 +156,15 @@ def test_when_the_owner_dies_before_it_decides_the_new_owner_does() -> None:
     stage.pass_ms(1_500)
     assert outcome(a, handle) is None
     wait_until(stage, lambda: outcome(a, handle) is not None, 3_000)
-    said = decision(a, handle)
-    assert (said.decision, said.owner) == ("admitted", claim(a, gate).owner)
-    assert said.owner in "ac"
+    response = decision(a, handle)
+    assert (response.decision, response.owner) == ("admitted", claim(a, gate).owner)
+    assert response.owner in "ac"
     stage.pass_ms(100)
     assert inside(a, c) == {1}
 
 
 def test_when_the_owner_dies_after_it_decided_its_decision_stands() -> None:
-    """Its event has come to c, and neither that nor its answer to a."""
+    """The owner's event has reached c, but neither the event nor the response has reached a."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     gate = gate_of(b)
@@ -178,7 +181,7 @@ def test_when_the_owner_dies_after_it_decided_its_decision_stands() -> None:
     assert a.shown("KA1") == c.shown("KA1") == {dot}
 
 
-def test_an_answer_that_comes_twice_is_told_once() -> None:
+def test_a_duplicate_response_reaches_the_client_once() -> None:
     stage = Stage()
     a, b, _ = stage.found("a", "b", "c")
     stage.holds = (EnterAnswer, Delta)
@@ -191,36 +194,36 @@ def test_an_answer_that_comes_twice_is_told_once() -> None:
     assert a.node.counters["enter_answers_unasked"] == 1
 
 
-def test_a_question_without_an_answer_is_asked_again_with_the_same_id_and_has_one_effect() -> None:
+def test_a_request_that_times_out_is_retried_with_the_same_id_and_has_one_effect() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     stage.holds = (EnterAnswer, Delta, PullReply)
     handle = ask_in(a, "KA1", gate_of(b), REQUEST)
     stage.pass_ms(950)
-    assert len(asked(a)) == 1
+    assert len(forwarded(a)) == 1
     stage.letters = [each for each in stage.letters if not isinstance(each.message, EnterAnswer)]
     stage.holds = (Delta, PullReply)
     stage.pass_ms(100)
-    assert [ask.request for ask in asked(a)] == [REQUEST, REQUEST]
-    said = decision(a, handle)
-    assert (said.decision, said.warnings) == ("admitted", ())
+    assert [ask.request for ask in forwarded(a)] == [REQUEST, REQUEST]
+    response = decision(a, handle)
+    assert (response.decision, response.warnings) == ("admitted", ())
     stage.release()
     assert inside(a, b, c) == {1}
 
 
-def test_a_car_whose_admission_is_heard_of_before_the_answer_is_not_told_that_it_repeats() -> None:
+def test_an_admission_that_is_replicated_before_its_response_is_not_marked_repeated() -> None:
     stage = Stage()
     a, b, _ = stage.found("a", "b", "c")
     stage.holds = (EnterAnswer,)
-    said = enter(a, "KA1", gate_of(b), REQUEST)
-    assert (said.decision, said.owner, said.warnings) == ("admitted", "b", ())
+    response = enter(a, "KA1", gate_of(b), REQUEST)
+    assert (response.decision, response.owner, response.warnings) == ("admitted", "b", ())
     stage.release()
     assert a.node.counters["enter_answers_unasked"] == 1
 
 
-def test_an_admission_is_not_told_under_an_old_claim_while_the_greater_one_is_on_its_way() -> None:
-    """a wakes from a long pause. It hears of the admission before the claim under which the other
-    node serves its gate."""
+def test_an_admission_waits_for_a_greater_claim_that_is_still_in_transit() -> None:
+    """a resumes after a long pause. It receives the admission before the claim under which another
+    node now serves its gate."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     gate = gate_of(a)
@@ -236,12 +239,12 @@ def test_an_admission_is_not_told_under_an_old_claim_while_the_greater_one_is_on
     assert claim(a, gate).owner == "a"
     assert outcome(a, handle) is None
     stage.release()
-    said = decision(a, handle)
-    assert (said.decision, said.owner) == ("admitted", owner.name)
-    assert said.fence == fence_of(claim(owner, gate))
+    response = decision(a, handle)
+    assert (response.decision, response.owner) == ("admitted", owner.name)
+    assert response.fence == fence_of(claim(owner, gate))
 
 
-def test_a_question_that_comes_twice_has_one_effect() -> None:
+def test_a_duplicate_forwarded_request_has_one_effect() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     stage.holds = (EnterAsk,)
@@ -254,8 +257,8 @@ def test_a_question_that_comes_twice_has_one_effect() -> None:
     assert inside(a, b, c) == {1}
 
 
-def test_a_question_that_was_denied_and_comes_again_late_lets_nobody_in() -> None:
-    """The car has left meanwhile, and its client waits no longer."""
+def test_a_delayed_duplicate_of_a_denied_request_admits_no_car() -> None:
+    """The car has left meanwhile, and its client is no longer waiting."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     a.track("KA1")
@@ -272,8 +275,8 @@ def test_a_question_that_was_denied_and_comes_again_late_lets_nobody_in() -> Non
     assert b.node.counters["enter_asks_repeated"] == 1
 
 
-def test_a_question_that_is_held_up_on_its_way_lets_nobody_in() -> None:
-    """The car has come in at another gate meanwhile, and its client waits no longer."""
+def test_a_request_delayed_beyond_its_deadline_admits_no_car() -> None:
+    """The car has entered at another gate meanwhile, and its client has timed out."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     stage.holds = (EnterAsk,)
@@ -288,10 +291,10 @@ def test_a_question_that_is_held_up_on_its_way_lets_nobody_in() -> None:
 
 
 @pytest.mark.parametrize("sockets_first", [False, True])
-def test_a_node_that_stood_still_asks_no_more_for_a_client_that_has_given_up(
+def test_a_node_that_was_paused_does_not_forward_an_expired_request(
     sockets_first: bool,
 ) -> None:
-    """The car has come in at another gate meanwhile, and has left."""
+    """The car has entered at another gate meanwhile, and has left again."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     stage.holds = (EnterAsk,)
@@ -307,7 +310,7 @@ def test_a_node_that_stood_still_asks_no_more_for_a_client_that_has_given_up(
     assert inside(a, b, c) == {0}
 
 
-def test_a_question_of_a_node_whose_clock_was_set_back_is_answered() -> None:
+def test_a_request_from_a_node_whose_clock_was_set_back_is_still_decided() -> None:
     stage = Stage()
     a, b, _ = stage.found("a", "b", "c")
     a.skew_ms = -3_600_000
@@ -316,8 +319,8 @@ def test_a_question_of_a_node_whose_clock_was_set_back_is_answered() -> None:
     assert decision(a, handle).decision == "admitted"
 
 
-def test_a_denial_that_waits_for_the_disk_is_not_told_when_the_same_request_was_let_in() -> None:
-    """b has not heard yet that the car has left, and its disk is slow; the client asks again."""
+def test_a_denial_that_waits_for_the_disk_is_dropped_if_a_retry_was_admitted() -> None:
+    """b has not received the car's exit yet, and its disk is slow; the client retries."""
     stage = Stage()
     a, b, _ = stage.found("a", "b", "c")
     gate = gate_of(b)
@@ -334,7 +337,7 @@ def test_a_denial_that_waits_for_the_disk_is_not_told_when_the_same_request_was_
     assert len(b.shown("KA1")) == 1
 
 
-def test_at_the_deadline_the_answer_is_no_owner_with_the_id_to_repeat() -> None:
+def test_at_the_deadline_the_client_gets_no_owner_and_the_id_for_a_retry() -> None:
     stage = Stage()
     a, b, _ = stage.found("a", "b", "c")
     gate = gate_of(b)
@@ -343,14 +346,14 @@ def test_at_the_deadline_the_answer_is_no_owner_with_the_id_to_repeat() -> None:
     stage.pass_ms(699)
     assert outcome(a, handle) is None
     stage.pass_ms(1)
-    said = decision(a, handle)
-    assert (said.decision, said.reason) == ("denied", "no_owner")
-    assert (said.plate, said.gate, said.request) == ("KA1", gate, REQUEST)
-    assert (said.owner, said.epoch, said.fence) == (None, None, None)
-    assert "same request id" in said.hint
+    response = decision(a, handle)
+    assert (response.decision, response.reason) == ("denied", "no_owner")
+    assert (response.plate, response.gate, response.request) == ("KA1", gate, REQUEST)
+    assert (response.owner, response.epoch, response.fence) == (None, None, None)
+    assert "same request id" in response.hint
 
 
-def test_an_answer_after_the_deadline_is_nobodys_and_repeating_the_id_tells_the_effect() -> None:
+def test_a_late_response_is_dropped_and_a_retry_returns_the_admission() -> None:
     stage = Stage()
     a, b, _ = stage.found("a", "b", "c")
     gate = gate_of(b)
@@ -365,23 +368,23 @@ def test_an_answer_after_the_deadline_is_nobodys_and_repeating_the_id_tells_the_
     assert inside(a, b) == {1}
 
 
-def test_a_car_that_asks_before_there_is_a_lot_is_let_in_when_there_is_one() -> None:
+def test_a_request_that_arrives_before_the_founding_waits_for_the_lot() -> None:
     stage = Stage()
     a = stage.box("a", 1).start()
-    early, patient = ask_in(a, "KA1", 1, wait_ms=1_000), ask_in(a, "KA2", 1, wait_ms=5_000)
+    early, long_wait = ask_in(a, "KA1", 1, wait_ms=1_000), ask_in(a, "KA2", 1, wait_ms=5_000)
     stage.pass_ms(1_100)
     assert decision(a, early).reason == "not_ready"
     stage.pass_ms(1_000)
-    assert decision(a, patient).decision == "admitted"
+    assert decision(a, long_wait).decision == "admitted"
     assert inside(a) == {1}
 
 
-# --- one id, one effect ----------------------------------------------------------------------
+# --- idempotency --------------------------------------------------------------------------
 
 
-@pytest.mark.parametrize("asker", ["a", "b", "c"])
-def test_a_repeated_id_gets_the_first_answer_on_every_node_under_the_fence_of_today(
-    asker: str,
+@pytest.mark.parametrize("receiver", ["a", "b", "c"])
+def test_a_retry_on_any_node_returns_the_admission_with_the_current_fencing_token(
+    receiver: str,
 ) -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
@@ -389,7 +392,7 @@ def test_a_repeated_id_gets_the_first_answer_on_every_node_under_the_fence_of_to
     first = enter(a, "KA1", gate, REQUEST)
     b.start(knows=["a", "c"])
     stage.pass_ms(10_000)
-    again = enter(stage.boxes[asker], "KA1", gate, REQUEST)
+    again = enter(stage.boxes[receiver], "KA1", gate, REQUEST)
     assert (again.decision, again.reason, again.warnings) == ("admitted", "ok", ("repeated",))
     assert first.fence is not None
     assert again.fence is not None
@@ -398,7 +401,7 @@ def test_a_repeated_id_gets_the_first_answer_on_every_node_under_the_fence_of_to
     assert inside(a, b, c) == {1}
 
 
-def test_a_repeated_id_is_answered_even_after_the_car_has_left() -> None:
+def test_a_retry_returns_the_admission_even_after_the_car_has_left() -> None:
     stage = Stage()
     (a,) = stage.found("a")
     enter(a, "KA1", 1, REQUEST)
@@ -408,13 +411,13 @@ def test_a_repeated_id_is_answered_even_after_the_car_has_left() -> None:
     assert inside(a) == {0}
 
 
-@pytest.mark.parametrize("asker", ["a", "b"])
-def test_an_id_that_was_used_for_another_plate_is_request_reused(asker: str) -> None:
+@pytest.mark.parametrize("receiver", ["a", "b"])
+def test_an_id_that_was_used_for_another_plate_is_request_reused(receiver: str) -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     enter(a, "KA1", 1, REQUEST)
-    handle = ask_in(stage.boxes[asker], "KA2", 1, REQUEST)
-    failure = outcome(stage.boxes[asker], handle)
+    handle = ask_in(stage.boxes[receiver], "KA2", 1, REQUEST)
+    failure = outcome(stage.boxes[receiver], handle)
     assert isinstance(failure, Failure)
     assert failure.code == ErrorCode.REQUEST_REUSED
     assert inside(a, b) == {1}
@@ -431,7 +434,7 @@ def test_an_id_that_was_used_for_another_verb_is_request_reused() -> None:
     assert inside(a) == {0}
 
 
-def test_a_denial_is_not_remembered_and_the_same_id_may_ask_again() -> None:
+def test_a_denial_is_not_remembered_so_the_same_id_can_be_retried() -> None:
     stage = Stage()
     (a,) = stage.found("a", spaces=1)
     a.track("KA1")
@@ -443,39 +446,43 @@ def test_a_denial_is_not_remembered_and_the_same_id_may_ask_again() -> None:
 # --- denials ---------------------------------------------------------------------------------
 
 
-@pytest.mark.parametrize("asker", ["a", "b"])
-def test_a_plate_that_is_inside_is_denied_by_the_owner(asker: str) -> None:
+@pytest.mark.parametrize("receiver", ["a", "b"])
+def test_anti_passback_denies_a_plate_that_is_inside(receiver: str) -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     gate = gate_of(b)
     a.track("KA1")
-    said = enter(stage.boxes[asker], "ka 1", gate)
-    assert (said.decision, said.reason, said.plate) == ("denied", "already_inside", "KA1")
-    assert (said.owner, said.epoch, said.fence) == ("b", claim(b, gate).epoch, None)
+    response = enter(stage.boxes[receiver], "ka 1", gate)
+    assert (response.decision, response.reason, response.plate) == (
+        "denied",
+        "already_inside",
+        "KA1",
+    )
+    assert (response.owner, response.epoch, response.fence) == ("b", claim(b, gate).epoch, None)
 
 
-@pytest.mark.parametrize("asker", ["a", "b"])
-def test_a_full_lot_admits_nobody_and_one_exit_makes_room_for_one(asker: str) -> None:
+@pytest.mark.parametrize("receiver", ["a", "b"])
+def test_a_full_lot_admits_nobody_and_one_exit_makes_room_for_one(receiver: str) -> None:
     stage = Stage()
     a, b = stage.found("a", "b", spaces=2)
-    box = stage.boxes[asker]
+    box = stage.boxes[receiver]
     a.track("KA1")
     a.track("KA2")
-    said = enter(box, "KA3", gate_of(b))
-    assert (said.decision, said.reason, said.free) == ("denied", "full", 0)
+    response = enter(box, "KA3", gate_of(b))
+    assert (response.decision, response.reason, response.free) == ("denied", "full", 0)
     a.exit("KA1")
     assert enter(box, "KA3", gate_of(b)).decision == "admitted"
     assert enter(box, "KA4", gate_of(b)).reason == "full"
 
 
 @pytest.mark.parametrize("gate", [0, 5, 1_000, 1_000_000])
-def test_a_gate_that_there_is_not_is_unknown(gate: int) -> None:
+def test_a_gate_number_out_of_range_is_denied_as_unknown_gate(gate: int) -> None:
     stage = Stage()
     (a,) = stage.found("a")
     assert enter(a, "KA1", gate).reason == "unknown_gate"
 
 
-def test_every_node_that_is_asked_says_whose_disk_fails() -> None:
+def test_a_forwarded_storage_failure_names_the_owner_whose_disk_failed() -> None:
     stage = Stage()
     a, b = stage.found("a", "b", gates=1)
     a.disk.fail("disk full")
@@ -486,31 +493,35 @@ def test_every_node_that_is_asked_says_whose_disk_fails() -> None:
 
 
 @pytest.mark.parametrize("plate", ["", "- -", "12345678901234567", "KA*1"])
-def test_what_is_no_plate_is_an_invalid_plate(plate: str) -> None:
+def test_malformed_text_is_denied_as_invalid_plate(plate: str) -> None:
     stage = Stage()
     (a,) = stage.found("a")
-    said = enter(a, plate)
-    assert (said.decision, said.reason, said.plate) == ("denied", "invalid_plate", plate)
+    response = enter(a, plate)
+    assert (response.decision, response.reason, response.plate) == (
+        "denied",
+        "invalid_plate",
+        plate,
+    )
 
 
-# --- barriers that have seen more than anybody knows ----------------------------------------------
+# --- fencing tokens from lost claims ------------------------------------------------------
 
 
-def seen_at(gate: int, epoch: int, owner: str, incarnation: int) -> FencingToken:
+def token(gate: int, epoch: int, owner: str, incarnation: int) -> FencingToken:
     return fence_of(Claim(gate, epoch, owner, incarnation, PHASE_OWNED, None))
 
 
-@pytest.mark.parametrize("asked_at", ["a", "b"])
-def test_above_a_claim_that_is_lost_the_owner_claims_anew(asked_at: str) -> None:
-    """Its only copy was on a disk that is gone, or it was made in a lot that is no more."""
+@pytest.mark.parametrize("receiver", ["a", "b"])
+def test_the_owner_claims_the_gate_again_above_a_lost_claim(receiver: str) -> None:
+    """The claim's only copy was on a lost disk, or belonged to a lot that no longer exists."""
     stage = Stage()
     boxes = stage.found("a", "b", "c")
-    box, b = next(each for each in boxes if each.name == asked_at), boxes[1]
+    box, b = next(each for each in boxes if each.name == receiver), boxes[1]
     gate = gate_of(b)
     before = claim(b, gate)
     first = decision(box, ask_in(box, "KA1", gate, REQUEST))
     assert first.fence == fence_of(before)
-    seen = seen_at(gate, 40, "gone", 7)
+    seen = token(gate, 40, "gone", 7)
     handle = box.submit(AskToEnter("KA1", gate, REQUEST, seen))
     stage.pass_ms(20)
     again = decision(box, handle)
@@ -522,30 +533,30 @@ def test_above_a_claim_that_is_lost_the_owner_claims_anew(asked_at: str) -> None
     assert all(claim(each, gate).epoch == 41 for each in boxes)
     handle = box.submit(AskToEnter("KA1", gate, REQUEST, seen))
     stage.pass_ms(20)
-    assert decision(box, handle).epoch == 41, "and once is enough"
+    assert decision(box, handle).epoch == 41, "the gate is claimed only once"
 
 
-def test_above_a_claim_of_an_earlier_life_of_a_living_member_the_owner_claims_at_once() -> None:
+def test_the_owner_claims_at_once_above_a_claim_of_an_earlier_incarnation_of_a_member() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     gate = gate_of(b)
-    seen = seen_at(gate, 6, "c", c.incarnation - 1)
+    seen = token(gate, 6, "c", c.incarnation - 1)
     handle = a.submit(AskToEnter("KA1", gate, REQUEST, seen))
     stage.pass_ms(20)
     assert decision(a, handle).epoch == 7
 
 
-def test_a_claim_whose_owner_lives_is_waited_for() -> None:
-    """The barrier is quicker than the claim: c took the gate, and b has not heard of it."""
+def test_the_owner_waits_for_an_unknown_claim_of_a_live_member() -> None:
+    """The barrier is ahead of replication: c has claimed the gate, and b does not know yet."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     gate = gate_of(b)
-    seen = seen_at(gate, claim(b, gate).epoch + 1, "c", c.incarnation)
+    seen = token(gate, claim(b, gate).epoch + 1, "c", c.incarnation)
     handle = a.submit(AskToEnter("KA1", gate, REQUEST, seen))
     stage.pass_ms(1_500)
     assert outcome(a, handle) is None
     assert claim(b, gate).epoch < seen.epoch
-    stage.pass_ms(1_000)  # It never says so: that was another c, or it has given the gate up.
+    stage.pass_ms(1_000)  # No claim arrives: it was another c, or c has released the gate.
     assert decision(a, handle).epoch == seen.epoch + 1
 
 
@@ -555,19 +566,19 @@ def test_a_car_is_not_counted_twice_when_the_barrier_refuses_and_the_owner_is_go
     gate = gate_of(b)
     decision(a, ask_in(a, "KA1", gate, REQUEST))
     stage.pass_ms(500)
-    seen = seen_at(gate, 12, "gone", 7)
+    seen = token(gate, 12, "gone", 7)
     stage.cut("b")
     handle = a.submit(AskToEnter("KA1", gate, REQUEST, seen), 10_000)
     assert outcome(a, handle) is None, "nobody can open this barrier now"
     stage.pass_ms(4_000)
-    said = decision(a, handle)
-    assert said.epoch == 13
-    assert said.owner in ("a", "c")
+    response = decision(a, handle)
+    assert response.epoch == 13
+    assert response.owner in ("a", "c")
     assert inside(a, c) == {1}
 
 
-def test_a_car_that_is_in_is_not_denied_because_the_owner_has_not_heard_of_it() -> None:
-    """a has the record; b, which has the gate by now and lacks it, has another of that plate."""
+def test_an_admitted_car_is_not_denied_by_an_owner_that_lacks_its_admission() -> None:
+    """a has the admission. b, the new owner, lacks it and has another stay of that plate."""
     stage = Stage()
     a, b, _ = stage.found("a", "b", "c")
     stage.cut("a")
@@ -579,7 +590,7 @@ def test_a_car_that_is_in_is_not_denied_because_the_owner_has_not_heard_of_it() 
     stage.heal()
     stage.pass_ms(1_000)
     assert gate in serves(b)
-    seen = seen_at(gate, 50, "gone", 7)
+    seen = token(gate, 50, "gone", 7)
     handle = a.submit(AskToEnter("KA1", gate, REQUEST, seen))
     stage.pass_ms(500)
     assert a.has_sent(EnterAsk)

@@ -1,4 +1,4 @@
-"""The rule `share`: a node leaves to members that it cannot hear their share of the free spaces."""
+"""The rule `share`: a node reserves a share of the free spaces for each unreachable member."""
 
 from __future__ import annotations
 
@@ -16,20 +16,20 @@ SPACES = 30
 
 
 def sharing(stage: Stage, *names: str) -> list[Box]:
-    """These nodes in one lot with `SPACES` spaces and the rule."""
+    """Start these nodes in one lot with `SPACES` spaces and the rule `share`."""
     boxes = stage.found(*names, spaces=SPACES, gates=6)
     boxes[0].ask(SetRule("apart", "share", None), Change)
     stage.pass_ms(1_000)
     return boxes
 
 
-def kept(box: Box) -> dict[str, int]:
-    """What this node keeps for others."""
+def reserved(box: Box) -> dict[str, int]:
+    """The spaces that this node reserves, by member."""
     return dict(box.ask(ReadLot(), Lot).kept)
 
 
 def arrive(stage: Stage, *boxes: Box, cars: int = 60) -> int:
-    """So many cars ask at each of these nodes, in turn; returns how many were let in."""
+    """Send ``cars`` requests to each of these nodes in turn; return how many were admitted."""
     admitted = 0
     for number in range(cars):
         handles = [
@@ -43,23 +43,23 @@ def arrive(stage: Stage, *boxes: Box, cars: int = 60) -> int:
 
 
 @pytest.mark.parametrize("names", [("a", "b"), ("a", "b", "c"), ("a", "b", "c", "d", "e")])
-def test_both_sides_of_a_partition_together_admit_one_car_too_many_for_each_owner_at_most(
+def test_a_partition_overbooks_by_at_most_one_car_per_owner(
     names: tuple[str, ...],
 ) -> None:
     stage = Stage()
     boxes = sharing(stage, *names)
     inside = arrive(stage, *boxes, cars=2)
-    stage.pass_ms(10_000)  # By then each node knows that the others have heard of these cars.
+    stage.pass_ms(10_000)  # By then all admissions are acknowledged.
     stage.cut("a")
     stage.pass_ms(4_000)
     inside += arrive(stage, *boxes)
     assert SPACES - len(boxes) <= inside <= SPACES + len(boxes)
     stage.heal()
-    wait_until(stage, lambda: not any(map(kept, boxes)))
+    wait_until(stage, lambda: not any(map(reserved, boxes)))
     assert {box.ask(ReadLot(), Lot).inside for box in boxes} == {inside}
 
 
-def test_spaces_that_a_member_tells_of_when_it_changes_sides_are_shared_too() -> None:
+def test_free_spaces_reported_by_a_member_that_changes_sides_are_shared_too() -> None:
     stage = Stage()
     boxes = sharing(stage, "a", "b", "c")
     a, b, c = boxes
@@ -85,46 +85,46 @@ def test_without_the_rule_each_side_fills_the_lot() -> None:
     stage.cut("a")
     stage.pass_ms(4_000)
     assert arrive(stage, *boxes) == 2 * SPACES
-    assert kept(boxes[0]) == {}
+    assert reserved(boxes[0]) == {}
 
 
-def test_a_car_is_told_for_which_node_the_spaces_are_kept_and_forgetting_releases_them() -> None:
+def test_a_denial_names_the_silent_member_and_decommissioning_releases_its_share() -> None:
     stage = Stage()
     a, b = sharing(stage, "a", "b")
     stage.cut("b")
     stage.pass_ms(4_000)
-    assert kept(a) == {"b": 15}
+    assert reserved(a) == {"b": 15}
     arrive(stage, a, cars=20)
-    said = decision(a, ask_in(a, "LATE", min(serves(a))))
-    assert (said.decision, said.reason, said.free) == ("denied", "full", 15)
-    assert said.hint == "15 spaces are kept for b, which cannot be heard"
+    response = decision(a, ask_in(a, "LATE", min(serves(a))))
+    assert (response.decision, response.reason, response.free) == ("denied", "full", 15)
+    assert response.hint == "15 spaces are kept for b, which cannot be heard"
     assert warns(a, WarningKind.SPACES_RESERVED, name="b")
     a.ask(ForgetMember("b"), Change)
     stage.pass_ms(1_000)
-    assert kept(a) == {}
+    assert reserved(a) == {}
     assert arrive(stage, a, cars=20) == 15
     assert b.runs
 
 
-def test_nothing_is_kept_for_a_member_whose_process_has_ended() -> None:
+def test_nothing_is_reserved_for_a_member_whose_process_has_ended() -> None:
     stage = Stage()
     a, b, c = sharing(stage, "a", "b", "c")
     b.kill()
     c.submit(Leave(), 10_000)
     stage.pass_ms(5_000)
-    assert kept(a) == {}
+    assert reserved(a) == {}
 
 
-def test_a_share_stays_kept_through_a_restart_and_a_lone_survivor_still_admits() -> None:
+def test_reservations_survive_a_restart_and_a_lone_survivor_still_admits() -> None:
     stage = Stage()
     a, b, c = sharing(stage, "a", "b", "c")
     stage.cut("a")
     stage.pass_ms(4_000)
-    assert kept(a) == {"b": 10, "c": 10}
+    assert reserved(a) == {"b": 10, "c": 10}
     arrive(stage, a, cars=4)
     a.start()
     stage.pass_ms(6_000)
-    assert kept(a) == {"b": 10, "c": 10}
+    assert reserved(a) == {"b": 10, "c": 10}
     assert arrive(stage, a, cars=20) == 6
     for box in (b, c):
         box.stop()
@@ -134,24 +134,24 @@ def test_a_share_stays_kept_through_a_restart_and_a_lone_survivor_still_admits()
     assert arrive(stage, b, cars=30) == 10
 
 
-def test_members_that_are_heard_again_keep_their_share_until_an_exchange() -> None:
+def test_a_reconnected_member_keeps_its_share_until_an_exchange_completes() -> None:
     stage = Stage()
     a, b = sharing(stage, "a", "b")
     stage.cut("b")
     stage.pass_ms(4_000)
     admitted = arrive(stage, b, cars=20)
     stage.heal()
-    wait_until(stage, lambda: not kept(a))
+    wait_until(stage, lambda: not reserved(a))
     assert a.ask(ReadLot(), Lot).inside == admitted
 
 
-def test_the_rule_can_be_taken_back_while_a_member_is_silent() -> None:
+def test_the_rule_can_be_disabled_while_a_member_is_silent() -> None:
     stage = Stage()
     a, _ = sharing(stage, "a", "b")
     stage.cut("b")
     stage.pass_ms(4_000)
     a.ask(SetRule("apart", "admit", None, current="share"), Change)
     stage.pass_ms(1_000)
-    assert kept(a) == {}
+    assert reserved(a) == {}
     a.ask(SetSpaces(40, None), Change)
     assert arrive(stage, a, cars=45) == 40

@@ -1,4 +1,4 @@
-"""The mode `strong`: nothing about cars is told or recorded before a majority has agreed."""
+"""The mode `strong`: reads and writes of cars are linearizable through the etcd quorum."""
 
 from __future__ import annotations
 
@@ -56,7 +56,7 @@ def inside(box: Box) -> int:
 
 
 def silence(stage: Stage, *boxes: Box, ms: int = 5_500) -> None:
-    """These nodes hear no engine for so long."""
+    """Partition these nodes from etcd, and let ``ms`` pass."""
     for box in boxes:
         box.hears_engine = False
     for _ in range(ms // 100):
@@ -66,9 +66,9 @@ def silence(stage: Stage, *boxes: Box, ms: int = 5_500) -> None:
                 box.observe(ConsultFailed(box.consults.pop(0).number, "no answer in time"))
 
 
-def test_what_one_node_records_every_other_node_shows_at_once() -> None:
+def test_a_write_is_visible_on_every_other_node_at_once() -> None:
     stage, (a, b, c) = found()
-    stage.cut("a", "b")  # The nodes need not hear each other for that.
+    stage.cut("a", "b")  # The nodes need no connection to each other.
     stage.cut("a")
     assert a.track("KA1")
     assert b.ask(Where("KA1"), Vehicle).inside
@@ -76,10 +76,10 @@ def test_what_one_node_records_every_other_node_shows_at_once() -> None:
     assert not a.ask(Where("KA1"), Vehicle).inside
 
 
-def test_no_node_lets_a_car_into_a_space_that_another_gave_away() -> None:
+def test_concurrent_admissions_never_exceed_the_capacity() -> None:
     stage, boxes = found(spaces=4)
     for box in boxes:
-        box.hears_engine = False  # All decide before any of them is answered.
+        box.hears_engine = False  # All nodes decide before etcd responds to any.
     handles = [
         (box, box.submit(AskToEnter(f"{box.name}{n}", 1, None))) for box in boxes for n in range(5)
     ]
@@ -87,10 +87,10 @@ def test_no_node_lets_a_car_into_a_space_that_another_gave_away() -> None:
         box.hears_engine = True
         box.ask_engine()
     stage.pass_ms(100)
-    told = [box.answer(handle) for box, handle in handles]
-    assert [isinstance(each, Decision) for each in told] == [True] * 15
-    assert sum(each.decision == "admitted" for each in told if isinstance(each, Decision)) == 4
-    assert {each.reason for each in told if isinstance(each, Decision)} == {"ok", "full"}
+    responses = [box.answer(handle) for box, handle in handles]
+    assert [isinstance(each, Decision) for each in responses] == [True] * 15
+    assert sum(each.decision == "admitted" for each in responses if isinstance(each, Decision)) == 4
+    assert {each.reason for each in responses if isinstance(each, Decision)} == {"ok", "full"}
 
 
 @pytest.mark.parametrize(
@@ -104,7 +104,7 @@ def test_no_node_lets_a_car_into_a_space_that_another_gave_away() -> None:
         SetSpaces(9, None),
     ],
 )
-def test_without_a_majority_nothing_is_told_of_cars(command: Command) -> None:
+def test_reads_and_writes_of_cars_fail_without_a_quorum(command: Command) -> None:
     stage, (a, b, _) = found()
     silence(stage, a)
     failure = a.ask(command, Failure)
@@ -119,8 +119,8 @@ def test_without_a_majority_nothing_is_told_of_cars(command: Command) -> None:
     assert not warns(a, WarningKind.NO_QUORUM)
 
 
-def test_a_node_that_is_always_late_is_let_go_first() -> None:
-    """Its questions take 60 ms. Two others record a car every 10 ms."""
+def test_a_node_that_is_far_from_etcd_does_not_starve() -> None:
+    """Its rounds take 60 ms, while two other nodes record a car every 10 ms."""
     stage, (a, b, c) = found(900)
     a.hears_engine = False
     handle, passed_ms = a.submit(Track("KA1", 1, None)), 0
@@ -135,8 +135,8 @@ def test_a_node_that_is_always_late_is_let_go_first() -> None:
     assert passed_ms > 120
 
 
-def test_a_plate_that_is_forgotten_changes_no_end_of_the_log() -> None:
-    """A newcomer gets the events without the plate from a member, and goes on behind them."""
+def test_erasing_a_plate_does_not_change_the_head_of_the_log() -> None:
+    """A new node gets the erased events from a member, and can append after them."""
     stage, (a, b, _) = found()
     a.track("KA1")
     b.exit("KA1")
@@ -154,7 +154,7 @@ def test_a_plate_that_is_forgotten_changes_no_end_of_the_log() -> None:
     assert all("KA1" not in str(box.node.state.stays.marks_of("KA1")) for box in (a, b, d))
 
 
-def test_a_short_silence_refuses_nobody() -> None:
+def test_a_short_etcd_outage_fails_no_request() -> None:
     stage, (a, _, _) = found()
     a.hears_engine = False
     handle = a.submit(AskToEnter("KA1", 1, REQUEST))
@@ -165,35 +165,35 @@ def test_a_short_silence_refuses_nobody() -> None:
     assert isinstance(a.answer(handle), Decision)
 
 
-def test_a_run_whose_answer_was_lost_has_one_effect() -> None:
+def test_a_commit_whose_response_was_lost_has_one_effect() -> None:
     stage, (a, b, _) = found()
     a.hears_engine = False
     handle = a.submit(AskToEnter("KA1", 1, REQUEST))
-    (asked,) = a.consults
+    (consult,) = a.consults
     a.consults.clear()
-    assert stage.engine.answer(asked).is_agreed
+    assert stage.engine.answer(consult).is_agreed
     assert enter(b, "KA1", request=REQUEST).warnings == ("repeated",)
     a.hears_engine = True
-    a.observe(ConsultFailed(asked.number, "no answer in time"))
+    a.observe(ConsultFailed(consult.number, "no answer in time"))
     stage.pass_ms(100)
-    told = a.answer(handle)
-    assert isinstance(told, Decision)
-    assert told.decision == "admitted"
+    response = a.answer(handle)
+    assert isinstance(response, Decision)
+    assert response.decision == "admitted"
     assert inside(a) == inside(b) == 1
 
 
-def test_a_car_that_leaves_without_a_majority_is_recorded_later() -> None:
+def test_an_exit_without_a_quorum_is_recorded_later() -> None:
     stage, (a, b, _) = found()
     enter(a, "KA1")
     enter(a, "KA2")
     stage.pass_ms(20_000)
     silence(stage, a)
     for plate in ("KA1", "KA2"):
-        said = a.ask(RecordExit(plate, 2, None), Exit)
-        assert (said.matched, said.warnings) == ("later", ("recorded_later",))
+        response = a.ask(RecordExit(plate, 2, None), Exit)
+        assert (response.matched, response.warnings) == ("later", ("recorded_later",))
     stage.pass_ms(1_000)
     b.exit("KA2", gate=3)
-    assert enter(b, "KA2").decision == "admitted"  # It has come back past another node.
+    assert enter(b, "KA2").decision == "admitted"  # It re-enters at another node.
     a.stop()
     a.hears_engine = True
     a.consults.clear()
@@ -206,8 +206,8 @@ def test_a_car_that_leaves_without_a_majority_is_recorded_later() -> None:
 
 @pytest.mark.parametrize("skew_ms", [3_600_000, -3_600_000])
 @pytest.mark.parametrize("restarts", [False, True])
-def test_a_wrong_clock_does_not_date_an_exit_that_is_recorded_later(skew_ms, restarts) -> None:
-    """The machine starts without its cable, so nothing tells it that its clock is wrong."""
+def test_a_wrong_clock_does_not_affect_the_timestamp_of_a_queued_exit(skew_ms, restarts) -> None:
+    """The machine boots without a network, so it cannot detect that its clock is wrong."""
     stage, (a, b, _) = found()
     enter(a, "KA2")
     stage.cut("a")
@@ -222,18 +222,18 @@ def test_a_wrong_clock_does_not_date_an_exit_that_is_recorded_later(skew_ms, res
         assert a.ask(RecordExit(plate, 2, None), Exit).matched == "later"
     silence(stage, a)
     b.exit("KA2", gate=3)
-    assert enter(b, "KA2").decision == "admitted"  # It has come back past another node.
+    assert enter(b, "KA2").decision == "admitted"  # It re-enters at another node.
     if restarts:
         a.start(knows=["b", "c"])
-    a.hears_engine = True  # Before any member is heard.
+    a.hears_engine = True  # Before any member is reachable.
     stage.pass_ms(2_500)
     stage.heal()
     stage.pass_ms(20_000)
     assert [b.ask(Where(plate), Vehicle).inside for plate in ("KA1", "KA2")] == [False, True]
 
 
-def test_a_car_is_answered_when_a_majority_has_it_and_not_the_disk_of_the_node() -> None:
-    """The machine dies before its disk has the entry, and no other node has heard of it."""
+def test_an_admission_is_returned_once_the_quorum_has_it_without_the_local_disk() -> None:
+    """The machine dies before the entry is on its disk or has reached another node."""
     stage, (a, b, _) = found()
     stage.cut("a")
     a.commits = False
@@ -248,7 +248,7 @@ def test_a_car_is_answered_when_a_majority_has_it_and_not_the_disk_of_the_node()
     assert (again.decision, again.warnings) == ("admitted", ("repeated",))
 
 
-def test_an_exit_that_no_majority_has_waits_for_the_disk_of_its_node() -> None:
+def test_an_exit_without_a_quorum_waits_for_the_local_disk() -> None:
     stage, (a, _, _) = found()
     enter(a, "KA1")
     silence(stage, a)
@@ -259,7 +259,7 @@ def test_an_exit_that_no_majority_has_waits_for_the_disk_of_its_node() -> None:
     assert isinstance(a.answer(handle), Exit)
 
 
-def test_an_engine_that_forgot_what_was_agreed_is_used_no_more() -> None:
+def test_nodes_refuse_requests_while_etcd_lacks_committed_events() -> None:
     stage, (a, b, _) = found()
     engine = stage.engine
     backup = engine.end, list(engine.runs)
@@ -270,19 +270,19 @@ def test_an_engine_that_forgot_what_was_agreed_is_used_no_more() -> None:
     assert failure.code == "engine_lost"
     assert lost[0] in failure.reason
     assert a.ask(Track("KA2", 1, None), Failure).code == "engine_lost"
-    engine.end = lost[0]  # As the manual says; the events themselves come from other nodes.
+    engine.end = lost[0]  # Restore the head as documented; members supply the events.
     stage.pass_ms(1_500)
     assert inside(a) == inside(b) == 1
 
 
-def test_an_engine_that_is_full_goes_on_answering_what_is_read() -> None:
+def test_a_full_etcd_still_serves_reads() -> None:
     stage, (a, _, _) = found()
     a.hears_engine = False
     handle = a.submit(Track("KA1", 1, None))
     a.observe(ConsultFailed(a.consults.pop().number, "no space", is_full=True))
-    told = a.answer(handle)
-    assert isinstance(told, Failure)
-    assert told.code == "engine_full"
+    response = a.answer(handle)
+    assert isinstance(response, Failure)
+    assert response.code == "engine_full"
     a.hears_engine = True
     stage.pass_ms(300)
     assert inside(a) == 0
@@ -291,7 +291,7 @@ def test_an_engine_that_is_full_goes_on_answering_what_is_read() -> None:
     assert not warns(a, WarningKind.ENGINE_FULL)
 
 
-def test_a_newcomer_gets_from_the_others_what_the_engine_has_deleted() -> None:
+def test_a_new_node_gets_from_members_the_events_that_etcd_has_deleted() -> None:
     stage, (a, _, _) = found()
     stage.engine.kept = 2
     for number in range(9):
@@ -301,7 +301,7 @@ def test_a_newcomer_gets_from_the_others_what_the_engine_has_deleted() -> None:
     assert inside(d) == 9
 
 
-def test_a_node_that_lost_its_disk_and_hears_no_engine_takes_up_the_record_of_the_others() -> None:
+def test_a_node_that_lost_its_disk_during_an_etcd_outage_recovers_the_record() -> None:
     stage, (a, b, c) = found()
     a.track("KA1")
     c.stop(keep=False)
@@ -316,7 +316,7 @@ def test_a_node_that_lost_its_disk_and_hears_no_engine_takes_up_the_record_of_th
     assert inside(a) == inside(b) == inside(c) == 2
 
 
-def test_a_list_with_several_rows_of_a_car_is_recorded_row_by_row() -> None:
+def test_an_import_with_several_rows_of_one_car_is_recorded_in_order() -> None:
     _, (a, b, _) = found(spaces=600)
     rows = [ImportRow(n, f"KA{n}", 1, None, n.to_bytes(16, "big")) for n in range(300)]
     done = a.ask(ImportRows((*rows, ImportRow(300, "KA7", 2, None, b"?" * 16))), ImportResult)
@@ -324,7 +324,7 @@ def test_a_list_with_several_rows_of_a_car_is_recorded_row_by_row() -> None:
     assert inside(b) == 300
 
 
-def test_cars_that_are_agreed_in_bulk_leave_the_head_that_they_leave_one_by_one(monkeypatch):
+def test_applying_events_in_bulk_yields_the_same_head_as_one_by_one(monkeypatch):
     stage, (a, b, c) = found(spaces=600)
     stage.cut("c")
     rows = [ImportRow(n, f"ka-{n}", 1, None, n.to_bytes(16, "big")) for n in range(50)]
@@ -336,7 +336,7 @@ def test_cars_that_are_agreed_in_bulk_leave_the_head_that_they_leave_one_by_one(
     assert head is not None
 
 
-def test_settings_are_agreed_too() -> None:
+def test_settings_go_through_the_quorum_too() -> None:
     _, (a, b, _) = found()
     a.track("KA1")
     a.track("KA2")
@@ -345,7 +345,7 @@ def test_settings_are_agreed_too() -> None:
     assert enter(b, "KA3").reason == "full"
 
 
-def test_the_list_of_known_plates_holds_on_every_node_at_once() -> None:
+def test_a_change_of_the_known_plates_applies_on_every_node_at_once() -> None:
     stage, (a, b, c) = found(spaces=2)
     stage.cut("a", "b")
     a.ask(ListPlate(ListRow(1, "DENIED1", is_denied=True, reason="left in May")), Change)
@@ -364,19 +364,19 @@ def test_the_list_of_known_plates_holds_on_every_node_at_once() -> None:
     assert [row[ROW_PLATE] for row in rows] == ["DENIED1", "SEASON1"]
 
 
-def test_cars_of_one_moment_leave_the_spaces_of_a_group_to_it() -> None:
+def test_admissions_at_several_nodes_respect_the_spaces_of_a_group() -> None:
     _, boxes = found(spaces=3)
     boxes[0].ask(SetGroupSpaces("season", 2, None), Change)
-    told = [enter(box, f"{box.name}{n}") for n in range(2) for box in boxes]
-    assert [each.decision for each in told].count("admitted") == 1
+    responses = [enter(box, f"{box.name}{n}") for n in range(2) for box in boxes]
+    assert [each.decision for each in responses].count("admitted") == 1
 
 
-def test_no_spaces_are_kept_for_others_where_a_majority_decides() -> None:
+def test_fair_shares_cannot_be_enabled_in_the_mode_strong() -> None:
     _, (a, _, _) = found()
     assert "a majority decides" in a.ask(SetRule("apart", "share", None), Failure).reason
 
 
-def test_a_node_that_hears_no_majority_leaves_its_gates_to_the_others() -> None:
+def test_a_node_without_a_quorum_hands_its_gates_to_the_others() -> None:
     stage, (a, b, c) = found()
     stage.pass_ms(8_000)
     assert a.name in owners(b).values()
@@ -388,8 +388,8 @@ def test_a_node_that_hears_no_majority_leaves_its_gates_to_the_others() -> None:
     assert set(owners(c).values()) == {"a", "b", "c"}
 
 
-def test_a_machine_that_is_cut_off_takes_no_gate_of_the_others() -> None:
-    """It hears neither its members nor a majority, and both come back one after the other."""
+def test_a_partitioned_node_claims_no_gate_of_the_others() -> None:
+    """The node reaches neither its members nor etcd; first the members return, then etcd."""
     stage, boxes = found()
     a, b, _ = boxes
     stage.pass_ms(8_000)
@@ -409,7 +409,7 @@ def test_a_machine_that_is_cut_off_takes_no_gate_of_the_others() -> None:
         assert not status(box).warnings
 
 
-def test_nodes_keep_their_gates_when_all_of_them_hear_no_majority_for_a_while() -> None:
+def test_nodes_keep_their_gates_through_a_loss_of_quorum_that_affects_all() -> None:
     stage, boxes = found()
     stage.pass_ms(8_000)
     before = owners(boxes[0])
@@ -426,19 +426,19 @@ def test_nodes_keep_their_gates_when_all_of_them_hear_no_majority_for_a_while() 
         assert not status(box).warnings
 
 
-def test_a_car_that_is_read_again_is_recorded_once_while_a_member_is_away() -> None:
+def test_a_duplicate_reading_is_recorded_once_while_a_member_is_unreachable() -> None:
     stage, (a, _, _) = found()
     stage.pass_ms(3_000)
     stage.cut("a")
     a.track("KA1")
     position = a.node._shared.replica.agreed_position
     stage.pass_ms(3_000)
-    said = a.ask(Track("KA1", 1, None), Entry)
-    assert said.warnings == ("read_again",)
-    assert a.node._shared.replica.agreed_position == position + 1  # Its request id.
+    response = a.ask(Track("KA1", 1, None), Entry)
+    assert response.warnings == ("read_again",)
+    assert a.node._shared.replica.agreed_position == position + 1  # Only the request id.
 
 
-def test_a_node_of_another_admission_mode_does_not_begin_a_record_of_its_own() -> None:
+def test_a_node_of_another_admission_mode_does_not_found_its_own_lot() -> None:
     stage = Stage()
     a = stage.box("a", 1).start()
     a.observe(ConnectionFailed(Address("10.0.0.9", 7744), LinkFailure.OTHER_ADMISSION))
@@ -450,19 +450,19 @@ def test_a_node_of_another_admission_mode_does_not_begin_a_record_of_its_own() -
     assert warns(b, WarningKind.ADMISSION_MISMATCH)
 
 
-def test_a_founding_whose_answer_was_lost_stands() -> None:
+def test_a_founding_whose_response_was_lost_remains_valid() -> None:
     stage = Stage()
     a = stage.box("a", 1, admission="strong")
     a.hears_engine = False
     a.start()
     stage.pass_ms(100)
-    (asked,) = a.consults
+    (consult,) = a.consults
     a.consults.clear()
-    assert stage.engine.answer(asked).is_agreed
-    a.observe(ConsultFailed(asked.number, "no answer in time"))
+    assert stage.engine.answer(consult).is_agreed
+    a.observe(ConsultFailed(consult.number, "no answer in time"))
     a.hears_engine = True
     stage.pass_ms(3_000)
     assert status(a).ready
     assert enter(a, "KA1").decision == "admitted"
     assert a.node.lot is not None
-    assert a.node.lot.hex() in asked.new_end
+    assert a.node.lot.hex() in consult.new_end

@@ -1,4 +1,4 @@
-"""`forget PLATE`: what is left of a plate, and that nothing else changes."""
+"""`forget PLATE`: the plate is erased everywhere, and nothing else changes."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ def forget(box: Box, plate: str = "KA314") -> Change:
 
 
 def traces(box: Box, plate: str = "KA314") -> list[str]:
-    """Where this plate still stands: in memory, and on the disk."""
+    """The places in memory and on disk that still contain this plate."""
     image, state = box.disk.snapshot(), box.node.state
     log = box.node._shared.replica.log
     places = {
@@ -62,7 +62,7 @@ def traces(box: Box, plate: str = "KA314") -> list[str]:
 
 
 def listed(box: Box, command: ReadVehicles | ReadConflicts | ReadUnmatched) -> list[str]:
-    """The plates in all pages of an answer."""
+    """The plates in all pages of a response."""
     handle = box.submit(command)
     box.stage.pass_ms(50)
     return [row[ROW_PLATE] for page in box.replies[handle] for row in page.rows]  # type: ignore[union-attr]
@@ -72,7 +72,7 @@ def roots(*boxes: Box) -> set[bytes]:
     return {box.node.state.root() for box in boxes}
 
 
-def test_a_plate_leaves_the_record_of_every_node() -> None:
+def test_a_plate_is_erased_on_every_node() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     stage.pass_ms(2_000)
@@ -88,7 +88,7 @@ def test_a_plate_leaves_the_record_of_every_node() -> None:
     assert len(roots(a, b)) == 1
 
 
-def test_a_member_that_is_away_forgets_the_plate_when_it_is_back() -> None:
+def test_an_absent_member_erases_the_plate_when_it_returns() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     stage.pass_ms(2_000)
@@ -110,9 +110,9 @@ def test_a_member_that_is_away_forgets_the_plate_when_it_is_back() -> None:
     assert len(roots(a, b, c)) == 1
 
 
-def test_an_erased_stay_that_arrives_ahead_of_its_register_is_no_damage() -> None:
-    """The node that forgot the plate passes on an old entry, and is cut off before its own events
-    follow."""
+def test_an_erased_stay_that_arrives_before_its_register_is_not_reported_as_corruption() -> None:
+    """The node that erased the plate relays an old entry, and stops before its own events are
+    sent."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c", gates=1)
     stage.cut("a")
@@ -138,7 +138,7 @@ def test_an_erased_stay_that_arrives_ahead_of_its_register_is_no_damage() -> Non
     assert b.node._shared.replica.shown_root() is not None
 
 
-def test_a_clock_that_was_behind_when_the_plate_was_forgotten_makes_up_for_it() -> None:
+def test_a_node_whose_clock_was_behind_erases_the_plate_once_it_catches_up() -> None:
     state = LotState()
     state.clock.limit(WALL_MS)
     came, forgotten = from_ms(WALL_MS + 60_000), from_ms(WALL_MS + 70_000)
@@ -155,8 +155,8 @@ def test_a_clock_that_was_behind_when_the_plate_was_forgotten_makes_up_for_it() 
 
 
 @pytest.mark.parametrize("exit_first", [True, False])
-def test_an_entry_that_arrives_late_is_judged_by_the_exit_that_was_erased(exit_first: bool) -> None:
-    """A member recorded the car before it left, and could not say so until it was forgotten."""
+def test_a_late_entry_is_still_ordered_against_an_erased_exit(exit_first: bool) -> None:
+    """A partitioned member records the entry, which arrives only after the plate was erased."""
     stage = Stage()
     a, b = stage.found("a", "b")
     stage.pass_ms(2_000)
@@ -182,7 +182,7 @@ def test_an_entry_that_arrives_late_is_judged_by_the_exit_that_was_erased(exit_f
         assert not a.shown("KA314")
 
 
-def test_a_car_that_comes_again_has_its_plate() -> None:
+def test_a_new_stay_after_an_erasure_shows_its_plate() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     stage.pass_ms(2_000)
@@ -212,7 +212,7 @@ def test_a_car_that_comes_again_has_its_plate() -> None:
     assert not traces(b)
 
 
-def test_a_request_that_is_repeated_has_no_second_effect() -> None:
+def test_a_retry_after_an_erasure_has_no_second_effect() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     stage.pass_ms(2_000)
@@ -226,7 +226,7 @@ def test_a_request_that_is_repeated_has_no_second_effect() -> None:
     assert not traces(b)
 
 
-def test_what_is_on_the_disk_is_read_back_without_the_plate() -> None:
+def test_an_erasure_survives_a_restart() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     stage.pass_ms(2_000)
@@ -248,7 +248,7 @@ def test_what_is_on_the_disk_is_read_back_without_the_plate() -> None:
     assert not listed(a, ReadUnmatched(None))
 
 
-def test_a_member_that_joins_later_gets_no_plate() -> None:
+def test_a_member_that_joins_later_does_not_receive_the_plate() -> None:
     stage = Stage()
     a, _ = stage.found("a", "b")
     stage.pass_ms(2_000)
@@ -263,7 +263,7 @@ def test_a_member_that_joins_later_gets_no_plate() -> None:
     assert not c.shown("KA314")
 
 
-def test_each_region_of_a_plate_is_forgotten() -> None:
+def test_a_plate_is_erased_in_all_its_regions() -> None:
     stage = Stage()
     (a,) = stage.found("a")
     a.exit(f"KA314{REGION_MARK}D", LEFT)
@@ -274,7 +274,7 @@ def test_each_region_of_a_plate_is_forgotten() -> None:
     assert traces(a) == traces(a, "KA3141")
 
 
-def test_lines_of_the_journal_lose_the_plate_and_stay() -> None:
+def test_journal_lines_are_kept_but_lose_the_plate() -> None:
     stage = Stage()
     (a,) = stage.found("a")
     a.track("KA315", CAME)
@@ -302,7 +302,7 @@ def test_a_member_of_version_0_1_0_has_to_be_upgraded_first(
     assert a.ask(ForgetPlate("?"), Failure).code == ErrorCode.INVALID_PLATE
 
 
-def test_a_list_does_not_take_a_plate_that_was_once_forgotten_for_a_new_car(stage, pair):
+def test_an_import_skips_a_car_that_is_inside_although_its_plate_was_once_erased(stage, pair):
     a, _ = pair
     a.track("KA314", CAME)
     a.exit("KA314", LEFT)

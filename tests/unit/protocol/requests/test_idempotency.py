@@ -1,4 +1,4 @@
-"""One request id has one effect, on whichever node it is repeated, within a day (P9)."""
+"""Idempotency: a request id has one effect, on whichever node it is retried within a day (P9)."""
 
 from __future__ import annotations
 
@@ -45,11 +45,11 @@ def code(box: Box, command: Command) -> str:
     return box.ask(command, Failure).code
 
 
-# --- the same again ----------------------------------------------------------------------------
+# --- retries ------------------------------------------------------------------------------
 
 
-def test_a_node_that_stood_still_repeats_no_exit_of_a_car_that_has_come_back() -> None:
-    """Its client has asked another node under the same id, and still waits for both answers."""
+def test_a_node_that_was_paused_does_not_replay_the_exit_of_a_car_that_came_back() -> None:
+    """The client has retried on another node with the same id, and awaits both responses."""
     stage, a, b = pair()
     a.track("KA1")
     a.pause()
@@ -57,7 +57,7 @@ def test_a_node_that_stood_still_repeats_no_exit_of_a_car_that_has_come_back() -
     b.exit("KA1", REQUEST)
     b.track("KA1")
     a.is_paused = False
-    handle = a.submit(RecordExit("KA1", 1, REQUEST))  # It reads this before all else.
+    handle = a.submit(RecordExit("KA1", 1, REQUEST))  # The first input after the pause.
     stage.pass_ms(3_000)
     outcome = a.answer(handle)
     assert isinstance(outcome, Exit)
@@ -65,7 +65,7 @@ def test_a_node_that_stood_still_repeats_no_exit_of_a_car_that_has_come_back() -
     assert [len(box.shown("KA1")) for box in (a, b)] == [1, 1]
 
 
-def test_a_repeated_entry_is_answered_with_the_first_and_records_nothing() -> None:
+def test_a_retried_entry_returns_the_original_response_and_records_nothing() -> None:
     _, a, b = pair()
     first = a.ask(Track("KA 1", 1, REQUEST), Entry)
     for box in (a, b):
@@ -77,7 +77,7 @@ def test_a_repeated_entry_is_answered_with_the_first_and_records_nothing() -> No
         assert box.ask(ReadLot(), Lot).inside == 1
 
 
-def test_a_repeated_exit_is_answered_with_the_first_and_leaves_no_second_mark() -> None:
+def test_a_retried_exit_returns_the_original_response_and_leaves_no_second_mark() -> None:
     stage, a, b = pair()
     a.track("KA1")
     stage.pass_ms(60_000)
@@ -92,7 +92,7 @@ def test_a_repeated_exit_is_answered_with_the_first_and_leaves_no_second_mark() 
         assert box.node.own_seq == own
 
 
-def test_an_entry_repeated_after_the_car_has_left_does_not_bring_it_back(
+def test_an_entry_retried_after_the_car_has_left_does_not_bring_it_back(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(exit_marks, "MARKS_MS", 1_000)
@@ -100,13 +100,13 @@ def test_an_entry_repeated_after_the_car_has_left_does_not_bring_it_back(
     first = a.ask(Track("KA1", 1, REQUEST), Entry)
     b.exit("KA1")
     stage.pass_ms(20_000)
-    assert a.node.state.stays.mark_count == 0, "nothing tells of it but the remembered request"
+    assert a.node.state.stays.mark_count == 0, "only the request id remains"
     for box in (a, b):
         assert box.ask(Track("KA1", 1, REQUEST), Entry).dot == first.dot
         assert box.shown("KA1") == set()
 
 
-def test_an_exit_repeated_after_the_car_has_come_back_does_not_drive_it_out() -> None:
+def test_an_exit_retried_after_the_car_has_come_back_does_not_end_the_new_stay() -> None:
     _, a, b = pair()
     a.track("KA1")
     left = a.exit("KA1", REQUEST)
@@ -151,7 +151,7 @@ def test_a_request_is_remembered_by_a_node_that_joined_by_snapshot() -> None:
     assert c.ask(RecordExit("KA2", 1, b"t" * 16), Exit).dot == leave.dot
 
 
-def test_a_request_is_forgotten_after_a_day(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_request_id_expires_after_a_day(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(cluster_clock, "LASTING_MS", 1_000)
     stage, a, b = pair()
     a.ask(Track("KA1", 1, REQUEST), Entry)
@@ -173,10 +173,10 @@ def test_a_request_is_forgotten_after_a_day(monkeypatch: pytest.MonkeyPatch) -> 
         assert REQUEST not in box.node.state.stays.requests
 
 
-# --- the same in two places at once ------------------------------------------------------------
+# --- one request on both sides of a partition ---------------------------------------------
 
 
-def test_an_entry_recorded_on_both_sides_of_a_cut_is_one_car() -> None:
+def test_an_entry_recorded_on_both_sides_of_a_partition_is_one_car() -> None:
     stage, a, b = pair()
     stage.cut("a")
     one, two = a.track("KA1", REQUEST), b.track("KA1", REQUEST)
@@ -202,7 +202,7 @@ def test_an_exit_of_a_car_recorded_twice_closes_both_records() -> None:
     assert a.shown("KA1") == b.shown("KA1") == set()
 
 
-def test_a_correction_made_on_both_sides_of_a_cut_is_one_car() -> None:
+def test_a_correction_made_on_both_sides_of_a_partition_is_one_car() -> None:
     stage, a, b = pair()
     a.track("KA1")
     stage.cut("a")
@@ -231,7 +231,7 @@ def test_an_import_repeated_on_another_node_adds_nothing() -> None:
     assert a.ask(ReadLot(), Lot).inside == 4
 
 
-def test_an_older_list_brings_no_car_back_that_has_left_since() -> None:
+def test_an_older_import_does_not_bring_back_a_car_that_has_left() -> None:
     stage, a, b = pair()
     since_ms = a.now.wall_ms
     for plate in ("KA1", "KA2"):
@@ -256,7 +256,7 @@ def test_an_older_list_brings_no_car_back_that_has_left_since() -> None:
         SetSpaces(7, REQUEST),
     ],
 )
-def test_a_repeated_repair_or_setting_is_done_once(command: Command) -> None:
+def test_a_retried_correction_removal_or_setting_has_one_effect(command: Command) -> None:
     stage, a, b = pair()
     a.track("KA1")
     a.ask(command, Change)
@@ -271,7 +271,7 @@ def test_a_repeated_repair_or_setting_is_done_once(command: Command) -> None:
     assert "repeated" in a.ask(command, Change).warnings
 
 
-# --- the id of something else ------------------------------------------------------------------
+# --- reused ids ---------------------------------------------------------------------------
 
 
 @pytest.mark.parametrize(
@@ -296,7 +296,7 @@ def test_an_id_used_for_another_plate_or_verb_is_refused_everywhere(other: Comma
         assert code(box, other) == ErrorCode.REQUEST_REUSED
 
 
-def test_an_import_row_with_an_id_of_something_else_is_reported_by_its_line() -> None:
+def test_an_import_row_with_a_reused_id_is_reported_with_its_line_number() -> None:
     _, a, _ = pair()
     a.track("KA1", REQUEST)
     rows = (ImportRow(7, "KA2", 1, None, REQUEST), ImportRow(8, "KA3", 1, None, OTHER))
@@ -305,7 +305,7 @@ def test_an_import_row_with_an_id_of_something_else_is_reported_by_its_line() ->
     assert [failure.line for failure in result.failed] == [7]
 
 
-def test_an_entry_whose_plate_was_corrected_since_is_still_answered() -> None:
+def test_a_retried_entry_returns_the_original_response_after_its_plate_was_corrected() -> None:
     _, a, b = pair()
     entry = a.track("KA1", REQUEST)
     a.ask(Correct("KA1", "KB1", None), Change)
@@ -315,14 +315,14 @@ def test_an_entry_whose_plate_was_corrected_since_is_still_answered() -> None:
         assert len(box.shown("KB1")) == 1
 
 
-def test_a_refused_write_does_not_use_its_id_up() -> None:
+def test_a_refused_write_does_not_consume_its_id() -> None:
     _, a, _ = pair()
     assert code(a, Track("KA1", 99, REQUEST)) == ErrorCode.UNKNOWN_GATE
     assert code(a, Remove("KA1", None, REQUEST)) == ErrorCode.NOT_INSIDE
     assert a.ask(Track("KA1", 1, REQUEST), Entry).warnings == ()
 
 
-def test_a_node_that_has_just_restarted_says_that_it_may_have_missed_something() -> None:
+def test_a_node_that_has_just_restarted_warns_that_its_reads_may_be_stale() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     b.track("ABC123")

@@ -58,14 +58,14 @@ def plates(box: Box) -> list[str]:
     return [row[ROW_PLATE] for row in listed(box)]
 
 
-def asks(box: Box, plate: str) -> Decision:
-    """What the owner of the first gate says to this car."""
+def request_entry(box: Box, plate: str) -> Decision:
+    """Request entry at a gate that this node serves, and return the decision."""
     handle = ask_in(box, plate, min(serves(box) or {1}))
     wait_until(box.stage, lambda: box.answer(handle) is not None)
     return decision(box, handle)
 
 
-def test_the_journal_of_each_node_tells_of_every_change() -> None:
+def test_the_journal_of_each_node_logs_every_change() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     put(a, "KA314", "season", denied=True, reason="flat 7")
@@ -94,7 +94,7 @@ def test_every_node_has_the_list_and_names_the_node_that_changed_it() -> None:
     assert not listed(b, "staff")
 
 
-def test_the_answer_to_a_car_has_its_group_wherever_it_asks() -> None:
+def test_the_decision_carries_the_group_of_the_car_also_when_forwarded() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     put(a, "KA314", "season")
@@ -102,53 +102,57 @@ def test_the_answer_to_a_car_has_its_group_wherever_it_asks() -> None:
     gate = min(serves(a))
     handle = ask_in(b, "KA-314", gate)
     wait_until(stage, lambda: b.answer(handle) is not None)
-    said = decision(b, handle)
-    assert (said.decision, said.owner, said.group) == ("admitted", "a", "season")
-    assert asks(b, "KA315").group == ""
+    response = decision(b, handle)
+    assert (response.decision, response.owner, response.group) == ("admitted", "a", "season")
+    assert request_entry(b, "KA315").group == ""
 
 
-def test_a_denied_plate_is_denied_with_the_words_of_the_operator() -> None:
+def test_a_denied_plate_gets_the_reason_of_the_operator_as_its_hint() -> None:
     stage = Stage()
     (a,) = stage.found("a")
     put(a, "KA314", denied=True, reason="unpaid since May")
-    said = asks(a, "KA314")
-    assert (said.decision, said.reason, said.hint) == ("denied", "plate_denied", "unpaid since May")
+    response = request_entry(a, "KA314")
+    assert (response.decision, response.reason, response.hint) == (
+        "denied",
+        "plate_denied",
+        "unpaid since May",
+    )
     a.track("KA314")
-    assert a.shown("KA314"), "what has happened is recorded whatever the list says"
+    assert a.shown("KA314"), "`track` ignores the list"
     a.exit("KA314")
     assert not a.shown("KA314")
     a.ask(SetMode(1, "open", None), Change)
-    assert decision(a, ask_in(a, "KA314", 1)).decision == "admitted", "a raised barrier stops none"
+    assert decision(a, ask_in(a, "KA314", 1)).decision == "admitted", "an open gate admits it"
 
 
-def test_an_entry_counts_until_its_time() -> None:
+def test_a_list_entry_applies_until_it_expires() -> None:
     stage = Stage()
     (a,) = stage.found("a")
     until_ms = a.now.wall_ms + 5_000
     put(a, "KA314", "season", denied=True, until_ms=until_ms)
-    assert asks(a, "KA314").reason == "plate_denied"
+    assert request_entry(a, "KA314").reason == "plate_denied"
     stage.pass_ms(5_000)
-    said = asks(a, "KA314")
-    assert (said.decision, said.group) == ("admitted", "")
+    response = request_entry(a, "KA314")
+    assert (response.decision, response.group) == ("admitted", "")
     assert put(a, "KA315", until_ms=until_ms).warnings
-    assert plates(a) == ["KA314", "KA315"], "people see it until they take it off"
+    assert plates(a) == ["KA314", "KA315"], "expired entries are listed until removed"
 
 
-def test_a_plate_is_known_in_any_spelling_and_its_region_tells_two_apart() -> None:
+def test_a_plate_matches_in_any_spelling_and_regions_distinguish_plates() -> None:
     stage = Stage()
     (a,) = stage.found("a")
     put(a, "КА 314", "season")  # noqa: RUF001 - Cyrillic letters
     put(a, f"ABC1{REGION_MARK}CA", "staff")
     put(a, f"ABC1{REGION_MARK}NV", denied=True)
-    assert asks(a, "KA314").group == "season"
-    assert asks(a, f"ABC1{REGION_MARK}CA").group == "staff"
-    assert asks(a, f"ABC1{REGION_MARK}NV").reason == "plate_denied"
-    assert asks(a, f"ABC1{REGION_MARK}TX").group == ""
+    assert request_entry(a, "KA314").group == "season"
+    assert request_entry(a, f"ABC1{REGION_MARK}CA").group == "staff"
+    assert request_entry(a, f"ABC1{REGION_MARK}NV").reason == "plate_denied"
+    assert request_entry(a, f"ABC1{REGION_MARK}TX").group == ""
     put(a, "XYZ1", "season")
-    assert asks(a, f"XYZ1{REGION_MARK}CA").group == "season"
+    assert request_entry(a, f"XYZ1{REGION_MARK}CA").group == "season"
 
 
-def test_a_plate_is_taken_off_everywhere() -> None:
+def test_a_removal_from_the_list_reaches_every_node() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     put(a, "KA314", "season")
@@ -166,7 +170,7 @@ def test_a_plate_is_taken_off_everywhere() -> None:
     assert b.ask(UnlistPlate("?"), Failure).code == ErrorCode.INVALID_PLATE
 
 
-def test_of_two_changes_that_did_not_see_each_other_the_later_one_counts() -> None:
+def test_of_two_concurrent_changes_the_last_writer_wins() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     put(a, "KA314", "season")
@@ -187,7 +191,7 @@ def test_of_two_changes_that_did_not_see_each_other_the_later_one_counts() -> No
         assert [row[LISTED_GROUP] for row in listed(box)] == ["staff"]
 
 
-def test_the_list_is_on_the_disk_and_comes_with_a_snapshot() -> None:
+def test_the_list_survives_a_restart_and_is_part_of_a_snapshot() -> None:
     stage = Stage()
     a, _ = stage.found("a", "b")
     rows = tuple(ListRow(line, f"CAR{line}", group="season") for line in range(1, 201))
@@ -206,7 +210,7 @@ def test_the_list_is_on_the_disk_and_comes_with_a_snapshot() -> None:
     assert listed(a) == before
 
 
-def test_a_full_list_and_what_is_no_plate_are_refused_row_by_row(
+def test_invalid_plates_and_rows_beyond_the_limit_are_refused_individually(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr("parkingd.protocol.requests.changes.known_plates.LISTED_MAX", 2)
@@ -222,7 +226,7 @@ def test_a_full_list_and_what_is_no_plate_are_refused_row_by_row(
     put(a, "A3")
 
 
-def test_forgetting_a_plate_takes_it_off_the_list_also_at_members_that_are_away() -> None:
+def test_erasing_a_plate_also_removes_it_from_the_list_of_absent_members() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     put(a, "KA314", "season", reason="flat 7")
@@ -244,7 +248,7 @@ def test_forgetting_a_plate_takes_it_off_the_list_also_at_members_that_are_away(
     assert plates(a) == ["KA314"]
 
 
-def test_an_entry_that_its_node_could_not_tell_is_forgotten_when_it_arrives() -> None:
+def test_a_list_entry_from_a_partitioned_node_is_erased_when_it_arrives() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     stage.cut("b")
@@ -258,7 +262,7 @@ def test_an_entry_that_its_node_could_not_tell_is_forgotten_when_it_arrives() ->
     assert not plates(b)
 
 
-def test_no_node_uses_the_list_beside_a_member_of_version_0_1_0(
+def test_the_list_is_refused_while_a_member_runs_version_0_1_0(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     for module in ("lifecycle.own_level", "membership.peering"):
@@ -298,24 +302,24 @@ def with_groups(stage: Stage, *names: str) -> list[Box]:
 
 
 def admitted(box: Box, *cars: str) -> list[bool]:
-    return [asks(box, car).decision == "admitted" for car in cars]
+    return [request_entry(box, car).decision == "admitted" for car in cars]
 
 
-def test_others_leave_a_group_its_spaces_and_its_cars_take_them_first() -> None:
+def test_spaces_of_a_group_are_reserved_and_its_cars_take_them_first() -> None:
     stage = Stage()
     (a,) = with_groups(stage, "a")
     a.track("S1")
     assert admitted(a, *(f"X{number}" for number in range(7))) == [True] * 6 + [False]
-    said = asks(a, "X9")
-    assert (said.reason, said.free) == ("full", 3)
-    assert said.hint == "3 free spaces are kept for Season"
+    response = request_entry(a, "X9")
+    assert (response.reason, response.free) == ("full", 3)
+    assert response.hint == "3 free spaces are kept for Season"
     assert admitted(a, "T1") == [False], "a group without spaces is treated like everybody"
     assert admitted(a, "S2", "S3", "S4", "S5") == [True, True, True, False]
     lot = a.ask(ReadLot(), Lot)
     assert (lot.inside, lot.free, lot.free_for_all) == (10, 0, 0)
     assert [tuple(row) for row in lot.groups] == [("Season", 4, 4)]
     a.exit("X1")
-    assert admitted(a, "S5") == [True], "a full group takes any space that is kept for nobody"
+    assert admitted(a, "S5") == [True], "a full group takes any unreserved space"
     a.exit("S2")
     assert admitted(a, "X1") == [True], "four of the group are still inside"
 
@@ -333,7 +337,7 @@ def test_the_cars_of_a_group_count_under_each_key_and_after_a_plate_was_forgotte
     assert a.ask(ReadLot(), Lot).groups[0].inside == 3
 
 
-def test_a_car_is_told_why_it_is_denied_however_many_groups_there_are() -> None:
+def test_the_hint_of_a_denial_summarises_many_groups() -> None:
     stage = Stage()
     a, b = stage.found("a", "b", spaces=10)
     for number in range(10):
@@ -341,11 +345,11 @@ def test_a_car_is_told_why_it_is_denied_however_many_groups_there_are() -> None:
     stage.pass_ms(1_000)
     handle = ask_in(b, "KA1", min(serves(a)))
     stage.pass_ms(1_000)
-    said = decision(b, handle)
-    assert (said.reason, said.hint) == ("full", "10 free spaces are kept for 10 groups")
+    response = decision(b, handle)
+    assert (response.reason, response.hint) == ("full", "10 free spaces are kept for 10 groups")
 
 
-def test_two_owners_together_keep_to_the_spaces_of_a_group() -> None:
+def test_two_owners_together_respect_the_spaces_of_a_group() -> None:
     stage = Stage()
     a, b = with_groups(stage, "a", "b")
     assert sum(admitted(box, f"{box.name}{n}")[0] for n in range(8) for box in (a, b)) == 6

@@ -36,7 +36,7 @@ from tests.unit.watching import REQUEST, enter, is_whole, rows, serves, warns
 
 
 def setting(box: Box, key: str) -> SettingRow:
-    """As `parkingd-ctl settings` shows it."""
+    """The row that `parkingd-ctl settings` shows for this key."""
     (row,) = (row for row in box.ask(ReadSettings(), SettingList).items if row.key == key)
     return row
 
@@ -51,17 +51,17 @@ def fill(box: Box, cars: int) -> None:
 
 
 def refusal(box: Box, command: Command) -> Failure:
-    """And nothing was recorded."""
+    """Submit a command that must fail, and check that nothing was recorded."""
     own = box.node.own_seq
     failure = box.ask(command, Failure)
     assert box.node.own_seq == own
     return failure
 
 
-# --- who, when, old, new, why --------------------------------------------------------------------
+# --- audit trail --------------------------------------------------------------------------
 
 
-def test_every_node_can_say_which_node_changed_what_when_and_why() -> None:
+def test_every_node_reports_who_changed_a_setting_when_and_why() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     assert setting(b, "spaces") == SettingRow(
@@ -72,9 +72,9 @@ def test_every_node_can_say_which_node_changed_what_when_and_why() -> None:
     assert change.settings == (SettingChange("spaces", 100, 120),)
     at_ms = a.now.wall_ms
     for box in (a, b):
-        said = setting(box, "spaces")
-        assert said == SettingRow("spaces", 120, 100, "a", said.time, "level 2 is open")
-        assert said.time == at_ms
+        result = setting(box, "spaces")
+        assert result == SettingRow("spaces", 120, 100, "a", result.time, "level 2 is open")
+        assert result.time == at_ms
     handle = b.submit(ReadLog())
     b.tick()
     page = b.answer(handle)
@@ -82,7 +82,7 @@ def test_every_node_can_say_which_node_changed_what_when_and_why() -> None:
     assert "spaces: 100 -> 120 (level 2 is open)" in [row[LOG_DETAIL] for row in page.rows]
 
 
-def test_what_was_set_and_why_outlives_a_restart_and_a_snapshot() -> None:
+def test_a_setting_and_its_reason_survive_a_restart_and_a_snapshot() -> None:
     stage = Stage()
     a, b = stage.found("a", "b", log_events_max=1)
     a.ask(SetThreshold("almostfull", 80, 70, None, reason="fair"), Change)
@@ -100,7 +100,7 @@ def test_what_was_set_and_why_outlives_a_restart_and_a_snapshot() -> None:
     assert len({box.node.state.root() for box in (a, b, c)}) == 1
 
 
-def test_a_setting_is_changed_only_if_it_is_what_the_script_thinks() -> None:
+def test_a_conditional_change_requires_the_expected_current_value() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     assert a.ask(SetSpaces(120, REQUEST, current=100), Change).created
@@ -116,7 +116,7 @@ def test_a_setting_is_changed_only_if_it_is_what_the_script_thinks() -> None:
     failure = refusal(b, SetMode(2, "open", None, current="auto"))
     assert failure.reason == "gate-2 is closed, not auto: nothing was changed"
     assert b.ask(SetSpaces(130, None, current=120), Change).what == "spaces: 120 -> 130"
-    # The answer to a repeated request is what it has done, whatever the value is by now.
+    # A retry is recognised as such, whatever the current value is.
     assert "repeated" in b.ask(SetSpaces(120, REQUEST, current=100), Change).warnings
     assert lot(a).spaces == 130
 
@@ -125,7 +125,7 @@ def test_a_setting_is_changed_only_if_it_is_what_the_script_thinks() -> None:
     "command",
     [SetThreshold("almostfull", 80, 70, REQUEST), SetMode(2, "closed", REQUEST, "ice")],
 )
-def test_one_request_id_sets_once_on_whichever_node(command: Command) -> None:
+def test_a_setting_is_idempotent_on_every_node(command: Command) -> None:
     stage = Stage()
     boxes = stage.found("a", "b")
     boxes[0].ask(command, Change)
@@ -140,7 +140,7 @@ def test_one_request_id_sets_once_on_whichever_node(command: Command) -> None:
 # --- thresholds ----------------------------------------------------------------------------------
 
 
-def test_a_threshold_keeps_its_distance_unless_told_otherwise() -> None:
+def test_a_threshold_keeps_its_hysteresis_unless_clear_is_given() -> None:
     stage = Stage()
     (a,) = stage.found("a")
     change = a.ask(SetThreshold("almostfull", 80, None, None), Change)
@@ -153,7 +153,7 @@ def test_a_threshold_keeps_its_distance_unless_told_otherwise() -> None:
 
 
 @pytest.mark.parametrize("key", ["almostfull", "full"])
-def test_a_threshold_that_clears_above_itself_is_refused_in_one_line(key: str) -> None:
+def test_a_clear_level_above_the_threshold_is_refused(key: str) -> None:
     stage = Stage()
     (a,) = stage.found("a")
     failure = refusal(a, SetThreshold(key, 80, 85, None))
@@ -162,7 +162,7 @@ def test_a_threshold_that_clears_above_itself_is_refused_in_one_line(key: str) -
     assert stage.mono_ms
 
 
-def test_an_almost_full_lot_stays_that_until_it_is_clear_and_all_nodes_agree() -> None:
+def test_a_lot_stays_almost_full_down_to_the_clear_level_on_all_nodes() -> None:
     stage = Stage()
     a, b = stage.found("a", "b", spaces=20)
     a.ask(SetThreshold("almostfull", 90, 80, None), Change)
@@ -182,7 +182,7 @@ def test_an_almost_full_lot_stays_that_until_it_is_clear_and_all_nodes_agree() -
     assert (a.node.state.root(), lot(a).inside) == (b.node.state.root(), 16)
 
 
-def test_a_restarted_node_remembers_and_a_newcomer_is_told() -> None:
+def test_the_almost_full_state_survives_a_restart_and_reaches_a_new_node() -> None:
     stage = Stage()
     a, b = stage.found("a", "b", spaces=100)
     fill(a, 90)
@@ -195,7 +195,7 @@ def test_a_restarted_node_remembers_and_a_newcomer_is_told() -> None:
     assert [lot(box).state for box in (a, b, c)] == ["almost_full"] * 3
 
 
-def test_cars_that_meet_after_a_partition_leave_one_word_everywhere() -> None:
+def test_all_nodes_show_the_same_fullness_after_a_partition_heals() -> None:
     stage = Stage()
     a, b = stage.found("a", "b", spaces=100)
     fill(a, 86)
@@ -215,7 +215,7 @@ def test_cars_that_meet_after_a_partition_leave_one_word_everywhere() -> None:
     assert [(lot(box).inside, lot(box).state) for box in (a, b)] == [(87, "open")] * 2
 
 
-def test_a_day_at_the_limit_writes_its_memory_once_a_crossing() -> None:
+def test_traffic_at_the_threshold_writes_the_fullness_register_once() -> None:
     stage = Stage()
     (a,) = stage.found("a", spaces=100)
     fill(a, 89)
@@ -243,15 +243,15 @@ def test_the_founder_takes_its_thresholds_from_its_configuration_and_others_warn
 # --- gates held open or closed -------------------------------------------------------------------
 
 
-def test_a_closed_gate_admits_nobody_wherever_it_is_asked_and_closed_alone() -> None:
+def test_a_closed_gate_denies_on_every_node_and_does_not_affect_other_gates() -> None:
     stage = Stage()
     boxes = a, b, _ = stage.found("a", "b", "c")
     gate, other = min(serves(b)), min(serves(a))
     a.ask(SetMode(gate, "closed", None, "ice"), Change)
-    said = [enter(box, "KA1", gate) for box in boxes]
-    assert [(each.decision, each.reason) for each in said] == [("denied", "gate_closed")] * 3
+    result = [enter(box, "KA1", gate) for box in boxes]
+    assert [(each.decision, each.reason) for each in result] == [("denied", "gate_closed")] * 3
     assert enter(a, "KA1", other).decision == "admitted"
-    # People still drive past a closed gate, and then that is what happened.
+    # A car may still pass a closed gate, and `track` records it.
     assert b.ask(Track("KA2", gate, None), Entry).warnings == ()
     b.ask(SetMode(gate, "auto", None), Change)
     assert enter(a, "KA3", gate).decision == "admitted"
@@ -265,15 +265,15 @@ def test_an_open_gate_admits_into_a_full_lot_but_no_car_that_is_inside() -> None
     fill(a, 2)
     a.ask(SetMode(gate, "open", None, "fire"), Change)
     assert enter(a, "KB1", other).reason == "full"
-    said = enter(a, "KB1", gate)
-    assert (said.decision, said.reason, said.free) == ("admitted", "ok", -1)
+    result = enter(a, "KB1", gate)
+    assert (result.decision, result.reason, result.free) == ("admitted", "ok", -1)
     assert enter(b, "KB1", gate).reason == "already_inside"
     assert [(lot(box).inside, lot(box).overbooked) for box in (a, b)] == [(3, 1)] * 2
     assert warns(b, WarningKind.GATE_HELD_OPEN, gate=gate, note=": fire")
 
 
 def test_an_open_gate_waits_for_no_other_owner() -> None:
-    """Near a full lot an owner asks the others first; a raised barrier does not."""
+    """In a nearly full lot an owner queries the others first, but not for an open gate."""
     stage = Stage()
     a, b = stage.found("a", "b", spaces=2)
     gate = min(serves(a))
@@ -285,7 +285,7 @@ def test_an_open_gate_waits_for_no_other_owner() -> None:
     assert lot(a).inside == 5
 
 
-def test_a_car_that_was_let_in_before_the_gate_was_closed_was_let_in() -> None:
+def test_a_retry_returns_the_admission_after_the_gate_was_closed() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     gate = min(serves(a))
@@ -295,7 +295,7 @@ def test_a_car_that_was_let_in_before_the_gate_was_closed_was_let_in() -> None:
         assert enter(box, "KA1", gate, REQUEST).decision == "admitted"
 
 
-def test_a_lot_is_closed_when_its_last_gate_is_closed_and_says_so() -> None:
+def test_closing_the_last_gate_closes_the_lot_with_a_warning() -> None:
     stage = Stage()
     a, b = stage.found("a", "b", gates=2)
     assert a.ask(SetMode(1, "closed", None), Change).warnings == ()
@@ -305,14 +305,14 @@ def test_a_lot_is_closed_when_its_last_gate_is_closed_and_says_so() -> None:
     assert lot(a).state == "open"
 
 
-def test_a_gate_that_is_not_there_has_no_mode() -> None:
+def test_the_mode_of_an_unknown_gate_cannot_be_set() -> None:
     stage = Stage()
     (a,) = stage.found("a")
     assert refusal(a, SetMode(5, "open", None)).code == ErrorCode.UNKNOWN_GATE
     assert stage.mono_ms
 
 
-def test_a_gate_has_the_name_that_any_node_gave_it() -> None:
+def test_the_name_of_a_gate_is_replicated_and_unique() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     a.ask(NameGate(2, "Nord 1", None, "new signs"), Change)

@@ -1,4 +1,4 @@
-"""What a person or a list tells afterwards changes what was true at its own time."""
+"""An event that an operator or an import reports later takes effect at its own timestamp."""
 
 from __future__ import annotations
 
@@ -13,15 +13,15 @@ from parkingd.protocol.replica import replica
 from parkingd.protocol.replication import exit_marks
 from tests.unit.scripted import Box, Stage
 
-WHILE_MS = 30_000
+STEP_MS = 30_000
 HOUR_MS = 3_600_000
 NAMED = ((1, "KA1"), (3, "KC3"))
-"""Rows of a list, and their cars."""
+"""(row number, plate) of imported rows."""
 
 
 @pytest.fixture
 def pair(stage: Stage, pair: tuple[Box, Box]) -> tuple[Box, Box]:
-    """Two nodes whose lot is older than what is told."""
+    """Two nodes whose lot is older than the timestamps that the tests use."""
     stage.pass_ms(60_000)
     return pair
 
@@ -30,17 +30,17 @@ def entry(plate: str, since_ms: int | None, request: bytes = b"r") -> ImportRow:
     return ImportRow(1, plate, 1, since_ms, request.ljust(16))
 
 
-def taken(box: Box, *rows: ImportRow) -> tuple[int, int]:
-    """How many rows were recorded, and how many skipped."""
+def import_rows(box: Box, *rows: ImportRow) -> tuple[int, int]:
+    """Import the rows; return how many were recorded and how many skipped."""
     result = box.ask(ImportRows(rows), ImportResult)
     assert not result.failed
     return result.accepted, result.skipped
 
 
-# --- requests that are repeated for long ---
+# --- long retries -------------------------------------------------------------------------
 
 
-def test_an_exit_that_is_repeated_for_long_ends_no_stay_that_began_meanwhile(
+def test_a_long_retried_exit_ends_no_stay_that_began_meanwhile(
     stage: Stage, pair: tuple[Box, Box]
 ) -> None:
     a, b = pair
@@ -49,24 +49,24 @@ def test_an_exit_that_is_repeated_for_long_ends_no_stay_that_began_meanwhile(
     asked_ms = stage.mono_ms
     stage.pass_ms(20_000)
     came = a.track("KA1")
-    stage.pass_ms(WHILE_MS)
+    stage.pass_ms(STEP_MS)
     b.ask(RecordExit("KA1", 1, b"r" * 16, asked_ms=asked_ms), Exit)
     assert a.shown("KA1") == b.shown("KA1") == {came}
 
 
-def test_an_entry_that_is_repeated_for_long_brings_back_no_car_that_has_left_meanwhile(
+def test_a_long_retried_entry_does_not_bring_back_a_car_that_has_left_meanwhile(
     stage: Stage, pair: tuple[Box, Box]
 ) -> None:
     a, b = pair
     asked_ms = stage.mono_ms
     stage.pass_ms(20_000)
     a.exit("KA1")
-    stage.pass_ms(WHILE_MS)
+    stage.pass_ms(STEP_MS)
     b.ask(Track("KA1", 1, b"r" * 16, asked_ms=asked_ms), Entry)
     assert a.shown("KA1") == b.shown("KA1") == set()
 
 
-def test_an_entry_that_is_repeated_for_long_is_not_hidden_by_an_exit_from_the_future(
+def test_a_long_retried_entry_is_not_hidden_by_an_exit_with_a_future_timestamp(
     stage: Stage, pair: tuple[Box, Box]
 ) -> None:
     a, b = pair
@@ -84,35 +84,35 @@ def test_an_entry_that_is_repeated_for_long_is_not_hidden_by_an_exit_from_the_fu
     (mark,) = a.node.state.stays.marks_of("KA1")
     assert physical_ms(mark[TIME]) > a.now.wall_ms + 3_000_000
     asked_ms = stage.mono_ms
-    stage.pass_ms(WHILE_MS)
+    stage.pass_ms(STEP_MS)
     came = a.ask(Track("KA1", 1, b"r" * 16, asked_ms=asked_ms), Entry).dot
     assert a.shown("KA1") == b.shown("KA1") == {came}
 
 
-def test_a_second_reading_that_is_repeated_for_long_tells_nothing_new(
+def test_a_long_retried_duplicate_reading_has_no_effect(
     stage: Stage, pair: tuple[Box, Box]
 ) -> None:
     a, b = pair
     came = a.track("KA1")
     stage.pass_ms(1_000)
     read_in_ms = stage.mono_ms
-    stage.pass_ms(WHILE_MS)
+    stage.pass_ms(STEP_MS)
     a.ask(Track("KA1", 1, b"i" * 16, asked_ms=read_in_ms), Entry)
     assert a.shown("KA1") == {came}
     a.exit("KA1")
     stage.pass_ms(1_000)
     read_out_ms = stage.mono_ms
-    stage.pass_ms(WHILE_MS)
+    stage.pass_ms(STEP_MS)
     came = a.track("KA1")
     again = a.ask(RecordExit("KA1", 1, b"o" * 16, asked_ms=read_out_ms), Exit)
     assert again.warnings == ("read_again",)
     assert a.shown("KA1") == b.shown("KA1") == {came}
 
 
-def test_what_is_repeated_for_some_seconds_counts_as_of_the_repeat(
+def test_a_request_retried_for_a_few_seconds_gets_the_time_of_the_retry(
     stage: Stage, pair: tuple[Box, Box]
 ) -> None:
-    """The clocks of two nodes may differ by as much."""
+    """The clocks of two nodes may differ by that much."""
     a, b = pair
     asked_ms = stage.mono_ms
     stage.pass_ms(4_000)
@@ -121,20 +121,20 @@ def test_what_is_repeated_for_some_seconds_counts_as_of_the_repeat(
     assert a.shown("KA1") == b.shown("KA1") == set()
 
 
-# --- lists ---------------------------------------------------------------------------------------
+# --- imports ------------------------------------------------------------------------------
 
 
-def test_an_entry_of_a_list_is_inside_since_the_time_that_the_list_tells(
+def test_an_imported_entry_gets_the_timestamp_of_its_row(
     pair: tuple[Box, Box],
 ) -> None:
     a, b = pair
-    since_ms = a.now.wall_ms - WHILE_MS
-    assert taken(a, entry("KA1", since_ms)) == (1, 0)
+    since_ms = a.now.wall_ms - STEP_MS
+    assert import_rows(a, entry("KA1", since_ms)) == (1, 0)
     (stay,) = b.node.state.stays.visible("KA1")
     assert physical_ms(stay[TIME]) == since_ms
 
 
-def test_a_node_that_has_not_heard_of_the_exit_brings_no_car_back(
+def test_an_import_at_a_node_that_lacks_the_exit_does_not_bring_the_car_back(
     stage: Stage, pair: tuple[Box, Box]
 ) -> None:
     a, b = pair
@@ -144,7 +144,7 @@ def test_a_node_that_has_not_heard_of_the_exit_brings_no_car_back(
     stage.pass_ms(10_000)
     a.exit("KA1")
     stage.pass_ms(10_000)
-    taken(b, entry("KA1", since_ms))
+    import_rows(b, entry("KA1", since_ms))
     stage.heal()
     stage.pass_ms(8_000)
     assert not a.shown("KA1")
@@ -154,65 +154,67 @@ def test_a_node_that_has_not_heard_of_the_exit_brings_no_car_back(
 def test_a_row_that_was_removed_or_corrected_by_an_operator_is_not_recorded_again(
     stage: Stage, pair: tuple[Box, Box], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Also when nobody remembers the request ids of the rows any more."""
+    """This holds even after the request ids of the rows have expired."""
     monkeypatch.setattr(replica, "REQUEST_MEMORY_MS", 1_000)
     a, b = pair
     rows = (entry("KA1", a.now.wall_ms - 1, b"1"), entry("KA2", a.now.wall_ms - 1, b"2"))
-    assert taken(a, *rows) == (2, 0)
+    assert import_rows(a, *rows) == (2, 0)
     a.ask(Remove("KA1", None, None), Change)
     a.ask(Correct("KA2", "KB2", None), Change)
-    stage.pass_ms(WHILE_MS)
+    stage.pass_ms(STEP_MS)
     assert not b.node.state.stays.requests
-    assert taken(b, *rows) == (0, 2)
+    assert import_rows(b, *rows) == (0, 2)
     assert not b.shown("KA1")
     assert not b.shown("KA2")
 
 
-def test_an_exit_of_a_list_ends_the_stay_before_it_and_no_later_one(
+def test_an_imported_exit_ends_the_stay_before_it_and_no_later_one(
     pair: tuple[Box, Box],
 ) -> None:
     a, b = pair
     now_ms = a.now.wall_ms
-    taken(a, entry("KA1", now_ms - 3 * WHILE_MS), entry("KA2", now_ms - WHILE_MS, b"2"))
-    left_ms = now_ms - 2 * WHILE_MS
+    import_rows(a, entry("KA1", now_ms - 3 * STEP_MS), entry("KA2", now_ms - STEP_MS, b"2"))
+    left_ms = now_ms - 2 * STEP_MS
     exits = [ImportRow(n, f"KA{n}", 1, None, bytes([n]) * 16, left_ms) for n in (1, 2)]
-    assert taken(b, *exits) == (2, 0)
-    assert taken(a, *exits) == (0, 2)
+    assert import_rows(b, *exits) == (2, 0)
+    assert import_rows(a, *exits) == (0, 2)
     assert not a.shown("KA1")
     assert a.shown("KA2")
 
 
-def test_entry_and_exit_in_one_row_are_a_stay_that_is_over(pair: tuple[Box, Box]) -> None:
+def test_a_row_with_entry_and_exit_records_a_completed_stay(pair: tuple[Box, Box]) -> None:
     a, _ = pair
     now_ms = a.now.wall_ms
-    row = ImportRow(1, "KA1", 1, now_ms - 2 * WHILE_MS, b"r" * 16, now_ms - WHILE_MS)
-    assert taken(a, row) == (1, 0)
+    row = ImportRow(1, "KA1", 1, now_ms - 2 * STEP_MS, b"r" * 16, now_ms - STEP_MS)
+    assert import_rows(a, row) == (1, 0)
     (line,) = a.lines("exited")
     assert dict(line.detail)["stay_s"] == 30
-    assert taken(a, entry("KA1", now_ms - 2 * WHILE_MS)) == (0, 1)
+    assert import_rows(a, entry("KA1", now_ms - 2 * STEP_MS)) == (0, 1)
 
 
-def test_an_entry_from_before_the_exits_that_are_known_is_skipped_with_a_warning(
+def test_an_entry_older_than_the_retained_exit_marks_is_skipped_with_a_warning(
     stage: Stage, pair: tuple[Box, Box], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(exit_marks, "MARKS_MS", WHILE_MS)
+    monkeypatch.setattr(exit_marks, "MARKS_MS", STEP_MS)
     a, _ = pair
     since_ms = a.now.wall_ms
     a.track("KA1")
     a.exit("KA1")
-    stage.pass_ms(2 * WHILE_MS)
+    stage.pass_ms(2 * STEP_MS)
     assert not a.node.state.stays.mark_count
     result = a.ask(ImportRows((entry("KA1", since_ms),)), ImportResult)
     assert (result.accepted, result.skipped, result.warnings) == (0, 1, ("too_old",))
 
 
-def test_a_list_changes_nothing_that_was_read_while_the_time_was_a_guess(stage: Stage) -> None:
-    """After an hour without power the machine thinks that it is three weeks earlier. So its node
-    only knows that it is later than its record, and guesses that no time has passed."""
+def test_an_import_does_not_override_readings_made_while_the_time_was_estimated(
+    stage: Stage,
+) -> None:
+    """After an hour without power, the machine's clock is three weeks behind. The node only has its
+    record as a lower bound, and assumes that no time has passed."""
     (a,) = stage.found("a", gates=1)
     for plate in ("KA1", "KB2", "KC3"):
         a.track(plate)
-    told_ms = a.now.wall_ms + 25_000
+    row_ms = a.now.wall_ms + 25_000
     a.stop()
     stage.pass_ms(HOUR_MS)
     a.skew_ms = -21 * 24 * HOUR_MS
@@ -220,28 +222,28 @@ def test_a_list_changes_nothing_that_was_read_while_the_time_was_a_guess(stage: 
     stage.pass_ms(20_000)
     a.track("KA1")  # It had left meanwhile.
     a.exit("KB2")
-    stage.pass_ms(10_000)  # By its clock, all that the list tells came after that.
-    left = [ImportRow(n, plate, 1, None, bytes([n]) * 16, told_ms) for n, plate in NAMED]
-    assert taken(a, *left, entry("KB2", told_ms)) == (2, 1)
+    stage.pass_ms(10_000)  # By the node's clock, all imported rows are later.
+    left = [ImportRow(n, plate, 1, None, bytes([n]) * 16, row_ms) for n, plate in NAMED]
+    assert import_rows(a, *left, entry("KB2", row_ms)) == (2, 1)
     for _ in range(2):
         assert [bool(a.shown(plate)) for plate in ("KA1", "KB2", "KC3")] == [True, False, False]
         a.skew_ms = 0
         stage.pass_ms(10_000)
     (mark,) = a.node.state.stays.marks_of("KC3")
-    assert abs(physical_ms(mark[TIME]) - told_ms) <= 1
+    assert abs(physical_ms(mark[TIME]) - row_ms) <= 1
 
 
-# --- people --------------------------------------------------------------------------------------
+# --- operators ----------------------------------------------------------------------------
 
 
-def test_an_exit_recorded_afterwards_ends_what_was_inside_then(
+def test_a_backdated_exit_ends_only_the_stays_that_existed_at_its_time(
     stage: Stage, pair: tuple[Box, Box]
 ) -> None:
     a, b = pair
     a.track("KA1")
-    stage.pass_ms(WHILE_MS)
+    stage.pass_ms(STEP_MS)
     left_ms = a.now.wall_ms
-    stage.pass_ms(WHILE_MS)
+    stage.pass_ms(STEP_MS)
     a.track("KA2")
     outcome = b.ask(RecordExit("KA1", 1, None, left_ms), Exit)
     assert (outcome.matched, outcome.stay_s) == ("exact", 30)
@@ -250,24 +252,24 @@ def test_an_exit_recorded_afterwards_ends_what_was_inside_then(
     assert a.shown("KA2"), "it came after that exit"
 
 
-def test_an_entry_recorded_after_its_exit_brings_no_car_back(
+def test_a_backdated_entry_before_an_exit_does_not_bring_the_car_back(
     stage: Stage, pair: tuple[Box, Box]
 ) -> None:
     a, b = pair
     came_ms = a.now.wall_ms
-    stage.pass_ms(WHILE_MS)
+    stage.pass_ms(STEP_MS)
     a.exit("KA1")
     outcome = b.ask(Track("KA1", 1, None, came_ms), Entry)
     assert (outcome.time, outcome.warnings) == (came_ms, ("left_after_this_entry",))
     assert not a.shown("KA1")
 
 
-def test_an_entry_recorded_after_a_later_one_is_no_second_car(
+def test_a_backdated_entry_before_a_later_entry_is_not_a_second_car(
     stage: Stage, pair: tuple[Box, Box]
 ) -> None:
     a, b = pair
     came_ms = a.now.wall_ms
-    stage.pass_ms(WHILE_MS)
+    stage.pass_ms(STEP_MS)
     later = a.track("KA1")
     outcome = b.ask(Track("KA1", 1, b"r" * 16, came_ms), Entry)
     assert outcome.warnings == ("came_again_later",)
@@ -275,10 +277,10 @@ def test_an_entry_recorded_after_a_later_one_is_no_second_car(
 
 
 @pytest.mark.parametrize("kind", [Track, RecordExit])
-def test_nothing_is_recorded_before_it_happens(
+def test_a_future_timestamp_is_refused(
     pair: tuple[Box, Box], kind: type[Track] | type[RecordExit]
 ) -> None:
     a, _ = pair
-    refusal = a.ask(kind("KA1", 1, None, a.now.wall_ms + 4 * WHILE_MS), Failure)
+    refusal = a.ask(kind("KA1", 1, None, a.now.wall_ms + 4 * STEP_MS), Failure)
     assert refusal.code is ErrorCode.USAGE
     assert "future" in refusal.reason

@@ -1,4 +1,4 @@
-"""One plate in several spellings: scripts, regions, keys of version 0.1.0, and no plate at all."""
+"""Plate keys: scripts, regions, the keys of version 0.1.0, and unreadable plates."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ def of(plate: str, region: str) -> str:
 
 @pytest.fixture
 def old_members(monkeypatch: pytest.MonkeyPatch) -> None:
-    """All members say that they are of version 0.1.0."""
+    """All members announce the level of version 0.1.0."""
     monkeypatch.setattr("parkingd.protocol.lifecycle.own_level.LEVEL", FIRST_LEVEL)
 
 
@@ -56,7 +56,7 @@ def test_a_plate_in_two_scripts_is_one_car() -> None:
     assert inside(a) == inside(b) == []
 
 
-def test_while_members_of_010_are_there_a_car_gets_the_key_that_they_make(
+def test_the_legacy_key_is_used_while_members_run_0_1_0(
     old_members: None,
 ) -> None:
     stage = Stage()
@@ -68,7 +68,9 @@ def test_while_members_of_010_are_there_a_car_gets_the_key_that_they_make(
     assert inside(a) == ["ABC1", FIRST_KEY]
 
 
-def test_what_010_has_recorded_is_found_and_keeps_its_key(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_stay_recorded_by_0_1_0_is_found_and_keeps_its_key(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     stage.pass_ms(5_000)
@@ -86,7 +88,9 @@ def test_what_010_has_recorded_is_found_and_keeps_its_key(monkeypatch: pytest.Mo
     assert a.node.state.root() == b.node.state.root()
 
 
-def test_a_car_that_two_versions_have_recorded_leaves_once(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_one_exit_closes_the_stays_that_two_versions_recorded_for_a_car(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     stage.pass_ms(5_000)
@@ -104,7 +108,7 @@ def test_a_car_that_two_versions_have_recorded_leaves_once(monkeypatch: pytest.M
     assert a.node.state.root() == b.node.state.root()
 
 
-def test_a_region_keeps_equal_plates_apart_and_matches_where_it_is_missing() -> None:
+def test_a_region_distinguishes_equal_plates_and_a_plate_without_one_matches() -> None:
     stage = Stage()
     (a,) = stage.found("a")
     stage.pass_ms(5_000)
@@ -122,7 +126,7 @@ def test_a_region_keeps_equal_plates_apart_and_matches_where_it_is_missing() -> 
 
 
 @pytest.mark.parametrize("text", ["", "???", "AB?123", "-", "A" * 40, "\ufffd\ufffd"])
-def test_what_is_no_plate_is_a_car_of_its_own_with_its_text(text: str) -> None:
+def test_each_unreadable_plate_is_a_separate_car_and_keeps_its_text(text: str) -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     first, second = (a.ask(Track(text, 1, None), Entry) for _ in range(2))

@@ -1,4 +1,4 @@
-"""The number of cars inside stays right when cars are misread, or not read at all."""
+"""Count correction: the number of cars inside stays right when plates are misread or unread."""
 
 from __future__ import annotations
 
@@ -21,17 +21,17 @@ def pair(pair: tuple[Box, Box]) -> tuple[Box, Box]:
 
 @pytest.fixture
 def misread(stage: Stage, pair: tuple[Box, Box]) -> Dot:
-    """KAPI314 and OLXY77 have come in, and KAPI314 has left under a misread plate: that exit."""
+    """Record two entries, and an exit of KAPI314 under a misread plate. Returns the exit's dot."""
     come(stage, pair[0], "KAPI314", "OLXY77")
     return pair[1].exit("KAPI3I4")
 
 
 def counts(stage: Stage, *boxes: Box) -> tuple[int, int]:
-    """How many cars are inside, and how many are listed, alike on all nodes."""
+    """(cars inside, cars listed), on which all these nodes must agree."""
     stage.pass_ms(2_000)
-    said = {(lot.inside, lot.listed) for lot in (box.ask(ReadLot(), Lot) for box in boxes)}
-    assert len(said) == 1, said
-    return said.pop()
+    reported = {(lot.inside, lot.listed) for lot in (box.ask(ReadLot(), Lot) for box in boxes)}
+    assert len(reported) == 1, reported
+    return reported.pop()
 
 
 def come(stage: Stage, box: Box, *plates: str) -> None:
@@ -40,7 +40,7 @@ def come(stage: Stage, box: Box, *plates: str) -> None:
     stage.pass_ms(20_000)
 
 
-def test_a_misread_exit_counts_and_the_car_stays_on_the_list(
+def test_a_misread_exit_lowers_the_count_and_the_car_stays_listed(
     stage: Stage, pair: tuple[Box, Box], misread: Dot
 ) -> None:
     assert counts(stage, *pair) == (1, 2)
@@ -73,7 +73,7 @@ def test_a_misread_exit_counts_after_a_restart_too(
 
 
 @pytest.mark.parametrize("settles", [True, False], ids=["settled", "removed"])
-def test_the_count_does_not_change_when_a_person_takes_that_car_off_the_list(
+def test_the_count_does_not_change_when_an_operator_removes_the_misread_car(
     stage: Stage, pair: tuple[Box, Box], misread: Dot, settles: bool
 ) -> None:
     stage.pass_ms(2_000)
@@ -81,7 +81,7 @@ def test_the_count_does_not_change_when_a_person_takes_that_car_off_the_list(
     assert counts(stage, *pair) == (1, 1)
 
 
-def test_a_car_that_asks_to_come_in_after_an_unread_exit_is_admitted_and_counts(
+def test_a_car_that_returns_after_an_unread_exit_is_admitted_and_counted(
     stage: Stage, pair: tuple[Box, Box]
 ) -> None:
     a, b = pair
@@ -104,11 +104,11 @@ def test_the_exit_of_a_car_that_came_in_unread_counts_once(
     assert counts(stage, *pair) == (1, 2)
 
 
-def test_an_unread_exit_that_was_taken_for_another_unread_car_is_made_good_later(
+def test_an_unread_exit_attributed_to_the_wrong_car_is_corrected_later(
     stage: Stage, pair: tuple[Box, Box]
 ) -> None:
-    """KAPI314 leaves unread, and the record takes the unread car off the list. Then the car that
-    came in unread leaves under its plate."""
+    """KAPI314 leaves unread, which ends the stay of the car that entered unread. Then that car
+    leaves under its real plate."""
     a, b = pair
     come(stage, a, "KAPI314", UNREAD, "OLXY77")
     b.exit(UNREAD, b"1" * 16)
@@ -119,7 +119,7 @@ def test_an_unread_exit_that_was_taken_for_another_unread_car_is_made_good_later
     assert counts(stage, *pair) == (2, 2)
 
 
-def test_two_nodes_that_take_one_unread_car_for_two_exits_count_both(
+def test_two_concurrent_exits_attributed_to_one_unread_car_both_count(
     stage: Stage, pair: tuple[Box, Box]
 ) -> None:
     come(stage, pair[0], UNREAD, "KAPI314", "OLXY77")
@@ -130,13 +130,13 @@ def test_two_nodes_that_take_one_unread_car_for_two_exits_count_both(
     assert counts(stage, *pair) == (1, 2)
 
 
-def test_a_car_that_was_never_seen_to_come_in_does_not_count_when_it_leaves(
+def test_the_exit_of_a_car_whose_entry_was_never_seen_does_not_count(
     stage: Stage, pair: tuple[Box, Box]
 ) -> None:
     a, b = pair
     come(stage, a, "KAPI314", "KA12")
     b.exit("OLXY77")
-    b.exit("KA13")  # So short a plate is not like another one.
+    b.exit("KA13")  # Too short to count as a misreading.
     assert counts(stage, *pair) == (2, 2)
 
 
@@ -164,7 +164,7 @@ def test_a_car_that_is_read_under_two_plates_at_its_entry_counts_once(
     assert counts(stage, *pair) == (0, 0)
 
 
-def test_two_cars_with_plates_that_cameras_confuse_are_two_when_both_have_left(
+def test_two_cars_with_confusable_plates_count_as_two_once_both_have_left(
     stage: Stage, pair: tuple[Box, Box]
 ) -> None:
     a, b = pair
@@ -178,7 +178,7 @@ def test_two_cars_with_plates_that_cameras_confuse_are_two_when_both_have_left(
     assert counts(stage, *pair) == (1, 1)
 
 
-def test_cars_with_neighbouring_numbers_that_come_together_are_not_one(
+def test_cars_with_consecutive_plates_that_arrive_together_are_counted_separately(
     stage: Stage, pair: tuple[Box, Box]
 ) -> None:
     a, _ = pair
@@ -203,7 +203,7 @@ def test_an_exit_whose_entry_arrives_later_changes_nothing(
     assert counts(stage, *pair) == (1, 1)
 
 
-def test_an_empty_list_is_an_empty_car_park(stage: Stage, pair: tuple[Box, Box]) -> None:
+def test_the_count_is_zero_when_no_car_is_listed(stage: Stage, pair: tuple[Box, Box]) -> None:
     a, b = pair
     come(stage, a, "KAPI314", "OLXY77", "ULAB99")
     b.exit(UNREAD)
@@ -231,7 +231,7 @@ def test_a_car_that_is_misread_at_its_entry_and_at_its_exit_counts_once(stage, p
 @pytest.mark.parametrize(
     ("inside", "read"), [(("OLXY77", "B1"), "OLXY34"), (("GPEF223", "GPAA223"), "GPXR223")]
 )
-def test_two_other_characters_say_nothing_of_a_short_plate_or_of_two_cars(
+def test_two_differing_characters_are_no_evidence_for_a_short_plate_or_two_candidates(
     stage, pair, inside, read
 ):
     come(stage, pair[0], *inside)

@@ -1,4 +1,4 @@
-"""What an operator settles: plates that are inside twice, and exits that matched no car."""
+"""Manual repairs: plates that are inside twice, and exits that matched no car."""
 
 from __future__ import annotations
 
@@ -53,7 +53,7 @@ def unmatched(box: Box, dot: Dot | None = None) -> list[UnmatchedRow]:
 
 
 def suggested(box: Box) -> dict[str, list[str]]:
-    """The plates like each unmatched exit, best first."""
+    """The plates suggested for each unmatched exit, best first."""
     return {row[ROW_PLATE]: [stay[ROW_PLATE] for stay in row[ROW_ALIKE]] for row in unmatched(box)}
 
 
@@ -67,7 +67,7 @@ def leave_unmatched(box: Box, plate: str, request: bytes | None = REQUEST) -> Do
 
 
 def in_conflict() -> tuple[Stage, Box, Box, set[Dot]]:
-    """KA1 came in on both sides of a cut; KA2 on one."""
+    """KA1 enters on both sides of a partition, KA2 on one."""
     stage, a, b = pair()
     stage.cut("a")
     dots = {a.track("KA1", REQUEST), b.track("KA1", OTHER, gate=2)}
@@ -77,7 +77,7 @@ def in_conflict() -> tuple[Stage, Box, Box, set[Dot]]:
     return stage, a, b, dots
 
 
-def test_a_conflict_is_listed_with_both_stays_alike_on_every_node() -> None:
+def test_every_node_lists_a_conflict_with_both_stays() -> None:
     _, a, b, dots = in_conflict()
     rows = conflicts(a)
     assert rows == conflicts(b)
@@ -99,7 +99,7 @@ def test_a_conflict_is_settled_by_removing_the_stay_that_is_wrong() -> None:
         assert box.shown("KA1") == {right}
 
 
-def test_a_stay_that_a_car_inside_does_not_have_is_said_to_be_what_is_missing() -> None:
+def test_removing_an_unknown_stay_of_a_car_inside_names_the_missing_stay() -> None:
     _, a, _, dots = in_conflict()
     failed = a.ask(Remove("KA1", (1, 1), None), Failure)
     assert failed.code == ErrorCode.NOT_INSIDE
@@ -110,7 +110,8 @@ def test_a_stay_that_a_car_inside_does_not_have_is_said_to_be_what_is_missing() 
 
 
 def test_a_stay_is_removed_with_those_of_the_same_request() -> None:
-    """One request that two nodes carried out is one car: without it, its twin would be shown."""
+    """A request that two nodes recorded is one car. Removing only one stay would expose the
+    other."""
     stage, a, b = pair()
     stage.cut("a")
     twins = {a.track("KA1", REQUEST), b.track("KA1", REQUEST)}
@@ -122,7 +123,7 @@ def test_a_stay_is_removed_with_those_of_the_same_request() -> None:
     assert a.shown("KA1") == b.shown("KA1") == set()
 
 
-def test_many_conflicts_come_in_pages_and_no_plate_is_torn(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_conflicts_are_paginated_without_splitting_a_plate(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(repairs, "CONFLICTS_PAGE", 2)
     stage, a, b = pair()
     stage.cut("a")
@@ -138,7 +139,7 @@ def test_many_conflicts_come_in_pages_and_no_plate_is_torn(monkeypatch: pytest.M
 # --- unmatched exits ---------------------------------------------------------------------------
 
 
-def test_an_unmatched_exit_is_listed_with_the_most_alike_plates_inside() -> None:
+def test_an_unmatched_exit_is_listed_with_the_most_similar_plates_inside() -> None:
     stage, a, b = pair()
     for plate in ("ABC12D", "ABC1Z0", "ABC1", "XYZ999", "ABC129"):
         a.track(plate)
@@ -173,7 +174,7 @@ def test_an_exit_that_matched_is_not_listed() -> None:
 def test_the_list_is_the_same_after_a_restart_and_on_a_node_that_joins_later(
     request_id: bytes | None, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Its mark has been collected by then: what is remembered of the request tells of it."""
+    """Its mark has been collected by then, so the exit is listed from its request record."""
     monkeypatch.setattr(exit_marks, "MARKS_MS", 1_000)
     stage, a, b = pair()
     a.track("ABC12O")
@@ -190,7 +191,7 @@ def test_the_list_is_the_same_after_a_restart_and_on_a_node_that_joins_later(
     assert unmatched(b) == unmatched(c) == listed
 
 
-def test_after_a_day_it_is_no_longer_listed() -> None:
+def test_an_unmatched_exit_is_no_longer_listed_after_a_day() -> None:
     stage, a, _ = pair()
     leave_unmatched(a, "ABC120")
     stage.mono_ms += REQUEST_MEMORY_MS - 60_000
@@ -201,7 +202,7 @@ def test_after_a_day_it_is_no_longer_listed() -> None:
     assert unmatched(a) == []
 
 
-def test_a_search_goes_slice_by_slice_and_every_row_comes_once(
+def test_the_search_is_incremental_and_returns_every_row_once(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(repairs, "SLICE_PLATES", 2)
@@ -219,7 +220,9 @@ def test_a_search_goes_slice_by_slice_and_every_row_comes_once(
     assert suggested(a)["INOA"] == [f"IN{number}A" for number in range(5)]
 
 
-def test_of_too_many_the_latest_are_shown_and_it_is_said(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_only_the_latest_unmatched_exits_are_shown_with_a_warning(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     monkeypatch.setattr(repairs, "UNMATCHED_MAX", 2)
     stage, a, _ = pair()
     for number in range(3):
@@ -253,7 +256,7 @@ def test_removing_the_car_of_an_exit_settles_it_on_every_node() -> None:
         assert "ABC12O" in other.reason
 
 
-def test_what_came_in_after_that_exit_is_not_removed_with_it() -> None:
+def test_settling_an_exit_does_not_remove_a_later_stay() -> None:
     stage, a, _ = pair()
     dot = leave_unmatched(a, "ABC120")
     stage.pass_ms(1_000)
@@ -264,7 +267,7 @@ def test_what_came_in_after_that_exit_is_not_removed_with_it() -> None:
     assert len(unmatched(a)) == 1
 
 
-def test_an_exit_that_matched_and_one_that_nobody_knows_cannot_be_settled() -> None:
+def test_a_matched_or_unknown_exit_cannot_be_settled() -> None:
     _, a, _ = pair()
     a.track("KA1")
     for dot in (a.exit("KA1", REQUEST), (a.replica, 99)):
@@ -274,7 +277,7 @@ def test_an_exit_that_matched_and_one_that_nobody_knows_cannot_be_settled() -> N
 
 
 def test_a_plain_removal_or_entry_settles_no_exit() -> None:
-    """Nothing is settled by likeness alone."""
+    """Similar plates alone never settle an exit."""
     stage, a, _ = pair()
     a.track("ABC12O")
     stage.pass_ms(1_000)

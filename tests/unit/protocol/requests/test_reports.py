@@ -1,4 +1,4 @@
-"""What a node tells of the lot, of itself and of its cluster; and `wait`."""
+"""Queries about the lot, the node and its cluster, and `wait`."""
 
 from __future__ import annotations
 
@@ -59,7 +59,7 @@ def fill(box: Box, cars: int, first: int = 1) -> None:
         (23, "full", -3, 3),
     ],
 )
-def test_a_lot_is_open_almost_full_or_full_and_says_by_how_much_it_is_overbooked(
+def test_the_lot_reports_its_fullness_and_by_how_much_it_is_overbooked(
     cars: int, word: str, free: int, overbooked: int
 ) -> None:
     stage = Stage()
@@ -117,7 +117,7 @@ def test_an_entry_of_a_car_that_is_inside_warns_of_the_missed_exit() -> None:
     assert stage.mono_ms
 
 
-def test_an_exit_never_fails_for_what_the_lot_holds() -> None:
+def test_an_exit_succeeds_whatever_the_state_of_the_lot() -> None:
     stage = Stage()
     (a,) = stage.found("a")
     unknown = a.ask(RecordExit("KA1", 77, None), Exit)
@@ -178,7 +178,7 @@ def test_the_longest_stays_are_listed_without_the_others_and_without_cars_that_l
     assert len(page.rows) == 8
 
 
-def test_the_log_lists_what_somebody_may_still_lack() -> None:
+def test_the_log_lists_the_events_that_a_member_may_still_lack() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     b.stop()
@@ -193,7 +193,7 @@ def test_the_log_lists_what_somebody_may_still_lack() -> None:
     assert stage.mono_ms
 
 
-def test_members_are_listed_with_their_state_itself_first() -> None:
+def test_members_are_listed_with_their_state_and_the_local_node_first() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     stage.pass_ms(20_000)
@@ -217,7 +217,7 @@ def test_members_are_listed_with_their_state_itself_first() -> None:
     assert status.root == c.ask(ReadStatus(), Status).root
 
 
-def test_exits_that_cannot_be_collected_name_the_members_that_they_wait_for(
+def test_the_warning_about_retained_exit_marks_names_the_absent_members(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     for module, name in (
@@ -261,7 +261,7 @@ def test_a_wait_is_answered_when_all_its_conditions_hold() -> None:
     assert stage.mono_ms
 
 
-def test_a_wait_that_is_not_met_ends_at_its_deadline_with_what_it_saw() -> None:
+def test_an_unmet_wait_ends_at_its_deadline_with_the_last_values() -> None:
     stage = Stage()
     (a,) = stage.found("a")
     handle = waiting(a, Condition("members", 3, at_least=True), wait_ms=1_000)
@@ -274,7 +274,7 @@ def test_a_wait_that_is_not_met_ends_at_its_deadline_with_what_it_saw() -> None:
     assert answer.conditions[0].value == "1"
 
 
-def test_a_wait_for_members_counts_the_living_and_itself() -> None:
+def test_a_wait_for_members_counts_the_live_members_and_the_local_node() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     handle = waiting(a, Condition("members", 1, at_least=False))
@@ -310,7 +310,7 @@ def test_a_node_is_ready_alone_after_its_discovery_or_in_sync_with_others() -> N
     assert answer.met
 
 
-def test_status_tells_which_nodes_run_which_version() -> None:
+def test_status_reports_which_nodes_run_which_version() -> None:
     stage = Stage()
     for place, (name, version) in enumerate({"a": "0.2.0", "b": "0.1.0", "c": "0.2.0"}.items(), 1):
         stage.box(name, place, version=version).start(knows=["a"] if place > 1 else [])

@@ -1,4 +1,4 @@
-"""What cameras get wrong: one car read twice, or under another plate."""
+"""Camera errors: duplicate readings, misread plates and unreadable plates."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ def unmatched(box: Box) -> list[str]:
     return [row[ROW_PLATE] for page in pages for row in page.rows]
 
 
-# --- twice ---------------------------------------------------------------------------------------
+# --- duplicate readings -------------------------------------------------------------------
 
 
 def test_a_car_that_waits_at_the_barrier_has_entered_once(
@@ -62,9 +62,7 @@ def test_a_car_that_waits_at_the_barrier_has_entered_once(
     assert a.ask(Track("KA1", 1, None), Entry).warnings == ("missed_exit",)
 
 
-def test_a_car_whose_client_asks_once_more_still_stands_there(
-    stage: Stage, pair: tuple[Box, Box]
-) -> None:
+def test_a_retry_restarts_the_duplicate_window(stage: Stage, pair: tuple[Box, Box]) -> None:
     a, _ = pair
     first = a.track("KA1", REQUEST)
     stage.pass_ms(7_000)
@@ -74,13 +72,13 @@ def test_a_car_whose_client_asks_once_more_still_stands_there(
     assert (again.dot, again.warnings) == (first, ("read_again",))
 
 
-def test_another_gate_has_another_car(pair: tuple[Box, Box]) -> None:
+def test_a_reading_at_another_gate_is_not_a_duplicate(pair: tuple[Box, Box]) -> None:
     a, _ = pair
     a.track("KA1", gate=1)
     assert a.ask(Track("KA1", 2, None), Entry).warnings == ("missed_exit",)
 
 
-def test_a_second_reading_at_the_exit_is_no_open_case(pair: tuple[Box, Box]) -> None:
+def test_a_duplicate_reading_at_the_exit_is_not_an_unmatched_exit(pair: tuple[Box, Box]) -> None:
     a, b = pair
     a.track("KA1")
     first = a.ask(RecordExit("KA1", 2, None), Exit)
@@ -90,10 +88,10 @@ def test_a_second_reading_at_the_exit_is_no_open_case(pair: tuple[Box, Box]) -> 
 
 
 @pytest.mark.parametrize("kind", [Track, RecordExit])
-def test_a_second_reading_that_is_repeated_later_has_no_effect(
+def test_a_later_retry_of_a_duplicate_reading_has_no_effect(
     stage: Stage, pair: tuple[Box, Box], kind: type[Track] | type[RecordExit]
 ) -> None:
-    """Also at another node, and after the car has left or has come back."""
+    """This holds on another node too, and after the car has left or come back."""
     a, b = pair
     a.track("KA1")
     if kind is RecordExit:
@@ -108,7 +106,7 @@ def test_a_second_reading_that_is_repeated_later_has_no_effect(
     assert inside(a) == inside(b) == before
 
 
-def test_the_lot_says_how_soon_a_reading_is_the_same(stage: Stage, pair: tuple[Box, Box]) -> None:
+def test_the_duplicate_window_is_a_setting_of_the_lot(stage: Stage, pair: tuple[Box, Box]) -> None:
     a, b = pair
     b.ask(SetRule("reread", 0, None), Change)
     a.track("KA1")
@@ -141,7 +139,7 @@ def test_an_old_entry_that_arrives_right_after_a_reading_removes_no_stay(
     assert len(b.shown("KA1")) == 2  # An exit between the two may still be on its way.
 
 
-def test_a_car_that_left_elsewhere_and_came_back_during_a_cut_is_inside(
+def test_a_car_that_left_elsewhere_and_came_back_during_a_partition_is_inside(
     stage: Stage, pair: tuple[Box, Box]
 ) -> None:
     a, b = pair
@@ -158,7 +156,7 @@ def test_a_car_that_left_elsewhere_and_came_back_during_a_cut_is_inside(
     assert inside(a) == inside(b) == 1
 
 
-def test_a_car_that_came_back_elsewhere_and_left_during_a_cut_is_outside(
+def test_a_car_that_came_back_elsewhere_and_left_during_a_partition_is_outside(
     stage: Stage, pair: tuple[Box, Box]
 ) -> None:
     a, b = pair
@@ -175,7 +173,7 @@ def test_a_car_that_came_back_elsewhere_and_left_during_a_cut_is_outside(
     assert unmatched(a) == unmatched(b) == []
 
 
-def test_a_car_that_is_read_again_during_a_cut_is_one_car(
+def test_a_car_that_is_read_again_during_a_partition_is_one_car(
     stage: Stage, pair: tuple[Box, Box]
 ) -> None:
     a, b = pair
@@ -190,7 +188,7 @@ def test_a_car_that_is_read_again_during_a_cut_is_one_car(
     assert inside(a) == inside(b) == 0
 
 
-def test_a_repeated_reading_is_not_recorded_where_its_correction_arrived_first(
+def test_a_retried_reading_is_not_restamped_on_a_node_that_got_its_correction_first(
     stage: Stage,
 ) -> None:
     a, b, _ = stage.found("a", "b", "c")
@@ -214,7 +212,7 @@ def test_a_repeated_reading_is_not_recorded_where_its_correction_arrived_first(
 # --- misread -------------------------------------------------------------------------------------
 
 
-def test_an_entry_names_the_alike_plate_that_its_gate_has_just_read(
+def test_an_entry_warns_of_a_similar_plate_that_its_gate_has_just_read(
     stage: Stage, pair: tuple[Box, Box]
 ) -> None:
     a, _ = pair
@@ -230,7 +228,7 @@ def decided(box: Box, command: Command) -> Decision:
     return box.ask(command, Decision)
 
 
-def test_a_car_that_had_left_under_a_misread_plate_is_let_in(
+def test_soft_anti_passback_admits_a_car_that_left_under_a_misread_plate(
     stage: Stage, pair: tuple[Box, Box]
 ) -> None:
     a, b = pair
@@ -329,7 +327,9 @@ def test_an_entry_that_was_an_exit_is_corrected_with_one_command(
     assert inside(a) == 1
 
 
-def test_such_a_car_may_have_come_in_under_another_plate(pair: tuple[Box, Box]) -> None:
+def test_an_entry_corrected_to_an_exit_is_unmatched_without_an_earlier_entry(
+    pair: tuple[Box, Box],
+) -> None:
     a, _ = pair
     a.track("KA8")
     a.track("KAB", gate=2)
@@ -338,7 +338,7 @@ def test_such_a_car_may_have_come_in_under_another_plate(pair: tuple[Box, Box]) 
     assert a.ask(CorrectToExit("KAB", None), Failure).code == "not_inside"
 
 
-def test_while_events_may_be_missing_only_a_reading_of_a_few_seconds_counts_as_the_same(
+def test_the_duplicate_window_shrinks_while_events_may_be_missing(
     stage: Stage, pair: tuple[Box, Box]
 ) -> None:
     a, b = pair

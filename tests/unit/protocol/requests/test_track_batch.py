@@ -1,4 +1,4 @@
-"""Entries that come in crowds are recorded together, and those of a stream published together."""
+"""Batching: concurrent entries are minted together, and a stream of them is published together."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ REGULARS = [Random(number).randbytes(4).hex() for number in range(30)]
 
 
 def draw(dice, now):
-    """Mostly a new car or a regular; else any of the things that make a request unusual."""
+    """A random request: usually a new or regular car, sometimes with an unusual field."""
 
     def seldom(usual, *others):
         return dice.choice(others) if dice.random() < 0.1 else usual
@@ -45,15 +45,15 @@ def draw(dice, now):
     )
 
 
-def play(seed, together):
-    """``together``: the size of a crowd."""
+def play(seed, batch_size):
+    """Run a random workload, submitting the requests in batches of ``batch_size``."""
     dice, stage = Random(seed), Stage()
     a, b = stage.found("a", "b", spaces=60)
     for turn in range(1, 9):
         now = a.now
-        crowd = [(1_000 * turn + n, draw(dice, now), now.mono_ms + 99) for n in range(25)]
-        for start in range(0, len(crowd), together):
-            a.node.submit_tracks(crowd[start : start + together], now)
+        batch = [(1_000 * turn + n, draw(dice, now), now.mono_ms + 99) for n in range(25)]
+        for start in range(0, len(batch), batch_size):
+            a.node.submit_tracks(batch[start : start + batch_size], now)
         a.take()
         for plate in (dice.choice(ODD), *dice.sample(REGULARS, 20)):
             b.submit(RecordExit(plate, 1, None))
@@ -68,7 +68,7 @@ def play(seed, together):
 
 
 @pytest.mark.parametrize("seed", range(12))
-def test_a_crowd_has_the_events_and_answers_of_its_requests_one_by_one(seed, monkeypatch):
+def test_a_batch_yields_the_same_events_and_responses_as_its_requests_one_by_one(seed, monkeypatch):
     sizes, mint = [], Replica.mint_entries
     monkeypatch.setattr(
         Replica, "mint_entries", lambda *args: sizes.append(len(args[1])) or mint(*args)
@@ -86,7 +86,7 @@ def test_cars_that_come_back_are_packed_at_once_also_after_an_erasure(stage, pai
         a.exit(plate)
     a.submit(ForgetPlate("GONE1"))
     stage.pass_ms(60_000)
-    crowd_at(a, 50, 50, 50, 50)
+    submit_batch(a, 50, 50, 50, 50)
     for box in (a, b):
         assert box.node.state.stays.erased
         assert box.node.state.stays.seen_packed(plates)
@@ -98,27 +98,27 @@ def test_an_erased_key_is_the_hash_of_its_plate_in_base_32():
         assert erased_key(plate) == "ERASED" + b32encode(digest).decode()[:10]
 
 
-def crowd_at(box, *waits_ms):
-    crowd = [
+def submit_batch(box, *waits_ms):
+    batch = [
         (100 + n, Track(chr(65 + n) * 5, 1, bytes([n]) * 16), box.now.mono_ms + wait_ms)
         for n, wait_ms in enumerate(waits_ms)
     ]
-    box.node.submit_tracks(crowd, box.now)
+    box.node.submit_tracks(batch, box.now)
     box.take()
 
 
-def test_nobody_hears_of_a_crowd_before_it_is_on_the_disk(pair):
+def test_a_batch_is_neither_acknowledged_nor_replicated_before_it_is_on_disk(pair):
     a, b = pair
     a.commits = False
-    crowd_at(a, 50, 50)
+    submit_batch(a, 50, 50)
     assert (a.answer(100), a.answer(101), b.node.state.inside) == (None, None, 0)
     a.persist()
     assert (a.answer(100).plate, a.answer(101).plate, b.node.state.inside) == ("AAAAA", "BBBBB", 2)
 
 
-def test_the_cars_of_a_crowd_are_listed_alike_whether_they_are_packed_or_not(stage, pair):
+def test_packed_and_unpacked_stays_of_a_batch_are_listed_identically(stage, pair):
     a, _ = pair
-    crowd_at(a, 50, 50)
+    submit_batch(a, 50, 50)
     assert a.node.state.stays.seen_packed(["AAAAA", "BBBBB"])
     packed = a.submit(ReadVehicles())
     assert a.shown("AAAAA")
@@ -129,28 +129,28 @@ def test_the_cars_of_a_crowd_are_listed_alike_whether_they_are_packed_or_not(sta
     assert a.answer(packed) == a.answer(unpacked)
 
 
-def test_a_request_of_a_crowd_does_nothing_after_its_deadline(pair):
+def test_a_request_in_a_batch_has_no_effect_after_its_deadline(pair):
     a, _ = pair
-    crowd_at(a, 0, 50)
+    submit_batch(a, 0, 50)
     assert a.answer(100) == TOO_LATE
     assert isinstance(a.answer(101), Entry)
     assert a.node.state.inside == 1
 
 
-def test_a_crowd_that_has_to_wait_is_refused_at_its_deadline(stage):
+def test_a_queued_batch_is_refused_at_its_deadline(stage):
     a = stage.box("a", 1).start(has_peers=True)
     stage.pass_ms(1)
     asleep_ms = a.node.next_deadline()
-    crowd_at(a, 5, 5)
+    submit_batch(a, 5, 5)
     assert a.node.next_deadline() == a.now.mono_ms + 5 < asleep_ms
     stage.pass_ms(5)
     assert {a.answer(100).code, a.answer(101).code} == {"not_ready"}
 
 
-def test_a_node_with_a_failing_disk_refuses_a_crowd(pair):
+def test_a_node_with_a_failing_disk_refuses_a_batch(pair):
     a, _ = pair
     a.observe(StorageFailed("full"))
-    crowd_at(a, 50, 50)
+    submit_batch(a, 50, 50)
     assert {a.answer(100).code, a.answer(101).code} == {"storage_failed"}
     assert a.node.state.inside == 0
 
@@ -164,7 +164,7 @@ def roomy(stage):
 
 
 def stream(box, count, pause_ms=1):
-    """Returns the number of deltas that these cars took."""
+    """Track ``count`` cars, and return the number of deltas that were sent for them."""
     before = len(box.has_sent(Delta))
     for _ in range(count):
         box.track(f"CAR{box.node.own_seq}")
@@ -172,7 +172,7 @@ def stream(box, count, pause_ms=1):
     return len(box.has_sent(Delta)) - before
 
 
-def test_the_entries_of_a_stream_are_published_together_and_soon(stage, roomy):
+def test_a_stream_of_entries_is_published_in_batches_with_a_bounded_delay(stage, roomy):
     a, b = roomy
     assert stream(a, STREAM_EVENTS) == STREAM_EVENTS
     assert stream(a, 305) < 40
@@ -185,13 +185,13 @@ def test_the_entries_of_a_stream_are_published_together_and_soon(stage, roomy):
     assert stream(a, 1, pause_ms=0) == 1
 
 
-def test_few_commits_of_many_entries_are_a_stream_too(roomy):
+def test_a_few_commits_of_many_entries_also_count_as_a_stream(roomy):
     a, _ = roomy
-    crowd_at(a, *[50] * STREAM_EVENTS)
+    submit_batch(a, *[50] * STREAM_EVENTS)
     assert stream(a, 3, pause_ms=0) == 0
 
 
-def test_a_node_that_has_waited_in_vain_publishes_at_once_again(roomy):
+def test_a_node_stops_batching_when_waiting_gathers_no_more_entries(roomy):
     a, _ = roomy
     stream(a, STREAM_EVENTS, pause_ms=0)
     a.tick()
@@ -199,7 +199,7 @@ def test_a_node_that_has_waited_in_vain_publishes_at_once_again(roomy):
     assert stream(a, 5, pause_ms=0) == 5
 
 
-def test_entries_that_wait_are_published_before_the_goodbye(stage, roomy):
+def test_pending_entries_are_published_before_the_goodbye(stage, roomy):
     a, b = roomy
     assert stream(a, STREAM_EVENTS + 5, pause_ms=0) == STREAM_EVENTS
     a.submit(Leave())
