@@ -155,7 +155,7 @@ class ControlClient:
 
         After `CODE_DAEMON_STOPPED` the client must reconnect, even if the daemon has restarted.
         """
-        return _said(self._next_reply(until_s))
+        return _error_as_trouble(self._next_reply(until_s))
 
     def _next_reply(self, until_s: float) -> Reply | Trouble:
         """The next page, which may be an error reply; Trouble if none arrives."""
@@ -166,7 +166,7 @@ class ControlClient:
             connection.exchange(min(left_s, WATCH_S))
             if (frame := connection.take()) is not None:
                 break
-            if self._has_nobody():
+            if self._is_daemon_gone():
                 return Trouble(CODE_DAEMON_STOPPED, f"{self.node} stopped while it was asked")
             if left_s <= 0 or not self.is_wanted():
                 return Trouble(CODE_TIMED_OUT, f"{self.node} did not answer in time")
@@ -181,7 +181,7 @@ class ControlClient:
         self.node = reply.node
         return reply
 
-    def _has_nobody(self) -> bool:
+    def _is_daemon_gone(self) -> bool:
         """True if no reply can arrive any more. The lock is consulted only before the handshake:
         afterwards, a daemon's last reply may still be in transit when its lock is released."""
         if self._connection.has_met:
@@ -198,7 +198,7 @@ class ControlClient:
         while True:
             reply = self._next_reply(until_s)
             if isinstance(reply, Trouble) or reply.id in ids:
-                return _said(reply)
+                return _error_as_trouble(reply)
 
     def call(
         self,
@@ -251,7 +251,7 @@ def document_of(page: Reply, items: list[Document]) -> Document:
     return envelope(page.kind, page.node, page.at_ms, body)
 
 
-def _said(reply: Reply | Trouble) -> Reply | Trouble:
+def _error_as_trouble(reply: Reply | Trouble) -> Reply | Trouble:
     """Convert an error reply to Trouble; return anything else unchanged."""
     return trouble_of(reply) if isinstance(reply, Reply) and reply.kind == "Error" else reply
 
@@ -271,7 +271,7 @@ def _find(path: Path, name: str, until_s: float) -> Trouble | None:
     )
     while True:
         try:
-            lives = lock_holder(path) is not None
+            is_running = lock_holder(path) is not None
             bound = _socket_file(path)
             if bound and not os.access(path, os.R_OK | os.W_OK):
                 if _socket_file(path) == bound:
@@ -279,9 +279,9 @@ def _find(path: Path, name: str, until_s: float) -> Trouble | None:
                 bound = None  # The file has just been removed, as it is when a daemon stops.
         except PermissionError:
             return not_permitted
-        if lives and bound:
+        if is_running and bound:
             return None
-        if not lives:
+        if not is_running:
             if bound and not lock_path(path).exists() and _listens(path):
                 return None
             return Trouble(CODE_NO_DAEMON, f"no daemon named {name} is running here")

@@ -44,7 +44,7 @@ def connect(
     ``PARKINGD_...`` variables, or as the only one running. ``timeout``: the timeout of each call in
     seconds, 5 by default. Raises `NoAnswer` if there is no such daemon.
     """
-    return CarPark(*_found(Target(name, cluster, runtime_dir, control), timeout))
+    return CarPark(*_resolve(Target(name, cluster, runtime_dir, control), timeout))
 
 
 def connect_async(
@@ -56,19 +56,17 @@ def connect_async(
     timeout: float | None = None,
 ) -> AsyncCarPark:
     """Like `connect`, for asyncio. Only the methods are coroutines; this function is not."""
-    return AsyncCarPark(*_found(Target(name, cluster, runtime_dir, control), timeout))
+    return AsyncCarPark(*_resolve(Target(name, cluster, runtime_dir, control), timeout))
 
 
-def _found(given: Target, timeout: float | None) -> tuple[Connections, float]:
+def _resolve(given: Target, timeout: float | None) -> tuple[Connections, float]:
     """The connection pool for the selected daemon, and the timeout of a call."""
     environ = trimmed(os.environ)
     try:
         seconds = timeout_s(timeout, environ)
         socket = find_socket(given, environ)
     except LocalError as error:
-        hint = error.hint.replace("--", "").replace(
-            "runtime-dir", "runtime_dir"
-        )  # Flags to arguments.
+        hint = error.hint.replace("--", "").replace("runtime-dir", "runtime_dir")  # Not flags here.
         raise NoAnswer("usage", str(error), hint) from None
     if isinstance(socket, Trouble):
         raise error_of(socket)

@@ -40,7 +40,7 @@ from parkingd.protocol.api.denials import UNDECIDED, WARNING_UNKNOWN_MODE, Denia
 
 CLOSED: Final = Trouble("closed", "the program has closed this car park", "connect again")
 
-_PASSING: Final = frozenset(
+_TRANSIENT: Final = frozenset(
     {
         CODE_NO_DAEMON,
         CODE_DAEMON_STOPPED,
@@ -59,12 +59,12 @@ _UNANSWERED: Final = frozenset(
         CODE_PROTOCOL_VERSION,
         CODE_TIMED_OUT,
         "not_answered",
-        *_PASSING,
+        *_TRANSIENT,
     }
 )
 """The codes of `NoAnswer`. Every other code belongs to `Refused`."""
 
-_NEXT_STEPS: Final = {
+_DEFAULT_HINTS: Final = {
     CODE_TIMED_OUT: "give it a longer timeout, or ask another node",
     CODE_DAEMON_STOPPED: "start it again, or ask another node",
     CODE_NO_DAEMON: "start it, or ask another node",
@@ -161,7 +161,7 @@ class Connections:
             if self.is_closed:
                 answer = CLOSED
             is_late = time.monotonic() + pause_s >= until_s
-            if once or answer.code not in _PASSING or is_late or not is_wanted():
+            if once or answer.code not in _TRANSIENT or is_late or not is_wanted():
                 raise error_of(answer, args.get("request"), doubt)
             time.sleep(pause_s)
             pause_s = min(2 * pause_s, PAUSE_S_MAX)
@@ -224,5 +224,5 @@ def error_of(trouble: Trouble, request: bytes | None = None, doubt: str = "") ->
             reason += f"; {doubt}"
         hint = f'repeat it with request="{id_}": it has one effect, however often it is asked for'
     else:
-        hint = hint or _NEXT_STEPS.get(code, "")
+        hint = hint or _DEFAULT_HINTS.get(code, "")
     return NoAnswer(code, reason, hint, node, id_)

@@ -57,7 +57,7 @@ class _Reader:
             self._client = client
         return self._client
 
-    def rest(self) -> None:
+    def release(self) -> None:
         """Return the connection to the pool after a page has arrived."""
         if self._client is not None:
             self._connections.give_back(self._client)
@@ -94,7 +94,7 @@ def past_events(
     journal = JournalPages(reader, chosen)
     last = _end(reader, journal)
     pages = journal.pages(0, last) if limit is None else journal.newest(limit, last)
-    return Events(_told(reader, pages))
+    return Events(_events_of(reader, pages))
 
 
 def coming_events(
@@ -109,7 +109,7 @@ def coming_events(
     reader = _Reader(connections, timeout_s, is_wanted)
     journal = JournalPages(reader, chosen, reconnect_s)
     begin = _end(reader, journal) if after is None else after
-    return Events(_told(reader, journal.follow(begin)))
+    return Events(_events_of(reader, journal.follow(begin)))
 
 
 def _end(reader: _Reader, journal: JournalPages) -> int:
@@ -117,7 +117,7 @@ def _end(reader: _Reader, journal: JournalPages) -> int:
         last = journal.end()
         if isinstance(last, Trouble):
             raise error_of(last)
-        reader.rest()
+        reader.release()
         return last
     except BrokenPipeError:
         raise error_of(CLOSED) from None
@@ -127,7 +127,7 @@ def _end(reader: _Reader, journal: JournalPages) -> int:
         reader.close()
 
 
-def _told(reader: _Reader, pages: Iterable[Page | Trouble]) -> Iterator[list[Event]]:
+def _events_of(reader: _Reader, pages: Iterable[Page | Trouble]) -> Iterator[list[Event]]:
     """The events of each page, until the pages end or the reader is closed."""
     try:
         for page in pages:
@@ -135,7 +135,7 @@ def _told(reader: _Reader, pages: Iterable[Page | Trouble]) -> Iterator[list[Eve
                 if page.code != CLOSED.code:
                     raise error_of(page)
                 return
-            reader.rest()
+            reader.release()
             # A reader that starts at 0 has missed nothing: older events have merely expired.
             gone = [missed_event(page)] if page.missed and page.after else []
             yield [event_of(each) for each in (*gone, *page.events)]

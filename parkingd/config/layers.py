@@ -29,8 +29,8 @@ _KEY_PART: Final = r"""(?:[\w-]++|"[^"\n]*+"|'[^'\n]*+')[ \t]*+"""
 _LONG_KEY: Final = re.compile(rf"(?<![\w-]){_KEY_PART}(?:\.[ \t]*+{_KEY_PART}){{{KEY_PARTS_MAX}}}")
 
 _ERROR_LINE: Final = re.compile(r"at line (\d+)")
-_TYPED_QUOTES: Final = frozenset("\u201c\u201d\u201e\u00ab\u00bb\u2018\u2019\u201a")
-_UNSEEN_SPACES: Final = frozenset("\u00a0\u2007\u202f\u200b\ufeff")
+_SMART_QUOTES: Final = frozenset("\u201c\u201d\u201e\u00ab\u00bb\u2018\u2019\u201a")
+_INVISIBLE_SPACES: Final = frozenset("\u00a0\u2007\u202f\u200b\ufeff")
 """Smart quotes and invisible spaces come with text copied from a web page or a document."""
 
 _SERVICE_LINK: Final = re.compile(r"PARKINGD_(SERVICE|PORT)_[A-Z0-9_]+")
@@ -105,9 +105,9 @@ def _correction(text: str, error: Exception) -> str:
     lines = text.split("\n")
     number = int(found[1]) if found is not None else 0
     letters = set(lines[number - 1]) if 0 < number <= len(lines) else set()
-    if letters & _TYPED_QUOTES:
+    if letters & _SMART_QUOTES:
         return f"write plain quotes in line {number}: a word processor has changed them"
-    if letters & _UNSEEN_SPACES:
+    if letters & _INVISIBLE_SPACES:
         return f"type the spaces of line {number} again: some are no plain spaces"
     return "correct it"
 

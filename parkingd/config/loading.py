@@ -41,7 +41,7 @@ PORT_MAX: Final = 65_534
 JOURNAL_DAYS_MAX: Final = 3_650
 """Ten years; a greater number is a mistake."""
 
-_IDLE_WITHOUT: Final = {
+_INVALID_WITHOUT: Final = {
     "etcd": ("etcd_ca", "etcd_cert", "etcd_user"),
     "etcd_cert": ("etcd_cert_key",),
     "etcd_user": ("etcd_password_file",),
@@ -182,7 +182,7 @@ def _checked(settings: Settings, host_name: str | None, warnings: tuple[str, ...
     if join is not None and cluster != join.cluster:
         chosen = settings.get("cluster")
         assert chosen is not None
-        raise chosen.wrong(f"is not the one of the invitation, {join.cluster}", "leave it out")
+        raise chosen.invalid(f"is not the one of the invitation, {join.cluster}", "leave it out")
     ephemeral = settings.switch("ephemeral", False)
     cookie, cookie_file = _cookie(settings)
     thresholds = _thresholds(settings)
@@ -197,15 +197,15 @@ def _checked(settings: Settings, host_name: str | None, warnings: tuple[str, ...
         cookie_file=cookie_file,
         home=settings.home,
         join=join,
-        spaces=_or(settings.whole("spaces", 1, SPACES_MAX), 100),
-        gates=_or(settings.whole("gates", 1, GATES_MAX), 4),
+        spaces=_or(settings.integer("spaces", 1, SPACES_MAX), 100),
+        gates=_or(settings.integer("gates", 1, GATES_MAX), 4),
         admission=admission,
         almost_full=thresholds.almost_full,
         almost_full_clear=thresholds.almost_full_clear,
         full=thresholds.full,
         full_clear=thresholds.full_clear,
         host=_host(settings),
-        port=settings.whole("port", 0, PORT_MAX),
+        port=settings.integer("port", 0, PORT_MAX),
         peers=tuple(dict.fromkeys((*settings.peers(), *(join.addresses if join else ())))),
         mdns=settings.switch("mdns", True),
         srv=settings.dns_name("srv"),
@@ -218,7 +218,7 @@ def _checked(settings: Settings, host_name: str | None, warnings: tuple[str, ...
         dns=settings.name_server("dns"),
         data_dir=used_dir,
         ephemeral=ephemeral,
-        journal_days=_or(settings.whole("journal_days", 1, JOURNAL_DAYS_MAX), 30),
+        journal_days=_or(settings.integer("journal_days", 1, JOURNAL_DAYS_MAX), 30),
         runtime_dir=settings.path("runtime_dir") or default_runtime_dir(settings.environ),
         log_level=settings.choice("log_level", LOG_LEVELS) or "info",
         log_format=settings.choice("log_format", LOG_FORMATS),
@@ -235,12 +235,12 @@ def _checked(settings: Settings, host_name: str | None, warnings: tuple[str, ...
 
 def _etcd(settings: Settings, admission: str) -> tuple[EtcdAddress, ...]:
     """The etcd endpoints. Raises ConfigError if a related setting is missing or has no effect."""
-    addresses = settings.engine()
+    addresses = settings.etcd_addresses()
     if admission == STRONG and not addresses:
         chosen = settings.get("admission")
         assert chosen is not None
-        raise chosen.wrong("needs etcd", "give --etcd, such as --etcd http://127.0.0.1:2379")
-    _refuse_idle(settings, has_engine=bool(addresses))
+        raise chosen.invalid("needs etcd", "give --etcd, such as --etcd http://127.0.0.1:2379")
+    _check_dependencies(settings, has_etcd=bool(addresses))
     for key in ("etcd_ca", "etcd_cert"):
         given = settings.get(key)
         if given is not None and not any(address.is_tls for address in addresses):
@@ -258,10 +258,10 @@ def _etcd(settings: Settings, admission: str) -> tuple[EtcdAddress, ...]:
     return addresses
 
 
-def _refuse_idle(settings: Settings, *, has_engine: bool) -> None:
+def _check_dependencies(settings: Settings, *, has_etcd: bool) -> None:
     """Raise ConfigError for a setting that has no effect because another one is missing."""
-    for needed, keys in _IDLE_WITHOUT.items():
-        is_missing = not has_engine if needed == "etcd" else settings.get(needed) is None
+    for needed, keys in _INVALID_WITHOUT.items():
+        is_missing = not has_etcd if needed == "etcd" else settings.get(needed) is None
         for key in keys:
             given = settings.get(key)
             if given is not None and is_missing:
@@ -315,18 +315,18 @@ def _default_name(host_name: str | None) -> str:
 def _thresholds(settings: Settings) -> Thresholds:
     """The thresholds. One that has no `clear` value keeps the default hysteresis."""
     usual = DEFAULT_THRESHOLDS
-    almost = _or(settings.whole("almost_full", 1, PERCENT_MAX), usual.almost_full)
+    almost = _or(settings.integer("almost_full", 1, PERCENT_MAX), usual.almost_full)
     almost_clear = _or(
-        settings.whole("almost_full_clear", 1, PERCENT_MAX),
+        settings.integer("almost_full_clear", 1, PERCENT_MAX),
         max(1, almost - (usual.almost_full - usual.almost_full_clear)),
     )
-    full = _or(settings.whole("full", 1, PERCENT_MAX), usual.full)
-    full_clear = _or(settings.whole("full_clear", 1, PERCENT_MAX), full)
+    full = _or(settings.integer("full", 1, PERCENT_MAX), usual.full)
+    full_clear = _or(settings.integer("full_clear", 1, PERCENT_MAX), full)
     for key, at, clear in (("almost_full", almost, almost_clear), ("full", full, full_clear)):
         if clear > at:
             value = settings.get(f"{key}_clear")
             assert value is not None
-            raise value.wrong(f"is above {key}, which is {at}", f"give 1 to {at}")
+            raise value.invalid(f"is above {key}, which is {at}", f"give 1 to {at}")
     return Thresholds(almost, almost_clear, full, full_clear)
 
 
@@ -387,7 +387,7 @@ def _host(settings: Settings) -> str | None:
     if address is None or address.is_multicast:
         value = settings.get("host")
         assert value is not None
-        raise value.wrong("is not an IP address", "give one of this machine, such as 127.0.0.1")
+        raise value.invalid("is not an IP address", "give one of this machine, such as 127.0.0.1")
     return str(address)
 
 

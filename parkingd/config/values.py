@@ -54,7 +54,7 @@ class Value:
     depth: int
     """The precedence of its layer; the greater depth wins."""
 
-    def wrong(self, what: str, allowed: str) -> ConfigError:
+    def invalid(self, what: str, allowed: str) -> ConfigError:
         """The error for this value. Secrets are redacted."""
         shown = "..." if self.key in ("cookie", "join") else quoted(self.raw)
         return ConfigError(f"{self.key} = {shown} (from {self.origin}) {what}", allowed)
@@ -86,11 +86,11 @@ class Settings:
         if value is None:
             return None
         if not isinstance(value.raw, str):
-            raise value.wrong("is not a text", "put it in quotes")
+            raise value.invalid("is not a text", "put it in quotes")
         if not value.raw.strip():
-            raise value.wrong("is empty", "give a value or leave it out")
+            raise value.invalid("is empty", "give a value or leave it out")
         if "\0" in value.raw or any("\ud800" <= char <= "\udfff" for char in value.raw):
-            raise value.wrong("is not valid UTF-8 text", "give plain text")
+            raise value.invalid("is not valid UTF-8 text", "give plain text")
         return value.raw
 
     def name(self, key: str, default: str) -> str:
@@ -99,7 +99,7 @@ class Settings:
         if text is None:
             return default
         if not valid_name(text):
-            raise self._values[key].wrong("is not a name", _NAME_RULE)
+            raise self._values[key].invalid("is not a name", _NAME_RULE)
         return text
 
     def choice(self, key: str, allowed: tuple[str, ...]) -> str | None:
@@ -107,10 +107,10 @@ class Settings:
         text = self.text(key)
         if text is not None and text not in allowed:
             what = f"is not possible{suggestion(text, allowed)}"
-            raise self._values[key].wrong(what, f"give {' or '.join(allowed)}")
+            raise self._values[key].invalid(what, f"give {' or '.join(allowed)}")
         return text
 
-    def whole(self, key: str, smallest: int, largest: int) -> int | None:
+    def integer(self, key: str, smallest: int, largest: int) -> int | None:
         """An integer in this inclusive range."""
         value = self.get(key)
         if value is None:
@@ -118,19 +118,19 @@ class Settings:
         allowed = f"give a whole number from {smallest} to {largest}"
         match value.raw:
             case bool():
-                raise value.wrong("is not a number", allowed)
+                raise value.invalid("is not a number", allowed)
             case int(number):
                 pass
             case str(text) if value.origin.startswith("file "):
-                raise value.wrong("is a text, not a number", f"{allowed}, without quotes")
+                raise value.invalid("is a text, not a number", f"{allowed}, without quotes")
             case str(text) if re.fullmatch(r"-?[0-9]{1,12}", text.strip()):
                 number = int(text)
             case str(text) if re.fullmatch(r"-?[0-9]+", text.strip()):
-                raise value.wrong("is out of range", allowed)
+                raise value.invalid("is out of range", allowed)
             case _:
-                raise value.wrong("is not a whole number", allowed)
+                raise value.invalid("is not a whole number", allowed)
         if not smallest <= number <= largest:
-            raise value.wrong("is out of range", allowed)
+            raise value.invalid("is out of range", allowed)
         return number
 
     def switch(self, key: str, default: bool) -> bool:
@@ -146,7 +146,7 @@ class Settings:
             case str(text) if text.lower() in _FALSE and not self._in_file(key):
                 return False
         allowed = "give true or false" if self._in_file(key) else "give 1 or 0"
-        raise self._values[key].wrong("is neither on nor off", allowed)
+        raise self._values[key].invalid("is neither on nor off", allowed)
 
     def path(self, key: str) -> Path | None:
         """An absolute path; a leading ``~/`` expands to the home directory."""
@@ -155,7 +155,7 @@ class Settings:
             return None
         if text == "~" or text.startswith("~/"):
             if self.home is None:
-                raise self._values[key].wrong("needs HOME, which is not set", "give a full path")
+                raise self._values[key].invalid("needs HOME, which is not set", "give a full path")
             return self.home / text[2:]
         return Path(text).absolute()
 
@@ -172,9 +172,8 @@ class Settings:
                 content = (stream.readline if text == "-" else stream.read)(TEXT_BYTES_MAX)
         except OSError as error:
             what = f"is no invitation, and no file that can be read: {error.strerror}"
-            raise self._values[key].wrong(what, "give all that `parkingd-ctl invite` prints") from (
-                error
-            )
+            hint = "give all that `parkingd-ctl invite` prints"
+            raise self._values[key].invalid(what, hint) from error
         return read_invitation(content.decode(encoding_of(content), errors="replace"))
 
     def peers(self) -> tuple[Address, ...]:
@@ -185,13 +184,13 @@ class Settings:
         items = self._items(value, "host:port")
         return tuple(dict.fromkeys(_peer(value, item) for item in items))
 
-    def engine(self) -> tuple[EtcdAddress, ...]:
+    def etcd_addresses(self) -> tuple[EtcdAddress, ...]:
         """The etcd endpoints, without duplicates."""
         value = self.get("etcd")
         if value is None:
             return ()
         items = self._items(value, "http://127.0.0.1:2379")
-        return tuple(dict.fromkeys(_engine_address(value, item) for item in items))
+        return tuple(dict.fromkeys(_etcd_address(value, item) for item in items))
 
     def _items(self, value: Value, example: str) -> list[object]:
         """The items of a list: an array in the file, a comma-separated string elsewhere."""
@@ -200,11 +199,11 @@ class Settings:
             case str(text):
                 items: list[object] = [part for part in text.split(",") if part.strip()]
                 if self._in_file(key):
-                    raise value.wrong("is not a list", f'write {key} = ["{example}"]')
+                    raise value.invalid("is not a list", f'write {key} = ["{example}"]')
             case list(parts):
                 items = list(parts)
             case _:
-                raise value.wrong("is not a list", f'write {key} = ["{example}"]')
+                raise value.invalid("is not a list", f'write {key} = ["{example}"]')
         if len(items) > PEERS_MAX:
             raise ConfigError(
                 f"{key} (from {value.origin}) are {len(items)}", f"give at most {PEERS_MAX}"
@@ -219,9 +218,9 @@ class Settings:
         name = text.strip().removesuffix(".")
         if len(name) > DNS_NAME_LENGTH_MAX:
             what = f"has more than {DNS_NAME_LENGTH_MAX} characters"
-            raise self._values[key].wrong(what, _DNS_NAME_RULE)
+            raise self._values[key].invalid(what, _DNS_NAME_RULE)
         if not _DNS_NAME.fullmatch(name) or is_ip_address(name):
-            raise self._values[key].wrong("is not a name in the DNS", _DNS_NAME_RULE)
+            raise self._values[key].invalid("is not a name in the DNS", _DNS_NAME_RULE)
         return name
 
     def name_server(self, key: str) -> Address | None:
@@ -232,7 +231,7 @@ class Settings:
         host, port = host_and_port(text.strip())
         if not dialable(host) or port == 0:
             allowed = "write 10.0.0.53, 10.0.0.53:5353, fd00::53 or [fd00::53]:5353"
-            raise self._values[key].wrong("is not the address of a name server", allowed)
+            raise self._values[key].invalid("is not the address of a name server", allowed)
         return Address(host, DNS_PORT if port is None else port)
 
     def listener(self, key: str) -> Address | None:
@@ -245,7 +244,7 @@ class Settings:
         host, port = host_and_port(text if ":" in text else f"{LOOPBACK}:{text}")
         if port is None or not (dialable(host) or host in ("0.0.0.0", "::")):
             allowed = "write 9744, 10.0.0.2:9744, 0.0.0.0:9744 or [::]:9744"
-            raise value.wrong("is not a port, nor an IP address with one", allowed)
+            raise value.invalid("is not a port, nor an IP address with one", allowed)
         return Address(host, port)
 
     def _in_file(self, key: str) -> bool:
@@ -265,7 +264,7 @@ def _peer(value: Value, item: object) -> Address:
     )
 
 
-def _engine_address(value: Value, item: object) -> EtcdAddress:
+def _etcd_address(value: Value, item: object) -> EtcdAddress:
     """``http://host:port`` or ``https://host:port``."""
     if isinstance(item, str):
         scheme, mark, rest = item.strip().removesuffix("/").partition("://")

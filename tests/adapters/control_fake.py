@@ -1,4 +1,4 @@
-"""A control server on a real socket, in a thread of its own, answered by a function."""
+"""A real control server in its own thread, backed by a fake node."""
 
 from __future__ import annotations
 
@@ -119,11 +119,11 @@ class FakeNode:
             ("GHOST2", NOON_MS + 8, 2, "gary", REPLICA, 30, ()),
         )
         self.instead: Outcome | None = None
-        """Answered whatever is asked."""
+        """If set, the reply to every command."""
         self.silent = False
         self.log_is_empty = False
         self.is_busy = False
-        """Too much so to look for plates."""
+        """Whether the search for similar plates fails with ``overloaded``."""
         self.requests: dict[bytes, int] = {}
 
     def __call__(self, command: Command) -> Iterable[Outcome]:
@@ -286,7 +286,7 @@ _STATUS = Status(
 
 
 class RunningServer:
-    """The server, its lock and its loop. Touch ``server`` from other threads only to read."""
+    """The server, its lock and its loop. Other threads may only read from ``server``."""
 
     def __init__(self, path: Path, node: FakeNode) -> None:
         self.path = path
@@ -317,7 +317,7 @@ class RunningServer:
         if outcomes:
             self.server.reply(handle, outcomes[-1])
         if isinstance(command, Leave):
-            self._loop.stop()  # As a daemon does: it answers, ends and lets go of its lock.
+            self._loop.stop()  # Like a daemon: reply, stop, then release the lock.
 
     def _on_direct(self, handle: int, direct: Direct) -> None:
         match direct:
@@ -331,7 +331,7 @@ class RunningServer:
 
     def stop(self) -> None:
         if self._thread.is_alive():
-            with suppress(RuntimeError):  # It has ended in this moment.
+            with suppress(RuntimeError):  # The loop has just closed.
                 self._loop.call_soon_threadsafe(self._loop.stop)
         self._thread.join(10)
         assert not self._thread.is_alive()

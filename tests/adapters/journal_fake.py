@@ -1,4 +1,4 @@
-"""A daemon that has nothing but a journal: the lock, the socket, and events put there by hand."""
+"""A fake daemon that serves only a journal, whose events the test supplies."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ def event(seq: int, kind: str = "admitted", **more: object) -> dict[str, Any]:
 class JournalDaemon(StandIn):
     """Answers ``journal``; ``events`` may be appended to while it runs.
 
-    ``to_come`` happens as soon as a reader waits for what comes after a line that it knows.
+    ``to_come`` is appended to ``events`` at the next request that has a cursor.
     """
 
     def __init__(self, path: Path) -> None:

@@ -1,4 +1,4 @@
-"""The ops port on a real socket: with a function for answers, or with a scripted node behind it."""
+"""The ops port on a real socket, backed by an echo handler or by a scripted node."""
 
 from __future__ import annotations
 
@@ -21,16 +21,16 @@ from parkingd.protocol.effects import Effects
 from parkingd.protocol.wire.messages import Address, Message, Sender
 from tests.unit.scripted import Box
 
-PATIENCE_S = 10.0
-"""Everything here takes a hundredth of that on an idle machine."""
+TIMEOUT_S = 10.0
+"""About a hundred times the time that any step takes on an idle machine."""
 
 ANY_PORT = Address("127.0.0.1", 0)
 BIG = b"x" * 24 * 1024 * 1024
-"""More than any two sockets hold between them."""
+"""More than the send and receive buffers of a connection hold together."""
 
 
 async def answer(request: Request) -> Response:
-    """Says what was asked for; ``/big`` is large, and ``/later`` takes its time."""
+    """Echo the request target. ``/big`` returns a large body, and ``/later`` is slow."""
     target = request.target
     if target == "/later":
         await asyncio.sleep(0.05)
@@ -66,13 +66,13 @@ class Running:
         )
 
     def stop(self) -> None:
-        """As the daemon does; no task had a bug, and none is left."""
+        """Stop the server as the daemon does, and assert that no task failed."""
         if self._loop.is_closed():
             return
         stopping = asyncio.run_coroutine_threadsafe(self.server.stop(), self._loop)
-        stopping.result(PATIENCE_S)
+        stopping.result(TIMEOUT_S)
         self._loop.call_soon_threadsafe(self._loop.stop)
-        self._thread.join(PATIENCE_S)
+        self._thread.join(TIMEOUT_S)
         assert not self._thread.is_alive()
         assert self.failures == []
 
@@ -87,7 +87,7 @@ class Running:
 
 
 class Reply:
-    """What came back."""
+    """A parsed HTTP response."""
 
     def __init__(self, head: bytes, body: bytes) -> None:
         line, *rows = head.decode("ascii").split("\r\n")
@@ -102,10 +102,10 @@ class Reply:
 
 
 class Client:
-    """A socket, and what of it has been read."""
+    """A minimal HTTP client on a raw socket."""
 
     def __init__(self, port: int, host: str = "127.0.0.1") -> None:
-        self.socket = socket.create_connection((host, port), timeout=PATIENCE_S)
+        self.socket = socket.create_connection((host, port), timeout=TIMEOUT_S)
         self._read = bytearray()
 
     def __enter__(self) -> Client:
@@ -118,7 +118,7 @@ class Client:
         self.socket.sendall(data)
 
     def ask(self, target: str, method: str = "GET", *headers: str) -> None:
-        """A whole request."""
+        """Send a complete request."""
         lines = [f"{method} {target} HTTP/1.1", "Host: gary", *headers, "", ""]
         self.send("\r\n".join(lines).encode())
 
@@ -129,7 +129,7 @@ class Client:
         self._read += data
 
     def reply(self, *, is_head: bool = False) -> Reply:
-        """The next one; EOFError if the server closes before it is complete."""
+        """The next response. Raises EOFError if the server closes before it is complete."""
         while b"\r\n\r\n" not in self._read:
             self._more()
         head, _, self._read = self._read.partition(b"\r\n\r\n")
@@ -142,12 +142,12 @@ class Client:
         return reply
 
     def reply_to(self, target: str) -> Reply:
-        """Ask for it by GET."""
+        """Send a GET and return its response."""
         self.ask(target)
         return self.reply()
 
     def is_closed(self) -> bool:
-        """Whether the server closes without another word."""
+        """Whether the server closes the connection without sending more data."""
         if self._read:
             return False
         try:
@@ -158,7 +158,7 @@ class Client:
 
 @contextmanager
 def running() -> Iterator[Running]:
-    """A server that `answer` answers for."""
+    """A running server with `answer` as its handler."""
     server = Running(lambda ended: HttpServer(ANY_PORT, answer, ended))
     try:
         yield server
@@ -167,12 +167,12 @@ def running() -> Iterator[Running]:
 
 
 class OpsOnStage:
-    """The ops port of one scripted node, told of everything as the daemon tells it."""
+    """The ops port of one scripted node, wired up as the daemon does it."""
 
     def __init__(self, box: Box) -> None:
         self.box = box
         self.ticked_ms: int | None = None
-        """None: just now."""
+        """The time of the last timer tick; None: now."""
         self.network = Counters()
         self.service = OpsService(
             box.name,
@@ -216,7 +216,7 @@ class OpsOnStage:
         self.box.take()
 
     def _read_journal(self, handle: int, asked: ReadJournal, answers: Answers) -> None:
-        """Nothing has happened."""
+        """Reply with an empty journal."""
         body = {"items": [], "next": 0, "missed": 0, "last": 0, "journal": "0a"}
         answers.reply_document(handle, "EventList", body)
 
@@ -239,9 +239,9 @@ class OpsOnStage:
         asyncio.run(self.service.stop())
 
     def look(self) -> MetricsInput:
-        """What a scrape sees."""
+        """The input of a scrape."""
         return asyncio.run(self.service.look())
 
     def get(self, target: str) -> Response:
-        """The response to a GET, without the way there."""
+        """The response to a GET, bypassing the socket."""
         return asyncio.run(Routes(self.service).answer(Request("GET", target, {})))

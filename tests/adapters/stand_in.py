@@ -1,4 +1,4 @@
-"""What stands in for a daemon holds: the lock, the control socket, and a thread that answers."""
+"""The base class of fake daemons: a lock, a control socket and a thread that serves it."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ POLL_MS = 10
 
 
 class StandIn:
-    """Answers as its subclass does: `asked_for` for each request, `turn` again and again."""
+    """Subclasses implement `asked_for`, called per request, and `turn`, called periodically."""
 
     def __init__(self, path: Path) -> None:
         self.path = path
@@ -33,21 +33,21 @@ class StandIn:
         assert self._bound.wait(5)
 
     def stop(self) -> None:
-        """Also twice."""
+        """Stop the fake daemon. Idempotent."""
         if not self._ended.is_set():
             self._ended.set()
             self._thread.join(10)
             self._lock.release()
 
     def begin(self) -> None:
-        """A new process: nobody waits any more."""
+        """Called at each start, to reset the state that a restart loses."""
 
     def asked_for(self, link: bytes, request: Request) -> None:
-        """A request has come by this link."""
+        """Handle a request. ``link`` is the ZeroMQ identity of its client."""
         raise NotImplementedError
 
     def turn(self) -> None:
-        """Time has passed, or a request was taken."""
+        """Called after each request and each poll timeout."""
 
     def send(self, link: bytes, reply: Reply) -> None:
         self._socket.send_multipart([link, encode_reply(reply)])

@@ -1,4 +1,4 @@
-"""The cameras of `examples/` with a real control socket: one id for one car, however it goes."""
+"""The example cameras against a real control socket: each car keeps one request id."""
 
 from __future__ import annotations
 
@@ -24,10 +24,10 @@ def decision(word: str, reason: str, asked: AskToEnter) -> Decision:
     return Decision(word, reason, asked.plate, asked.gate, 7, "gary", 1, request=asked.request)
 
 
-def film(
+def run_camera(
     folder: Path, plates: str, barrier: str = "printf o", camera: Sequence[str] = SHELL
 ) -> list[str]:
-    """What it says; every time the barrier opens is one letter in the file `opened`."""
+    """Run a camera and return its output. Each opening of the barrier appends to `opened`."""
     environ = {
         "PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}",
         "HOME": str(folder),
@@ -47,7 +47,7 @@ def film(
 
 
 def answer_with(server: RunningServer, *answers: tuple[str, str]) -> None:
-    """The decisions of the next cars that ask, in this order."""
+    """Script the decisions for the next admission requests, in order."""
     left = list(answers)
 
     def answer(command: Command) -> tuple[Outcome, ...]:
@@ -58,12 +58,12 @@ def answer_with(server: RunningServer, *answers: tuple[str, str]) -> None:
 
 
 @both
-def test_a_car_that_is_admitted_gets_in_and_a_denial_says_why(
+def test_the_barrier_opens_for_an_admitted_car_and_a_denial_shows_its_reason(
     tmp_path: Path, camera: Sequence[str]
 ) -> None:
     with running(tmp_path) as server:
         answer_with(server, ("admitted", "ok"), ("denied", "full"))
-        assert film(tmp_path, "KA PI 314\nM-TX 42\n", camera=camera) == [
+        assert run_camera(tmp_path, "KA PI 314\nM-TX 42\n", camera=camera) == [
             "KA PI 314: admitted",
             "M-TX 42: denied, full",
         ]
@@ -81,7 +81,7 @@ def test_a_plate_that_looks_like_a_flag_is_decided_like_any_other(
 ) -> None:
     with running(tmp_path) as server:
         answer_with(server, ("denied", "invalid_plate"))
-        assert film(tmp_path, f"{plate}\n") == [f"{plate}: denied, invalid_plate"]
+        assert run_camera(tmp_path, f"{plate}\n") == [f"{plate}: denied, invalid_plate"]
         (asked,) = (asked for asked in server.node.seen if isinstance(asked, AskToEnter))
         assert (asked.plate, asked.gate) == (plate, 3)
         assert not (tmp_path / "opened").exists()
@@ -89,31 +89,33 @@ def test_a_plate_that_looks_like_a_flag_is_decided_like_any_other(
 
 @both
 @pytest.mark.parametrize("reason", ["no_owner", "draining"])
-def test_a_car_about_which_nobody_decided_asks_again_under_the_same_id(
+def test_an_undecided_admission_is_retried_with_the_same_request_id(
     tmp_path: Path, reason: str, camera: Sequence[str]
 ) -> None:
     with running(tmp_path) as server:
         answer_with(server, ("denied", reason), ("admitted", "ok"))
-        assert film(tmp_path, "ABC123\n", camera=camera) == ["ABC123: admitted"]
+        assert run_camera(tmp_path, "ABC123\n", camera=camera) == ["ABC123: admitted"]
         ids = [asked.request for asked in server.node.seen if isinstance(asked, AskToEnter)]
     assert len(ids) == 2
     assert len(set(ids)) == 1
     assert (tmp_path / "opened").read_text() == "o"
 
 
-def test_without_a_daemon_the_barrier_stays_closed_and_the_id_is_said(tmp_path: Path) -> None:
-    (line,) = film(tmp_path, "ABC123\n")
+def test_without_a_daemon_the_barrier_stays_closed_and_the_request_id_is_printed(
+    tmp_path: Path,
+) -> None:
+    (line,) = run_camera(tmp_path, "ABC123\n")
     assert line.startswith("ABC123: nobody answered; repeat it with --request-id ")
     assert len(line.split()[-1]) == 32
     assert not (tmp_path / "opened").exists()
 
 
 @both
-def test_what_the_camera_sends_reaches_neither_the_terminal_nor_the_barrier(
+def test_camera_input_reaches_neither_the_terminal_nor_the_barrier_command(
     tmp_path: Path, camera: Sequence[str]
 ) -> None:
     """Control characters are not shown, and the command that opens the barrier reads no plates."""
     with running(tmp_path) as server:
         answer_with(server, ("admitted", "ok"), ("denied", "full"))
-        said = film(tmp_path, "A\x1b[2J\r\nB2", "cat; printf o", camera)
-    assert said == ["A?[2J: admitted", "B2: denied, full"]
+        output = run_camera(tmp_path, "A\x1b[2J\r\nB2", "cat; printf o", camera)
+    assert output == ["A?[2J: admitted", "B2: denied, full"]

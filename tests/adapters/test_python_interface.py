@@ -1,4 +1,4 @@
-"""`parkingd.connect`: objects, exceptions, and requests that outlive their daemon."""
+"""`parkingd.connect`: result objects, exceptions, and retries across daemon restarts."""
 
 from __future__ import annotations
 
@@ -60,7 +60,7 @@ def lot(server: RunningServer, tmp_path: Path) -> Iterator[parkingd.CarPark]:
 
 
 def as_json(value: Any) -> Any:
-    """An answer as it was; a field that was not there is left out."""
+    """Convert a result object back to JSON, omitting optional fields that are unset."""
     if dataclasses.is_dataclass(value):
         found = {each.name: getattr(value, each.name) for each in dataclasses.fields(value)}
         optional = ("text", "settle", "majority")
@@ -74,12 +74,12 @@ def as_json(value: Any) -> Any:
     return [as_json(each) for each in value] if isinstance(value, tuple) else value
 
 
-def test_a_majority_is_an_object_where_there_is_one() -> None:
+def test_the_majority_field_is_an_object_or_none() -> None:
     status = next(document for document in SHOWN if document["kind"] == "Status")
-    told = {"heard": True, "round_ms": 4, "behind": 0, "exits_waiting": 2}
+    reported = {"heard": True, "round_ms": 4, "behind": 0, "exits_waiting": 2}
     assert answers.answer_of(answers.Status, status).majority is None
-    told_of = answers.answer_of(answers.Status, status | {"majority": told}).majority
-    assert told_of == answers.Majority(**told)
+    majority = answers.answer_of(answers.Status, status | {"majority": reported}).majority
+    assert majority == answers.Majority(**reported)
 
 
 @pytest.mark.parametrize("document", SHOWN, ids=lambda document: document["kind"])
@@ -92,7 +92,7 @@ def test_an_object_has_the_names_and_values_of_the_json(document: dict[str, Any]
     assert as_json(found) | {"api": document["api"], "kind": document["kind"]} == document
 
 
-def test_answers_are_true_where_they_say_yes(lot: parkingd.CarPark) -> None:
+def test_the_truth_value_of_a_result_reflects_its_outcome(lot: parkingd.CarPark) -> None:
     assert lot.enter("ABC 123", 1)
     assert not lot.enter("ABC 123", 9)
     assert lot.where("CAR000000")
@@ -101,13 +101,13 @@ def test_answers_are_true_where_they_say_yes(lot: parkingd.CarPark) -> None:
     assert not lot.wait("members=3", timeout=1)
 
 
-def test_a_list_is_walked_through_and_counted(lot: parkingd.CarPark) -> None:
+def test_a_list_result_supports_iteration_len_and_indexing(lot: parkingd.CarPark) -> None:
     stays = lot.vehicles()
     assert [stay.plate for stay in stays] == ["CAR000000"]
     assert (len(stays), stays[0].since) == (1, NOON)
 
 
-def test_arguments_arrive_as_the_daemon_takes_them(
+def test_arguments_are_converted_for_the_control_socket(
     server: RunningServer, lot: parkingd.CarPark
 ) -> None:
     lot.track("ABC 123", 1, time=NOON, request=ID)
@@ -125,7 +125,7 @@ def test_arguments_arrive_as_the_daemon_takes_them(
     assert (changed.percent, changed.clear, changed.current) == (80, 70, 90)
 
 
-def test_a_peer_is_written_as_on_the_command_line(lot: parkingd.CarPark) -> None:
+def test_join_rejects_an_invalid_peer_address(lot: parkingd.CarPark) -> None:
     with pytest.raises(parkingd.Refused, match="is not HOST:PORT"):
         lot.join("10.0.0.2:port")
     with pytest.raises(parkingd.Refused, match="is not HOST:PORT"):
@@ -135,7 +135,7 @@ def test_a_peer_is_written_as_on_the_command_line(lot: parkingd.CarPark) -> None
 # --- exceptions ----------------------------------------------------------------------------------
 
 
-def test_what_the_daemon_refuses_says_why_and_what_to_do(lot: parkingd.CarPark) -> None:
+def test_a_rejection_raises_refused_with_its_code_reason_and_node(lot: parkingd.CarPark) -> None:
     with pytest.raises(parkingd.Refused, match="the lot has 4 gates, not 9") as caught:
         lot.track("ABC 123", 9)
     assert (caught.value.code, caught.value.node) == ("unknown_gate", "gary")
@@ -162,16 +162,18 @@ def test_what_the_daemon_refuses_says_why_and_what_to_do(lot: parkingd.CarPark) 
         lambda lot: lot.log(plate="ABC\udc80"),
     ],
 )
-def test_what_makes_no_sense_is_refused(
+def test_invalid_arguments_raise_refused(
     lot: parkingd.CarPark, ask: Callable[[parkingd.CarPark], object]
 ) -> None:
     with pytest.raises(parkingd.Refused) as caught:
         ask(lot)
     assert caught.value.code == "usage"
-    assert lot.lot().spaces == 100, "the next call is not harmed"
+    assert lot.lot().spaces == 100, "the next call still works"
 
 
-def test_a_daemon_that_is_not_there_is_named(tmp_path: Path, server: RunningServer) -> None:
+def test_a_missing_or_ambiguous_daemon_raises_no_answer(
+    tmp_path: Path, server: RunningServer
+) -> None:
     with pytest.raises(
         parkingd.NoAnswer, match=r"no daemon named mary.*running here: gary"
     ) as found:
@@ -187,11 +189,11 @@ def test_a_daemon_that_is_not_there_is_named(tmp_path: Path, server: RunningServ
         assert lot.status().ready
 
 
-# --- repeats -------------------------------------------------------------------------------------
+# --- retries -------------------------------------------------------------------------------------
 
 
-class Forgetful(StandIn):
-    """Answers no request before it was started for the ``needs``th time."""
+class SilentUntilRestart(StandIn):
+    """Ignores all requests until it has been started ``needs`` times."""
 
     def __init__(self, path: Path) -> None:
         self.starts, self.needs = 0, 2
@@ -213,65 +215,65 @@ class Forgetful(StandIn):
 
 
 @pytest.fixture
-def forgetful(tmp_path: Path) -> Iterator[Forgetful]:
-    daemon = Forgetful(control_socket_path(tmp_path, "default", "gary"))
+def silent_daemon(tmp_path: Path) -> Iterator[SilentUntilRestart]:
+    daemon = SilentUntilRestart(control_socket_path(tmp_path, "default", "gary"))
     yield daemon
     daemon.stop()
 
 
-def test_a_request_that_a_daemon_took_with_it_is_repeated_under_the_same_id(
-    forgetful: Forgetful,
+def test_a_request_lost_in_a_restart_is_retried_with_the_same_id(
+    silent_daemon: SilentUntilRestart,
 ) -> None:
     with (
-        parkingd.connect(control=f"ipc://{forgetful.path}") as lot,
+        parkingd.connect(control=f"ipc://{silent_daemon.path}") as lot,
         ThreadPoolExecutor(1) as lane,
     ):
         entry = lane.submit(lot.track, "ABC 123", 1)
-        assert forgetful.was_asked.wait(5)
-        forgetful.stop()
-        forgetful.start()
+        assert silent_daemon.was_asked.wait(5)
+        silent_daemon.stop()
+        silent_daemon.start()
         assert entry.result(5).plate == "ABC123"
-    assert len(forgetful.asked) == 2
-    assert len(set(forgetful.asked)) == 1
-    assert len(forgetful.first_ms - {None}) == 1  # The daemon is told when it was asked first.
+    assert len(silent_daemon.asked) == 2
+    assert len(set(silent_daemon.asked)) == 1
+    assert len(silent_daemon.first_ms - {None}) == 1  # Both have the time of the first attempt.
 
 
-def test_a_daemon_that_was_started_anew_is_not_asked_to_leave(forgetful: Forgetful) -> None:
+def test_leave_is_not_retried_after_a_restart(silent_daemon: SilentUntilRestart) -> None:
     with (
-        parkingd.connect(control=f"ipc://{forgetful.path}") as lot,
+        parkingd.connect(control=f"ipc://{silent_daemon.path}") as lot,
         ThreadPoolExecutor(1) as thread,
     ):
         left = thread.submit(lot.leave)
-        assert forgetful.was_asked.wait(5)
-        forgetful.stop()
-        forgetful.start()
+        assert silent_daemon.was_asked.wait(5)
+        silent_daemon.stop()
+        silent_daemon.start()
         with pytest.raises(parkingd.NoAnswer):
             left.result(5)
-    assert len(forgetful.asked) == 1
+    assert len(silent_daemon.asked) == 1
 
 
-def test_a_request_without_an_answer_says_under_which_id_it_may_be_repeated(
-    forgetful: Forgetful, monkeypatch: pytest.MonkeyPatch
+def test_a_timeout_reports_the_request_id_for_a_retry(
+    silent_daemon: SilentUntilRestart, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("parkingd.adapters.client.GRACE_S", 0.05)
-    with parkingd.connect(control=f"ipc://{forgetful.path}", timeout=0.1) as lot:
+    with parkingd.connect(control=f"ipc://{silent_daemon.path}", timeout=0.1) as lot:
         with pytest.raises(parkingd.NoAnswer, match="may have been recorded") as caught:
             lot.track("ABC 123", 1)
         assert caught.value.code == "timed_out"
         assert caught.value.request is not None
         assert f'request="{caught.value.request}"' in caught.value.hint
-        forgetful.needs = 1
+        silent_daemon.needs = 1
         lot.track("ABC 123", 1, request=caught.value.request)
-    assert len(forgetful.asked) == 2
-    assert set(forgetful.asked) == {bytes.fromhex(caught.value.request)}
-    assert len(forgetful.first_ms - {None}) == 1
+    assert len(silent_daemon.asked) == 2
+    assert set(silent_daemon.asked) == {bytes.fromhex(caught.value.request)}
+    assert len(silent_daemon.first_ms - {None}) == 1
 
 
-def test_a_daemon_that_stays_away_is_given_up_and_nothing_was_recorded(
-    forgetful: Forgetful,
+def test_retries_end_with_no_daemon_if_the_daemon_stays_down(
+    silent_daemon: SilentUntilRestart,
 ) -> None:
-    with parkingd.connect(control=f"ipc://{forgetful.path}", timeout=0.2) as lot:
-        forgetful.stop()
+    with parkingd.connect(control=f"ipc://{silent_daemon.path}", timeout=0.2) as lot:
+        silent_daemon.stop()
         with pytest.raises(parkingd.NoAnswer, match="start it") as caught:
             lot.track("ABC 123", 1)
     assert caught.value.code == "no_daemon"
@@ -300,9 +302,7 @@ def test_the_log_is_read_to_its_end(journal: JournalDaemon, reader: parkingd.Car
     assert newest.more == {"stay_s": 1_202}
 
 
-def test_events_are_followed_over_a_restart(
-    journal: JournalDaemon, reader: parkingd.CarPark
-) -> None:
+def test_watch_resumes_after_a_restart(journal: JournalDaemon, reader: parkingd.CarPark) -> None:
     journal.events += [event(1), event(2)]
     journal.to_come += [event(3)]
     coming = reader.watch()
@@ -313,7 +313,7 @@ def test_events_are_followed_over_a_restart(
     assert next(coming).seq == 4
 
 
-def test_events_that_are_gone_are_told_as_one(
+def test_expired_events_are_reported_as_one_missed_event(
     journal: JournalDaemon, reader: parkingd.CarPark
 ) -> None:
     journal.events += [event(8)]
@@ -321,14 +321,14 @@ def test_events_that_are_gone_are_told_as_one(
     assert (gone.type, gone.seq, gone.more) == ("missed", 7, {"first": 4, "count": 4})
 
 
-def test_a_reader_that_waits_for_events_is_let_go_when_the_car_park_is_closed(
+def test_closing_the_client_ends_a_waiting_event_reader(
     journal: JournalDaemon, reader: parkingd.CarPark
 ) -> None:
     with ThreadPoolExecutor(1) as thread:
-        told = thread.submit(list, reader.watch(after=0))
+        reported = thread.submit(list, reader.watch(after=0))
         until(lambda: bool(journal.asked))
         reader.close()
-        assert told.result(5) == []
+        assert reported.result(5) == []
     with pytest.raises(parkingd.NoAnswer, match="closed"):
         reader.log()
 
@@ -341,7 +341,7 @@ def test_every_method_can_be_awaited() -> None:
     assert ours <= set(dir(parkingd.AsyncCarPark))
 
 
-def test_calls_overlap_and_one_that_is_given_up_waits_no_longer(
+def test_async_calls_overlap_and_cancellation_stops_the_worker_thread(
     server: RunningServer, tmp_path: Path
 ) -> None:
     async def run() -> None:
@@ -356,20 +356,20 @@ def test_calls_overlap_and_one_that_is_given_up_waits_no_longer(
                 async with asyncio.timeout(0.05):
                     await lot.wait("members=3", timeout=60)
             lot._threads.shutdown(wait=True)
-            assert time.monotonic() - began_s < 30, "its thread has gone on waiting"
+            assert time.monotonic() - began_s < 30, "its thread is still waiting"
 
     asyncio.run(run())
 
 
-def test_events_are_told_to_a_loop(journal: JournalDaemon) -> None:
+def test_log_and_watch_are_async_iterators(journal: JournalDaemon) -> None:
     async def run() -> list[int]:
         async with parkingd.connect_async(control=f"ipc://{journal.path}") as lot:
             assert [each.seq async for each in lot.log()] == [1, 2]
-            told = []
+            reported = []
             async for each in lot.watch(after=1):
-                told.append(each.seq)
+                reported.append(each.seq)
                 if each.seq == 3:
-                    return told
+                    return reported
         return []
 
     journal.events += [event(1), event(2)]
@@ -377,7 +377,7 @@ def test_events_are_told_to_a_loop(journal: JournalDaemon) -> None:
     assert asyncio.run(run()) == [2, 3]
 
 
-# --- what it costs -------------------------------------------------------------------------------
+# --- import cost ---------------------------------------------------------------------------------
 
 
 def test_importing_parkingd_loads_nothing_else() -> None:

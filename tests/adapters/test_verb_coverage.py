@@ -1,6 +1,6 @@
 """Every verb of the table can be sent by parkingd-ctl, over HTTP and from Python.
 
-The commands and methods are run against a control server that notes each verb and refuses most.
+The commands and methods run against a control server that records each verb and rejects most.
 """
 
 from __future__ import annotations
@@ -119,7 +119,7 @@ def test_every_verb_has_a_python_coroutine(sent: set[str]) -> None:
 
 
 def test_every_shared_python_method_is_typed_for_both_classes() -> None:
-    """Without the decorator a method works, but type checkers take its coroutine for the answer."""
+    """Without the decorator a method works, but type checkers treat it as blocking."""
     for name, method in vars(Requests).items():
         if not name.startswith("_"):
             assert inspect.getsource(method).lstrip().startswith("@_request"), name

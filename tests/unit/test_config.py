@@ -1,4 +1,4 @@
-"""The layers of the configuration, and what each says when it is wrong."""
+"""The configuration layers and their error messages."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ def load(
     )
 
 
-def complaint(*args: object, **kwargs: object) -> str:
+def config_error(*args: object, **kwargs: object) -> str:
     with pytest.raises(ConfigError) as caught:
         load(*args, **kwargs)  # type: ignore[arg-type]
     text = f"{caught.value}; {caught.value.hint}"
@@ -55,7 +55,7 @@ def toml(tmp_path: Path):
     return write
 
 
-def test_nothing_has_to_be_said():
+def test_every_setting_has_a_default():
     config = load()
     assert (config.name, config.cluster) == ("lane-1", "default")
     assert (config.spaces, config.gates, config.admission) == (100, 4, "local")
@@ -71,7 +71,7 @@ def test_nothing_has_to_be_said():
     assert set(config.origins.values()) == {"default"}
 
 
-def test_each_layer_wins_over_the_one_below_and_is_named_as_the_origin(toml):
+def test_each_layer_overrides_the_one_below_and_is_recorded_as_the_origin(toml):
     path = toml("spaces = 1\ngates = 2\ncluster = 'file'\n")
     environ = {"PARKINGD_SPACES": "10", "PARKINGD_GATES": "20"}
     config = load({"spaces": "100"}, environ, config_file=path)
@@ -82,7 +82,7 @@ def test_each_layer_wins_over_the_one_below_and_is_named_as_the_origin(toml):
     assert config.origins["name"] == "default"
 
 
-def test_the_variable_names_the_file_and_the_flag_names_another(toml, tmp_path: Path):
+def test_the_config_flag_overrides_the_config_variable(toml, tmp_path: Path):
     other = tmp_path / "other.toml"
     other.write_text("gates = 9")
     environ = {"PARKINGD_CONFIG": toml("gates = 8")}
@@ -90,7 +90,7 @@ def test_the_variable_names_the_file_and_the_flag_names_another(toml, tmp_path: 
     assert load({}, environ, config_file=str(other)).gates == 9
 
 
-def test_a_file_can_say_everything_that_this_version_knows(toml):
+def test_settings_of_every_type_can_be_given_in_the_file(toml):
     config = load(
         config_file=toml(
             'name = "gary"\ncluster = "air.port"\ncookie = "s3cret"\nspaces = 5\ngates = 6\n'
@@ -132,12 +132,12 @@ def test_an_empty_variable_counts_as_unset():
     assert set(config.origins.values()) == {"default"}
 
 
-def test_the_cookie_shows_in_no_repr_and_no_error(toml):
+def test_the_cookie_appears_in_no_repr_and_no_error(toml):
     assert "hunter2" not in repr(load({"cookie": "hunter2"}))
-    assert "4711" not in complaint(config_file=toml("cookie = 4711"))
+    assert "4711" not in config_error(config_file=toml("cookie = 4711"))
 
 
-def test_a_cookie_on_the_command_line_is_warned_about():
+def test_a_cookie_on_the_command_line_causes_a_warning():
     assert any("--cookie-file" in warning for warning in load({"cookie": "x"}).warnings)
     assert load({}, {"PARKINGD_COOKIE": "x"}).warnings == ()
 
@@ -147,7 +147,7 @@ def test_of_cookie_and_cookie_file_the_higher_layer_wins():
     assert (config.cookie, config.cookie_file) == (None, Path("/etc/c"))
     config = load({"cookie": "x"}, {"PARKINGD_COOKIE_FILE": "/etc/c"})
     assert (config.cookie, config.cookie_file) == ("x", None)
-    assert "--cookie-file" in complaint({"cookie": "x", "cookie_file": "/etc/c"})
+    assert "--cookie-file" in config_error({"cookie": "x", "cookie_file": "/etc/c"})
 
 
 @pytest.mark.parametrize(
@@ -212,11 +212,13 @@ def test_of_cookie_and_cookie_file_the_higher_layer_wins():
         ("a = " + "[" * 60_000, "is not TOML"),
     ],
 )
-def test_a_wrong_file_is_told_what_is_wrong_and_where(toml, text: str, expected: str):
+def test_an_invalid_file_gives_an_error_with_the_problem_and_the_path(
+    toml, text: str, expected: str
+):
     path = toml(text)
-    said = complaint(config_file=path)
-    assert expected in said
-    assert path in said
+    message = config_error(config_file=path)
+    assert expected in message
+    assert path in message
 
 
 @pytest.mark.parametrize(
@@ -239,12 +241,12 @@ def test_a_wrong_file_is_told_what_is_wrong_and_where(toml, text: str, expected:
         ("[spaces . gates]\ngates = 1", 1),
     ],
 )
-def test_a_wrong_value_is_found_in_its_line(toml, text: str, line: int):
+def test_an_invalid_value_is_reported_with_its_line_number(toml, text: str, line: int):
     path = toml(text)
-    assert f"(from file {path}, line {line}) is" in complaint(config_file=path)
+    assert f"(from file {path}, line {line}) is" in config_error(config_file=path)
 
 
-def test_a_key_of_another_table_is_not_taken_for_one_of_the_root():
+def test_a_key_inside_a_table_is_not_mistaken_for_a_top_level_key():
     text = "[a]\nspaces = 1\n[a.spaces]\nb = {spaces = 2}\n[[c]]\n'spaces' = 3\n"
     assert key_lines(text) == {"a": 1, "c": 5}
 
@@ -262,7 +264,7 @@ VALUES = (
 
 
 @given(st.lists(st.sampled_from(VALUES)), st.lists(st.sampled_from(VALUES)))
-def test_keys_are_found_whatever_stands_before_them(values: list[str], inner: list[str]):
+def test_key_lines_are_found_after_values_of_any_syntax(values: list[str], inner: list[str]):
     text, lines = "", {}
     for number, value in enumerate(values):
         lines[f"key{number}"] = text.count("\n") + 1
@@ -273,7 +275,7 @@ def test_keys_are_found_whatever_stands_before_them(values: list[str], inner: li
     assert key_lines(text) == lines
 
 
-def test_thresholds_that_are_given_and_those_that_follow(toml):
+def test_clear_thresholds_default_to_the_usual_hysteresis(toml):
     path = toml("almost_full = 80\nfull = 95\n")
     assert load(config_file=path).thresholds == Thresholds(80, 78, 95, 95)
     assert load({"almost_full": "1"}).thresholds == Thresholds(1, 1, 100, 100)
@@ -281,22 +283,22 @@ def test_thresholds_that_are_given_and_those_that_follow(toml):
     assert load({}, environ, config_file=path).thresholds == Thresholds(80, 70, 95, 95)
 
 
-def test_a_file_that_cannot_be_read_is_one_line(tmp_path: Path):
-    assert "No such file" in complaint(config_file=str(tmp_path / "none.toml"))
-    assert "directory" in complaint(config_file=str(tmp_path))
+def test_an_unreadable_file_gives_a_one_line_error(tmp_path: Path):
+    assert "No such file" in config_error(config_file=str(tmp_path / "none.toml"))
+    assert "directory" in config_error(config_file=str(tmp_path))
     binary = tmp_path / "binary.toml"
     binary.write_bytes(b"\xff\xfe\x00")
-    assert "is not TOML" in complaint(config_file=str(binary))
+    assert "is not TOML" in config_error(config_file=str(binary))
     large = tmp_path / "large.toml"
     large.write_bytes(b"#" * (64 * 1024 + 1))
-    assert "larger than 64 KiB" in complaint(config_file=str(large))
+    assert "larger than 64 KiB" in config_error(config_file=str(large))
 
 
 @pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16", "utf-32", "utf-16-le", "utf-16-be"])
-def test_a_file_is_read_as_editors_of_windows_save_it(tmp_path: Path, encoding: str):
+def test_a_file_in_a_windows_encoding_is_read(tmp_path: Path, encoding: str):
     path = tmp_path / "parkingd.toml"
     path.write_bytes('name = "nörd"\r\nspaces = 7\r\n'.encode(encoding))
-    assert "name = 'nörd'" in complaint(config_file=str(path))
+    assert "name = 'nörd'" in config_error(config_file=str(path))
     path.write_bytes('name = "nord"\r\nspaces = 7\r\n'.encode(encoding))
     assert load(config_file=str(path)).spaces == 7
     path.write_bytes(b'name = "nord"\rspaces = 7\r')
@@ -304,25 +306,25 @@ def test_a_file_is_read_as_editors_of_windows_save_it(tmp_path: Path, encoding: 
 
 
 @pytest.mark.parametrize(
-    ("line", "said"),
+    ("line", "message"),
     [("name = \u201cnord\u201d", "plain quotes in line 2"), ("name\u00a0= 1", "spaces of line 2")],
 )
-def test_what_a_word_processor_has_changed_is_named(toml, line: str, said: str):
+def test_smart_quotes_and_invisible_spaces_get_a_specific_hint(toml, line: str, message: str):
     with pytest.raises(ConfigError) as refused:
         load(config_file=toml(f"spaces = 7\n{line}\n"))
-    assert said in refused.value.hint
+    assert message in refused.value.hint
 
 
-def test_variables_of_a_file_that_windows_has_saved_have_no_line_ends():
+def test_carriage_returns_are_stripped_from_variables():
     variables = {"PARKINGD_NAME": "gary\r", "PARKINGD_SPACES": "7\r", "PARKINGD_PEERS": " \r"}
     config = load(environ=variables)
     assert (config.name, config.spaces, config.peers) == ("gary", 7, ())
 
 
-def test_a_file_in_a_code_page_names_the_line(tmp_path: Path):
+def test_a_file_in_a_legacy_code_page_is_rejected_with_the_line_number(tmp_path: Path):
     path = tmp_path / "parkingd.toml"
     path.write_bytes("spaces = 7\n# fünf\n".encode("cp1252"))
-    assert "line 2 is not UTF-8 text" in complaint(config_file=str(path))
+    assert "line 2 is not UTF-8 text" in config_error(config_file=str(path))
 
 
 @pytest.mark.parametrize("part", ["a", "'a'", '"a"', "a \t"])
@@ -330,13 +332,13 @@ def test_a_key_of_thousands_of_parts_is_refused_at_once(toml, part: str):
     long_key = ".".join([part] * (60_000 // (len(part) + 1)))
     for text in (f"{long_key} = 1", f"[{long_key}]", f"a = {{ {long_key} = 1 }}"):
         begun_s = time.process_time()
-        assert "a key of more than 64 parts" in complaint(config_file=toml(text))
+        assert "a key of more than 64 parts" in config_error(config_file=toml(text))
         assert time.process_time() - begun_s < 1
     plain = "# " + "a" * 60_000
     load(config_file=toml(plain))
 
 
-def test_a_cookie_in_a_file_that_others_can_read_is_warned_about(toml):
+def test_a_cookie_in_a_world_readable_file_causes_a_warning(toml):
     path = Path(toml("cookie = 'hunter2'"))
     path.chmod(0o644)
     (warning,) = load(config_file=str(path)).warnings
@@ -383,24 +385,24 @@ def test_a_cookie_in_a_file_that_others_can_read_is_warned_about(toml):
         ("PARKINGD_PEERS", "a:1,b", "'b' is not HOST:PORT"),
     ],
 )
-def test_a_wrong_variable_is_named_with_its_value_and_what_is_allowed(
+def test_an_invalid_variable_is_reported_with_its_value_and_the_allowed_values(
     variable: str, text: str, expected: str
 ):
-    assert expected in complaint({}, {variable: text})
+    assert expected in config_error({}, {variable: text})
 
 
-def test_switches_are_read_from_words_and_digits():
+def test_booleans_are_parsed_from_words_and_digits():
     for text in ("0", "false", "No", "OFF"):
         assert load({}, {"PARKINGD_MDNS": text}).mdns is False
     for text in ("1", "true", "Yes", "ON"):
         assert load({}, {"PARKINGD_EPHEMERAL": text}).ephemeral is True
 
 
-def test_peers_come_with_commas_and_each_once_and_flags_replace_them():
+def test_peers_are_comma_separated_deduplicated_and_replaced_by_flags():
     environ = {"PARKINGD_PEERS": "a:1, b:2 ,a:1,"}
     assert load({}, environ).peers == (Address("a", 1), Address("b", 2))
     assert load({"peers": ["c:3"]}, environ).peers == (Address("c", 3),)
-    assert "at most 256" in complaint({"peers": [f"h{n}:1" for n in range(257)]})
+    assert "at most 256" in config_error({"peers": [f"h{n}:1" for n in range(257)]})
 
 
 @pytest.mark.parametrize(
@@ -413,7 +415,7 @@ def test_peers_come_with_commas_and_each_once_and_flags_replace_them():
         f"{'x.' * 126}x",
     ],
 )
-def test_a_name_in_the_dns_may_end_with_a_dot_and_means_the_same(name: str):
+def test_a_dns_name_may_have_a_trailing_dot(name: str):
     for typed in (name, f"{name}.", f" {name} "):
         assert load({}, {"PARKINGD_SRV": typed}).srv == name
 
@@ -450,7 +452,7 @@ def test_the_ops_port_is_on_loopback_unless_an_address_is_given(given: str, expe
     assert load({"ops": given}).ops == expected
 
 
-def test_a_name_server_without_a_name_to_ask_for_is_a_warning():
+def test_dns_without_srv_is_a_warning():
     (warning,) = load({"dns": "10.0.0.53"}).warnings
     assert "--dns" in warning
     assert "--srv" in warning
@@ -471,7 +473,7 @@ def test_variables_of_the_control_command_are_known():
     assert load({}, environ).warnings == ()
 
 
-def test_what_kubernetes_injects_for_a_service_called_parkingd_does_no_harm():
+def test_kubernetes_service_link_variables_are_ignored():
     config = load(
         {},
         {
@@ -501,15 +503,15 @@ def test_the_default_name_is_the_short_host_name_made_valid(host_name: str, name
 
 
 @pytest.mark.parametrize("host_name", ["", ".", "ä", "--"])
-def test_a_host_name_that_is_no_name_asks_for_one(host_name: str):
-    assert "give --name" in complaint(host_name=host_name)
+def test_an_unusable_host_name_requires_the_name_flag(host_name: str):
+    assert "give --name" in config_error(host_name=host_name)
 
 
-def test_without_a_home_the_cookie_and_the_data_directory_are_asked_for():
+def test_without_home_the_cookie_and_the_data_directory_must_be_given():
     base = {"XDG_RUNTIME_DIR": "/run/user/7"}
-    assert "PARKINGD_COOKIE" in complaint(base=base)
-    assert "--data-dir" in complaint({"cookie_file": "/c"}, base=base)
-    assert "needs HOME" in complaint({"data_dir": "~/x", "cookie": "c"}, base=base)
+    assert "PARKINGD_COOKIE" in config_error(base=base)
+    assert "--data-dir" in config_error({"cookie_file": "/c"}, base=base)
+    assert "needs HOME" in config_error({"data_dir": "~/x", "cookie": "c"}, base=base)
     config = load({"cookie_file": "/c", "ephemeral": True}, base=base)
     assert config.data_dir is None
     config = load({"cookie_file": "/c"}, {"XDG_STATE_HOME": "/var/state"}, base=base)
@@ -526,8 +528,8 @@ def test_paths_are_absolute(monkeypatch: pytest.MonkeyPatch, tmp_path: Path):
     assert load({"data_dir": "data"}).data_dir == tmp_path / "data"
 
 
-def test_a_control_socket_path_that_is_too_long_is_found_at_once():
-    assert "--runtime-dir" in complaint({"runtime_dir": "/" + "d" * 100})
+def test_a_control_socket_path_that_is_too_long_is_rejected_on_load():
+    assert "--runtime-dir" in config_error({"runtime_dir": "/" + "d" * 100})
 
 
 def test_a_host_may_be_an_ipv6_address_with_or_without_brackets():
@@ -535,7 +537,7 @@ def test_a_host_may_be_an_ipv6_address_with_or_without_brackets():
     assert load({"host": "::1"}).host == "::1"
 
 
-def record_of(path: Path, name: str) -> Path:
+def make_data_dir(path: Path, name: str) -> Path:
     """A data directory with the identity of this node."""
     path.mkdir(parents=True)
     identity = {"format": 1, "replica": "1f", "name": name, "cluster": "default", "created": 1}
@@ -543,17 +545,17 @@ def record_of(path: Path, name: str) -> Path:
     return path
 
 
-def test_a_data_directory_gives_its_node_the_name_whatever_the_host_is_called(tmp_path: Path):
-    path = record_of(tmp_path / "data", "gary")
+def test_the_name_stored_in_a_data_directory_overrides_the_host_name(tmp_path: Path):
+    path = make_data_dir(tmp_path / "data", "gary")
     assert load({"data_dir": str(path)}, host_name="lane-9").name == "gary"
     assert load({"data_dir": str(path), "name": "diane"}).name == "diane"
     assert load({"data_dir": str(tmp_path / "new")}, host_name="lane-9").name == "lane-9"
 
 
-def test_a_new_host_name_warns_of_the_record_under_the_old_one(tmp_path: Path):
+def test_a_changed_host_name_warns_about_the_old_data_directory(tmp_path: Path):
     base = {"HOME": str(tmp_path)}
     state = tmp_path / ".local/state/parkingd/default"
-    record_of(state / "localhost", "localhost")
+    make_data_dir(state / "localhost", "localhost")
     (warning,) = load(base=base, host_name="lane-1").warnings
     assert "localhost" in warning
     assert str(state) in warning

@@ -79,7 +79,7 @@ def _encoding_of_form(form: Form) -> tuple[Schema, Callable[[str, object], objec
     digits = {"type": "string", "pattern": "^[0-9a-f]{16}$"}
     match form:
         case "time":
-            return {"type": "string", "format": "date-time"}, _moment
+            return {"type": "string", "format": "date-time"}, _timestamp
         case "dot":
             return _tuple(digits, _integer(1, SEQ_MAX)), _dot
         case "fence":
@@ -149,7 +149,7 @@ def _words(name: str, value: object) -> object:
     return found
 
 
-def _moment(name: str, value: object) -> object:
+def _timestamp(name: str, value: object) -> object:
     hint = "write it as in 2026-08-01T12:00:00Z"
     try:
         at = datetime.fromisoformat(str(value))

@@ -54,13 +54,13 @@ class CameraEndpoint:
         if not found:
             reason = f"the message tells of no car: {cars[0]}"
             return self._answers.note("passed_over", reason, camera.answer)
-        told = next((problem for _, problem in found if problem), "")
-        if told:
-            self._tell(camera, told)
+        problem_text = next((problem for _, problem in found if problem), "")
+        if problem_text:
+            self._log_once(camera, problem_text)
         else:
             self._problems.pop(camera.name, None)
         answers = [answer for answer, _ in found]
-        more = {"cars": list(map(self._shown, answers))} if len(answers) > 1 else {}
+        more = {"cars": list(map(self._as_document, answers))} if len(answers) > 1 else {}
         chosen = max(answers, key=_severity)
         if isinstance(chosen, Trouble):
             return self._answers.refusal(chosen, more=more)
@@ -69,15 +69,15 @@ class CameraEndpoint:
     def _outcome(self, car: CarSeen | UsageError) -> tuple[Document | Trouble, str]:
         """The reply for one car, and the problem to log (empty if none)."""
         if isinstance(car, UsageError):
-            told = f"{car}; {car.hint}" if car.hint else str(car)
-            return Trouble("usage", str(car), car.hint), told
+            problem_text = f"{car}; {car.hint}" if car.hint else str(car)
+            return Trouble("usage", str(car), car.hint), problem_text
         answer = self._answers.call(car.verb, car.args)
         return answer, answer.reason if isinstance(answer, Trouble) else ""
 
-    def _shown(self, answer: Document | Trouble) -> Document:
+    def _as_document(self, answer: Document | Trouble) -> Document:
         return self._answers.error(answer) if isinstance(answer, Trouble) else answer
 
-    def _tell(self, camera: Camera, problem: str) -> None:
+    def _log_once(self, camera: Camera, problem: str) -> None:
         if self._problems.get(camera.name) != problem:
             self._problems[camera.name] = problem
             values = {"camera": camera.name, "warning": problem}

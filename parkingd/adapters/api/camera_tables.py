@@ -48,16 +48,16 @@ def _camera(name: str, table: object, where: str) -> Camera:
     known = given.format()
     time = given.value("time", str, bool) or ""
     if time is True:
-        time = known.time or given.needed("time", None, "name the value that has it")
+        time = known.time or given.required("time", None, "name the value that has it")
     return Camera(
         name=name,
-        plate=given.needed(
+        plate=given.required(
             "plate",
             given.value("plate", str) or known.plate,
             f"name the value that has it, or a format: {', '.join(FORMATS)}",
         ),
         gate=given.gate(),
-        direction=given.needed(
+        direction=given.required(
             "direction",
             given.value("direction", str),
             'write direction = "in" or "out", or name the value that has it',
@@ -90,7 +90,7 @@ class _Table:
         wanted = " or ".join(names[kind] for kind in kinds)
         raise ConfigError(f"{self._where}: {key} = {value!r} is not possible", f"give {wanted}")
 
-    def needed(self, key: str, value: str | None, hint: str) -> str:
+    def required(self, key: str, value: str | None, hint: str) -> str:
         """The value of a required key."""
         if not value:
             raise ConfigError(f"{self._where}: {key} is missing", hint)
@@ -104,7 +104,7 @@ class _Table:
             return gate
         if isinstance(gate, int):
             raise ConfigError(f"{self._where}: there is no gate {gate}", hint)
-        return self.needed("gate", gate, hint)
+        return self.required("gate", gate, hint)
 
     def format(self) -> Format:
         """The named message format; an empty one if the table names none."""

@@ -99,7 +99,7 @@ class Camera:
         for path, wanted in self.only.items():
             found = _text(message, path)
             if found is None or wanted not in ("*", found):
-                return f"{path} is {'missing' if found is None else _shown(found)}"
+                return f"{path} is {'missing' if found is None else _redacted(found)}"
         args: dict[str, object] = {"plate": self._plate(message), "gate": self._gate(message)}
         verb = WAYS[self._direction(message)]
         happened_s = self._time(message)
@@ -113,7 +113,7 @@ class Camera:
         return CarSeen(verb, args)
 
     def _plate(self, message: Message) -> str:
-        text = _needed(message, "plate", self.plate)
+        text = _required(message, "plate", self.plate)
         if self.confidence and self.confidence_min:
             try:
                 if float(_text(message, self.confidence) or 0) < self.confidence_min:
@@ -125,7 +125,7 @@ class Camera:
     def _gate(self, message: Message) -> int:
         if isinstance(self.gate, int):
             return self.gate
-        text = _needed(message, "gate", self.gate)
+        text = _required(message, "gate", self.gate)
         if not (text.isascii() and text.isdecimal() and len(text) < 6):
             raise UsageError(f"{self.gate} is no number of a gate")
         return int(text)
@@ -133,11 +133,11 @@ class Camera:
     def _direction(self, message: Message) -> str:
         if self.direction in WAYS:
             return self.direction
-        text = _needed(message, "direction", self.direction).lower()
+        text = _required(message, "direction", self.direction).lower()
         way = self.directions.get(text, text)
         if way not in WAYS:
             raise UsageError(
-                f"{self.direction} is {_shown(text)}, and no direction",
+                f"{self.direction} is {_redacted(text)}, and no direction",
                 'say what it means: directions = { approach = "in", leave = "out" }',
             )
         return way
@@ -146,7 +146,7 @@ class Camera:
         """When the car was seen, in seconds since 1970; None: now."""
         if not self.time:
             return None
-        text = _needed(message, "time", self.time)
+        text = _required(message, "time", self.time)
         try:
             if text.replace(".", "", 1).isdecimal():
                 number = float(text)
@@ -181,12 +181,12 @@ def _each_item(value: Any, names: list[str]) -> list[Any]:
     return [value | {name: inner} for inner in _each_item(value[name], rest)]
 
 
-def _shown(text: str) -> str:
+def _redacted(text: str) -> str:
     """A camera's value for use in a message, redacted if it could be a plate."""
     return repr(text) if text.isalpha() and len(text) <= 32 else "something else"
 
 
-def _needed(message: Message, what: str, path: str) -> str:
+def _required(message: Message, what: str, path: str) -> str:
     text = _text(message, path)
     if text is None:
         names = ", ".join(list(message)[:8])

@@ -110,7 +110,7 @@ def _xml(text: bytes) -> Message:
     parser.buffer_text = True
     parser.StartDoctypeDeclHandler = _refuse_doctype
     parser.StartElementHandler = tree.begin
-    parser.CharacterDataHandler = tree.say
+    parser.CharacterDataHandler = tree.add_text
     parser.EndElementHandler = tree.end
     try:
         parser.Parse(text, True)
@@ -140,7 +140,7 @@ class _Tree:
         self.open.append({})
         self._texts.append([])
 
-    def say(self, text: str) -> None:
+    def add_text(self, text: str) -> None:
         """Append text to the innermost element."""
         self._texts[-1].append(text)
 
@@ -148,10 +148,10 @@ class _Tree:
         """Close the innermost element and store it in its parent."""
         value = self.open.pop() or "".join(self._texts[-1]).strip()
         self._texts.pop()
-        around, key = self.open[-1], name.rpartition(":")[2]
-        if key not in around:
-            around[key] = value
-        elif isinstance(around[key], list):
-            around[key].append(value)
+        parent, key = self.open[-1], name.rpartition(":")[2]
+        if key not in parent:
+            parent[key] = value
+        elif isinstance(parent[key], list):
+            parent[key].append(value)
         else:
-            around[key] = [around[key], value]
+            parent[key] = [parent[key], value]

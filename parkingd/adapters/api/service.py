@@ -50,7 +50,7 @@ CAMERA_BYTES_MAX: Final = 8 * 1024 * 1024
 CAMERA_S: Final = 15.0
 """The timeout for receiving a camera message, allowing for a slow network."""
 
-LAST_ANSWER_S: Final = 2.0
+LEAVE_RESPONSE_S: Final = 2.0
 """How long shutdown waits for the response to `leave` to be sent."""
 
 FIELDS_MAX: Final = 16
@@ -84,7 +84,7 @@ class ApiService:
             ended,
             flag="--api",
             clients_max=CLIENTS_MAX,
-            room=self._room,
+            room=self._body_limit,
             tls=tls,
             failed=lambda why: self._answers.refusal(
                 Trouble(why.code, why.reason, why.hint), (CLOSE,)
@@ -104,12 +104,12 @@ class ApiService:
         """Send pending `leave` responses, then disconnect all clients. Worker threads that are
         still blocked end when the control socket closes."""
         if self._leaving:
-            await asyncio.wait(self._leaving, timeout=LAST_ANSWER_S)
+            await asyncio.wait(self._leaving, timeout=LEAVE_RESPONSE_S)
         await self._server.stop()
         for threads in (self._threads, self._following):
             threads.shutdown(wait=False, cancel_futures=True)
 
-    def _room(self, request: Request) -> Room:
+    def _body_limit(self, request: Request) -> Room:
         path, _, query = request.target.partition("?")
         if not path.startswith(CAMERAS_PATH):
             return Room(ROWS_BYTES_MAX if path == "/v1/import_rows" else BODY_BYTES_MAX)
@@ -148,7 +148,7 @@ class ApiService:
             hint = "give --api-cert, or ask on the machine of the node with --api on loopback"
             return refuse(Trouble("forbidden", "the answer has a secret, and needs HTTPS", hint))
         try:
-            given = _given(verb, query, request.body)
+            given = _raw_arguments(verb, query, request.body)
             if verb.names_node and given.pop("node", None) != self._node:
                 raise UsageError(f"this is {self._node}", f'say so: {{"node": "{self._node}"}}')
             args = wire_arguments(given, parameters_of(verb))
@@ -196,7 +196,7 @@ class ApiService:
         return await loop.run_in_executor(self._following, self._answers.call, "journal", args)
 
 
-def _given(verb: Verb, query: str, body: bytes) -> dict[str, Any]:
+def _raw_arguments(verb: Verb, query: str, body: bytes) -> dict[str, Any]:
     """The raw arguments of the request. Raises UsageError."""
     if not verb.changes:
         if body:

@@ -42,7 +42,7 @@ class Connection:
 
     def __init__(self, path: Path) -> None:
         self._path = path
-        self._said = Conversation(is_client=True)
+        self._parser = Conversation(is_client=True)
         self._socket: socket.socket | None = None
         self._poll = select.poll()
         self._unsent = bytearray()
@@ -57,7 +57,7 @@ class Connection:
     @property
     def has_met(self) -> bool:
         """Whether the handshake has completed."""
-        return self._said.is_ready
+        return self._parser.is_ready
 
     def send(self, frame: bytes) -> None:
         """Send one request. If the connection has closed, the request is dropped."""
@@ -73,7 +73,7 @@ class Connection:
 
     def take(self) -> bytes | None:
         """The next reply that `exchange` has read; None if there is none."""
-        messages = self._said.messages
+        messages = self._parser.messages
         return messages.popleft() if messages else None
 
     def exchange(self, wait_s: float) -> bool:
@@ -82,7 +82,7 @@ class Connection:
         if self.has_ended:
             return False
         if self._socket is None:
-            self._connect_again(wait_s)
+            self._reconnect(wait_s)
             return False
         is_writing = bool(self._unsent) and self.has_met
         self._poll.modify(self._socket, select.POLLIN | (select.POLLOUT if is_writing else 0))
@@ -97,7 +97,7 @@ class Connection:
         """Close the connection and discard unsent requests."""
         self.has_ended = True
         self._unsent.clear()
-        self._hang_up()
+        self._close_socket()
 
     def _connect(self) -> None:
         self._connect_s = time.monotonic() + RECONNECT_S
@@ -109,10 +109,10 @@ class Connection:
         except OSError:
             made.close()
             return
-        self._socket, self._said = made, Conversation(is_client=True)
+        self._socket, self._parser = made, Conversation(is_client=True)
         self._poll.register(made)
 
-    def _connect_again(self, wait_s: float) -> None:
+    def _reconnect(self, wait_s: float) -> None:
         pause_s = self._connect_s - time.monotonic()
         time.sleep(max(0, min(pause_s, wait_s)))
         if pause_s <= max(0, wait_s):
@@ -124,7 +124,7 @@ class Connection:
     def _read(self, connected: socket.socket) -> bool:
         try:
             data = connected.recv(READ_BYTES)
-            self._unsent += self._said.hear(data)
+            self._unsent += self._parser.hear(data)
         except BlockingIOError:
             return False
         except (OSError, WireError):
@@ -132,11 +132,11 @@ class Connection:
         if not data and self.has_met:
             self.close()
         elif not data:
-            self._hang_up()
+            self._close_socket()
         return bool(data)
 
     def _write(self) -> None:
-        if self._socket is None or not self._said.is_ready:
+        if self._socket is None or not self._parser.is_ready:
             return
         try:
             del self._unsent[: self._socket.send(self._unsent, NO_SIGNAL)]
@@ -146,7 +146,7 @@ class Connection:
             self._unsent.clear()  # The daemon has closed; its last replies can still be read.
         self._is_stalled = False
 
-    def _hang_up(self) -> None:
+    def _close_socket(self) -> None:
         if self._socket is not None:
             self._poll.unregister(self._socket)
             self._socket.close()

@@ -45,13 +45,13 @@ class Lateness:
     """Bounds the time that a request was queued in the socket. Times are `clock.boot_ms`."""
 
     def __init__(self, now_ms: int) -> None:
-        self._looked_ms = self._empty_ms = self._settled_ms = now_ms
+        self._polled_ms = self._empty_ms = self._settled_ms = now_ms
 
     def looked(self, now_ms: int) -> None:
         """The server is about to read from its socket."""
-        if now_ms - self._looked_ms > STANDSTILL_MS:
+        if now_ms - self._polled_ms > STANDSTILL_MS:
             self._settled_ms = now_ms + SETTLE_MS
-        self._looked_ms = now_ms
+        self._polled_ms = now_ms
 
     def found_empty(self, now_ms: int) -> None:
         """The server has drained its socket."""

@@ -39,18 +39,18 @@ BACKLOG: Final = 1_024
 HANDSHAKE_S: Final = 2.0
 """A client that has not completed the handshake within this time is disconnected."""
 
-FILE_LOOK_S: Final = 1.0
+FILE_CHECK_S: Final = 1.0
 """How often the listener checks that its socket file still exists."""
 
 
 class Client:
     """One connection."""
 
-    __slots__ = ("is_gone", "said", "socket", "unsent")
+    __slots__ = ("is_gone", "parser", "socket", "unsent")
 
     def __init__(self, connection: socket.socket) -> None:
         self.socket = connection
-        self.said = Conversation()
+        self.parser = Conversation()
         self.unsent = bytearray()
         self.is_gone = False
         """The client can no longer receive replies."""
@@ -64,9 +64,9 @@ class Listener:
         self._path = path
         self._counters = counters
         self._clients: set[Client] = set()
-        self._greeted: deque[tuple[float, Client]] = deque()
+        self._handshaking: deque[tuple[float, Client]] = deque()
         """New clients, each with its handshake deadline."""
-        self._asking: deque[Client] = deque()
+        self._with_requests: deque[Client] = deque()
         """Clients with buffered requests, in round-robin order."""
         self._is_accepting = False
         self._file_due_s = 0.0
@@ -94,17 +94,17 @@ class Listener:
             if events & selectors.EVENT_WRITE:
                 self._flush(client)
             if events & selectors.EVENT_READ:
-                is_all &= not client.said.messages and self._read(client) < READ_BYTES
+                is_all &= not client.parser.messages and self._read(client) < READ_BYTES
         return is_all
 
     def take(self) -> tuple[Client, bytes | None] | None:
         """The next buffered request, round-robin over clients: see `Conversation.messages`."""
-        if not self._asking:
+        if not self._with_requests:
             return None
-        client = self._asking.popleft()
-        messages = client.said.messages
+        client = self._with_requests.popleft()
+        messages = client.parser.messages
         if len(messages) > 1:
-            self._asking.append(client)
+            self._with_requests.append(client)
         return client, messages.popleft()
 
     def send(self, client: Client, parts: Sequence[bytes]) -> bool:
@@ -115,12 +115,12 @@ class Listener:
         """Disconnect clients whose handshake timed out, and resume accepting. Recreate the socket
         file if it was deleted, for example by a cleaner of temporary directories."""
         now_s = time.monotonic()
-        while self._greeted and self._greeted[0][0] < now_s:
-            _, client = self._greeted.popleft()
-            if not client.said.is_ready:
+        while self._handshaking and self._handshaking[0][0] < now_s:
+            _, client = self._handshaking.popleft()
+            if not client.parser.is_ready:
                 self._disconnect(client)
         if now_s >= self._file_due_s:
-            self._file_due_s = now_s + FILE_LOOK_S
+            self._file_due_s = now_s + FILE_CHECK_S
             with contextlib.suppress(OSError):
                 self._bind_again()
         self._set_accepting(True)
@@ -136,7 +136,7 @@ class Listener:
     def close(self, linger_s: float) -> None:
         """Flush the send buffers for at most ``linger_s``, then close and remove the socket."""
         self.is_closed = True
-        self._asking.clear()
+        self._with_requests.clear()
         self._selector.close()
         self._socket.close()
         until_s = time.monotonic() + linger_s
@@ -168,7 +168,7 @@ class Listener:
             connection.setblocking(False)
             client = Client(connection)
             self._clients.add(client)
-            self._greeted.append((time.monotonic() + HANDSHAKE_S, client))
+            self._handshaking.append((time.monotonic() + HANDSHAKE_S, client))
             self._selector.register(connection, selectors.EVENT_READ, client)
             self._write(client, GREETING)
 
@@ -176,7 +176,7 @@ class Listener:
         """Read from a client whose requests were all taken. Returns the number of bytes."""
         try:
             data = client.socket.recv(READ_BYTES)
-            if answer := client.said.hear(data):
+            if answer := client.parser.hear(data):
                 self._write(client, answer)
         except BlockingIOError:
             return 0
@@ -185,8 +185,8 @@ class Listener:
         except WireError as error:
             self._counters[error.reason] += 1
             data = b""
-        if client.said.messages:
-            self._asking.append(client)
+        if client.parser.messages:
+            self._with_requests.append(client)
         if not data:
             self._disconnect(client)
         return len(data)
@@ -198,14 +198,14 @@ class Listener:
             return False
         if client.unsent:
             client.unsent += data
-        elif (sent := _give(client, data)) < len(data):
+        elif (sent := _send_some(client, data)) < len(data):
             client.unsent += data[sent:]
             both = selectors.EVENT_READ | selectors.EVENT_WRITE
             self._selector.modify(client.socket, both, client)
         return True
 
     def _flush(self, client: Client) -> None:
-        del client.unsent[: _give(client, client.unsent)]
+        del client.unsent[: _send_some(client, client.unsent)]
         if not client.unsent:
             self._selector.modify(client.socket, selectors.EVENT_READ, client)
 
@@ -218,7 +218,7 @@ class Listener:
             client.is_gone = True
 
 
-def _give(client: Client, data: bytes | bytearray) -> int:
+def _send_some(client: Client, data: bytes | bytearray) -> int:
     """Write as many bytes as the kernel accepts, and return their number. If the client has closed,
     all bytes count as written, and its earlier requests are still read."""
     try:

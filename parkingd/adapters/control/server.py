@@ -116,10 +116,10 @@ class ControlServer:
         self._queues: dict[Client, _Queue] = {}
         self._pages = 0
         self._handles = count(1)
-        self._pump_planned = False
-        self._looked_ms = boot_ms()
-        self._next_look: asyncio.TimerHandle | None = None
-        self._lateness = Lateness(self._looked_ms)
+        self._pump_scheduled = False
+        self._polled_ms = boot_ms()
+        self._next_poll: asyncio.TimerHandle | None = None
+        self._lateness = Lateness(self._polled_ms)
         self.counters: Counter[str] = Counter()
         """The number of ``requests``, and of rejections and drops by reason."""
         try:
@@ -148,26 +148,26 @@ class ControlServer:
 
     def reply_all(self, answers: Iterable[tuple[int, Outcome, bool]]) -> None:
         """The batch form of `reply`."""
-        together: dict[Client, list[_Page]] = {}
+        batch: dict[Client, list[_Page]] = {}
         for handle, outcome, last in answers:
-            if (request := self._asked(handle, last)) is not None:
+            if (request := self._request_of(handle, last)) is not None:
                 try:
                     kind, body = to_wire(outcome)
                 except Exception as error:  # noqa: BLE001 - see `request_errors`
                     (kind, body), last = to_wire(fail_request(ENTRANCE, error)), True
                     self._in_flight.pop(handle, None)
-                together.setdefault(request[0], []).append((request, kind, body, last))
-        for client, pages in together.items():
+                batch.setdefault(request[0], []).append((request, kind, body, last))
+        for client, pages in batch.items():
             self._answer(client, pages)
 
     def reply_document(
         self, handle: int, kind: str, body: Mapping[str, Any], last: bool = True
     ) -> None:
         """Reply with a body that already consists of strings, numbers, lists and maps."""
-        if (request := self._asked(handle, last)) is not None:
+        if (request := self._request_of(handle, last)) is not None:
             self._answer(request[0], [(request, kind, dict(body), last)])
 
-    def _asked(self, handle: int, last: bool) -> _InFlight | None:
+    def _request_of(self, handle: int, last: bool) -> _InFlight | None:
         """The request with this handle; None if its client is no longer waiting."""
         request = self._in_flight.pop(handle, None) if last else self._in_flight.get(handle)
         if request is None:
@@ -177,25 +177,25 @@ class ControlServer:
     def _answer(self, client: Client, pages: Iterable[_Page]) -> None:
         """Send these pages to their client. Multi-page replies are queued, and so is every reply to
         a client that already has queued pages."""
-        together: list[_Page] = []
+        batch: list[_Page] = []
         frames: list[bytes] = []
         size, at_ms = 0, wall_ms()
         for page in pages:
             (_, id_, _), kind, body, last = page
             if client in self._queues or not last:
                 self._enqueue(page, None)
-                self._plan_pump()
+                self._schedule_pump()
                 continue
             frame = self._encode(id_, kind, body, at_ms)
-            together.append(page)
+            batch.append(page)
             frames.append(frame)
             size += len(frame)
             if size >= TOGETHER_BYTES_MAX:
-                self._send_together(client, together, frames)
-                together, frames, size = [], [], 0
-        self._send_together(client, together, frames)
+                self._send_batch(client, batch, frames)
+                batch, frames, size = [], [], 0
+        self._send_batch(client, batch, frames)
 
-    def _send_together(self, client: Client, pages: list[_Page], frames: list[bytes]) -> None:
+    def _send_batch(self, client: Client, pages: list[_Page], frames: list[bytes]) -> None:
         """Send these encoded pages as one message, or queue them if the send buffer is full."""
         if pages and not self._send(client, *frames):
             self._enqueue(pages[0], frames[0])
@@ -207,17 +207,17 @@ class ControlServer:
         if self._listener.is_closed:
             return
         self._loop.remove_reader(self._fd)
-        if self._next_look is not None:
-            self._next_look.cancel()
+        if self._next_poll is not None:
+            self._next_poll.cancel()
         self._listener.close(linger_ms / 1_000)
 
-    def _plan_pump(self) -> None:
-        if not self._pump_planned:
-            self._pump_planned = True
+    def _schedule_pump(self) -> None:
+        if not self._pump_scheduled:
+            self._pump_scheduled = True
             self._loop.call_soon(self._pump_now)
 
     def _pump_now(self) -> None:
-        self._pump_planned = False
+        self._pump_scheduled = False
         self._pump()
 
     def _pump(self) -> None:
@@ -227,13 +227,13 @@ class ControlServer:
         now_ms = boot_ms()
         self._lateness.looked(now_ms)
         is_all_read = self._listener.exchange()
-        more_pages = bool(self._queues) and self._hand_out()
+        more_pages = bool(self._queues) and self._send_queued()
         before = self.counters["requests"]
         more_requests = self._take_requests()
         if is_all_read and not more_requests:
             self._lateness.found_empty(now_ms)
         if more_pages or more_requests:
-            self._plan_pump()
+            self._schedule_pump()
         if self.counters["requests"] > before:
             self._on_taken()
 
@@ -325,7 +325,7 @@ class ControlServer:
             slowest = max(self._queues, key=lambda each: len(self._queues[each].pages))
             self._drop(slowest, "unread")
 
-    def _hand_out(self) -> bool:
+    def _send_queued(self) -> bool:
         """Send queued pages, round-robin over clients. True if more could be sent right now."""
         ready = deque(self._queues)
         budget = PAGES_PER_TURN * ANSWERS_PER_PAGE
@@ -337,13 +337,13 @@ class ControlServer:
             if queue.frame is None:
                 _, _, body, _ = queue.pages[0]
                 budget -= ANSWERS_PER_PAGE if "rows" in body else 1
-            if self._hand_out_first(client, queue):
+            if self._send_first_queued(client, queue):
                 ready.append(client)
                 # The client moves to the back of the queue, for the next turn too.
                 self._queues[client] = self._queues.pop(client)
         return bool(ready)
 
-    def _hand_out_first(self, client: Client, queue: _Queue) -> bool:
+    def _send_first_queued(self, client: Client, queue: _Queue) -> bool:
         """Send the client's first queued page. True if it was sent and more remain."""
         if queue.frame is None:
             (_, id_, _), kind, body, last = queue.pages[0]
@@ -371,24 +371,24 @@ class ControlServer:
         """Poll the socket and expire overdue requests. The owner calls this at least about every
         `LOOK_MS`, when it is awake anyway: a wakeup costs more than a poll."""
         now_ms = boot_ms()
-        if self._listener.is_closed or now_ms - self._looked_ms < LOOK_MS // 2:
+        if self._listener.is_closed or now_ms - self._polled_ms < LOOK_MS // 2:
             return
-        self._looked_ms = now_ms
+        self._polled_ms = now_ms
         self._listener.keep_house()
         if self._in_flight or self._queues:
-            self._forget_overdue(now_ms)
-        if not self._pump_planned:  # Otherwise this turn would dispatch requests a third time.
+            self._expire_overdue(now_ms)
+        if not self._pump_scheduled:  # Otherwise this turn would dispatch requests a third time.
             self._pump()
 
     def keep_looking(self) -> None:
         """Call `look` periodically until the server closes, for an owner without its own timer."""
-        self._next_look = self._loop.call_later(LOOK_MS / 1_000, self._look_again)
+        self._next_poll = self._loop.call_later(LOOK_MS / 1_000, self._on_poll_timer)
 
-    def _look_again(self) -> None:
+    def _on_poll_timer(self) -> None:
         self.keep_looking()
         self.look()
 
-    def _forget_overdue(self, now_ms: int) -> None:
+    def _expire_overdue(self, now_ms: int) -> None:
         overdue = [
             handle
             for handle, (_, _, until_ms) in self._in_flight.items()

@@ -56,7 +56,7 @@ def message(parts: Sequence[bytes]) -> bytes:
 class Conversation:
     """The incremental parser and handshake state of one connection."""
 
-    __slots__ = ("_has_greeted", "_has_parts", "_is_client", "_unfinished", "is_ready", "messages")
+    __slots__ = ("_has_greeting", "_has_parts", "_is_client", "_unfinished", "is_ready", "messages")
 
     def __init__(self, *, is_client: bool = False) -> None:
         """``is_client``: this side is the client, and the other side is the daemon."""
@@ -66,7 +66,7 @@ class Conversation:
         Each part of a daemon's message is a separate reply."""
         self.is_ready = False
         """The handshake has completed."""
-        self._has_greeted = False
+        self._has_greeting = False
         self._has_parts = False
         self._unfinished = b""
 
@@ -74,13 +74,13 @@ class Conversation:
         """Parse the next bytes from the peer. Returns the bytes to send back (READY or PONG)."""
         data = self._unfinished + data
         at, size, answer = 0, len(data), b""
-        if not self._has_greeted:
+        if not self._has_greeting:
             if size < len(GREETING):
                 self._unfinished = data
                 return answer
             if data[0] != 0xFF or not data[9] & 1 or data[10] < 3 or data[12:32] != _MECHANISM:
                 raise WireError("handshake")
-            self._has_greeted, at = True, len(GREETING)
+            self._has_greeting, at = True, len(GREETING)
         while at + _SHORT_HEAD.size <= size:
             flags, length, start = data[at], data[at + 1], at + _SHORT_HEAD.size
             if flags & _LONG:
@@ -94,7 +94,7 @@ class Conversation:
                 break
             at = start + length
             if flags & _COMMAND or not self.is_ready:
-                answer += self._obey(flags, data[start:at])
+                answer += self._handle_command(flags, data[start:at])
             elif flags & _MORE and not self._is_client:
                 self._has_parts = True
             else:
@@ -103,7 +103,7 @@ class Conversation:
         self._unfinished = data[at:]
         return answer
 
-    def _obey(self, flags: int, command: bytes) -> bytes:
+    def _handle_command(self, flags: int, command: bytes) -> bytes:
         """The response to a ZMTP command. The daemon sends READY only after the client's, so a
         client that has received it knows that its requests will be read."""
         if self.is_ready:

@@ -37,7 +37,7 @@ PAGE_EVENTS: Final = 500
 WAIT_S: Final = 20
 """The long-poll time: how long the daemon may wait for an event before it replies."""
 
-LOOK_S: Final = 0.25
+OUTPUT_CHECK_S: Final = 0.25
 """How often an idle reader checks that its output is still being read."""
 
 RETRY_S_MIN: Final = 0.1
@@ -48,7 +48,7 @@ WINDOW_EVENTS: Final = 1_000
 WINDOW_GROWTH: Final = 4
 """The search for the newest events starts with this window, which grows by this factor."""
 
-_COMES_BACK: Final = (CODE_DAEMON_STOPPED, CODE_NO_DAEMON, CODE_TIMED_OUT)
+_TRANSIENT: Final = (CODE_DAEMON_STOPPED, CODE_NO_DAEMON, CODE_TIMED_OUT)
 
 
 class Selection(NamedTuple):
@@ -77,7 +77,7 @@ class Page(NamedTuple):
     """The node that answered, and when."""
 
 
-class Connecting(Protocol):
+class Reader(Protocol):
     """What `JournalPages` needs from its reader: a connection and a sink for notices."""
 
     timeout_s: float
@@ -101,7 +101,7 @@ class Connecting(Protocol):
 class JournalPages:
     """Fetches journal pages for one reader."""
 
-    def __init__(self, session: Connecting, selection: Selection, reconnect_s: float = 0) -> None:
+    def __init__(self, session: Reader, selection: Selection, reconnect_s: float = 0) -> None:
         self._session = session
         self._selection = selection
         self._reconnect_s = reconnect_s
@@ -159,22 +159,22 @@ class JournalPages:
         seen: Document | None = None
         while True:
             # After an outage, fetch the last event again to detect a restore from backup.
-            known = seen if outage.is_on else None
+            known = seen if outage.is_ongoing else None
             page = self._ask(known["seq"] - 1 if known else after, PAGE_EVENTS, wait_s)
             if isinstance(page, Trouble):
-                if outage.is_over(page, after):
-                    yield outage.verdict
+                if outage.should_give_up(page, after):
+                    yield outage.final_error
                     return
                 outage.pause()
-                self._insist_on_a_reader()
+                self._require_reader()
                 self._session.close()
                 wait_s = 0
                 continue
             outage.end(after)
-            going_on = _continued(page, after, known)
+            resumed = _continued(page, after, known)
             is_same = self._followed in (None, page.journal)
             self._followed = page.journal
-            if going_on is None or (after and not is_same):
+            if resumed is None or (after and not is_same):
                 self._session.note(
                     "begun_anew",
                     f"event {after} is not in this journal: it was begun anew",
@@ -182,9 +182,9 @@ class JournalPages:
                 )
                 after, seen, wait_s = 0, None, 0
                 continue
-            yield going_on
-            after, wait_s = going_on.next_after, WAIT_S
-            seen = going_on.events[-1] if going_on.events else seen
+            yield resumed
+            after, wait_s = resumed.next_after, WAIT_S
+            seen = resumed.events[-1] if resumed.events else seen
 
     def _ask(self, after: int | None, limit: int, wait_s: int) -> Page | Trouble:
         client = self._session.connect()
@@ -203,14 +203,14 @@ class JournalPages:
 
     def _receive(self, client: ControlClient, id_: int, until_s: float) -> Reply | Trouble:
         while True:
-            reply = client.page(id_, min(until_s, time.monotonic() + LOOK_S))
+            reply = client.page(id_, min(until_s, time.monotonic() + OUTPUT_CHECK_S))
             if isinstance(reply, Reply) or reply.node is not None or reply.code != CODE_TIMED_OUT:
                 return reply
             if time.monotonic() >= until_s:
                 return reply
-            self._insist_on_a_reader()
+            self._require_reader()
 
-    def _insist_on_a_reader(self) -> None:
+    def _require_reader(self) -> None:
         if self.watches_output and not self._session.is_read():
             raise BrokenPipeError
 
@@ -218,28 +218,28 @@ class JournalPages:
 class _Outage:
     """Tracks a daemon outage, from the first failed request to the next reply."""
 
-    def __init__(self, session: Connecting, patience_s: float) -> None:
+    def __init__(self, session: Reader, timeout_s: float) -> None:
         self._session = session
-        self._patience_s = patience_s
+        self._timeout_s = timeout_s
         self._until_s = 0.0
         self._retry_s = RETRY_S_MIN
-        self.is_on = False
-        self.verdict = Trouble("", "")
+        self.is_ongoing = False
+        self.final_error = Trouble("", "")
         """The error to report if the reader gives up."""
 
-    def is_over(self, trouble: Trouble, after: int) -> bool:
+    def should_give_up(self, trouble: Trouble, after: int) -> bool:
         """Whether the reader gives up after this error. Reports the start of an outage."""
         resume = self._session.way_on(after + 1)
-        self.verdict = trouble._replace(hint=trouble.hint or resume)
-        if trouble.code not in _COMES_BACK or self._patience_s <= 0:
+        self.final_error = trouble._replace(hint=trouble.hint or resume)
+        if trouble.code not in _TRANSIENT or self._timeout_s <= 0:
             return True
         now_s = time.monotonic()
-        if not self.is_on:
-            self.is_on, self._until_s = True, now_s + self._patience_s
-            hint = f"waiting up to {self._patience_s:g} s for it"
+        if not self.is_ongoing:
+            self.is_ongoing, self._until_s = True, now_s + self._timeout_s
+            hint = f"waiting up to {self._timeout_s:g} s for it"
             self._session.note("reconnecting", trouble.reason, hint)
-        reason = f"{trouble.reason}, for {self._patience_s:g} s"
-        self.verdict = trouble._replace(reason=reason, hint=resume)
+        reason = f"{trouble.reason}, for {self._timeout_s:g} s"
+        self.final_error = trouble._replace(reason=reason, hint=resume)
         return now_s >= self._until_s
 
     def pause(self) -> None:
@@ -249,9 +249,9 @@ class _Outage:
 
     def end(self, after: int) -> None:
         """Record that the daemon has replied."""
-        if self.is_on:
+        if self.is_ongoing:
             self._session.note("reconnected", "it is back", f"going on with event {after + 1}")
-        self.is_on, self._retry_s = False, RETRY_S_MIN
+        self.is_ongoing, self._retry_s = False, RETRY_S_MIN
 
 
 def _continued(page: Page, after: int, known: Document | None) -> Page | None:

@@ -46,13 +46,13 @@ def find_socket(given: Target, environ: Mapping[str, str]) -> Path | Trouble:
         if text is not None:
             check_name(what, text)
     running = find_daemons(directories, cluster)
-    meant = [daemon for daemon in running if name is None or daemon.name == name]
-    if len(meant) == 1:
-        return meant[0].socket
-    if meant:
-        listed = "\n".join(f"  {daemon.name}  in cluster {daemon.cluster}" for daemon in meant)
+    matching = [daemon for daemon in running if name is None or daemon.name == name]
+    if len(matching) == 1:
+        return matching[0].socket
+    if matching:
+        listed = "\n".join(f"  {daemon.name}  in cluster {daemon.cluster}" for daemon in matching)
         what = "daemons run here" if name is None else f"daemons named {name} run here"
-        raise UsageError(f"{len(meant)} {what}:\n{listed}", _way_to_choose(meant))
+        raise UsageError(f"{len(matching)} {what}:\n{listed}", _disambiguation_hint(matching))
     hidden = hidden_lock(directories, cluster, name)
     if hidden is None and not running:
         hidden = hidden_directory(directories)
@@ -63,7 +63,7 @@ def find_socket(given: Target, environ: Mapping[str, str]) -> Path | Trouble:
             f"{who} of this user runs here, and {hidden} may not be looked into",
             "run this as the daemon's user",
         )
-    return _nobody(who, name, cluster, running, directories)
+    return _no_daemon(who, name, cluster, running, directories)
 
 
 def places(runtime_dir: str | None, environ: Mapping[str, str]) -> list[Path]:
@@ -80,15 +80,15 @@ def _control_path(endpoint: str) -> Path:
     return Path(endpoint.removeprefix("ipc://")).absolute()
 
 
-def _way_to_choose(meant: list[Daemon]) -> str:
-    if len({daemon.name for daemon in meant}) == len(meant):
+def _disambiguation_hint(matching: list[Daemon]) -> str:
+    if len({daemon.name for daemon in matching}) == len(matching):
         return "choose one with --name"
-    if len({daemon.cluster for daemon in meant}) == len(meant):
+    if len({daemon.cluster for daemon in matching}) == len(matching):
         return "choose one with --cluster"
     return "choose one with --name, --cluster and --runtime-dir"
 
 
-def _nobody(
+def _no_daemon(
     who: str,
     name: str | None,
     cluster: str | None,

@@ -45,9 +45,9 @@ class Check:
 
 def live_checks(daemon: DaemonView) -> list[Check]:
     """The liveness checks. They run on the event loop, so any response shows that it runs."""
-    still_ms = daemon.now.mono_ms - daemon.ticked_ms
-    stood_still = f"the node's timer did not fire for {still_ms / 1000:.1f} s"
-    return [Check("loop", stood_still if still_ms > LOOP_STILL_MS_MAX else "")]
+    stalled_ms = daemon.now.mono_ms - daemon.ticked_ms
+    problem = f"the node's timer did not fire for {stalled_ms / 1000:.1f} s"
+    return [Check("loop", problem if stalled_ms > LOOP_STILL_MS_MAX else "")]
 
 
 def ready_checks(daemon: DaemonView, status: Status) -> list[Check]:
@@ -57,8 +57,8 @@ def ready_checks(daemon: DaemonView, status: Status) -> list[Check]:
         Check("lot", "" if status.lot is not None else "it has neither joined nor founded a lot"),
         Check("staying", "it is leaving" if daemon.node.is_leaving else ""),
     ]
-    is_well = not any(check.problem for check in checks)
-    is_behind = not status.ready and (is_well or not status.synced)
+    has_passed = not any(check.problem for check in checks)
+    is_behind = not status.ready and (has_passed or not status.synced)
     behind = "it has not yet got all that the others have"
     is_unmet = daemon.node.awaits_first_contact
     unmet = "no other node was ever met: `parkingd-ctl discover` shows what was tried"
@@ -92,5 +92,5 @@ def report(checks: Sequence[Check], degraded: Sequence[str], *, of: str) -> str:
         for check in checks
     ]
     lines += [f"degraded: {reason}: {DEGRADATIONS[reason]}" for reason in degraded]
-    is_well = not any(check.problem for check in checks)
-    return "\n".join([*lines, f"{of} check {'passed' if is_well else 'failed'}", ""])
+    has_passed = not any(check.problem for check in checks)
+    return "\n".join([*lines, f"{of} check {'passed' if has_passed else 'failed'}", ""])

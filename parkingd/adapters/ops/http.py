@@ -196,9 +196,9 @@ class HttpServer:
                 await asyncio.sleep(ACCEPT_PAUSE_S)
                 continue
             if len(self._clients) >= self._clients_max:
-                quietest = min(self._clients, key=self._clients.__getitem__)
-                del self._clients[quietest]
-                quietest.cancel()
+                idlest = min(self._clients, key=self._clients.__getitem__)
+                del self._clients[idlest]
+                idlest.cancel()
             client = loop.create_task(self._serve(connection), name="ops client")
             self._clients[client] = loop.time()
             client.add_done_callback(partial(self._client_ended, connection))
@@ -210,7 +210,7 @@ class HttpServer:
         if not client.cancelled() and isinstance(error := client.exception(), Exception):
             fail_request(self._flag, error)  # A part of the response may have been sent.
 
-    def _is_busy(self) -> None:
+    def _note_activity(self) -> None:
         """Record activity by the client of the current task, which defers its eviction."""
         client = asyncio.current_task()
         if client in self._clients:
@@ -223,14 +223,16 @@ class HttpServer:
             return  # The client closed the connection at once, or the TLS handshake failed.
         writer.transport.set_write_buffer_limits(high=0)  # So `drain` waits for an empty buffer.
         try:
-            await self._talk(reader, writer)
+            await self._serve_requests(reader, writer)
             await _linger(reader, writer)
         except (OSError, TimeoutError):
             return  # The client disconnected or timed out.
         finally:
             writer.transport.abort()
 
-    async def _talk(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+    async def _serve_requests(
+        self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter
+    ) -> None:
         """Serve requests until either side closes. Raises OSError or TimeoutError."""
         wire = h11.Connection(h11.SERVER, max_incomplete_event_size=HEAD_BYTES_MAX)
         wait_s = HEAD_S
@@ -241,7 +243,7 @@ class HttpServer:
                     return
                 if request.has_body and self._room is not None:
                     request = await _with_body(wire, request, reader, writer, self._room(request))
-                self._is_busy()
+                self._note_activity()
                 response = await self._respond(request)
             except h11.RemoteProtocolError as error:
                 response = _refusal(error.error_status_hint, _QUOTED.sub("", str(error)))
@@ -253,7 +255,7 @@ class HttpServer:
             await _write(wire, writer, response, is_head=is_head)
             if response.stream is not None and not is_head:
                 await self._stream(wire, writer, response.stream)
-            self._is_busy()
+            self._note_activity()
             if wire.our_state is not h11.DONE or wire.their_state is not h11.DONE:
                 return
             wire.start_next_cycle()
@@ -269,7 +271,7 @@ class HttpServer:
         async with aclosing(pieces):
             async for piece in pieces:
                 await _send(wire, writer, h11.Data(data=piece))
-                self._is_busy()
+                self._note_activity()
         await _send(wire, writer, h11.EndOfMessage())
 
     async def _respond(self, request: Request) -> Response:

@@ -50,7 +50,7 @@ _COUNTERS: Final = {
 }
 """The node's own counters that become metrics of the same name."""
 
-_MAJORITY_COUNTERS: Final = {
+_QUORUM_COUNTERS: Final = {
     "questions": "Questions to the majority.",
     "unanswered": "Questions that no majority has answered in time.",
     "news": "Answers that brought what other nodes had recorded first.",
@@ -59,34 +59,34 @@ _MAJORITY_COUNTERS: Final = {
 _SYNC_RESULTS: Final = {"pulls_answered": "served", "pulls_unanswered": "unanswered"}
 
 
-def exposition(look: MetricsInput) -> bytes:
+def exposition(scrape: MetricsInput) -> bytes:
     """The metrics in the Prometheus text format, version 0.0.4."""
     registry = CollectorRegistry(auto_describe=False)
-    registry.register(_Look(look))
+    registry.register(_ScrapeCollector(scrape))
     return generate_latest(registry)
 
 
-class _Look(Collector):
-    def __init__(self, look: MetricsInput) -> None:
-        self._look = look
+class _ScrapeCollector(Collector):
+    def __init__(self, scrape: MetricsInput) -> None:
+        self._scrape = scrape
 
     def collect(self) -> Iterator[Metric]:
-        return families(self._look)
+        return families(self._scrape)
 
 
-def families(look: MetricsInput) -> Iterator[Metric]:
+def families(scrape: MetricsInput) -> Iterator[Metric]:
     """Every metric with its samples."""
-    yield from _process(look)
-    yield from _health(look)
-    yield from _members(look)
-    yield from _discovery(look)
-    yield from _traffic(look)
-    yield from _replication(look)
-    yield from _majority(look)
-    yield from _lot(look)
-    yield from _gates(look)
-    yield from _cars(look)
-    yield from _requests(look)
+    yield from _process(scrape)
+    yield from _health(scrape)
+    yield from _members(scrape)
+    yield from _discovery(scrape)
+    yield from _traffic(scrape)
+    yield from _replication(scrape)
+    yield from _quorum(scrape)
+    yield from _lot(scrape)
+    yield from _gates(scrape)
+    yield from _cars(scrape)
+    yield from _requests(scrape)
 
 
 Rows = Iterable[tuple[tuple[str, ...], float]]
@@ -134,27 +134,27 @@ def _stripped(counts: Mapping[str, int], prefix: str) -> dict[str, int]:
 # --- the process and its health ------------------------------------------------------------------
 
 
-def _process(look: MetricsInput) -> Iterator[Metric]:
+def _process(scrape: MetricsInput) -> Iterator[Metric]:
     labels = ("version", "wire", "python", "cluster", "node")
     row = (
         __version__,
         str(WIRE_VERSION),
         platform.python_version(),
-        look.status.cluster,
-        look.name,
+        scrape.status.cluster,
+        scrape.name,
     )
     yield _gauges("build_info", "Always 1: what runs here, and as whom.", labels, [(row, 1)])
-    started_s = look.daemon.started_s
+    started_s = scrape.daemon.started_s
     yield _gauge("start_time_seconds", "When the daemon started, since 1970.", started_s)
     yield _histogram(
-        "event_loop_lag_seconds", "How late the timer of the loop fired.", look.tally.lag
+        "event_loop_lag_seconds", "How late the timer of the loop fired.", scrape.tally.lag
     )
     yield from ProcessCollector(registry=None).collect()
 
 
-def _health(look: MetricsInput) -> Iterator[Metric]:
-    status = look.status
-    is_ready = not any(check.problem for check in ready_checks(look.daemon, status))
+def _health(scrape: MetricsInput) -> Iterator[Metric]:
+    status = scrape.status
+    is_ready = not any(check.problem for check in ready_checks(scrape.daemon, status))
     yield _gauge("ready", "1 if /readyz says so.", is_ready)
     yield _gauge("synced", "1 if nothing is known to be missing here.", status.synced)
     holding = degradations(status)
@@ -162,20 +162,20 @@ def _health(look: MetricsInput) -> Iterator[Metric]:
     yield _gauges("degraded", "1 if this is amiss; a degraded node serves.", ("reason",), rows)
     yield _gauge("warnings", "Warnings that the status shows.", len(status.warnings))
     yield _count(
-        "storage_failures", "Times that the disk began to fail.", look.tally.storage_failures
+        "storage_failures", "Times that the disk began to fail.", scrape.tally.storage_failures
     )
 
 
 # --- other nodes ---------------------------------------------------------------------------------
 
 
-def _members(look: MetricsInput) -> Iterator[Metric]:
-    by_state = dict(look.status.members)
+def _members(scrape: MetricsInput) -> Iterator[Metric]:
+    by_state = dict(scrape.status.members)
     rows: Rows = [((state.value,), by_state.get(state.value, 0)) for state in MemberState]
     yield _gauges(
         "cluster_members", "Members by state, this node among the living.", ("state",), rows
     )
-    peers = [row for row in look.members[1:] if row.state != MemberState.LEFT.value]
+    peers = [row for row in scrape.members[1:] if row.state != MemberState.LEFT.value]
     yield _gauges(
         "peer_last_heard_seconds",
         "Since something of this member arrived.",
@@ -192,17 +192,17 @@ def _members(look: MetricsInput) -> Iterator[Metric]:
         "clock_offset_seconds",
         "How far the wall clock of this member is ahead of this node's.",
         ("peer",),
-        [((name,), offset_s) for name, offset_s in look.clock_offsets_s],
+        [((name,), offset_s) for name, offset_s in scrape.clock_offsets_s],
     )
-    counts = look.tally.transitions
+    counts = scrape.tally.transitions
     yield _counts(
         "member_transitions",
         "Changes of members, by the state they came to.",
         ("to",),
         [((state.value,), counts[state.value]) for state in MemberState],
     )
-    yield _count("member_flaps", "Members that came back from the dead.", look.tally.flaps)
-    taken = look.status.counters
+    yield _count("member_flaps", "Members that came back from the dead.", scrape.tally.flaps)
+    taken = scrape.status.counters
     yield _count(
         "name_conflicts",
         "Nodes that came under a name that somebody has.",
@@ -210,8 +210,8 @@ def _members(look: MetricsInput) -> Iterator[Metric]:
     )
 
 
-def _discovery(look: MetricsInput) -> Iterator[Metric]:
-    counts = Counter((row.source.split(" ")[0], row.state) for row in look.candidates)
+def _discovery(scrape: MetricsInput) -> Iterator[Metric]:
+    counts = Counter((row.source.split(" ")[0], row.state) for row in scrape.candidates)
     yield _gauges(
         "discovery_candidates",
         "Addresses that discovery proposed, by source and what became of them.",
@@ -220,8 +220,8 @@ def _discovery(look: MetricsInput) -> Iterator[Metric]:
     )
 
 
-def _traffic(look: MetricsInput) -> Iterator[Metric]:
-    network, tallied = look.daemon.network, look.tally
+def _traffic(scrape: MetricsInput) -> Iterator[Metric]:
+    network, tallied = scrape.daemon.network, scrape.tally
     yield _counts(
         "messages_received",
         "Valid messages of other nodes, by kind.",
@@ -246,12 +246,12 @@ def _traffic(look: MetricsInput) -> Iterator[Metric]:
         "messages_refused",
         "What was turned away, by reason: strangers and malformed messages.",
         ("reason",),
-        _by_word(_stripped(dict(look.status.counters), "refused_")),
+        _by_word(_stripped(dict(scrape.status.counters), "refused_")),
     )
 
 
-def _replication(look: MetricsInput) -> Iterator[Metric]:
-    counters = dict(look.status.counters)
+def _replication(scrape: MetricsInput) -> Iterator[Metric]:
+    counters = dict(scrape.status.counters)
     for key, text in _COUNTERS.items():
         yield _count(key, text, counters.get(key, 0))
     yield _counts(
@@ -260,13 +260,13 @@ def _replication(look: MetricsInput) -> Iterator[Metric]:
         ("result",),
         [((result,), counters.get(key, 0)) for key, result in _SYNC_RESULTS.items()],
     )
-    yield _gauge("exit_marks", "Exits kept until every member has seen them.", look.exit_marks)
-    yield _gauge("unsaved_events", "Own events that are not on the disk yet.", look.log_unsaved)
+    yield _gauge("exit_marks", "Exits kept until every member has seen them.", scrape.exit_marks)
+    yield _gauge("unsaved_events", "Own events that are not on the disk yet.", scrape.log_unsaved)
 
 
-def _majority(look: MetricsInput) -> Iterator[Metric]:
+def _quorum(scrape: MetricsInput) -> Iterator[Metric]:
     """The quorum metrics, which exist only in the admission mode `strong`."""
-    majority, counters = look.status.majority, dict(look.status.counters)
+    majority, counters = scrape.status.majority, dict(scrape.status.counters)
     if majority is None:
         return
     yield _gauge("majority_heard", "1 if a majority answers this node.", majority.heard)
@@ -276,15 +276,15 @@ def _majority(look: MetricsInput) -> Iterator[Metric]:
     yield _gauge("majority_events_behind", "Agreed events that are missing here.", majority.behind)
     waiting = majority.exits_waiting
     yield _gauge("exits_waiting", "Exits to be recorded when a majority answers.", waiting)
-    for key, text in _MAJORITY_COUNTERS.items():
+    for key, text in _QUORUM_COUNTERS.items():
         yield _count(f"majority_{key}", text, counters.get(f"engine_{key}", 0))
 
 
 # --- the lot -------------------------------------------------------------------------------------
 
 
-def _lot(look: MetricsInput) -> Iterator[Metric]:
-    lot = look.status.lot
+def _lot(scrape: MetricsInput) -> Iterator[Metric]:
+    lot = scrape.status.lot
     if lot is None:
         return
     yield _gauge("lot_spaces", "Spaces of the lot.", lot.spaces)
@@ -314,18 +314,18 @@ def _lot(look: MetricsInput) -> Iterator[Metric]:
     yield _gauges("lot_state", "1 for the state that the lot is in.", ("state",), rows)
 
 
-def _gates(look: MetricsInput) -> Iterator[Metric]:
+def _gates(scrape: MetricsInput) -> Iterator[Metric]:
     yield _gauges(
         "gate_owned",
         "1 if this node serves the gate. Summed over the nodes of a lot it is 1.",
         ("gate",),
-        [((str(row.gate),), float(look.name in row.claims)) for row in look.gates],
+        [((str(row.gate),), float(scrape.name in row.claims)) for row in scrape.gates],
     )
-    yield _gauge("gates", "Gates of the lot.", look.status.gates_total)
+    yield _gauge("gates", "Gates of the lot.", scrape.status.gates_total)
 
 
-def _cars(look: MetricsInput) -> Iterator[Metric]:
-    tallied = look.tally
+def _cars(scrape: MetricsInput) -> Iterator[Metric]:
+    tallied = scrape.tally
     yield _counts(
         "entries",
         "Entries recorded here by track, by gate.",
@@ -351,12 +351,12 @@ def _cars(look: MetricsInput) -> Iterator[Metric]:
     yield _histogram("stay_seconds", "How long cars stayed that left here.", tallied.stays)
 
 
-def _requests(look: MetricsInput) -> Iterator[Metric]:
-    control = look.daemon.control
+def _requests(scrape: MetricsInput) -> Iterator[Metric]:
+    control = scrape.daemon.control
     yield _count("control_requests", "Requests on the control socket.", control.get("requests", 0))
     yield _counts(
         "request_failures",
         "Requests that were not carried out, by code.",
         ("code",),
-        _by_word(look.tally.failures),
+        _by_word(scrape.tally.failures),
     )

@@ -53,7 +53,7 @@ class Unanswered(Exception):
         self.failure = failure
 
 
-class Desk(Protocol):
+class Backend(Protocol):
     """The interface through which the routes query the node and the daemon."""
 
     @property
@@ -76,9 +76,9 @@ class Desk(Protocol):
 class Routes:
     """The ops routes of one daemon."""
 
-    def __init__(self, desk: Desk) -> None:
-        self._desk = desk
-        self._day = Day(desk.read_lines)
+    def __init__(self, backend: Backend) -> None:
+        self._backend = backend
+        self._day = Day(backend.read_lines)
         self._page = load_page()
         self._paths: dict[str, Callable[[bool], Awaitable[Response]]] = {
             "/livez": self._livez,
@@ -107,46 +107,46 @@ class Routes:
             return self._json(error.failure, HTTPStatus.SERVICE_UNAVAILABLE)
 
     async def _livez(self, is_verbose: bool) -> Response:
-        return _health("livez", live_checks(self._desk.daemon()), [], is_verbose=is_verbose)
+        return _health("livez", live_checks(self._backend.daemon()), [], is_verbose=is_verbose)
 
     async def _readyz(self, is_verbose: bool) -> Response:
-        status = await self._desk.ask(ReadStatus(), Status)
-        checks = ready_checks(self._desk.daemon(), status)
+        status = await self._backend.ask(ReadStatus(), Status)
+        checks = ready_checks(self._backend.daemon(), status)
         return _health("readyz", checks, degradations(status), is_verbose=is_verbose)
 
     async def _metrics(self, _: bool) -> Response:
-        return Response(HTTPStatus.OK, exposition(await self._desk.look()), CONTENT_TYPE)
+        return Response(HTTPStatus.OK, exposition(await self._backend.look()), CONTENT_TYPE)
 
     async def _status(self, _: bool) -> Response:
-        status = await self._desk.ask(ReadStatus(), Status)
-        members = await self._desk.ask(ReadMembers(), MemberList)
+        status = await self._backend.ask(ReadStatus(), Status)
+        members = await self._backend.ask(ReadMembers(), MemberList)
         more = {"degraded": degradations(status), **to_document(members)[1]}
         return self._json(status, HTTPStatus.OK, more)
 
     async def _lot(self, _: bool) -> Response:
-        return self._json(await self._desk.ask(ReadLot(), Lot), HTTPStatus.OK)
+        return self._json(await self._backend.ask(ReadLot(), Lot), HTTPStatus.OK)
 
     async def _gates(self, _: bool) -> Response:
-        return self._json(await self._desk.ask(ReadGates(), GateList), HTTPStatus.OK)
+        return self._json(await self._backend.ask(ReadGates(), GateList), HTTPStatus.OK)
 
     async def _last_day(self, _: bool) -> Response:
-        is_complete = await self._day.follow(self._desk.daemon().now.wall_ms)
-        lot = await self._desk.ask(ReadLot(), Lot)
-        now_ms = self._desk.daemon().now.wall_ms
+        is_complete = await self._day.follow(self._backend.daemon().now.wall_ms)
+        lot = await self._backend.ask(ReadLot(), Lot)
+        now_ms = self._backend.daemon().now.wall_ms
         body = self._day.document(lot.inside, now_ms) | {"complete": is_complete}
-        return _written(envelope("Day", self._desk.node, now_ms, body), HTTPStatus.OK)
+        return _json_response(envelope("Day", self._backend.node, now_ms, body), HTTPStatus.OK)
 
     def _json(self, outcome: Outcome, code: int, more: Document | None = None) -> Response:
         kind, body = to_document(outcome)
-        at_ms = self._desk.daemon().now.wall_ms
-        document = envelope(kind, self._desk.node, at_ms, body | (more or {}))
+        at_ms = self._backend.daemon().now.wall_ms
+        document = envelope(kind, self._backend.node, at_ms, body | (more or {}))
         document.pop("conflict_plates", None)
         if document.get("lot") and isinstance(document["lot"], dict):
             del document["lot"]["conflict_plates"]
-        return _written(document, code)
+        return _json_response(document, code)
 
 
-def _written(document: Document, code: int) -> Response:
+def _json_response(document: Document, code: int) -> Response:
     text = json.dumps(document, sort_keys=True) + "\n"
     return Response(code, text.encode(), JSON)
 
@@ -159,8 +159,8 @@ def not_answered(timeout_s: float) -> Failure:
 
 def _health(of: str, checks: list[Check], degraded: list[str], *, is_verbose: bool) -> Response:
     """The probe response: ``ok``, or every check if one failed or the request is verbose."""
-    is_well = not any(check.problem for check in checks)
-    text = "ok\n" if is_well and not is_verbose else report(checks, degraded, of=of)
+    has_passed = not any(check.problem for check in checks)
+    text = "ok\n" if has_passed and not is_verbose else report(checks, degraded, of=of)
     headers = ((DEGRADED_HEADER, ", ".join(degraded)),) if degraded else ()
-    code = HTTPStatus.OK if is_well else HTTPStatus.SERVICE_UNAVAILABLE
+    code = HTTPStatus.OK if has_passed else HTTPStatus.SERVICE_UNAVAILABLE
     return Response(code, text.encode(), headers=headers)

@@ -42,7 +42,7 @@ from parkingd.protocol.wire.messages import Address
 FIRST_HANDLE: Final = -1_000
 """This service's handles count down from here; higher ones belong to the daemon itself."""
 
-QUESTION_MS: Final = 1_000
+QUERY_DEADLINE_MS: Final = 1_000
 """The deadline of a query to the node. Probes time out after one or two seconds."""
 
 ANSWER_S: Final = 1.5
@@ -72,7 +72,7 @@ class OpsService:
         self.daemon = daemon
         self._submit = submit
         self._journal = journal
-        self._questions: dict[int, asyncio.Future[Outcome]] = {}
+        self._pending: dict[int, asyncio.Future[Outcome]] = {}
         self._next_handle = FIRST_HANDLE
         self._server = HttpServer(address, Routes(self).answer, ended)
         self.address = Address(address.host, self._server.port)
@@ -92,9 +92,9 @@ class OpsService:
 
     def reply(self, reply: Reply) -> None:
         """Deliver the node's reply, or discard it if its client is no longer waiting."""
-        question = self._questions.pop(reply.handle, None)
-        if question is not None and not question.done():
-            question.set_result(reply.outcome)
+        future = self._pending.pop(reply.handle, None)
+        if future is not None and not future.done():
+            future.set_result(reply.outcome)
 
     async def ask(self, command: Command, kind: type[OutcomeT]) -> OutcomeT:
         """Send a command to the node and return its reply. Raises Unanswered."""
@@ -106,20 +106,20 @@ class OpsService:
 
     async def _ask(self, command: Command) -> Outcome:
         handle = self._new_handle()
-        question: asyncio.Future[Outcome] = asyncio.get_running_loop().create_future()
-        self._questions[handle] = question
+        future: asyncio.Future[Outcome] = asyncio.get_running_loop().create_future()
+        self._pending[handle] = future
         try:
-            self._submit(handle, command, QUESTION_MS)
+            self._submit(handle, command, QUERY_DEADLINE_MS)
             async with asyncio.timeout(ANSWER_S):
-                return await question
+                return await future
         except TimeoutError:
             return not_answered(ANSWER_S)
         finally:
-            self._questions.pop(handle, None)
+            self._pending.pop(handle, None)
 
     async def read_lines(self, asked: ReadJournal) -> Document:
         """Read one page of the journal. Raises Unanswered."""
-        answer = _LinesAnswer(asyncio.get_running_loop().create_future())
+        answer = _JournalReply(asyncio.get_running_loop().create_future())
         try:
             async with asyncio.timeout(LINES_S):
                 self._journal(self._new_handle(), asked, answer)
@@ -155,7 +155,7 @@ class OpsService:
         )
 
 
-class _LinesAnswer:
+class _JournalReply:
     """Resolves a future with the journal's reply, unless the client is no longer waiting."""
 
     def __init__(self, future: asyncio.Future[Document | Failure]) -> None:

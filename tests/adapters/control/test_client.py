@@ -60,16 +60,14 @@ def test_no_stays_are_an_empty_list(server: RunningServer, client: ControlClient
     assert document["items"] == []
 
 
-def test_an_answer_that_does_not_come_ends_at_the_time_out(
-    server: RunningServer, client: ControlClient
-) -> None:
+def test_an_unanswered_request_times_out(server: RunningServer, client: ControlClient) -> None:
     server.node.silent = True
     trouble = client.call("lot", {}, timeout_s=0.05)
     assert isinstance(trouble, Trouble)
     assert trouble.code == "timed_out"
 
 
-def test_an_answer_to_an_earlier_request_is_not_mistaken_for_this_one(
+def test_a_reply_to_an_earlier_request_is_not_mistaken_for_the_current_one(
     server: RunningServer, client: ControlClient
 ) -> None:
     client.send("status", {})
@@ -79,7 +77,7 @@ def test_an_answer_to_an_earlier_request_is_not_mistaken_for_this_one(
 
 
 @pytest.mark.parametrize("is_back", [False, True], ids=["gone", "back at once"])
-def test_a_daemon_that_stops_while_it_is_asked_is_noticed_before_the_time_out(
+def test_a_daemon_that_stops_during_a_request_is_detected_before_the_timeout(
     tmp_path: Path, is_back: bool
 ) -> None:
     with running(tmp_path) as server:
@@ -96,7 +94,7 @@ def test_a_daemon_that_stops_while_it_is_asked_is_noticed_before_the_time_out(
 
 
 class LeavingDaemon(StandIn):
-    """Its lock is free some time before its last answer arrives."""
+    """Releases its lock some time before it sends its last reply."""
 
     def asked_for(self, link: bytes, request: Request) -> None:
         self._lock.release()
@@ -104,7 +102,7 @@ class LeavingDaemon(StandIn):
         self.send(link, Reply(request.id, True, "Left", "gary", NOON_MS, {}))
 
 
-def test_the_last_answer_of_a_daemon_may_come_after_its_lock_is_free(tmp_path: Path) -> None:
+def test_the_last_reply_of_a_daemon_may_arrive_after_its_lock_is_released(tmp_path: Path) -> None:
     daemon = LeavingDaemon(control_socket_path(tmp_path, "default", "gary"))
     client = ControlClient.connect(daemon.path, 30)
     assert isinstance(client, ControlClient)
@@ -114,8 +112,8 @@ def test_the_last_answer_of_a_daemon_may_come_after_its_lock_is_free(tmp_path: P
     assert isinstance(answer, dict), answer
 
 
-def test_a_connection_that_ends_before_the_two_have_met_is_made_again(tmp_path: Path) -> None:
-    """A daemon that was frozen just then gives up whoever knocked when it goes on."""
+def test_a_connection_that_closes_before_the_handshake_is_reopened(tmp_path: Path) -> None:
+    """A daemon that resumes after a pause drops the clients that were connecting."""
     path = control_socket_path(tmp_path, "default", "gary")
     path.parent.mkdir(parents=True)
     with socket.socket(socket.AF_UNIX) as listener:
@@ -123,9 +121,9 @@ def test_a_connection_that_ends_before_the_two_have_met_is_made_again(tmp_path: 
         listener.listen()
         client = ControlClient(path, "gary", 30)
         client.send("lot", {})
-        knocking, _ = listener.accept()
-        assert knocking.recv(1)
-        knocking.close()
+        accepted, _ = listener.accept()
+        assert accepted.recv(1)
+        accepted.close()
     path.unlink()
     with running(tmp_path):
         reply = client.receive(time.monotonic() + 30)
@@ -144,7 +142,7 @@ def connect_code(path: Path) -> str:
     return client.code
 
 
-def test_nobody_is_there_without_a_socket_a_directory_or_a_held_lock(tmp_path: Path) -> None:
+def test_no_daemon_is_reported_without_a_directory_a_socket_or_a_held_lock(tmp_path: Path) -> None:
     path = control_socket_path(tmp_path, "default", "gary")
     assert connect_code(path) == "no_daemon"
     ControlLock.acquire(path).release()
@@ -154,7 +152,7 @@ def test_nobody_is_there_without_a_socket_a_directory_or_a_held_lock(tmp_path: P
         assert connect_code(path) == "no_daemon"
 
 
-def test_a_daemon_that_takes_long_to_bind_is_starting(
+def test_a_daemon_that_has_not_bound_its_socket_yet_is_reported_as_starting(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(client_module, "START_WAIT_S_MAX", 0.05)
@@ -176,26 +174,26 @@ def test_a_socket_without_a_lock_file_is_tried(tmp_path: Path) -> None:
         client.close()
 
 
-def test_a_socket_that_may_not_be_used_is_said_to_be(
+def test_an_inaccessible_socket_is_reported_as_not_permitted(
     server: RunningServer, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("os.access", lambda path, mode: False)
     assert connect_code(server.path) == "not_permitted"
 
 
-def test_a_path_that_no_socket_can_have_is_a_usage_error() -> None:
+def test_a_socket_path_that_is_too_long_is_a_usage_error() -> None:
     with pytest.raises(UsageError):
         ControlClient.connect(Path("/" + "x" * 120), 5)
 
 
-def test_noon_is_noon() -> None:
+def test_the_two_noon_constants_agree() -> None:
     assert time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime(NOON_MS // 1_000)) == NOON[:19]
 
 
-def test_a_late_error_is_not_the_answer_to_the_next_question(
+def test_a_late_error_is_not_mistaken_for_the_reply_to_the_next_request(
     server: RunningServer, client: ControlClient
 ) -> None:
-    """On one connection: in one call, page by page, and for many questions at a time."""
+    """Covers `call` and `page_of` on one connection."""
     no_gate = {"plate": "ABC123", "gate": 9}
     client.send("track", no_gate)
     entry = client.call("track", {"plate": "ABC123", "gate": 1})
@@ -209,10 +207,10 @@ def test_a_late_error_is_not_the_answer_to_the_next_question(
     assert trouble.code == "unknown_gate"
 
 
-def test_a_socket_that_goes_while_it_is_looked_at_is_no_question_of_rights(
+def test_a_socket_removed_during_the_check_is_not_a_permission_error(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """A daemon that stops removes its socket and then lets go of its lock."""
+    """A daemon that stops removes its socket and then releases its lock."""
     monkeypatch.setattr(client_module, "START_WAIT_S_MAX", 0.05)
     path = control_socket_path(tmp_path, "default", "gary")
     lock = ControlLock.acquire(path)
@@ -230,7 +228,7 @@ def test_a_socket_that_goes_while_it_is_looked_at_is_no_question_of_rights(
 
 
 class NewerDaemon(StandIn):
-    """Of a version that has added a field to every map and a column to every row."""
+    """A later version that has added a field to every map and a column to every row."""
 
     rows: ClassVar[dict[str, tuple[str, list[object]]]] = {
         "vehicles": ("VehicleList", ["A1", NOON_MS, 1, "gary", 1, 2, False]),

@@ -1,4 +1,4 @@
-"""A client's connection, beside a daemon whose every step the test makes."""
+"""A client's connection, tested against a daemon that the test drives step by step."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from tests.adapters.control_fake import running
 from tests.adapters.stand_in import StandIn
 from tests.polling import until
 
-PATIENCE_S = 30
+TIMEOUT_S = 30
 
 
 @pytest.fixture
@@ -28,7 +28,7 @@ def listener(tmp_path):
     with socket.socket(socket.AF_UNIX) as listening:
         listening.bind(str(tmp_path / "gary.ctl"))
         listening.listen()
-        listening.settimeout(PATIENCE_S)
+        listening.settimeout(TIMEOUT_S)
         yield listening
 
 
@@ -38,21 +38,21 @@ def connection(listener):
         yield made
 
 
-def meet(listener):
-    """The daemon's end of the next connection, and what the client has said there."""
+def handshake(listener):
+    """Accept a connection and complete the handshake. Returns the socket and its parser."""
     accepted, _ = listener.accept()
-    accepted.settimeout(PATIENCE_S)
-    said = Conversation()
-    accepted.sendall(GREETING + said.hear(accepted.recv(len(CLIENT_HELLO))))
-    return accepted, said
+    accepted.settimeout(TIMEOUT_S)
+    parser = Conversation()
+    accepted.sendall(GREETING + parser.hear(accepted.recv(len(CLIENT_HELLO))))
+    return accepted, parser
 
 
-def test_requests_arrive_although_their_client_reads_no_answer(tmp_path, monkeypatch):
-    """Together they are larger than the buffer of the socket."""
-    monkeypatch.setattr(connection_module, "SEND_WAIT_S", PATIENCE_S)
+def test_requests_are_sent_even_if_the_client_reads_no_replies(tmp_path, monkeypatch):
+    """Together the requests exceed the socket buffer."""
+    monkeypatch.setattr(connection_module, "SEND_WAIT_S", TIMEOUT_S)
     with running(tmp_path) as server:
         server.node.silent = True
-        with closing(ControlClient(server.path, "gary", PATIENCE_S)) as client:
+        with closing(ControlClient(server.path, "gary", TIMEOUT_S)) as client:
             for number in range(1_000):
                 client.send("where", {"plate": f"CAR{number}"})
             until(lambda: len(server.node.seen) == 1_000)
@@ -67,51 +67,49 @@ class Listening(StandIn):
 
 def test_the_first_request_reaches_a_router_of_libzmq(tmp_path, monkeypatch):
     """The control socket of version 0.1.0 is such a router."""
-    monkeypatch.setattr(connection_module, "SEND_WAIT_S", PATIENCE_S)
+    monkeypatch.setattr(connection_module, "SEND_WAIT_S", TIMEOUT_S)
     daemon = Listening(control_socket_path(tmp_path, "default", "gary"))
-    with closing(ControlClient(daemon.path, "gary", PATIENCE_S)) as client:
+    with closing(ControlClient(daemon.path, "gary", TIMEOUT_S)) as client:
         client.send("lot", {})
         until(lambda: daemon.verb == "lot")
     daemon.stop()
 
 
-def test_requests_to_a_daemon_that_stands_still_go_out_later_in_their_order(listener, connection):
-    """Only the first request waits: a wait for each of them would outlast the test."""
+def test_requests_to_a_stalled_daemon_are_sent_later_in_order(listener, connection):
+    """Only the first `send` blocks: blocking in each would outlast the test."""
     frames = [b"%d" % number * 300 for number in range(1_000)]
     for frame in frames:
         connection.send(frame)
-    accepted, said = meet(listener)
+    accepted, parser = handshake(listener)
     with accepted:
-        while len(said.messages) < len(frames):
+        while len(parser.messages) < len(frames):
             connection.exchange(0)
             if select.select([accepted], [], [], 0)[0]:
-                said.hear(accepted.recv(50_000))
-    assert list(said.messages) == frames
+                parser.hear(accepted.recv(50_000))
+    assert list(parser.messages) == frames
 
 
-def test_the_last_answers_of_a_daemon_are_read_although_a_request_could_not_be_sent(
-    listener, connection
-):
-    accepted, _ = meet(listener)
+def test_the_last_replies_of_a_daemon_are_read_even_after_a_failed_send(listener, connection):
+    accepted, _ = handshake(listener)
     connection.send(b"never read")
     accepted.sendall(message([b"one", b"two"]))
     accepted.close()
     connection.send(b"too late")
     while not connection.has_ended:
-        connection.exchange(PATIENCE_S)
+        connection.exchange(TIMEOUT_S)
     assert [connection.take() for _ in range(3)] == [b"one", b"two", None]
 
 
-def test_a_connection_that_has_ended_is_not_made_again(listener, connection):
-    meet(listener)[0].close()
+def test_an_established_connection_is_not_reopened_after_it_closes(listener, connection):
+    handshake(listener)[0].close()
     while not connection.has_ended:
-        connection.exchange(PATIENCE_S)
+        connection.exchange(TIMEOUT_S)
     connection.send(b"for the process that has gone")
     connection.exchange(2 * connection_module.RECONNECT_S)
     assert not select.select([listener], [], [], 0)[0]
 
 
-def test_a_program_that_is_no_daemon_is_not_met_and_gets_no_request(listener, connection):
+def test_a_peer_that_fails_the_handshake_gets_no_request(listener, connection):
     accepted, _ = listener.accept()
     with accepted:
         accepted.sendall(b"HTTP/1.1 400 Bad Request\r\n" * 4)
@@ -120,14 +118,14 @@ def test_a_program_that_is_no_daemon_is_not_met_and_gets_no_request(listener, co
     assert not connection.has_met
 
 
-def test_a_connection_takes_one_descriptor_and_gives_it_back(listener):
+def test_a_connection_uses_one_descriptor_and_releases_it(listener):
     before = len(os.listdir("/dev/fd"))
     with closing(Connection(listener.getsockname())):
         assert len(os.listdir("/dev/fd")) == before + 1
     assert len(os.listdir("/dev/fd")) == before
 
 
-def test_a_daemon_that_hangs_up_ends_no_program_that_dies_of_broken_pipes(listener):
+def test_writing_to_a_closed_connection_does_not_raise_sigpipe(listener):
     program = (
         "import signal, sys; from parkingd.adapters.control.connection import Connection;"
         "signal.signal(signal.SIGPIPE, signal.SIG_DFL); made = Connection(sys.argv[1]);"
@@ -135,7 +133,7 @@ def test_a_daemon_that_hangs_up_ends_no_program_that_dies_of_broken_pipes(listen
     )
     command = [sys.executable, "-c", program, listener.getsockname()]
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as client:
-        accepted, _ = meet(listener)
+        accepted, _ = handshake(listener)
         assert client.stdout.readline() == b"True\n"
         accepted.close()
         client.communicate(b"\n")

@@ -114,7 +114,7 @@ class Reading:
 
 @dataclass(frozen=True)
 class Survey:
-    """An answer that the product does not have, with every annotation."""
+    """An outcome that exists only in this test and uses every annotation."""
 
     by: HexReplica
     readings: Annotated[tuple[Reading, ...], Key("total", is_count=True), Key("items")]
@@ -160,7 +160,7 @@ def test_the_keys_of_a_reply_keep_the_order_of_version_0_1_0() -> None:
         assert [key for key in keys[frame["kind"]] if key in frame["body"]] == list(frame["body"])
 
 
-def test_a_decision_brings_the_fence_and_the_request_id_in_hex() -> None:
+def test_a_decision_has_the_fence_and_the_request_id_in_hex() -> None:
     request = bytes(range(16))
     fence = FencingToken(7, 0xAB, "gary")
     decision = Decision(
@@ -185,7 +185,7 @@ def test_a_decision_brings_the_fence_and_the_request_id_in_hex() -> None:
     )
 
 
-def test_a_denial_has_no_fence_and_what_is_not_known_is_null() -> None:
+def test_a_denial_has_no_fence_and_its_unknown_fields_are_null() -> None:
     decision = Decision("denied", "no_owner", "A", 1, None, None, None, hint="do this")
     body = to_document(decision)[1]
     nothing = {key for key, value in body.items() if value is None}
@@ -193,8 +193,8 @@ def test_a_denial_has_no_fence_and_what_is_not_known_is_null() -> None:
     assert body["hint"] == "do this"
 
 
-def test_fences_in_documents_are_ordered_as_fences_are() -> None:
-    """Whatever opens a barrier may compare what it reads as it is."""
+def test_fences_in_json_sort_in_the_same_order_as_fencing_tokens() -> None:
+    """A barrier controller can compare the JSON values without parsing them."""
     fences = [
         FencingToken(epoch, score, owner)
         for epoch in (9, 10)
@@ -269,7 +269,7 @@ def test_items_have_the_fields_of_the_contract() -> None:
     assert first(ReadDigest()) == {"root": "c0ffee", "nodes": ["gary", "mary"]}
 
 
-def test_a_conflict_has_its_stays_side_by_side_and_how_to_remove_each() -> None:
+def test_a_conflict_lists_its_stays_with_a_command_to_remove_each() -> None:
     (outcome,) = FakeNode()(ReadConflicts())
     (item,) = to_document(outcome)[1]["items"]
     assert item["plate"] == "TWICE1"
@@ -282,7 +282,7 @@ def test_a_conflict_has_its_stays_side_by_side_and_how_to_remove_each() -> None:
     }
 
 
-def test_an_unmatched_exit_has_the_stays_it_may_have_been_and_how_to_say_so() -> None:
+def test_an_unmatched_exit_lists_similar_stays_with_a_command_to_settle_each() -> None:
     *_, outcome = FakeNode()(ReadUnmatched(None))
     first, second = to_document(outcome)[1]["items"]
     assert (first["plate"], first["dot"]) == ("GHOST1", ["00000000000000ab", 31])
@@ -301,7 +301,7 @@ def test_a_status_has_objects_for_members_and_gates() -> None:
     assert body["gates"] == {"total": 4, "owned": [1, 2], "unowned": [3], "contested": []}
 
 
-def test_an_event_shows_only_what_it_has() -> None:
+def test_an_event_omits_its_empty_fields() -> None:
     rows = ((1, 2, NOON_MS, "enter", "A", 3, None), (1, 3, NOON_MS, "join", None, None, "gary"))
     kind, body = to_document(LogPage(rows))
     assert kind == "EventList"
@@ -312,7 +312,7 @@ def test_an_event_shows_only_what_it_has() -> None:
     ]
 
 
-def test_only_what_comes_in_pages_travels_as_rows() -> None:
+def test_only_paged_replies_are_sent_as_rows() -> None:
     assert to_wire(VehicleList(()))[1] == {"rows": (), "warnings": []}
     assert to_wire(ConflictList(()))[1] == {"rows": ()}
     assert to_wire(UnmatchedList(()))[1] == {"rows": (), "warnings": []}
@@ -333,7 +333,7 @@ def test_times_are_rfc_3339_in_utc_with_milliseconds(wall_ms: int, text: str) ->
     assert rfc3339(wall_ms) == text
 
 
-def test_the_envelope_says_which_node_answered_and_when() -> None:
+def test_the_envelope_has_the_node_and_the_time_of_the_reply() -> None:
     assert envelope("Lot", "gary", NOON_MS, {"free": 1}) == {
         "api": "parkingd/v1",
         "kind": "Lot",

@@ -48,7 +48,7 @@ Connect = Callable[..., Client]
 
 @pytest.fixture
 def connect() -> Iterator[Connect]:
-    """Makes raw clients of a server, and closes them in the end."""
+    """A factory of raw libzmq clients, which are closed after the test."""
     context = zmq.Context()
     clients: list[Client] = []
 
@@ -85,7 +85,7 @@ def lot_is_answered(server: RunningServer) -> bool:
     return not isinstance(document, Trouble) and document["inside"] == 1
 
 
-def test_a_request_is_answered_under_its_id_with_the_node_and_the_time(
+def test_a_reply_has_the_request_id_the_node_name_and_the_time(
     server: RunningServer, connect: Connect
 ) -> None:
     client = connect(server)
@@ -106,7 +106,7 @@ def test_many_requests_are_in_flight_on_one_connection(
 
 
 @pytest.mark.parametrize(("bytes_max", "together"), [(10_000, [[1, 2, 3]]), (1, [[1], [2], [3]])])
-def test_answers_of_one_moment_travel_together(
+def test_replies_that_are_ready_together_are_sent_as_one_message(
     server: RunningServer,
     connect: Connect,
     monkeypatch: pytest.MonkeyPatch,
@@ -149,14 +149,14 @@ def test_a_socket_file_left_by_a_crash_is_taken_over(tmp_path: Path) -> None:
         assert lot_is_answered(second)
 
 
-def test_a_closed_server_leaves_the_path_to_its_successor(tmp_path: Path) -> None:
+def test_a_closed_server_releases_the_path_for_its_successor(tmp_path: Path) -> None:
     for _ in range(5):
         with running(tmp_path) as server:
             assert lot_is_answered(server)
         assert not server.path.exists()
 
 
-def test_the_last_answer_gets_out_before_the_server_closes(
+def test_the_last_reply_is_flushed_before_the_server_closes(
     tmp_path: Path, connect: Connect
 ) -> None:
     with running(tmp_path) as server:
@@ -200,7 +200,7 @@ def test_pages_arrive_whole_and_in_order(server: RunningServer, connect: Connect
         ([msgpack.packb({"v": 1})], "id"),
     ],
 )
-def test_garbage_is_counted_and_nobody_is_answered(
+def test_a_malformed_frame_is_counted_and_gets_no_reply(
     server: RunningServer,
     connect: Connect,
     frames: list[bytes],
@@ -224,7 +224,7 @@ def test_garbage_is_counted_and_nobody_is_answered(
         (msgpack.packb({"v": 9, "id": 1}), "protocol_version"),
     ],
 )
-def test_nonsense_with_an_id_is_answered_with_an_error(
+def test_an_invalid_request_with_an_id_gets_an_error_reply(
     server: RunningServer, connect: Connect, frame: bytes, code: str
 ) -> None:
     client = connect(server)
@@ -252,7 +252,7 @@ def test_a_frame_over_64_kib_is_refused_and_others_are_served(
     assert not huge.poll(100)
 
 
-def test_random_bytes_on_the_bare_socket_do_no_harm(server: RunningServer) -> None:
+def test_garbage_on_the_raw_socket_does_not_affect_other_clients(server: RunningServer) -> None:
     for garbage in (b"GET / HTTP/1.1\r\n\r\n", bytes(100), b"\xff" * 10_000):
         with socket.socket(socket.AF_UNIX) as bare:
             bare.connect(str(server.path))
@@ -260,7 +260,7 @@ def test_random_bytes_on_the_bare_socket_do_no_harm(server: RunningServer) -> No
     assert lot_is_answered(server)
 
 
-def test_two_hundred_idle_clients_keep_nobody_waiting(
+def test_two_hundred_idle_clients_do_not_block_other_clients(
     server: RunningServer, connect: Connect
 ) -> None:
     idle = [socket.socket(socket.AF_UNIX) for _ in range(100)]
@@ -274,7 +274,7 @@ def test_two_hundred_idle_clients_keep_nobody_waiting(
         bare.close()
 
 
-def test_requests_over_the_bound_are_refused_at_once(
+def test_requests_over_the_in_flight_limit_are_rejected_at_once(
     server: RunningServer,
     connect: Connect,
     monkeypatch: pytest.MonkeyPatch,
@@ -293,7 +293,7 @@ def test_requests_over_the_bound_are_refused_at_once(
     assert server.server.counters["overloaded"] == 2
 
 
-def test_a_handle_is_forgotten_a_second_after_its_deadline(
+def test_a_handle_expires_shortly_after_its_deadline(
     server: RunningServer,
     connect: Connect,
     monkeypatch: pytest.MonkeyPatch,
@@ -348,7 +348,7 @@ def test_pages_of_clients_that_never_read_are_bounded(
     assert lot_is_answered(server)
 
 
-def test_errors_that_nobody_reads_do_not_pile_up(server: RunningServer, connect: Connect) -> None:
+def test_unread_error_replies_do_not_accumulate(server: RunningServer, connect: Connect) -> None:
     client = connect(server, RCVHWM=1, SNDHWM=0)
     reason = "x" * 32
     for id_ in range(20_000):
@@ -359,7 +359,7 @@ def test_errors_that_nobody_reads_do_not_pile_up(server: RunningServer, connect:
     assert lot_is_answered(server)
 
 
-def test_a_client_that_disconnects_in_the_middle_of_an_answer_is_forgotten(
+def test_a_client_that_disconnects_during_a_reply_is_dropped(
     server: RunningServer, connect: Connect
 ) -> None:
     server.node.rows = vehicle_rows(100_000)
@@ -373,7 +373,7 @@ def test_a_client_that_disconnects_in_the_middle_of_an_answer_is_forgotten(
     assert lot_is_answered(server)
 
 
-def test_a_flood_of_requests_leaves_turns_to_the_rest_of_the_loop(
+def test_a_flood_of_requests_does_not_starve_the_event_loop(
     server: RunningServer, connect: Connect
 ) -> None:
     client = connect(server, SNDHWM=0, RCVHWM=0)
@@ -395,7 +395,7 @@ def test_a_flood_of_requests_leaves_turns_to_the_rest_of_the_loop(
     assert max(steps) <= 2 * control.FRAMES_PER_TURN
 
 
-def test_a_request_that_is_read_after_its_deadline_does_nothing(
+def test_a_request_that_is_read_after_its_deadline_is_not_executed(
     server: RunningServer, connect: Connect
 ) -> None:
     client = connect(server)
@@ -408,21 +408,21 @@ def test_a_request_that_is_read_after_its_deadline_does_nothing(
     assert answer(client).kind == "Exit"
 
 
-def test_a_request_without_a_clock_does_nothing_when_the_server_stood_still_for_longer(
+def test_a_request_without_an_absolute_deadline_expires_during_a_longer_pause(
     server: RunningServer, connect: Connect
 ) -> None:
-    """Clients of version 0.1.0 say only for how long they wait."""
+    """Clients of version 0.1.0 send only a relative timeout."""
     client = connect(server)
     client.send(request(1, "lot"))
     assert answer(client).id == 1
-    stands_still = threading.Event()
+    is_paused = threading.Event()
 
-    def stand_still() -> None:
-        stands_still.set()
+    def pause() -> None:
+        is_paused.set()
         time.sleep(1.5)
 
-    server.on_loop(stand_still)
-    assert stands_still.wait(5)
+    server.on_loop(pause)
+    assert is_paused.wait(5)
     client.send(request(2, "exit", deadline_ms=1_200, plate="A1", gate=1))
     client.send(request(3, "exit", deadline_ms=60_000, plate="A2", gate=1))
     answers = {reply.id: reply for reply in (answer(client), answer(client))}
@@ -431,7 +431,7 @@ def test_a_request_without_a_clock_does_nothing_when_the_server_stood_still_for_
     until(lambda: lot_is_answered(server))
 
 
-def test_the_node_is_told_when_a_client_asked_for_the_first_time(
+def test_the_node_receives_the_time_of_the_first_attempt(
     server: RunningServer, connect: Connect
 ) -> None:
     client, now_ms = connect(server), boot_ms()
@@ -439,15 +439,15 @@ def test_the_node_is_told_when_a_client_asked_for_the_first_time(
     for id_, first_ms in enumerate((now_ms - 30_000, now_ms + 30_000, None)):
         client.send(encode_request(Request(id_, "exit", args, 5_000, None, first_ms)))
         assert answer(client).kind == "Exit"
-    repeated, senseless, old = (each for each in server.node.seen if isinstance(each, RecordExit))
-    assert repeated.asked_ms == now_ms - 30_000
-    for each in (senseless, old):
+    retried, from_future, old = (each for each in server.node.seen if isinstance(each, RecordExit))
+    assert retried.asked_ms == now_ms - 30_000
+    for each in (from_future, old):
         assert each.asked_ms is not None
         assert now_ms <= each.asked_ms <= boot_ms()
 
 
-def test_what_the_kernel_kept_during_a_standstill_counts_as_late_for_a_moment() -> None:
-    """A new client sends it after the socket has looked empty once."""
+def test_requests_read_just_after_a_pause_are_treated_as_queued_during_it() -> None:
+    """A client that connected during the pause sends after the socket was first seen empty."""
     lateness = Lateness(0)
     lateness.looked(10_000)
     lateness.found_empty(10_000)
@@ -458,8 +458,8 @@ def test_what_the_kernel_kept_during_a_standstill_counts_as_late_for_a_moment() 
     assert lateness.time_left_ms(old, 10_001 + SETTLE_MS) == 5_000
 
 
-def test_a_socket_file_that_somebody_has_deleted_is_made_again(server: RunningServer) -> None:
-    """Cleaners of temporary folders delete what is old."""
+def test_a_deleted_socket_file_is_recreated(server: RunningServer) -> None:
+    """Cleaners of temporary directories delete old files."""
     for _ in range(2):
         server.path.unlink()
         until(server.path.is_socket)
@@ -468,15 +468,15 @@ def test_a_socket_file_that_somebody_has_deleted_is_made_again(server: RunningSe
     assert server.server.counters["bound_again"] == 2
 
 
-def test_a_client_that_never_speaks_is_disconnected(server, monkeypatch):
+def test_a_client_that_never_completes_the_handshake_is_disconnected(server, monkeypatch):
     monkeypatch.setattr(listener, "HANDSHAKE_S", 0.01)
-    with socket.socket(socket.AF_UNIX) as bare, bare.makefile("rb") as heard:
+    with socket.socket(socket.AF_UNIX) as bare, bare.makefile("rb") as received:
         bare.settimeout(10)
         bare.connect(str(server.path))
-        assert heard.read() == zmtp.GREETING
+        assert received.read() == zmtp.GREETING
 
 
-def test_a_request_counts_whose_client_has_hung_up_at_once(server, connect):
+def test_requests_are_executed_even_if_their_client_disconnects_at_once(server, connect):
     client = connect(server)
     for id_ in range(900):
         client.send(request(id_, "lot"))

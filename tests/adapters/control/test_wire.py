@@ -29,12 +29,12 @@ def fields(**changes: object) -> bytes:
     return bytes(msgpack.packb(request))
 
 
-def test_text_that_is_not_unicode_does_not_keep_an_answer_from_its_reader() -> None:
+def test_invalid_unicode_in_a_reply_is_replaced() -> None:
     reply = REPLY._replace(body={"detail": "no such file: \udcff"})
     assert decode_reply(encode_reply(reply)).body == {"detail": "no such file: ?"}
 
 
-def test_requests_and_replies_survive_the_wire() -> None:
+def test_requests_and_replies_round_trip() -> None:
     assert decode_request_untrusted(encode_request(REQUEST)) == REQUEST
     assert decode_reply(encode_reply(REPLY)) == REPLY
 
@@ -60,7 +60,7 @@ def test_requests_and_replies_survive_the_wire() -> None:
         bytes(REQUEST_BYTES_MAX + 1),
     ],
 )
-def test_a_frame_without_an_id_to_answer_is_a_wire_error(frame: bytes) -> None:
+def test_a_frame_without_a_valid_id_is_a_wire_error(frame: bytes) -> None:
     with pytest.raises(WireError):
         decode_request_untrusted(frame)
 

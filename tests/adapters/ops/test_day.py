@@ -1,4 +1,4 @@
-"""The last 24 hours, counted from lines of a journal as they become known."""
+"""The last 24 hours, counted incrementally from the lines of a journal."""
 
 from __future__ import annotations
 
@@ -22,31 +22,31 @@ class Lines:
 
     def __init__(self, *lines: tuple[int, str, dict[str, Any]], begun_quarters_ago: int = 500):
         self.lines: list[Document] = []
-        self.asked = 0
+        self.query = 0
         self.add((begun_quarters_ago, "lot_founded", {}), *lines)
 
     def add(self, *lines: tuple[int, str, dict[str, Any]]) -> None:
-        """Each happened so many quarters ago."""
+        """Append lines, each given as (quarters ago, type, fields)."""
         for quarters, kind, more in lines:
             time = rfc3339(NOW_MS - quarters * QUARTER_MS)
             self.lines.append({"seq": len(self.lines) + 1, "time": time, "type": kind} | more)
 
-    async def read(self, asked: ReadJournal) -> Document:
-        self.asked += 1
-        assert asked.after is not None
-        types = asked.filter.types
-        since = rfc3339(asked.filter.since_ms or 0)
+    async def read(self, query: ReadJournal) -> Document:
+        self.query += 1
+        assert query.after is not None
+        types = query.filter.types
+        since = rfc3339(query.filter.since_ms or 0)
         found = [
             line
-            for line in self.lines[asked.after :]
+            for line in self.lines[query.after :]
             if (not types or line["type"] in types) and line["time"] >= since
-        ][: asked.limit]
-        is_full = len(found) == asked.limit
+        ][: query.limit]
+        is_full = len(found) == query.limit
         next_ = found[-1]["seq"] if is_full else len(self.lines)
         return {"items": found, "next": next_, "last": len(self.lines)}
 
 
-def looked(lines: Lines, inside: int, now_ms: int = NOW_MS) -> tuple[bool, Document]:
+def scan(lines: Lines, inside: int, now_ms: int = NOW_MS) -> tuple[bool, Document]:
     day = Day(lines.read)
     is_complete = asyncio.run(day.follow(now_ms))
     return is_complete, day.document(inside, now_ms)
@@ -56,7 +56,7 @@ def column(document: Document, key: str, last: int) -> list[Any]:
     return [item[key] for item in document["items"]][-last:]
 
 
-def test_cars_are_counted_by_quarter_and_gate_and_those_inside_are_counted_back() -> None:
+def test_traffic_is_counted_by_quarter_and_gate_and_occupancy_is_computed_backwards() -> None:
     lines = Lines(
         (3, "entered", {"gate": 1, "plate": "AAA1"}),
         (3, "admitted", {"gate": 2, "plate": "AAA2"}),
@@ -64,7 +64,7 @@ def test_cars_are_counted_by_quarter_and_gate_and_those_inside_are_counted_back(
         (1, "exited", {"gate": 2, "plate": "AAA1"}),
         (0, "removed", {"plate": "AAA2", "closed": 2}),
     )
-    is_complete, document = looked(lines, inside=5)
+    is_complete, document = scan(lines, inside=5)
     assert is_complete
     assert len(document["items"]) == QUARTERS
     assert column(document, "inside", 5) == [6, 8, 8, 7, 5]
@@ -77,7 +77,7 @@ def test_cars_are_counted_by_quarter_and_gate_and_those_inside_are_counted_back(
     assert "AAA" not in str(document)
 
 
-def test_what_becomes_known_late_counts_in_its_own_quarter() -> None:
+def test_a_late_event_is_counted_in_the_quarter_of_its_timestamp() -> None:
     lines = Lines((0, "entered", {"gate": 1}))
     day = Day(lines.read)
 
@@ -93,7 +93,7 @@ def test_what_becomes_known_late_counts_in_its_own_quarter() -> None:
     assert sum(column(document, "entries", QUARTERS)) == 2
 
 
-def test_what_is_older_than_a_day_goes() -> None:
+def test_events_older_than_a_day_expire() -> None:
     lines = Lines((0, "entered", {"gate": 1}))
     day = Day(lines.read)
     later_ms = NOW_MS + QUARTERS * QUARTER_MS
@@ -107,17 +107,19 @@ def test_what_is_older_than_a_day_goes() -> None:
     assert sum(column(day.document(1, later_ms), "entries", QUARTERS)) == 0
 
 
-def test_the_number_of_cars_is_unknown_before_the_journal_and_before_a_whole_record_came() -> None:
-    _, young = looked(Lines(begun_quarters_ago=2), inside=4)
+def test_occupancy_is_unknown_before_the_journal_starts_and_before_a_snapshot_transfer() -> None:
+    _, young = scan(Lines(begun_quarters_ago=2), inside=4)
     assert column(young, "inside", 4) == [None, 4, 4, 4]
-    _, imported = looked(Lines((3, "entered", {"gate": 1}), begun_quarters_ago=1), inside=4)
+    _, imported = scan(Lines((3, "entered", {"gate": 1}), begun_quarters_ago=1), inside=4)
     assert column(imported, "inside", 5) == [None, 4, 4, 4, 4]
-    _, joined = looked(Lines((5, "entered", {"gate": 1}), (1, "snapshot_joined", {})), inside=4)
+    _, joined = scan(Lines((5, "entered", {"gate": 1}), (1, "snapshot_joined", {})), inside=4)
     assert column(joined, "inside", 4) == [None, None, 4, 4]
     assert sum(column(joined, "entries", QUARTERS)) == 1
 
 
-def test_a_long_day_is_counted_by_several_requests_and_each_line_once(monkeypatch: Any) -> None:
+def test_a_long_journal_is_scanned_over_several_requests_and_each_line_counts_once(
+    monkeypatch: Any,
+) -> None:
     monkeypatch.setattr(day_module, "PAGE_LINES", 2)
     monkeypatch.setattr(day_module, "READ_S", 0.0)
     lines = Lines(*((1, "entered", {"gate": 1}) for _ in range(7)))

@@ -1,4 +1,4 @@
-"""The HTTP server of the ops port, on real sockets: what it answers, and whom it lets go."""
+"""The ops port's HTTP server on real sockets: responses, rejections and timeouts."""
 
 from __future__ import annotations
 
@@ -28,16 +28,18 @@ def server() -> Iterator[Running]:
 
 
 @pytest.fixture(scope="module")
-def lasting() -> Iterator[Running]:
-    """One for many examples."""
+def shared_server() -> Iterator[Running]:
+    """A server that is shared by all Hypothesis examples."""
     with running() as server:
         yield server
 
 
-# --- what is answered ----------------------------------------------------------------------------
+# --- responses -----------------------------------------------------------------------------------
 
 
-def test_a_get_is_answered_with_what_was_asked_for(server: Running) -> None:
+def test_a_get_returns_the_response_of_the_handler_with_the_standard_headers(
+    server: Running,
+) -> None:
     reply = server.get("/livez?verbose")
     assert (reply.version, reply.status, reply.phrase) == ("HTTP/1.1", 200, "OK")
     assert reply.text == "/livez?verbose\n"
@@ -46,25 +48,25 @@ def test_a_get_is_answered_with_what_was_asked_for(server: Running) -> None:
     assert reply.headers["date"].endswith(" gmt")
 
 
-def test_a_head_brings_the_headers_of_the_get_and_no_body(server: Running) -> None:
-    told = server.get("/readyz")
+def test_a_head_returns_the_headers_of_the_get_and_no_body(server: Running) -> None:
+    get_reply = server.get("/readyz")
     with server.connect() as client:
         client.ask("/readyz", "HEAD")
         reply = client.reply(is_head=True)
         assert reply.status == 200
-        assert reply.headers["content-length"] == told.headers["content-length"] == "8"
+        assert reply.headers["content-length"] == get_reply.headers["content-length"] == "8"
         client.ask("/next")
         assert client.reply().text == "/next\n"
 
 
-def test_a_connection_is_kept_for_further_requests(server: Running) -> None:
+def test_a_connection_is_kept_alive_for_further_requests(server: Running) -> None:
     with server.connect() as client:
         for number in range(50):
             client.ask(f"/{number}")
             assert client.reply().text == f"/{number}\n"
 
 
-def test_a_client_that_wants_to_close_is_answered_and_closed(server: Running) -> None:
+def test_connection_close_is_honoured_after_the_response(server: Running) -> None:
     with server.connect() as client:
         client.ask("/last", "GET", "Connection: close")
         assert client.reply().text == "/last\n"
@@ -78,7 +80,7 @@ def test_a_client_of_http_1_0_is_answered_and_closed(server: Running) -> None:
         assert client.is_closed()
 
 
-def test_requests_sent_ahead_are_answered_in_their_order(server: Running) -> None:
+def test_pipelined_requests_are_answered_in_order(server: Running) -> None:
     targets = ["/later", *(f"/{number}" for number in range(100)), "/later"]
     with server.connect() as client:
         client.send(
@@ -105,8 +107,8 @@ def test_a_long_head_may_come_in_several_packets(server: Running) -> None:
         assert client.reply().text == "/long\n"
 
 
-def test_a_request_to_change_the_protocol_is_answered_in_this_one(server: Running) -> None:
-    """So does curl --http2 ask."""
+def test_a_protocol_upgrade_is_ignored(server: Running) -> None:
+    """curl --http2 sends such a request."""
     with server.connect() as client:
         client.ask("/one", "GET", "Connection: Upgrade", "Upgrade: h2c")
         assert client.reply().text == "/one\n"
@@ -117,7 +119,7 @@ def test_a_large_answer_arrives_whole(server: Running) -> None:
     assert server.get("/big").body == BIG
 
 
-# --- what is refused -----------------------------------------------------------------------------
+# --- rejected requests ---------------------------------------------------------------------------
 
 
 @pytest.mark.parametrize("method", ["POST", "PUT", "DELETE", "OPTIONS", "TRACE", "CONNECT", "get"])
@@ -144,7 +146,7 @@ def test_any_other_method_is_refused_and_the_connection_closed(
     ],
     ids=["long", "endless", "chunked", "broken", "announced"],
 )
-def test_a_body_is_refused_and_the_refusal_arrives(
+def test_a_request_with_a_body_is_rejected_and_the_client_receives_the_error(
     server: Running, method: str, body: bytes
 ) -> None:
     with server.connect() as client:
@@ -170,7 +172,7 @@ def test_a_body_is_refused_and_the_refusal_arrives(
         b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n",
     ],
 )
-def test_what_is_no_request_is_refused_in_one_line(server: Running, text: bytes) -> None:
+def test_a_malformed_request_gets_a_one_line_error(server: Running, text: bytes) -> None:
     with server.connect() as client:
         client.send(text)
         reply = client.reply()
@@ -179,7 +181,7 @@ def test_what_is_no_request_is_refused_in_one_line(server: Running, text: bytes)
         assert reply.text.startswith(f"{reply.status} ")
         assert reply.text.count("\n") == 1
         assert "bytearray" not in reply.text
-        assert "b'" not in reply.text, "nor is any other value of Python shown"
+        assert "b'" not in reply.text, "the error contains no Python repr"
         assert client.is_closed()
     assert server.get("/livez").status == 200
 
@@ -193,30 +195,30 @@ def test_what_is_no_request_is_refused_in_one_line(server: Running, text: bytes)
     ],
     ids=["target", "header", "headers"],
 )
-def test_a_head_without_end_is_refused(server: Running, head: bytes) -> None:
+def test_an_oversized_request_head_is_rejected(server: Running, head: bytes) -> None:
     with server.connect() as client:
         client.send(head)
         assert client.reply().status == 431
 
 
 @given(st.binary(max_size=400), st.binary(max_size=100), st.booleans())
-def test_whatever_bytes_come_are_answered_or_closed_and_nothing_breaks(
-    lasting: Running, first: bytes, second: bytes, is_asking: bool
+def test_arbitrary_bytes_never_break_the_server(
+    shared_server: Running, first: bytes, second: bytes, is_asking: bool
 ) -> None:
-    with lasting.connect() as client:
+    with shared_server.connect() as client:
         client.send((b"GET / HTTP/1.1\r\nHost: a\r\n" if is_asking else b"") + first)
         client.send(second)
         client.socket.shutdown(socket.SHUT_WR)
         while client.socket.recv(65_536):
             pass
-    assert lasting.get("/livez").status == 200
-    assert lasting.failures == []
+    assert shared_server.get("/livez").status == 200
+    assert shared_server.failures == []
 
 
-# --- who is let go -------------------------------------------------------------------------------
+# --- timeouts and eviction -----------------------------------------------------------------------
 
 
-def test_a_head_that_does_not_end_in_time_is_refused(
+def test_an_incomplete_request_head_times_out(
     server: Running, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(http, "HEAD_S", 0.2)
@@ -226,7 +228,7 @@ def test_a_head_that_does_not_end_in_time_is_refused(
         assert client.is_closed()
 
 
-def test_bytes_that_keep_dripping_do_not_buy_time(
+def test_trickling_bytes_do_not_extend_the_timeout_of_the_head(
     server: Running, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(http, "HEAD_S", 0.3)
@@ -250,7 +252,7 @@ def test_bytes_that_keep_dripping_do_not_buy_time(
             dripping.join()
 
 
-def test_a_client_that_connects_and_says_nothing_is_let_go(
+def test_a_client_that_sends_nothing_is_disconnected(
     server: Running, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(http, "HEAD_S", 0.2)
@@ -258,7 +260,7 @@ def test_a_client_that_connects_and_says_nothing_is_let_go(
         assert client.is_closed()
 
 
-def test_a_kept_connection_that_is_quiet_is_let_go(
+def test_an_idle_keep_alive_connection_is_closed(
     server: Running, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(http, "IDLE_S", 0.2)
@@ -268,14 +270,14 @@ def test_a_kept_connection_that_is_quiet_is_let_go(
         assert client.is_closed()
 
 
-def test_a_client_that_does_not_take_the_answer_is_let_go(
+def test_a_client_that_does_not_read_its_response_is_disconnected(
     server: Running, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(http, "WRITE_S", 0.3)
     with server.connect() as client:
         client.ask("/big")
         assert client.socket.recv(1) == b"H"
-        until(lambda: not server.server.clients, "the client is let go")
+        until(lambda: not server.server.clients, "the client is disconnected")
         taken = 0
         with contextlib.suppress(ConnectionResetError):
             while data := client.socket.recv(65_536):
@@ -284,7 +286,7 @@ def test_a_client_that_does_not_take_the_answer_is_let_go(
     assert server.get("/livez").status == 200
 
 
-def test_with_too_many_clients_the_quietest_goes_and_the_newest_is_answered(
+def test_the_least_recently_active_client_is_evicted_for_a_new_one(
     server: Running,
 ) -> None:
     clients = [server.connect() for _ in range(CLIENTS_MAX)]
@@ -302,7 +304,7 @@ def test_with_too_many_clients_the_quietest_goes_and_the_newest_is_answered(
         client.socket.close()
 
 
-def test_a_flood_of_connections_does_not_keep_anybody_from_being_answered(
+def test_a_flood_of_connections_does_not_starve_a_probe(
     server: Running,
 ) -> None:
     flood = [Client(server.port) for _ in range(10 * CLIENTS_MAX)]
@@ -314,7 +316,7 @@ def test_a_flood_of_connections_does_not_keep_anybody_from_being_answered(
         client.socket.close()
 
 
-def test_clients_that_go_in_the_middle_do_no_harm(server: Running) -> None:
+def test_connection_resets_do_not_affect_other_clients(server: Running) -> None:
     for text in (
         b"",
         b"GET /livez HT",
@@ -323,7 +325,7 @@ def test_clients_that_go_in_the_middle_do_no_harm(server: Running) -> None:
     ):
         client = server.connect()
         client.send(text)
-        # A reset, not a polite end.
+        # Close with a TCP reset instead of a FIN.
         client.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, b"\1\0\0\0\0\0\0\0")
         client.socket.close()
         assert server.get("/livez").status == 200
@@ -350,7 +352,7 @@ def test_stopping_drops_every_client_and_frees_the_port(server: Running) -> None
         client.socket.close()
 
 
-def test_a_port_in_use_and_an_address_of_nobody_are_one_line() -> None:
+def test_a_port_in_use_and_a_foreign_address_are_config_errors() -> None:
     with socket.create_server(("127.0.0.1", 0)) as taken:
         port = taken.getsockname()[1]
         with pytest.raises(ConfigError, match=f"port {port} of --ops is in use"):
@@ -360,7 +362,7 @@ def test_a_port_in_use_and_an_address_of_nobody_are_one_line() -> None:
 
 
 @pytest.mark.skipif(not socket.has_dualstack_ipv6(), reason="this machine has no IPv6")
-def test_all_addresses_of_ipv6_are_those_of_ipv4_too() -> None:
+def test_the_ipv6_wildcard_address_also_accepts_ipv4() -> None:
     server = Running(lambda ended: HttpServer(Address("::", 0), answer, ended))
     for host in ("127.0.0.1", "::1"):
         with Client(server.port, host) as client:
@@ -369,6 +371,6 @@ def test_all_addresses_of_ipv6_are_those_of_ipv4_too() -> None:
     server.stop()
 
 
-def test_any_port_is_a_port_of_its_own(server: Running) -> None:
+def test_port_zero_binds_a_free_port(server: Running) -> None:
     assert ANY_PORT.port == 0
     assert server.port != 0

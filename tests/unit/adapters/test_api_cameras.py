@@ -1,4 +1,4 @@
-"""What cameras post in their own formats, and what the configuration makes of it."""
+"""Parsing of vendor-specific camera messages, and the camera configuration."""
 
 from __future__ import annotations
 
@@ -77,7 +77,7 @@ def as_json(message: object) -> tuple[str, bytes]:
 
 
 def multipart(*parts: tuple[str, str, bytes]) -> tuple[str, bytes]:
-    """Parts with a name, a type and a content."""
+    """A multipart body from (name, content type, content) parts."""
     body = b"".join(
         f'--seam\r\nContent-Disposition: form-data; name="{name}"\r\n'.encode()
         + (f"Content-Type: {kind}\r\n".encode() if kind else b"")
@@ -108,12 +108,12 @@ def camera(text: str) -> Camera:
 
 
 def every(text: str, message: tuple[str, bytes], now_s: float = NOW_S) -> Any:
-    """What becomes of each car."""
+    """The result for each car in the message."""
     return camera(text).read_all(read_messages(*message), now_s)
 
 
 def seen(text: str, message: tuple[str, bytes], now_s: float = NOW_S) -> Any:
-    """What becomes of the first car."""
+    """The result for the first car in the message."""
     found = every(text, message, now_s)[0]
     if isinstance(found, UsageError):
         raise found
@@ -121,7 +121,7 @@ def seen(text: str, message: tuple[str, bytes], now_s: float = NOW_S) -> Any:
 
 
 @pytest.mark.parametrize("name", FORMATS)
-def test_a_car_is_read_from_what_each_known_product_sends(name: str) -> None:
+def test_a_car_is_parsed_from_each_known_format(name: str) -> None:
     text = f'format = "{name}"\ngate = 2\ndirection = "in"\n'
     found = seen(text, MESSAGES[name])
     assert isinstance(found, CarSeen)
@@ -145,7 +145,7 @@ def test_a_car_is_read_from_what_each_known_product_sends(name: str) -> None:
         ("platerecognizer", as_json({"data": {"results": []}})),
     ],
 )
-def test_what_tells_of_no_car_is_passed_over(name: str, other: tuple[str, bytes]) -> None:
+def test_a_message_without_a_car_is_skipped(name: str, other: tuple[str, bytes]) -> None:
     assert isinstance(seen(f'format = "{name}"\ngate = 1\ndirection = "in"', other), str)
 
 
@@ -167,7 +167,7 @@ ask = true
         ("text/plain", b'x=1&event={"lpr":{"text":"A1"},"lane":"3","way":"approach","n":7}'),
     ],
 )
-def test_a_mapping_of_ones_own_reads_every_form(message: tuple[str, bytes]) -> None:
+def test_a_custom_mapping_works_for_json_xml_and_forms(message: tuple[str, bytes]) -> None:
     found = seen(OWN, message)
     assert found.verb == "enter"
     assert found.args | {"request": b""} == {"plate": "A1", "gate": 3, "request": b""}
@@ -191,7 +191,7 @@ def test_each_car_of_a_message_is_recorded_once() -> None:
         ("", b"<e><car><p>A1</p><g>1</g><n>5</n></car><car><p>B2</p><g>2</g></car></e>"),
     ],
 )
-def test_what_stands_beside_a_plate_is_of_that_car(message: tuple[str, bytes]) -> None:
+def test_fields_beside_a_plate_belong_to_that_car(message: tuple[str, bytes]) -> None:
     own = 'plate = "car.p"\ngate = "car.g"\ndirection = "in"\nid = "car.n"'
     first, second = every(own, message)
     assert [(car.args["plate"], car.args["gate"]) for car in (first, second)] == [
@@ -201,26 +201,26 @@ def test_what_stands_beside_a_plate_is_of_that_car(message: tuple[str, bytes]) -
     assert ("request" in first.args, "request" in second.args) == (True, False)
 
 
-def test_a_number_in_a_path_means_one_car() -> None:
+def test_a_number_in_a_path_selects_one_car() -> None:
     message = as_json({"cars": [{"p": "A1"}, {"p": "B2"}]})
     (found,) = every('plate = "cars.1.p"\ngate = 1\ndirection = "in"', message)
     assert found.args["plate"] == "B2"
 
 
-def test_of_lists_within_each_other_the_first_value_is_meant() -> None:
+def test_nested_lists_use_their_first_item() -> None:
     message = as_json({"cars": [[{"p": [["A1"]]}, {"p": "B2"}]], "n": [[7]]})
     (found,) = every('plate = "cars.p"\ngate = "n"\ndirection = "in"', message)
     assert (found.args["plate"], found.args["gate"]) == ("A1", 7)
 
 
-def test_half_a_character_is_a_letter_that_the_camera_could_not_read() -> None:
-    """JSON can name half a surrogate pair, which no encoding can carry."""
+def test_a_lone_surrogate_makes_a_plate_unreadable() -> None:
+    """JSON can contain a lone surrogate, which cannot be encoded."""
     own = 'plate = "p"\ngate = 1\ndirection = "in"\nid = "p"'
     found = seen(own, ("", b'{"p": "A\\ud834"}'))
     assert (found.args["plate"], len(found.args["request"])) == ("NOPLATE", REQUEST_ID_BYTES)
 
 
-def test_a_car_that_cannot_be_read_does_not_keep_the_others_out() -> None:
+def test_an_invalid_car_does_not_affect_the_other_cars_of_a_message() -> None:
     message = as_json({"cars": [{"p": "A1"}, {"p": "B2", "g": 2}, {"q": 1}]})
     own = 'plate = "cars.p"\ngate = "cars.g"\ndirection = "in"\nonly = { "cars.p" = "*" }'
     first, second, third = every(own, message)
@@ -229,7 +229,7 @@ def test_a_car_that_cannot_be_read_does_not_keep_the_others_out() -> None:
     assert third == "cars.p is missing"
 
 
-def test_fields_of_a_form_are_values() -> None:
+def test_form_fields_are_parsed_as_values() -> None:
     own = 'plate = "plate"\ngate = 1\ndirection = "out"'
     for message in (
         ("application/x-www-form-urlencoded", urlencode({"plate": "KA PI 314"}).encode()),
@@ -244,7 +244,7 @@ def test_a_car_without_a_readable_plate_is_counted() -> None:
         assert seen(own, as_json({"plate": plate})).args["plate"] == "NOPLATE"
 
 
-def test_a_message_of_the_past_opens_no_barrier() -> None:
+def test_a_late_message_is_tracked_instead_of_requesting_admission() -> None:
     own = 'plate = "p"\ngate = 1\ndirection = "in"\nask = true\ntime = "t"'
     assert seen(own, as_json({"p": "A1", "t": NOW_S - 5})).verb == "enter"
     late = seen(own, as_json({"p": "A1", "t": NOW_S - 500}))
@@ -252,7 +252,7 @@ def test_a_message_of_the_past_opens_no_barrier() -> None:
 
 
 @pytest.mark.parametrize(
-    ("message", "said"),
+    ("message", "expected"),
     [
         (("", b""), "neither JSON nor XML"),
         (("", b"\xff\xd8\xff\xe0"), "neither JSON nor XML"),
@@ -275,10 +275,12 @@ def test_a_message_of_the_past_opens_no_barrier() -> None:
         (as_json({"lpr": {"text": "A1"}, "lane": 1, "way": "A1"}), "way is something else"),
     ],
 )
-def test_what_cannot_be_read_is_said_in_one_line(message: tuple[str, bytes], said: str) -> None:
+def test_an_invalid_message_gives_an_error_without_the_plate(
+    message: tuple[str, bytes], expected: str
+) -> None:
     with pytest.raises(UsageError) as caught:
         seen(OWN, message)
-    assert said in str(caught.value)
+    assert expected in str(caught.value)
     assert "A1" not in f"{caught.value} {caught.value.hint}"
 
 
@@ -288,7 +290,7 @@ def test_what_cannot_be_read_is_said_in_one_line(message: tuple[str, bytes], sai
     st.integers(0, 400),
     st.binary(max_size=3),
 )
-def test_whatever_is_posted_is_a_message_or_refused(
+def test_any_body_is_parsed_or_rejected_with_a_usage_error(
     kind: str, body: bytes, at: int, noise: bytes
 ) -> None:
     with suppress(UsageError):
@@ -306,12 +308,12 @@ VALUES = st.recursive(
 
 
 @given(st.fixed_dictionaries(dict.fromkeys(("lpr", "lane", "way", "n", "at"), VALUES)))
-def test_whatever_values_a_message_has_each_car_is_read_or_refused(message: dict[str, Any]) -> None:
+def test_arbitrary_field_values_raise_no_unexpected_exception(message: dict[str, Any]) -> None:
     camera(OWN + 'time = "at"').read_all(read_messages(*as_json(message)), NOW_S)
 
 
 @pytest.mark.parametrize(
-    ("text", "said"),
+    ("text", "expected"),
     [
         ('direction = "in"\nplate = "p"', "gate is missing"),
         ('gate = 1\nplate = "p"', "direction is missing"),
@@ -325,8 +327,8 @@ def test_whatever_values_a_message_has_each_car_is_read_or_refused(message: dict
         ('gate = 1\ndirection = "w"\nplate = "p"\ndirections = { a = "b" }', "in or out"),
     ],
 )
-def test_a_table_that_cannot_be_meant_is_refused(text: str, said: str) -> None:
+def test_an_invalid_camera_table_is_rejected(text: str, expected: str) -> None:
     with pytest.raises(ConfigError) as caught:
         camera(text)
-    assert said in f"{caught.value}; {caught.value.hint}"
+    assert expected in f"{caught.value}; {caught.value.hint}"
     assert "cameras.north (file a.toml, line 1)" in str(caught.value)

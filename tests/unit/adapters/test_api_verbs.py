@@ -1,4 +1,4 @@
-"""The table of the HTTP API against the verbs of the control socket, and what clients write."""
+"""The HTTP API's verbs, arguments and tokens, and their consistency with the control socket."""
 
 from __future__ import annotations
 
@@ -47,8 +47,8 @@ def sample(schema: dict[str, Any], end: str) -> object:
 
 @pytest.mark.parametrize("end", ["least", "greatest"])
 @pytest.mark.parametrize("verb", VERBS)
-def test_the_control_socket_takes_whatever_the_description_allows(verb: str, end: str) -> None:
-    """Each alone beside those that have to be there, as some exclude each other."""
+def test_the_control_socket_accepts_the_boundary_values_of_the_schema(verb: str, end: str) -> None:
+    """Optional arguments are tested one at a time, because some are mutually exclusive."""
     known = parameters_of(VERBS[verb])
     needed = {each.name: sample(each.schema, end) for each in known if each.is_required}
     for more in ({}, *({each.name: sample(each.schema, end)} for each in known)):
@@ -66,18 +66,18 @@ def test_every_path_names_the_roles_that_may_use_it() -> None:
             assert READ not in roles or method == "get", path
 
 
-def test_every_code_of_an_error_has_a_status() -> None:
+def test_every_error_code_has_an_http_status() -> None:
     codes = {value for name, value in vars(ErrorCode).items() if name.isupper()}
     assert codes <= set(STATUS_OF_CODE)
 
 
-def test_every_reference_of_the_description_leads_somewhere() -> None:
+def test_every_openapi_reference_resolves() -> None:
     document = openapi()
     text = json.dumps(document)
     for name in ("Answer", "Error"):
         assert f"#/components/schemas/{name}" in text
         assert name in document["components"]["schemas"]
-    assert len(document["paths"]) == len(VERBS) + 2  # Of cameras, and of the stream of events.
+    assert len(document["paths"]) == len(VERBS) + 2  # Plus the camera and event stream paths.
 
 
 @pytest.mark.parametrize(
@@ -92,7 +92,7 @@ def test_every_reference_of_the_description_leads_somewhere() -> None:
         {"plate": "A1", "gate": 1, "colour": "red"},
     ],
 )
-def test_what_cannot_be_meant_is_refused(given: dict[str, object]) -> None:
+def test_invalid_arguments_are_rejected(given: dict[str, object]) -> None:
     with pytest.raises(UsageError):
         wire_arguments(given, parameters_of(VERBS["track"]))
 
@@ -105,16 +105,16 @@ def test_a_token_has_the_role_of_its_line(tmp_path: Any) -> None:
     assert tokens.warnings == ()
     assert tokens.role(f"Bearer {LANE}") == "lane"
     assert tokens.role(f"bearer {LANE}x") == "read"
-    for nobody in ("", LANE, f"Basic {LANE}", "Bearer ", f"Bearer {LANE}y", "Bearer lane"):
-        assert tokens.role(nobody) is None
+    for invalid in ("", LANE, f"Basic {LANE}", "Bearer ", f"Bearer {LANE}y", "Bearer lane"):
+        assert tokens.role(invalid) is None
     for scheme in ("Bearer ", "Basic "):
-        told = b64encode(f"camera:{LANE}".encode()).decode() if scheme == "Basic " else LANE
-        assert tokens.role_of_camera(scheme + told, "") == "lane"
+        credential = b64encode(f"camera:{LANE}".encode()).decode() if scheme == "Basic " else LANE
+        assert tokens.role_of_camera(scheme + credential, "") == "lane"
     for nothing in ("", 'Digest username="camera", realm="", nonce="", response="0"'):
         assert tokens.role_of_camera(nothing, f"a=b&token={LANE}") == "lane"
     for authorization, query in (
         ("", ""),
-        ("", f"token={LANE}x"),  # Not of a lane.
+        ("", f"token={LANE}x"),  # Not a lane token.
         ("Basic", f"token={LANE}"),
         ("Digest", ""),
         ("Basic !", ""),
@@ -127,7 +127,7 @@ def test_a_token_has_the_role_of_its_line(tmp_path: Any) -> None:
 
 
 @pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
-def test_tokens_that_windows_has_saved_are_read(tmp_path: Any, encoding: str) -> None:
+def test_a_token_file_in_a_windows_encoding_is_read(tmp_path: Any, encoding: str) -> None:
     path = tmp_path / "tokens"
     path.write_bytes(f"lane {LANE}\r\n# cameras\r\n".encode(encoding))
     assert Tokens.load(path).role(f"Bearer {LANE}") == "lane"
@@ -137,7 +137,9 @@ def test_tokens_that_windows_has_saved_are_read(tmp_path: Any, encoding: str) ->
     "content", ["", "# nothing\n", f"boss {LANE}\n", "lane short\n", f"{LANE}\n", "lane\n",
                 f"lane {LANE}\nread {LANE}\n"]
 )  # fmt: skip
-def test_a_wrong_file_of_tokens_is_refused_without_showing_one(tmp_path: Any, content: str) -> None:
+def test_an_invalid_token_file_is_rejected_without_revealing_a_token(
+    tmp_path: Any, content: str
+) -> None:
     path = tmp_path / "tokens"
     path.write_text(content, encoding="utf-8")
     with pytest.raises(ConfigError) as caught:
@@ -147,7 +149,7 @@ def test_a_wrong_file_of_tokens_is_refused_without_showing_one(tmp_path: Any, co
         Tokens.load(tmp_path / "missing")
 
 
-def test_while_no_descriptor_is_left_a_client_may_try_again(
+def test_descriptor_exhaustion_gives_503_with_retry_after(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     def exhausted(*_: object) -> None:

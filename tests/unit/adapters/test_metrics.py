@@ -1,4 +1,4 @@
-"""What the ops port shows of a node: names, labels, values, and nowhere a plate."""
+"""The ops port's metrics and probes: names, labels, values, and the absence of plates."""
 
 from __future__ import annotations
 
@@ -62,7 +62,7 @@ LABELS = {
     "event_loop_lag_seconds": {"le"},
     "stay_seconds": {"le"},
 }
-"""Every metric with labels, and which."""
+"""The label names of every metric that has labels."""
 
 
 @pytest.fixture
@@ -118,7 +118,7 @@ def _labels(family: Metric) -> set[str]:
     return {label for sample in family.samples for label in sample.labels}
 
 
-def test_the_exposition_is_text_of_the_format_that_its_type_names(ops: OpsOnStage) -> None:
+def test_the_exposition_matches_its_content_type(ops: OpsOnStage) -> None:
     response = ops.get("/metrics")
     assert (response.status, response.content_type) == (200, CONTENT_TYPE)
     assert "version=0.0.4" in response.content_type
@@ -170,8 +170,8 @@ def test_every_gate_is_owned_once_over_all_nodes() -> None:
     assert total == {("1",): 1, ("2",): 1}
 
 
-def test_apart_both_sides_own_every_gate() -> None:
-    """So that whoever sums over both sees two."""
+def test_both_sides_of_a_partition_own_every_gate() -> None:
+    """The sum over both nodes is then 2, which shows the partition."""
     gary, diane = pair()
     gary.stage.cut("gary")
     gary.stage.pass_ms(6_000)
@@ -180,7 +180,7 @@ def test_apart_both_sides_own_every_gate() -> None:
             assert set(scrape(ops)["gate_owned"].values()) == {1}
 
 
-def test_cars_are_counted_by_the_node_that_answered_and_a_repeated_request_is_not(
+def test_cars_are_counted_by_the_replying_node_and_duplicates_are_not_counted(
     ops: OpsOnStage,
 ) -> None:
     request = b"r" * 16
@@ -228,7 +228,7 @@ def test_members_are_counted_by_state_and_left_ones_have_no_series() -> None:
         assert degraded(ops) == "alone"
 
 
-def test_a_clock_that_is_ahead_shows_with_its_sign() -> None:
+def test_the_clock_offset_is_signed() -> None:
     gary, diane = pair()
     diane.skew_ms = 3_000
     gary.stage.pass_ms(1_000)
@@ -238,7 +238,7 @@ def test_a_clock_that_is_ahead_shows_with_its_sign() -> None:
             assert offset_s == pytest.approx(expected_s, abs=0.5)
 
 
-def test_a_member_that_died_and_is_back_has_flapped() -> None:
+def test_a_dead_member_that_returns_counts_as_a_flap() -> None:
     gary, _ = pair()
     with OpsOnStage(gary) as ops:
         gary.stage.cut("gary")
@@ -259,8 +259,8 @@ def test_a_member_that_died_and_is_back_has_flapped() -> None:
         assert degraded(ops) == ""
 
 
-def test_what_only_a_dead_node_had_makes_nobody_unready() -> None:
-    """Of two events of roy the second arrived alone, and nobody else has the first."""
+def test_an_event_lost_with_a_dead_node_does_not_affect_readiness() -> None:
+    """Only the second of roy's two events arrived, and no surviving node has the first."""
     gary, _, roy = Stage().found("gary", "diane", "roy", gates=1)
     gary.stage.cut("roy")
     _, second = roy.track("LOST1"), roy.track("SEEN2")
@@ -275,7 +275,7 @@ def test_what_only_a_dead_node_had_makes_nobody_unready() -> None:
         assert ops.get("/readyz").status == 200
 
 
-def test_counts_of_the_sockets_and_of_refusals_show_by_reason(ops: OpsOnStage) -> None:
+def test_network_and_rejection_counters_are_exported_by_reason(ops: OpsOnStage) -> None:
     ops.network.heard(100)
     ops.network.told(7)
     ops.network.dropped["full"] += 2
@@ -289,7 +289,7 @@ def test_counts_of_the_sockets_and_of_refusals_show_by_reason(ops: OpsOnStage) -
     assert values["name_conflicts_total"][()] == 1
 
 
-def test_a_failing_disk_degrades_and_makes_nothing_unready(ops: OpsOnStage) -> None:
+def test_a_failing_disk_degrades_the_node_and_is_counted(ops: OpsOnStage) -> None:
     look = ops.look()
     failing = replace(look, status=replace(look.status, warning_codes=("disk_failing",)))
     rows = {
@@ -328,7 +328,7 @@ def test_a_node_without_a_lot_shows_no_lot_and_no_gates() -> None:
         assert (status["lot"], status["ready"]) == (None, False)
 
 
-def test_a_histogram_counts_up_to_its_bounds() -> None:
+def test_histogram_buckets_are_cumulative_and_inclusive() -> None:
     histogram = Histogram((1, 5))
     for value in (0.5, 1, 1.5, 7):
         histogram.add(value)
@@ -336,7 +336,7 @@ def test_a_histogram_counts_up_to_its_bounds() -> None:
     assert histogram.sum == 10
 
 
-def test_a_timer_that_is_late_shows_and_one_that_is_early_counts_as_on_time() -> None:
+def test_timer_lag_is_recorded_and_an_early_timer_counts_as_zero() -> None:
     tally = Tally()
     for late_ms in (-3, 0, 30, 2_000):
         tally.ticked(late_ms, ())
@@ -344,7 +344,7 @@ def test_a_timer_that_is_late_shows_and_one_that_is_early_counts_as_on_time() ->
     assert dict(tally.lag.buckets())["1.5"] == 3
 
 
-def test_what_the_daemon_asks_itself_is_not_counted() -> None:
+def test_internal_requests_of_the_daemon_are_not_counted() -> None:
     tally = Tally()
     failure = Failure("not_ready", "no lot yet")
     tally.did(Effects(replies=(Reply(-1_000, failure), Reply(1, failure))))
@@ -352,7 +352,7 @@ def test_what_the_daemon_asks_itself_is_not_counted() -> None:
 
 
 @given(st.integers(), st.sampled_from([Entry, Exit, Decision]))
-def test_whatever_gates_clients_name_there_are_never_more_series_than_gates(
+def test_the_gate_label_is_bounded_for_any_gate_number(
     gate: int, kind: type[Entry | Exit | Decision]
 ) -> None:
     outcome = {
@@ -369,7 +369,7 @@ def test_whatever_gates_clients_name_there_are_never_more_series_than_gates(
 # --- health --------------------------------------------------------------------------------------
 
 
-def test_a_loop_that_turns_is_alive_and_one_that_stood_still_is_not(ops: OpsOnStage) -> None:
+def test_liveness_fails_when_the_event_loop_stalls(ops: OpsOnStage) -> None:
     assert ops.get("/livez").body == b"ok\n"
     ops.ticked_ms = ops.box.now.mono_ms - LOOP_STILL_MS_MAX - 1
     reply = ops.get("/livez")
@@ -389,14 +389,14 @@ def test_a_leaving_node_is_alive_and_not_ready() -> None:
         assert ops.get("/livez").status == 200
 
 
-def test_a_gate_that_nobody_serves_degrades(ops: OpsOnStage) -> None:
+def test_an_unowned_gate_degrades_the_node(ops: OpsOnStage) -> None:
     status = ops.look().status
     assert isinstance(status, Status)
     with_hole = replace(status, gates_unowned=(2,))
     assert degradations(with_hole) == ["alone", "gates"]
 
 
-def test_a_node_that_does_not_answer_is_a_503_with_the_reason(
+def test_a_query_timeout_gives_503_with_the_reason(
     ops: OpsOnStage, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(service, "ANSWER_S", 0.05)
@@ -414,7 +414,7 @@ def test_a_node_that_does_not_answer_is_a_503_with_the_reason(
 # --- plates --------------------------------------------------------------------------------------
 
 MARK = "ZQ"
-"""In every plate and in nothing else."""
+"""Occurs in every plate and nowhere else."""
 
 plates = st.text("ABCXYZ0189", min_size=1, max_size=8).map(lambda rest: f"{MARK}{rest}")
 acts = st.one_of(
@@ -430,15 +430,15 @@ acts = st.one_of(
 
 @given(st.lists(st.tuples(st.booleans(), acts), min_size=1, max_size=12))
 def test_no_plate_is_shown_anywhere(steps: list[tuple[bool, object]]) -> None:
-    """Two nodes that are apart record cars, so that there are conflicts when they meet."""
+    """Two partitioned nodes record cars, which causes conflicts when the partition heals."""
     gary, diane = pair()
     with OpsOnStage(gary) as ops:
         gary.stage.cut("gary")
         for is_gary, act in steps:
             (gary if is_gary else diane).submit(act)  # type: ignore[arg-type]
-        gary.stage.pass_ms(1_000)  # No exit from above may be that of the car which comes now.
+        gary.stage.pass_ms(1_000)  # Keeps the exits above from matching the next car.
         gary.track(f"{MARK}1", gate=1)
-        diane.track(f"{MARK}1", gate=2)  # At the same gate it would be one car, read twice.
+        diane.track(f"{MARK}1", gate=2)  # At the same gate it would be a duplicate read.
         gary.stage.heal()
         gary.stage.pass_ms(7_000)
         assert any(plate.startswith(MARK) for plate in gary.node.state.stays.plates())
@@ -466,7 +466,7 @@ def test_the_status_has_the_members_and_the_lot_has_no_plates(ops: OpsOnStage) -
     assert "conflict_plates" not in status["lot"]
 
 
-def test_an_unknown_path_is_told_which_there_are(ops: OpsOnStage) -> None:
+def test_an_unknown_path_gives_404_with_the_list_of_paths(ops: OpsOnStage) -> None:
     for target in ("/", "/livez/", "/v1", "/v1/vehicles", "//livez", "http://gary/livez", "*"):
         reply = ops.get(target)
         assert reply.status == 404, target
@@ -474,7 +474,7 @@ def test_an_unknown_path_is_told_which_there_are(ops: OpsOnStage) -> None:
 
 
 @given(st.text("?&=verbos%/#+ ", max_size=30))
-def test_any_query_is_understood_or_ignored(query: str) -> None:
+def test_any_query_string_is_parsed_or_ignored(query: str) -> None:
     (box,) = Stage().found("gary", gates=1)
     with OpsOnStage(box) as ops:
         reply = ops.get(f"/livez?{query}")
