@@ -254,10 +254,10 @@ class Node:
                 self._replication.receive_delta(message, now)
             case Pull():
                 self._replication.receive_pull(sender, message, now)
-                self._entering.has_news = True
+                self._entering.should_retry = True
             case PullReply():
                 self._replication.receive_reply(sender, message, now)
-                self._entering.has_news = True
+                self._entering.should_retry = True
             case Want():
                 self._replication.receive_want(sender, message)
             case SnapshotRequest():
@@ -386,7 +386,7 @@ class Node:
                 shared.outbox.occurrences += shared.journal.persisted(token)
                 self._replication.publish_durable(now)
                 shared.replies.release()
-                self._entering.has_news = True
+                self._entering.should_retry = True
                 self._snapshots.server.serve_waiting()
                 self._reactions.ask_for_snapshot(now)
                 if own_seq and not shared.replica.is_join_known:
@@ -409,11 +409,11 @@ class Node:
             case Consulted():
                 if shared.is_quorum_lost:
                     self._gates.on_recovery(now)
-                self._consensus.consulted(fact, now)
-                self._entering.has_news = True
+                self._consensus.on_response(fact, now)
+                self._entering.should_retry = True
                 self._gates.on_quorum_response()
             case ConsultFailed():
-                self._consensus.unanswered(fact, now)
+                self._consensus.on_failure(fact, now)
             case _:
                 assert_never(fact)
 
@@ -496,7 +496,7 @@ class Node:
         self._kept_spaces.tick(now)
         self._consensus.tick(now)
         if self._entering.waiting:
-            self._entering.look_again(now)
+            self._entering.retry_pending(now)
         if self._leaving.is_leaving:
             self._leaving.tick(now)
         self._heartbeat_sender.tick(now)
@@ -535,9 +535,9 @@ class Node:
         if self._gates.is_stopped:
             self._pausing.resume(now)
         self._gates.tick(now)
-        self._entering.has_news |= self._gates.has_changed
+        self._entering.should_retry |= self._gates.has_changed
         self._gates.has_changed = False
-        self._entering.ask_for_room(now)
+        self._entering.query_owners(now)
         if self._recounting.has_cases:
             self._recounting.tick(now)
 
@@ -556,7 +556,7 @@ class Node:
             self._own_level.tick(now)
             self._intake.late_exits.tick(now)
             self._open_spaces.tick(now)
-            self._warning_monitor.look(now)
+            self._warning_monitor.poll(now)
 
     # --- pauses --------------------------------------------------------------------------
 
@@ -610,12 +610,12 @@ class Node:
             self._announce_lot()
         if self._intake.waiting:
             self._intake.retry(self._now)
-        if self._entering.has_news:
-            self._entering.look_again(self._now)
+        if self._entering.should_retry:
+            self._entering.retry_pending(self._now)
         if self._waits.waiting:
             self._waits.check(self._now)
         if self._shared.is_strong:
-            self._shared.outbox.consult = self._consensus.consult(self._now)
+            self._shared.outbox.consult = self._consensus.start_round(self._now)
         return self._shared.outbox.take(self._take_batch())
 
     def _take_batch(self) -> Persist | None:

@@ -111,7 +111,7 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
                 parts.shared.clock_offsets.take_over((event.origin, event.seq), body.covers)
             elif isinstance(body, Claim):
                 parts.gates.on_claim(body)
-                parts.entering.has_news = True
+                parts.entering.should_retry = True
             elif isinstance(body, Setting):
                 parts.lot_merge.on_setting(event, now)
                 has_setting = True

@@ -75,7 +75,7 @@ def wire(shared: NodeContext, now: Now) -> tuple[Parts, Reactions, Readiness]:
         lambda: readiness.may_lack_events() or not parts.replication.is_complete,
     )
     local = LocalAdmission(shared, parts.replication.pull, parts.gates.claimants)
-    parts.local_admission, parts.fair_shares = local, local.kept
+    parts.local_admission, parts.fair_shares = local, local.fair_shares
     modes: dict[str, AdmissionMode] = {LOCAL: local, STRONG: StrongAdmission(shared)}
     parts.entering = Entering(
         shared, parts.gates, modes, readiness.may_mint, parts.consensus, parts.recounting
@@ -84,7 +84,7 @@ def wire(shared: NodeContext, now: Now) -> tuple[Parts, Reactions, Readiness]:
         shared,
         parts.failure_detector,
         gate_rows,
-        local.kept.listed,
+        local.fair_shares.listed,
         readiness.may_be_catching_up,
         lambda: parts.consensus.majority(parts.intake.late_exits.count),
         now,

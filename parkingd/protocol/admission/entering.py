@@ -32,7 +32,7 @@ from parkingd.core.lot.gates import FencingToken, fence_of
 from parkingd.core.lot.registers import CLOSED, OPEN
 from parkingd.core.plates.normalization import UNREAD_WORDS, unreadable_key
 from parkingd.core.time.ids import REQUEST_ID_BYTES, Now, ReplicaId
-from parkingd.protocol.admission.misread_exits import is_inside, settle_exit, way_out
+from parkingd.protocol.admission.misread_exits import already_inside_hint, is_inside, settle_exit
 from parkingd.protocol.admission.modes import AdmissionMode, Verdict
 from parkingd.protocol.admission.pending import PendingEnter
 from parkingd.protocol.api.commands import AskToEnter
@@ -107,7 +107,7 @@ class Entering:
         """Nonce of a request that this node has forwarded -> the car that awaits the response."""
         self._nonces: dict[str, tuple[tuple[ReplicaId, int], list[int]]] = {}
         """Member name -> its process, and the nonces of its latest requests, ascending."""
-        self.has_news = False
+        self.should_retry = False
         """The state has changed in a way that may decide a pending request."""
 
     # --- requests -------------------------------------------------------------------------
@@ -334,11 +334,11 @@ class Entering:
             return self._expire(car, Denial.NOT_READY, now)
         mode = self._mode
         assert mode is not None, "a node that does not know the mode serves no gate"
-        verdict = self._denied_by_rules(car) or mode.judge(car, now)
+        verdict = self._denied_by_rules(car) or mode.decide(car, now)
         if isinstance(verdict, Denial):
             state = self._shared.replica.state
             if verdict is Denial.ALREADY_INSIDE:
-                hint = way_out(state, car.key, car.gate)
+                hint = already_inside_hint(state, car.key, car.gate)
             elif verdict is Denial.PLATE_DENIED and car.listed is not None:
                 hint = car.listed[REASON]
             else:
@@ -348,7 +348,7 @@ class Entering:
             return self._expire(car, Denial.NOT_READY, now)
         left_with = settle_exit(self._shared, car.key, now)
         if left_with is not None:
-            self._recounting.was_settled(left_with, now)
+            self._recounting.note_settled(left_with, now)
         mode.admitted(self._record(car, now))
         warnings = (WARNING_MISREAD_EXIT,) if left_with is not None else ()
         self._admit(car, self._shared.replica.state.metadata.claim(car.gate), warnings)
@@ -371,7 +371,7 @@ class Entering:
             return self._expire(car, Denial.NO_OWNER, now)
         else:
             decide, refuse = partial(self._decide_agreed, car), partial(self._respond, car)
-            self._consensus.ask(Request(decide, refuse, car.deadline_ms), now)
+            self._consensus.submit(Request(decide, refuse, car.deadline_ms), now)
         return True
 
     def _refusal(self) -> Failure | None:
@@ -583,19 +583,19 @@ class Entering:
 
     # --- time ----------------------------------------------------------------------------
 
-    def look_again(self, now: Now) -> None:
+    def retry_pending(self, now: Now) -> None:
         """Retry the pending requests: all after a state change, otherwise those that are due."""
         if not self.waiting:
             return
-        is_changed, self.has_news = self.has_news, False
+        is_changed, self.should_retry = self.should_retry, False
         for car in list(self.waiting):
             if is_changed or now.mono_ms >= min(car.next_ms, car.deadline_ms):
                 del self.waiting[car]
                 self._consider(car, now)
         if not self.waiting and self._mode is not None:
-            self._mode.nobody_waits()
+            self._mode.on_idle()
 
-    def ask_for_room(self, now: Now) -> None:
+    def query_owners(self, now: Now) -> None:
         """Let the admission mode query the other owners on behalf of the pending requests."""
         if self._mode is not None:
             self._mode.tick(now)

@@ -65,7 +65,7 @@ class FairShares:
         """The reservations as (member, spaces), sorted by name."""
         return tuple((name, spaces) for name, spaces in sorted(self._reserved.items()) if spaces)
 
-    def is_kept_for(self, member: Member) -> bool:
+    def has_reservation(self, member: Member) -> bool:
         """Whether this member counts as silent."""
         return member.name in self._reserved
 

@@ -45,7 +45,7 @@ class LocalAdmission:
         self._shared = shared
         self._exchange = exchange
         self._claimants = claimants
-        self.kept = FairShares(shared, exchange, self._unacked_by)
+        self.fair_shares = FairShares(shared, exchange, self._unacked_by)
         self._unacked: deque[int] = deque()
         """The seqs of this node's admissions that some other owner may not have yet."""
         self._blocked_ms: int | None = None
@@ -55,13 +55,13 @@ class LocalAdmission:
         self._kept_from: tuple[GroupRow, ...] = ()
         """The groups whose reserved spaces were withheld from the last car that was denied."""
 
-    def judge(self, car: PendingEnter, now: Now) -> Verdict | Denial:
+    def decide(self, car: PendingEnter, now: Now) -> Verdict | Denial:
         """Decide the request. A gate that is held open skips the capacity check."""
         state = self._shared.replica.state
         if state.metadata.mode(car.gate) == OPEN:
             return Verdict.ADMIT
         groups = state.group_spaces(self._shared.clock.cluster_time_ms(now))
-        free = groups.room(car.group) - self.kept.total
+        free = groups.room(car.group) - self.fair_shares.total
         if free <= 0:
             self._kept_from = groups.kept_from(car.group)
             return Denial.FULL
@@ -71,7 +71,7 @@ class LocalAdmission:
         """Name the groups and members for which the free spaces are reserved."""
         if denial is not Denial.FULL or self._shared.replica.state.free <= 0:
             return ""
-        why = [kept_for(name, spaces) for name, spaces in self.kept.listed()]
+        why = [kept_for(name, spaces) for name, spaces in self.fair_shares.listed()]
         if self._kept_from:
             why.insert(0, kept_for_groups(self._kept_from))
         return "; ".join(why)
@@ -108,13 +108,13 @@ class LocalAdmission:
         others = [
             m
             for m in self._shared.peers_in_lot()
-            if (m.gates or m.name in claimants) and not self.kept.is_kept_for(m)
+            if (m.gates or m.name in claimants) and not self.fair_shares.has_reservation(m)
         ]
         if not is_late:
             return others
         for member in others:
             if self._is_ack_missing(member):
-                self.kept.fell_silent(member, now)
+                self.fair_shares.fell_silent(member, now)
         return [m for m in others if not self._is_ack_missing(m)]
 
     def _is_ack_missing(self, member: Member) -> bool:
@@ -152,6 +152,6 @@ class LocalAdmission:
             if self._is_ack_missing(member):
                 self._exchange(member, now)
 
-    def nobody_waits(self) -> None:
+    def on_idle(self) -> None:
         """Note that no request waits for room any more."""
         self._blocked_ms = None

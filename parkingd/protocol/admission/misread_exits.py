@@ -41,7 +41,7 @@ def settle_exit(shared: NodeContext, plate: str, now: Now) -> bytes | None:
     return request
 
 
-def way_out(state: LotState, plate: str, gate: int) -> str:
+def already_inside_hint(state: LotState, plate: str, gate: int) -> str:
     """The hint for an `already_inside` denial: the command that an operator can run."""
     inside = state.stays.visible(plate)
     found = likely_exit(state.stays.requests, inside) if inside else None

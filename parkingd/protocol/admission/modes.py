@@ -27,7 +27,7 @@ class Verdict(Enum):
 class AdmissionMode(Protocol):
     """A strategy by which the owners of all gates together enforce the capacity."""
 
-    def judge(self, car: PendingEnter, now: Now) -> Verdict | Denial:
+    def decide(self, car: PendingEnter, now: Now) -> Verdict | Denial:
         """Decide whether this car may enter now."""
 
     def hint(self, denial: Denial) -> str:
@@ -39,5 +39,5 @@ class AdmissionMode(Protocol):
     def tick(self, now: Now) -> None:
         """Send or retry the queries that the pending requests depend on."""
 
-    def nobody_waits(self) -> None:
+    def on_idle(self) -> None:
         """Note that no request is pending any more."""

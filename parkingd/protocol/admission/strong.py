@@ -24,7 +24,7 @@ class StrongAdmission:
         self._kept_from: tuple[GroupRow, ...] = ()
         """The groups whose reserved spaces were withheld from the last car that was denied."""
 
-    def judge(self, car: PendingEnter, now: Now) -> Verdict | Denial:
+    def decide(self, car: PendingEnter, now: Now) -> Verdict | Denial:
         """Decide the request. It waits for the next round if drafts may take the last space."""
         replica = self._shared.replica
         if replica.state.metadata.mode(car.gate) == OPEN:
@@ -48,5 +48,5 @@ class StrongAdmission:
     def tick(self, now: Now) -> None:
         """Do nothing: this mode sends no queries to other owners."""
 
-    def nobody_waits(self) -> None:
+    def on_idle(self) -> None:
         """Do nothing: this mode has no queries to cancel."""

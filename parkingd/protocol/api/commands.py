@@ -379,7 +379,7 @@ SetLot: TypeAlias = (
 )
 """Performed by `LotSettings.perform`."""
 ListChange: TypeAlias = ListPlate | ListPlates | UnlistPlate
-"""Performed by `PlateListing.perform`."""
+"""Performed by `KnownPlates.perform`."""
 Write: TypeAlias = CarChange | SetLot | ListChange | ForgetPlate | ForgetMember
 """The commands that mint events."""
 Report: TypeAlias = ReadLot | Where | ReadGates | ReadVehicles | ReadLog

@@ -10,7 +10,7 @@ from parkingd.core.events.kinds import Correction, Enter, Event, Exit, Listing, 
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.outcomes import Failure
 
-Act: TypeAlias = Callable[[], None]
+Action: TypeAlias = Callable[[], None]
 
 
 @dataclass(slots=True, eq=False)
@@ -29,7 +29,7 @@ class Request:
 class Decided(NamedTuple):
     """The deferred actions of one request, which run once the quorum confirms the decision."""
 
-    acts: list[Act]
+    actions: list[Action]
     has_drafts: bool
 
 
@@ -51,7 +51,7 @@ def subjects(events: list[Event]) -> set[str | bytes]:
     return found - {b""}
 
 
-def is_alone(events: list[Event]) -> bool:
+def needs_own_run(events: list[Event]) -> bool:
     """Whether these events need a run of their own, because a setting affects the decisions about
     all other requests."""
     return any(isinstance(event.body, Setting) for event in events)

@@ -35,7 +35,7 @@ from parkingd.core.lot.agreed_log import AGREED, EMPTY, Head, head_of
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import ErrorCode, Failure, Majority
-from parkingd.protocol.consensus.requests import Act, Decided, Request, is_alone, subjects
+from parkingd.protocol.consensus.requests import Action, Decided, Request, needs_own_run, subjects
 from parkingd.protocol.effects import Consult, Level
 from parkingd.protocol.facts import Consulted, ConsultFailed, LogRun
 from parkingd.protocol.lifecycle.founding import Founding
@@ -134,7 +134,7 @@ class Consensus:
 
     # --- requests ------------------------------------------------------------------------
 
-    def ask(self, request: Request, now: Now) -> None:
+    def submit(self, request: Request, now: Now) -> None:
         """Queue the request for the next round, or refuse it at once."""
         failure = self.refusal()
         if failure is None and len(self.waiting) >= WAITING_MAX:
@@ -161,7 +161,7 @@ class Consensus:
 
     # --- starting a round -----------------------------------------------------------------
 
-    def consult(self, now: Now) -> Consult | None:
+    def start_round(self, now: Now) -> Consult | None:
         """Start the next round if one is due. Call this at the end of each turn."""
         if self._round is not None or now.mono_ms < self._next_ms or not self._is_available():
             return None
@@ -213,12 +213,12 @@ class Consensus:
             for request in requests:
                 if len(drafts) >= RUN_EVENTS_MAX:
                     break
-                count, is_full = len(drafts), is_alone(drafts)
-                acts: list[Act] = []
+                count, is_full = len(drafts), needs_own_run(drafts)
+                acts: list[Action] = []
                 replies.acts = acts
                 request.decide(now)
                 new = drafts[count:]
-                is_full = is_full or (count > 0 and is_alone(new))
+                is_full = is_full or (count > 0 and needs_own_run(new))
                 touched = subjects(new)
                 if new and (is_full or taken & touched):
                     del drafts[count:]
@@ -241,7 +241,7 @@ class Consensus:
 
     # --- finishing a round ----------------------------------------------------------------
 
-    def consulted(self, fact: Consulted, now: Now) -> None:
+    def on_response(self, fact: Consulted, now: Now) -> None:
         """Handle the response of the etcd quorum: a success or a conflict."""
         round_ = self._round
         if round_ is None or fact.number != round_.number:
@@ -313,7 +313,7 @@ class Consensus:
             self._shared.replies.when_decided(lambda: None)
             replica.remember_fullness(before, self._shared.event_time_ms(now))
 
-        self.ask(Request(decide, lambda _: None, now.mono_ms + QUORUM_TIMEOUT_MS), now)
+        self.submit(Request(decide, lambda _: None, now.mono_ms + QUORUM_TIMEOUT_MS), now)
 
     def _catch_up(self, round_: Round, fact: Consulted, now: Now) -> None:
         """Handle a conflict: catch up with the log (rule 5), or detect its loss (rule 11)."""
@@ -397,12 +397,12 @@ class Consensus:
             for request, each in decided.items():
                 if request in self.waiting:
                     del self.waiting[request]
-                    for act in each.acts:
+                    for act in each.actions:
                         act()
         finally:
             replies.is_agreed = False
 
-    def unanswered(self, fact: ConsultFailed, now: Now) -> None:
+    def on_failure(self, fact: ConsultFailed, now: Now) -> None:
         """Handle a round that failed or whose outcome is unknown (rule 6)."""
         round_ = self._round
         if round_ is None or fact.number != round_.number:
@@ -430,7 +430,7 @@ class Consensus:
         if not shared.is_strong:
             return
         if self._round is not None and now.mono_ms - self._round.started_ms >= ROUND_TIMEOUT_MS:
-            self.unanswered(ConsultFailed(self._round.number, "lost"), now)
+            self.on_failure(ConsultFailed(self._round.number, "lost"), now)
         since_ms = self._silent_since_ms
         if (
             since_ms is not None

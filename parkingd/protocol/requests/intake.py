@@ -52,7 +52,7 @@ from parkingd.protocol.replication.decommissioning import Decommissioning
 from parkingd.protocol.replication.roots import Roots
 from parkingd.protocol.replication.snapshots import Snapshots
 from parkingd.protocol.requests.changes.erasure import forget_plate
-from parkingd.protocol.requests.changes.known_plates import PlateListing
+from parkingd.protocol.requests.changes.known_plates import KnownPlates
 from parkingd.protocol.requests.changes.late_exits import LateExits
 from parkingd.protocol.requests.changes.lot_settings import LotSettings
 from parkingd.protocol.requests.changes.recording import Recording
@@ -95,7 +95,7 @@ class Intake:
         self._recording = Recording(shared, rereads, recounting)
         self._rereads = rereads
         self._settings = LotSettings(shared)
-        self._listing = PlateListing(shared)
+        self._listing = KnownPlates(shared)
         self._consensus = consensus
         self.late_exits = LateExits(shared, consensus, self._recording)
         self._decommissioning = decommissioning
@@ -159,13 +159,13 @@ class Intake:
             command = replace(command, request=request)
         decide = partial(self._perform, handle, command)
         refuse = partial(self._refuse, handle, command, now)
-        self._consensus.ask(Request(decide, refuse, deadline_ms), now)
+        self._consensus.submit(Request(decide, refuse, deadline_ms), now)
 
     def _refuse(self, handle: int, command: Read | Write, now: Now, failure: Failure) -> None:
         """Fail a request that the quorum has not confirmed. An exit is queued for later instead."""
         if failure.code == Code.NO_MAJORITY and not isinstance(command, Write):
             failure = replace(failure, reason=MAY_BE_STALE, hint="ask another node, or try later")
-        late = self.late_exits.keep(command, now) if isinstance(command, RecordExit) else None
+        late = self.late_exits.enqueue(command, now) if isinstance(command, RecordExit) else None
         self._shared.replies.answer(handle, late or failure)
 
     def _import(
@@ -191,7 +191,7 @@ class Intake:
                 self._shared.replies.answer(handle, result)
 
         refuse = partial(self._shared.outbox.reply, handle)
-        self._consensus.ask(Request(decide, refuse, deadline_ms), now)
+        self._consensus.submit(Request(decide, refuse, deadline_ms), now)
 
     def retry(self, now: Now) -> None:
         """Retry the queued requests. No request is performed after its deadline, not even by a node
@@ -226,7 +226,7 @@ class Intake:
         if isinstance(command, Write):
             outcome = self._refusal() or self._write(command, now)
             if isinstance(command, SetLot):
-                warn = partial(self._settings.warned, outcome)
+                warn = partial(self._settings.with_warnings, outcome)
                 replies.when_decided(lambda: replies.answer(handle, warn()))
             else:
                 replies.answer(handle, outcome)

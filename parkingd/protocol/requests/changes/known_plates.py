@@ -38,7 +38,7 @@ PAGE_ROWS: Final = 2_000
 LIST_FULL: Final = f"the list is full: {LISTED_MAX:,} plates fit"
 
 
-class PlateListing:
+class KnownPlates:
     """Reads and changes the list of known plates at one node."""
 
     def __init__(self, shared: NodeContext) -> None:

@@ -42,7 +42,7 @@ WARNING_LATER: Final = "recorded_later"
 
 EXITS_MAX: Final = 10_000
 """Capacity of the queue: the exits of a busy day. Further exits are refused."""
-ATTEMPT_TIMEOUT_MS: Final = 60_000
+ATTEMPT_MS: Final = 60_000
 """Timeout of one attempt to record an exit. The attempt is then retried."""
 CLOCK_WAIT_MS: Final = 10_000
 """How long exits wait for a member to confirm the time, once a quorum responds. If halved, the
@@ -74,7 +74,7 @@ class LateExits:
         """The number of queued exits."""
         return len(self._queued)
 
-    def keep(self, command: RecordExit, now: Now) -> Exit | None:
+    def enqueue(self, command: RecordExit, now: Now) -> Exit | None:
         """Queue an exit that the quorum has not confirmed. Returns its response, or None if the
         queue is full."""
         request = command.request
@@ -131,7 +131,7 @@ class LateExits:
         def retry_later(_: Failure) -> None:
             self._submitted.discard(request)
 
-        self._consensus.ask(Request(decide, retry_later, now.mono_ms + ATTEMPT_TIMEOUT_MS), now)
+        self._consensus.submit(Request(decide, retry_later, now.mono_ms + ATTEMPT_MS), now)
 
     def _left_ms(self, queued_ms: int, body: ExitEvent, now: Now) -> int:
         """When the car left, according to the current cluster time."""

@@ -167,7 +167,7 @@ class LotSettings:
             return Failure(ErrorCode.USAGE, wrong, "give a --clear that is not greater")
         return (command.key, command.percent), (key, clear)
 
-    def warned(self, outcome: Outcome) -> Outcome:
+    def with_warnings(self, outcome: Outcome) -> Outcome:
         """The response with warnings about the consequences of the change. Call this once the
         change has taken effect."""
         if isinstance(outcome, Change) and outcome.settings:

@@ -17,7 +17,7 @@ from parkingd.protocol.consensus.requests import Request
 from parkingd.protocol.consensus.rounds import Consensus
 from parkingd.protocol.node_context import NodeContext
 
-ATTEMPT_TIMEOUT_MS: Final = 3_000
+ATTEMPT_MS: Final = 3_000
 """Timeout of one attempt to reach the etcd quorum. The attempt is then retried."""
 
 
@@ -43,8 +43,8 @@ class OpenSpaces:
         if not self._changes(now):
             return
         if shared.is_strong:
-            request = Request(self._write, lambda _: None, now.mono_ms + ATTEMPT_TIMEOUT_MS)
-            self._consensus.ask(request, now)
+            request = Request(self._write, lambda _: None, now.mono_ms + ATTEMPT_MS)
+            self._consensus.submit(request, now)
         else:
             self._write(now)
 

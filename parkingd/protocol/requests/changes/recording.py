@@ -155,7 +155,7 @@ class Recording:
         inside = replica.state.stays.visible(plate)
         latest = max(inside, key=time_of, default=None)
         read = _read_at(command, at, now)
-        is_read_again = read is not None and self._rereads.is_known(
+        is_read_again = read is not None and self._rereads.is_duplicate(
             latest, command.gate, read, came=True
         )
         self._note_reading(command, plate, now)
@@ -183,9 +183,9 @@ class Recording:
             replica.mint(Removal(plate, None, ((event.origin, event.seq),), causes), physical_ms)
             warnings = (WARNING_CAME_AGAIN,)
         if at is None and inside:
-            self._recounting.was_gone(inside, now)  # Its last exit was not recognised.
+            self._recounting.note_already_left(inside, now)  # Its last exit was not recognised.
         for other in self._rereads.alike(plate, command.gate, now) if at is None else ():
-            self._recounting.read_twice(plate, other, now)
+            self._recounting.note_double_reading(plate, other, now)
             warnings += (
                 f"{other} was read at this gate just before; if it is this car: `parkingd-ctl"
                 f" remove {other}`",
@@ -225,9 +225,9 @@ class Recording:
             warnings.append(WARNING_UNMATCHED)
             self._shared.replies.when_decided(self._count_unmatched)
         if body.matched == MATCHED_NONE or is_unreadable(plate):
-            self._recounting.left(command.request or dot_cause((event.origin, event.seq)), now)
+            self._recounting.note_exit(command.request or dot_cause((event.origin, event.seq)), now)
         elif len(inside) == 1:
-            self._recounting.left_as_itself(inside[0], now)
+            self._recounting.note_matched_exit(inside[0], now)
         stay_s = _stay_s(hybrid.physical_ms(event.time), body.since)
         dot = (event.origin, event.seq)
         words = MATCHED_WORDS[body.matched]
@@ -246,7 +246,7 @@ class Recording:
         stays, until = self._shared.replica.state.stays, HYBRID_MAX if at is None else at
         earlier = (mark for mark in stays.marks_of(plate) if time_of(mark) <= until)
         latest = max(earlier, key=time_of, default=None)
-        is_read_again = self._rereads.is_known(latest, command.gate, read, came=False)
+        is_read_again = self._rereads.is_duplicate(latest, command.gate, read, came=False)
         self._note_reading(command, plate, now)
         is_inside = any(time_of(stay) <= until for stay in stays.visible(plate))
         if latest is None or not is_read_again or is_inside:
@@ -363,7 +363,7 @@ class Recording:
         requests = requests_of(stays, known)
         body = Removal(plate, command.request, dots, requests, command.reason)
         if len(known) == len(stays.stays_of(plate)):
-            self._recounting.was_gone(stays.visible(plate), now)
+            self._recounting.note_already_left(stays.visible(plate), now)
         self._shared.replica.mint(body, self._shared.event_time_ms(now))
         return Change(dots, (), (), f"{plate} was removed")
 
@@ -395,7 +395,7 @@ class Recording:
         dots = open_dots(known)
         body = Removal(plate, settling, dots, requests_of(stays, known), reason)
         self._shared.replica.mint(body, self._shared.event_time_ms(now))
-        self._recounting.was_settled(request, now)
+        self._recounting.note_settled(request, now)
         return Change(dots, (), (), f"{plate} was removed: it left as {left_as}")
 
     # --- shared by the commands -----------------------------------------------------------
@@ -424,7 +424,7 @@ class Recording:
         came = isinstance(command, Track)
         metadata = replica.state.metadata
         if command.time_ms is None and metadata.reread_ms and metadata.is_likely:
-            again = self._rereads.unread_just_now(command.gate, now, came=came)
+            again = self._rereads.recent_unreadable(command.gate, now, came=came)
             if again is not None:
                 return again, (WARNING_UNREADABLE,)
         if not came:

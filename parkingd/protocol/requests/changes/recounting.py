@@ -56,7 +56,7 @@ SLICE_PLATES: Final = 10_000
 LEVEL_OF_RECOUNTS: Final = 2
 """Members of this level apply count corrections."""
 
-ATTEMPT_TIMEOUT_MS: Final = 10_000
+ATTEMPT_MS: Final = 10_000
 """Timeout of one attempt to reach the etcd quorum. The attempt is then retried."""
 
 
@@ -154,26 +154,26 @@ class Recounting:
 
     # --- observations ---------------------------------------------------------------------
 
-    def left(self, request: bytes, now: Now) -> None:
+    def note_exit(self, request: bytes, now: Now) -> None:
         """Note an exit that matched no car, or a car with an unreadable plate."""
         self._note(Case(now.mono_ms, exit=request))
 
-    def was_settled(self, request: bytes, now: Now) -> None:
+    def note_settled(self, request: bytes, now: Now) -> None:
         """Note that this exit was settled, which removed the stay of its car."""
         if self._is_enabled:
             self._record(has_counted(self._shared.replica.state.stays, request), (), now)
 
-    def was_gone(self, stays: tuple[Stay, ...], now: Now) -> None:
+    def note_already_left(self, stays: tuple[Stay, ...], now: Now) -> None:
         """Note that the car of these stays entered again, or that an operator removed it."""
         case = Case(now.mono_ms, gone=stays, before=self._shared.replica.state.clock.last + 1)
         if not self._is_enabled or not self._evaluate_gone(case, now):
             self._note(case)  # The evidence may still be in transit.
 
-    def read_twice(self, plate: str, other: str, now: Now) -> None:
+    def note_double_reading(self, plate: str, other: str, now: Now) -> None:
         """Note that one car was read under two plates at its entry."""
         self._note(Case(now.mono_ms, twins=(plate, other)))
 
-    def left_as_itself(self, stay: Stay, now: Now) -> None:
+    def note_matched_exit(self, stay: Stay, now: Now) -> None:
         """Note that the car of this stay left under the plate with which it entered."""
         if is_twin(self._shared.replica.state.stays, stay):
             self._note(Case(now.mono_ms, twin=stay))
@@ -211,7 +211,7 @@ class Recounting:
             decide = partial(self._decide, case, search.alike(case), search.apart(case))
             if shared.is_strong:
                 requeue = partial(self._requeue, case)
-                self._consensus.ask(Request(decide, requeue, now.mono_ms + ATTEMPT_TIMEOUT_MS), now)
+                self._consensus.submit(Request(decide, requeue, now.mono_ms + ATTEMPT_MS), now)
             else:
                 decide(now)
 
@@ -222,7 +222,7 @@ class Recounting:
         own = self._shared.replica_id
         for request, effect in open_exits(self._shared.replica.state.stays):
             if effect[EFFECT_ORIGIN] == own:
-                self.left(request, now)
+                self.note_exit(request, now)
 
     def _decide(self, case: Case, alike: Sequence[str], apart: Sequence[str], now: Now) -> None:
         self._shared.replies.when_decided(lambda: None)  # Closes the case, even without an event.

@@ -102,7 +102,7 @@ class Rereads:
             self._recent_entries[gate].append((plate, folded(plate)))
         self._note((plate, gate, came), now)
 
-    def note_unlike(self, plate: str, gate: int, now: Now) -> bool:
+    def note_if_distinct(self, plate: str, gate: int, now: Now) -> bool:
         """Like `note` for an entry, but returns False instead if `alike` may find a match."""
         form, before = folded(plate), self._recent_entries[gate]
         for other in near(form, before):
@@ -120,7 +120,7 @@ class Rereads:
             for oldest in list(islice(self._last, READINGS_MAX)):
                 del self._last[oldest]
 
-    def unread_just_now(self, gate: int, now: Now, *, came: bool) -> str | None:
+    def recent_unreadable(self, gate: int, now: Now, *, came: bool) -> str | None:
         """The key of the last car that this gate read, if the reading was unreadable and happened
         just now."""
         for (plate, at, has_come), last_ms in reversed(self._last.items()):
@@ -130,7 +130,7 @@ class Rereads:
                 return plate if is_unreadable(plate) else None
         return None
 
-    def is_known(self, known: Stay | Mark | None, gate: int, now: Now, *, came: bool) -> bool:
+    def is_duplicate(self, known: Stay | Mark | None, gate: int, now: Now, *, came: bool) -> bool:
         """Whether a reading at this gate and time is a duplicate of this stay or mark."""
         if known is None or known[GATE] != gate:
             return False

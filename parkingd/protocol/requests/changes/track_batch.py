@@ -35,7 +35,7 @@ def track_batch(
             is_now
             and request is not None
             and (plate := new.key_of(text, gate, request)) is not None
-            and rereads.note_unlike(plate, gate, now)
+            and rereads.note_if_distinct(plate, gate, now)
         ):
             new.add(plate, text, gate, request)
         else:

@@ -92,12 +92,12 @@ class Reports:
         now: Now,
     ) -> None:
         """``fair_shares``: the unreachable members, and the spaces that are reserved for each.
-        ``may_lack_news``: see `Readiness.may_lack_news`."""
+        ``may_be_catching_up``: see `Readiness.may_be_catching_up`."""
         self._shared = shared
         self._failure_detector = failure_detector
         self._gates = gates
         self._fair_shares = fair_shares
-        self._may_lack_news = may_be_catching_up
+        self._may_be_catching_up = may_be_catching_up
         self._majority = majority
         self._dropped = DroppedSettings(shared)
         self._started_ms = now.mono_ms
@@ -397,7 +397,7 @@ class Reports:
     def _read_warnings(self) -> tuple[str, ...]:
         """The warnings that accompany every read: a failing disk, or possibly stale data."""
         warnings = (STORAGE_WARNING,) if self._shared.replica.failing else ()
-        return (*warnings, WARNING_NOT_SYNCED) if self._may_lack_news() else warnings
+        return (*warnings, WARNING_NOT_SYNCED) if self._may_be_catching_up() else warnings
 
 
 def _log_row(event: Event) -> LogRow:

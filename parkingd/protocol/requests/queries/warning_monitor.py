@@ -39,7 +39,7 @@ class WarningMonitor:
         """Gate without an owner at the last poll -> whether the journal has a line about it."""
         self._next_expiry_ms = now.mono_ms
 
-    def look(self, now: Now) -> None:
+    def poll(self, now: Now) -> None:
         """Journal the changes since the last poll. `Node` calls this about once a second."""
         rows = self._gates.rows(now)
         self._check_warnings(rows, now)
