@@ -253,7 +253,7 @@ def test_messages_of_another_lot_are_refused_and_counted() -> None:
     stage, a, b = two_lots()
     mine = b.track("KB1")
     stage.flows = False
-    b.node._peering.greet(a.address, b.now)
+    b.node._peering.send_hello(a.address, b.now)
     b.tick()
     (letter,) = stage.waiting(Hello, a)
     stage.deliver(letter)
