@@ -1,4 +1,4 @@
-"""Two owners at once, and how that is avoided: partitions, pauses, deaths."""
+"""Two owners of one gate, and how that is avoided, under partitions, pauses and failures."""
 
 from __future__ import annotations
 
@@ -35,8 +35,8 @@ CUTS = [("abc", "a", 3_000), ("abc", "a", 15_000), ("abcd", "ab", 30_000), ("abc
 # --- greater claims --------------------------------------------------------------------------
 
 
-def parted(stage: Stage, ms: int = 10_000) -> tuple[Box, Box, Box]:
-    """a on one side, b and c on the other, for so long that each side serves every gate."""
+def partitioned(stage: Stage, ms: int = 10_000) -> tuple[Box, Box, Box]:
+    """Partition a from b and c for long enough that each side serves every gate."""
     a, b, c = stage.found("a", "b", "c")
     stage.cut("a")
     stage.pass_ms(ms)
@@ -45,10 +45,10 @@ def parted(stage: Stage, ms: int = 10_000) -> tuple[Box, Box, Box]:
     return a, b, c
 
 
-def test_an_owner_steps_down_the_moment_a_greater_claim_is_here() -> None:
-    """Before any tick: the next question is not decided any more."""
+def test_an_owner_steps_down_as_soon_as_a_greater_claim_arrives() -> None:
+    """Even before the next tick, it decides no further request."""
     stage = Stage()
-    a, b, _ = parted(stage)
+    a, b, _ = partitioned(stage)
     lost = next(g for g in (1, 2, 3, 4) if fence_of(claim(a, g)) < fence_of(claim(b, g)))
     event = b.node.state.metadata.claim_event(lost)
     assert event is not None
@@ -62,9 +62,9 @@ def test_an_owner_steps_down_the_moment_a_greater_claim_is_here() -> None:
     assert lost not in serves(a)
 
 
-def test_after_a_partition_each_gate_has_the_owner_with_the_greatest_fence() -> None:
+def test_after_a_partition_each_gate_goes_to_the_owner_with_the_greatest_fencing_token() -> None:
     stage = Stage()
-    a, b, c = parted(stage)
+    a, b, c = partitioned(stage)
     greatest = {
         gate: max(fence_of(claim(a, gate)), fence_of(claim(b, gate))) for gate in (1, 2, 3, 4)
     }
@@ -79,24 +79,22 @@ def test_after_a_partition_each_gate_has_the_owner_with_the_greatest_fence() -> 
 
 
 def disputed(box: Box) -> set[int]:
-    """The gates that its status says two had."""
+    """The gates that this node's status reports as formerly contested."""
     found = warnings(box, WarningKind.GATES_WERE_CONTESTED)
     return {gate for values in found for gate in cast("tuple[int, ...]", values["gates"])}
 
 
 def disputes(box: Box) -> dict[int | None, set[object]]:
-    """Gate -> the nodes that had it, as the journal of this box tells; each dispute is one line."""
+    """Gate -> the nodes that served it, from this node's journal, which has a line per dispute."""
     lines = box.lines("gate_contested")
-    told = {line.gate: set(dict(line.detail)["claims"]) for line in lines}  # type: ignore[call-overload]
-    assert len(told) == len(lines)
-    return told
+    reported = {line.gate: set(dict(line.detail)["claims"]) for line in lines}  # type: ignore[call-overload]
+    assert len(reported) == len(lines)
+    return reported
 
 
 @pytest.mark.parametrize(("names", "alone", "ms"), CUTS)
-def test_every_node_comes_to_tell_of_all_gates_that_two_had(
-    names: str, alone: str, ms: int
-) -> None:
-    """Nodes of both sides tell of it, also of gates that they never had, and name the owners."""
+def test_every_node_eventually_reports_all_contested_gates(names: str, alone: str, ms: int) -> None:
+    """Nodes on both sides report the disputes and their owners, even of gates they never served."""
     stage = Stage()
     boxes = stage.found(*names, gates=5)
     stage.cut(*alone)
@@ -106,7 +104,7 @@ def test_every_node_comes_to_tell_of_all_gates_that_two_had(
     ]
     for side in sides:
         assert set().union(*map(serves, side)) == {1, 2, 3, 4, 5}
-        assert not any(map(disputed, side)), "nobody can know yet"
+        assert not any(map(disputed, side)), "no node can know of the dispute yet"
     stage.heal()
     stage.pass_ms(3_000)
     assert [disputed(box) for box in boxes] == [{1, 2, 3, 4, 5}] * len(boxes)
@@ -115,13 +113,15 @@ def test_every_node_comes_to_tell_of_all_gates_that_two_had(
         assert set(disputes(box)) == {1, 2, 3, 4, 5}
         assert all(len(had) > 1 for had in disputes(box).values())
     stage.pass_ms(60_000)
-    assert all(set(disputes(box)) == {1, 2, 3, 4, 5} for box in boxes), "told once"
+    assert all(set(disputes(box)) == {1, 2, 3, 4, 5} for box in boxes), (
+        "each dispute is journalled once"
+    )
 
 
-def test_a_node_that_could_not_hear_of_a_dispute_is_told_as_soon_as_it_can() -> None:
-    """a meets b. c was never cut off from b, and meets a some seconds later."""
+def test_a_node_that_missed_a_dispute_learns_of_it_when_it_reconnects() -> None:
+    """a reconnects to b. c was never partitioned from b, and reconnects to a some seconds later."""
     stage = Stage()
-    a, b, c = parted(stage)
+    a, b, c = partitioned(stage)
     stage.heal()
     stage.cuts.add(frozenset(("a", "c")))
     stage.pass_ms(4_000)
@@ -130,10 +130,10 @@ def test_a_node_that_could_not_hear_of_a_dispute_is_told_as_soon_as_it_can() -> 
     assert disputed(a) == disputed(b) == disputed(c) == {1, 2, 3, 4}
 
 
-def test_two_owners_are_noticed_even_if_one_has_stepped_down_before_the_other_hears_it() -> None:
-    """a comes to know of the claims of b through c, and b hears a only after that."""
+def test_a_dispute_is_detected_even_if_one_owner_steps_down_before_the_other_hears_it() -> None:
+    """a receives b's claims through c, and only then does b hear a."""
     stage = Stage()
-    a, b, _ = parted(stage, 3_000)
+    a, b, _ = partitioned(stage, 3_000)
     taken = {gate for gate in (1, 2, 3, 4) if claim(b, gate).owner == "b" != claim(a, gate).owner}
     lost = {gate for gate in taken if fence_of(claim(a, gate)) < fence_of(claim(b, gate))}
     assert lost
@@ -147,10 +147,10 @@ def test_two_owners_are_noticed_even_if_one_has_stepped_down_before_the_other_he
     assert lost <= disputed(b)
 
 
-def test_a_gate_is_contested_while_somebody_hears_two_nodes_that_serve_it() -> None:
-    """a and b cannot hear each other, c hears both; and the claims cannot pass."""
+def test_a_gate_is_contested_while_some_node_hears_two_nodes_that_serve_it() -> None:
+    """a and b cannot hear each other, c hears both, and no claims are delivered."""
     stage = Stage()
-    a, b, c = parted(stage)
+    a, b, c = partitioned(stage)
     stage.holds = (Delta, PullReply)
     stage.cuts = {frozenset(("a", "b"))}
     stage.pass_ms(1_000)
@@ -166,10 +166,10 @@ def test_a_gate_is_contested_while_somebody_hears_two_nodes_that_serve_it() -> N
     assert is_whole([a, b, c])
 
 
-def test_an_owner_that_hears_of_a_greater_claim_steps_down_before_that_claim_comes() -> None:
-    """The claims cannot pass, the heartbeats can: one owner for each gate, and all know it."""
+def test_an_owner_steps_down_when_a_heartbeat_names_a_greater_claim_that_has_not_arrived() -> None:
+    """Heartbeats are delivered but claims are not. Each gate has one owner, known to all."""
     stage = Stage()
-    a, b, c = parted(stage)
+    a, b, c = partitioned(stage)
     stage.holds = (Delta, PullReply)
     stage.heal()
     stage.pass_ms(1_000)
@@ -177,19 +177,19 @@ def test_an_owner_that_hears_of_a_greater_claim_steps_down_before_that_claim_com
     before = [claims(box) for box in (a, b, c)]
     assert sorted([*serves(a), *serves(b), *serves(c)]) == [1, 2, 3, 4]
     assert serves(a), "its claims are the greater ones at some gate"
-    assert serves(a) != {1, 2, 3, 4}, "and not at all of them"
+    assert serves(a) != {1, 2, 3, 4}, "but not at every gate"
     stage.pass_ms(10_000)
-    assert [claims(box) for box in (a, b, c)] == before, "nobody takes for an orphan what is served"
+    assert [claims(box) for box in (a, b, c)] == before, "a served gate is not an orphan"
     stage.release()
     stage.pass_ms(500)
     assert is_whole([a, b, c])
     assert warns(a, WarningKind.GATES_CONTESTED) or warns(a, WarningKind.GATES_WERE_CONTESTED)
 
 
-def test_a_claim_that_was_only_heard_of_bars_nobody_once_its_owner_is_gone() -> None:
-    """a steps down for b, whose claims never come. b goes, comes back, and goes for good."""
+def test_an_unseen_claim_expires_when_its_owner_is_gone() -> None:
+    """a steps down for b, whose claims never arrive. b disappears, returns, and dies."""
     stage = Stage()
-    a, b, _ = parted(stage)
+    a, b, _ = partitioned(stage)
     stage.holds = (Delta, PullReply)
     stage.heal()
     stage.pass_ms(1_000)
@@ -204,9 +204,7 @@ def test_a_claim_that_was_only_heard_of_bars_nobody_once_its_owner_is_gone() -> 
     wait_until(stage, lambda: serves(a) == {1, 2, 3, 4}, 5_000)
 
 
-def test_a_claim_that_was_only_heard_of_counts_no_more_when_its_owner_has_given_the_gate_up() -> (
-    None
-):
+def test_an_unseen_claim_expires_when_its_owner_gives_the_gate_up() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     stage.cut("a")
@@ -225,14 +223,14 @@ def test_a_claim_that_was_only_heard_of_counts_no_more_when_its_owner_has_given_
     assert serves(a) == {1, 2, 3, 4}
 
 
-def test_no_fence_is_lower_than_one_that_the_gate_has_seen() -> None:
-    """Through a partition, its end, a death and a restart: what a barrier would have let pass."""
+def test_fencing_tokens_never_decrease_at_a_barrier() -> None:
+    """A barrier accepts every owner's token through partitions, a crash and restarts."""
     stage = Stage()
-    a, b, c = parted(stage)
+    a, b, c = partitioned(stage)
     barrier = Barrier()
     boxes = [a, b, c]
 
-    def look() -> None:
+    def check_barrier() -> None:
         whole = is_whole([box for box in boxes if box.runs])
         for box in boxes:
             for gate in serves(box) if whole and box.runs else ():
@@ -250,7 +248,7 @@ def test_no_fence_is_lower_than_one_that_the_gate_has_seen() -> None:
         step()
         for _ in range(150):
             stage.pass_ms(100)
-            look()
+            check_barrier()
     assert is_whole(boxes)
 
 
@@ -291,7 +289,7 @@ def test_gates_stop_before_anything_else_after_a_pause_of_two_seconds(first: str
 
 
 @pytest.mark.parametrize("sockets_first", [True, False])
-def test_gates_go_on_after_an_exchange_and_not_before(sockets_first: bool) -> None:
+def test_gates_resume_only_after_an_exchange(sockets_first: bool) -> None:
     stage = Stage()
     _, b, _ = stage.found("a", "b", "c")
     kept = serves(b)
@@ -310,7 +308,7 @@ def test_gates_go_on_after_an_exchange_and_not_before(sockets_first: bool) -> No
 
 @pytest.mark.parametrize("sockets_first", [True, False])
 @pytest.mark.parametrize("ms", [2_500, 60_000])
-def test_a_node_that_slept_until_others_had_its_gates_never_serves_them_beside_the_others(
+def test_a_node_that_was_paused_past_a_failover_never_serves_the_gates_that_others_took(
     ms: int, sockets_first: bool
 ) -> None:
     stage = Stage()
@@ -331,7 +329,7 @@ def test_a_node_that_slept_until_others_had_its_gates_never_serves_them_beside_t
 
 @pytest.mark.parametrize("sockets_first", [True, False])
 @pytest.mark.parametrize("ms", [600, 1_700, 2_500, 60_000])
-def test_a_mere_pause_leaves_no_warning_of_two_owners(ms: int, sockets_first: bool) -> None:
+def test_a_pause_alone_causes_no_dispute_warning(ms: int, sockets_first: bool) -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     b.pause()
@@ -344,8 +342,8 @@ def test_a_mere_pause_leaves_no_warning_of_two_owners(ms: int, sockets_first: bo
         assert "gates_contested" not in box.node.counters
 
 
-def test_a_node_that_wakes_cut_off_from_all_serves_nothing_before_they_are_dead_to_it() -> None:
-    """To fall silent is not enough: they serve its gates, and the cut may be over in a moment."""
+def test_a_node_that_resumes_behind_a_partition_serves_nothing_until_all_others_are_dead() -> None:
+    """Silence is not enough: the others serve its gates, and the partition may heal at once."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     a.pause()
@@ -363,10 +361,10 @@ def test_a_node_that_wakes_cut_off_from_all_serves_nothing_before_they_are_dead_
 
 
 @pytest.mark.parametrize("sockets_first", [True, False])
-def test_a_node_that_was_alone_and_wakes_looks_first_which_nodes_have_come(
+def test_a_node_that_was_alone_before_a_pause_checks_for_new_members_first(
     sockets_first: bool,
 ) -> None:
-    """It knew of nobody when it fell asleep: that is old news by now."""
+    """It knew no members when the pause began, but that view is stale."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     stage.cut("a")
@@ -385,7 +383,7 @@ def test_a_node_that_was_alone_and_wakes_looks_first_which_nodes_have_come(
     assert is_whole([a, b, c])
 
 
-def test_a_node_that_is_alone_serves_again_soon_after_it_woke() -> None:
+def test_a_lone_node_serves_again_soon_after_a_pause() -> None:
     stage = Stage()
     (a,) = stage.found("a")
     a.pause()
@@ -397,7 +395,7 @@ def test_a_node_that_is_alone_serves_again_soon_after_it_woke() -> None:
 
 
 @pytest.mark.parametrize("end", [Box.stop, Box.kill, lambda box: box.submit(Leave(), 10_000)])
-def test_an_owner_that_is_gone_leaves_no_warning_of_two_owners(
+def test_an_owner_that_is_gone_causes_no_dispute_warning(
     end: Callable[[Box], object],
 ) -> None:
     stage = Stage()
@@ -411,10 +409,10 @@ def test_an_owner_that_is_gone_leaves_no_warning_of_two_owners(
 
 
 @pytest.mark.parametrize("sockets_first", [True, False])
-def test_a_death_that_a_node_slept_through_leaves_no_warning_of_two_owners(
+def test_a_death_during_a_pause_causes_no_dispute_warning(
     sockets_first: bool,
 ) -> None:
-    """At its waking a finds the last heartbeats of b and what c has claimed since."""
+    """When a resumes, it finds b's last heartbeats and the claims that c has made since."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     assert serves(b)
@@ -432,7 +430,7 @@ def test_a_death_that_a_node_slept_through_leaves_no_warning_of_two_owners(
 
 
 def with_a_failing_disk() -> tuple[Stage, Box, Box, Box]:
-    """b can serve nothing any more."""
+    """Three nodes, of which b can no longer serve because its disk fails."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     b.disk.fail("disk full")
@@ -440,8 +438,8 @@ def with_a_failing_disk() -> tuple[Stage, Box, Box, Box]:
     return stage, a, b, c
 
 
-def test_a_gate_whose_owner_gave_it_up_was_never_served_twice() -> None:
-    """Its disk failed, others took its gates; later it is cut off, goes on running and returns."""
+def test_a_gate_that_its_owner_gave_up_is_not_reported_as_contested() -> None:
+    """b's disk fails and others take its gates. Later b keeps running through a partition."""
     stage, a, b, c = with_a_failing_disk()
     wait_until(stage, lambda: serves(a) | serves(c) == {1, 2, 3, 4}, 5_000)
     assert not any(map(disputed, (a, b, c)))
@@ -452,7 +450,7 @@ def test_a_gate_whose_owner_gave_it_up_was_never_served_twice() -> None:
     assert not any(map(disputed, (a, b, c)))
 
 
-def test_a_disk_that_recovers_when_others_have_its_gates_has_not_served_them_too() -> None:
+def test_a_disk_that_recovers_after_a_takeover_causes_no_dispute() -> None:
     stage, a, b, c = with_a_failing_disk()
     wait_until(stage, lambda: serves(a) | serves(c) == {1, 2, 3, 4}, 5_000)
     b.disk.recover()
@@ -462,8 +460,8 @@ def test_a_disk_that_recovers_when_others_have_its_gates_has_not_served_them_too
     assert not any(map(disputed, (a, b, c)))
 
 
-def test_a_disk_that_recovers_just_before_others_take_its_gates_has_not_either() -> None:
-    """They have not heard yet that it names them again; they could hear each other all the time."""
+def test_a_disk_that_recovers_just_before_a_takeover_causes_no_dispute() -> None:
+    """There is no partition; b's heartbeats that name the gates again are merely delayed."""
     stage, a, b, c = with_a_failing_disk()
     had = {1, 2, 3, 4} - serves(a) - serves(c)
     stage.pass_ms(1_950)
@@ -479,13 +477,13 @@ def test_a_disk_that_recovers_just_before_others_take_its_gates_has_not_either()
     assert not any(map(disputed, (a, b, c)))
 
 
-def test_more_gates_with_two_owners_than_a_heartbeat_may_name_take_turns() -> None:
+def test_more_disputes_than_fit_into_a_heartbeat_are_announced_in_rotation() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c", gates=400)
     stage.cut("a")
     stage.pass_ms(3_000)
     stage.heal()
     stage.pass_ms(3_000)
-    told = [beat.contested for box in (a, b, c) for beat in beats(box)]
-    assert max(map(len, told)) == DISPUTES_MAX
+    reported = [beat.contested for box in (a, b, c) for beat in beats(box)]
+    assert max(map(len, reported)) == DISPUTES_MAX
     assert disputed(a) == disputed(b) == disputed(c) == set(range(1, 401))

@@ -1,4 +1,4 @@
-"""Gates that change hands: moves, releases, acceptances, and what a leaver hands over."""
+"""Gate handover: rebalancing, releases, acceptances and graceful shutdown."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ def history(stage: Stage, gate: int) -> list[Claim]:
 
 
 def joins(stage: Stage, name: str, replica: int, *knows: str) -> tuple[Box, int]:
-    """A box that has just become a member, and when."""
+    """Start a node, and return it with the time at which it became a member."""
     box = stage.box(name, replica).start(knows=knows)
     others = [stage.boxes[other] for other in knows]
     wait_until(stage, lambda: all(name in states(other) for other in others))
@@ -49,7 +49,7 @@ def joins(stage: Stage, name: str, replica: int, *knows: str) -> tuple[Box, int]
 # --- moves -----------------------------------------------------------------------------------
 
 
-def test_a_joiner_gets_its_share_when_it_has_lived_for_three_seconds() -> None:
+def test_a_joiner_gets_its_share_of_the_gates_after_three_seconds() -> None:
     stage = Stage()
     (a,) = stage.found("a")
     b, joined_ms = joins(stage, "b", 2, "a")
@@ -76,7 +76,7 @@ def test_a_node_that_died_three_times_in_a_minute_gets_no_gate_for_half_a_minute
 
 
 def test_a_move_waits_until_the_view_has_been_stable_for_300_ms() -> None:
-    """b has been there all the time, and can serve again since its disk has recovered."""
+    """b has been a member all along, and becomes eligible again when its disk recovers."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     b.disk.fail("disk full")
@@ -92,7 +92,7 @@ def test_a_move_waits_until_the_view_has_been_stable_for_300_ms() -> None:
 
 
 def test_the_same_gate_moves_at_most_every_five_seconds() -> None:
-    """b has just got two gates when c and d have a right to one each."""
+    """b has just received two gates when c and d become entitled to one each."""
     stage = Stage()
     (a,) = stage.found("a")
     b, joined_ms = joins(stage, "b", 2, "a")
@@ -168,7 +168,7 @@ def test_an_owner_that_has_released_a_gate_serves_it_no_more() -> None:
 
 
 def released_and_unheard(stage: Stage) -> tuple[Box, Box, int]:
-    """a, b, and a gate that a has released to b, which has not heard of it."""
+    """Returns a, b, and a gate whose release from a to b has not reached b yet."""
     (a,) = stage.found("a")
     b, _ = joins(stage, "b", 2, "a")
     stage.holds = (Delta, PullReply)
@@ -177,7 +177,7 @@ def released_and_unheard(stage: Stage) -> tuple[Box, Box, int]:
     return a, b, gate
 
 
-def test_an_unanswered_release_is_taken_back_after_two_seconds_at_two_epochs_more() -> None:
+def test_an_unanswered_release_is_reclaimed_after_two_seconds_two_epochs_higher() -> None:
     stage = Stage()
     a, _, gate = released_and_unheard(stage)
     stage.pass_ms(1_900)
@@ -188,8 +188,8 @@ def test_an_unanswered_release_is_taken_back_after_two_seconds_at_two_epochs_mor
     assert a.node.counters["releases_unanswered"] >= 1
 
 
-def test_a_gate_that_was_taken_back_is_not_offered_again_for_five_seconds() -> None:
-    """Else it would be served by nobody as long as the target does not answer."""
+def test_a_reclaimed_gate_is_not_offered_again_for_five_seconds() -> None:
+    """Otherwise the gate would be unserved for as long as the target does not respond."""
     stage = Stage()
     a, _, gate = released_and_unheard(stage)
     wait_until(stage, lambda: gate in serves(a))
@@ -200,7 +200,7 @@ def test_a_gate_that_was_taken_back_is_not_offered_again_for_five_seconds() -> N
     assert stage.mono_ms < taken_ms + 6_000
 
 
-def test_an_acceptance_that_comes_too_late_loses_against_the_taking_back() -> None:
+def test_a_late_acceptance_loses_to_the_reclaim() -> None:
     stage = Stage()
     a, b, gate = released_and_unheard(stage)
     stage.pass_ms(1_800)
@@ -219,7 +219,7 @@ def test_an_acceptance_that_comes_too_late_loses_against_the_taking_back() -> No
     assert gate not in serves(b)
 
 
-def test_a_gate_whose_target_died_is_taken_back_at_once() -> None:
+def test_a_gate_whose_target_died_is_reclaimed_at_once() -> None:
     stage = Stage()
     a, b, gate = released_and_unheard(stage)
     b.kill()
@@ -242,7 +242,7 @@ def test_a_gate_whose_releaser_died_is_accepted_by_its_target() -> None:
 
 
 def test_a_gate_whose_releaser_and_target_died_is_claimed_by_another() -> None:
-    """c has heard of the release, b has not."""
+    """The release has reached c, but not b."""
     stage = Stage()
     (a,) = stage.found("a")
     b, _ = joins(stage, "b", 2, "a")
@@ -262,7 +262,9 @@ def test_a_gate_whose_releaser_and_target_died_is_claimed_by_another() -> None:
     assert serves(c) == {1, 2, 3, 4}
 
 
-def test_a_release_that_comes_when_the_owner_says_it_serves_again_is_not_accepted() -> None:
+def test_a_release_is_not_accepted_once_heartbeats_show_that_the_owner_has_reclaimed_the_gate() -> (
+    None
+):
     stage = Stage()
     a, b, gate = released_and_unheard(stage)
     stage.pass_ms(2_900)
@@ -272,7 +274,7 @@ def test_a_release_that_comes_when_the_owner_says_it_serves_again_is_not_accepte
     assert claims(b)[gate] == (2, "a")
 
 
-def test_a_release_whose_acceptance_was_only_heard_of_is_taken_back_when_that_owner_dies() -> None:
+def test_a_release_with_an_unseen_acceptance_is_reclaimed_when_the_target_dies() -> None:
     stage = Stage()
     a, b, gate = released_and_unheard(stage)
     stage.deliver(stage.waiting(Delta, b)[0])
@@ -284,8 +286,8 @@ def test_a_release_whose_acceptance_was_only_heard_of_is_taken_back_when_that_ow
     wait_until(stage, lambda: serves(a) == {1, 2, 3, 4}, 4_000)
 
 
-def test_nothing_moves_in_the_moment_in_which_a_node_wakes() -> None:
-    """A member that the node takes for alive may have gone: what is in the sockets says so."""
+def test_no_gate_moves_immediately_after_a_pause() -> None:
+    """A member that seems alive may be gone, as a message in the sockets would show."""
     stage = Stage()
     (a,) = stage.found("a")
     b, joined_ms = joins(stage, "b", 2, "a")
@@ -333,7 +335,7 @@ def test_a_node_that_leaves_has_handed_over_every_gate_before_its_goodbye() -> N
     assert isinstance(b.end, Stop)
 
 
-def test_a_gate_released_by_a_node_that_leaves_is_served_again_in_the_same_moment() -> None:
+def test_a_gate_released_by_a_leaving_node_is_served_again_at_once() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c", gates=6)
     start_ms = stage.mono_ms
@@ -344,7 +346,7 @@ def test_a_gate_released_by_a_node_that_leaves_is_served_again_in_the_same_momen
 
 
 def test_a_node_that_leaves_waits_until_the_last_of_its_gates_is_accepted() -> None:
-    """c stands still; a has everything that b ever said on its disk, and that is not enough."""
+    """c is paused. It is not enough that a has all of b's events on disk."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c", gates=6)
     c.pause()
@@ -358,7 +360,7 @@ def test_a_node_that_leaves_waits_until_the_last_of_its_gates_is_accepted() -> N
     assert is_whole([a, c])
 
 
-def test_a_node_that_leaves_waits_for_the_acceptance_of_its_gates_but_not_for_ever() -> None:
+def test_a_leaving_node_waits_for_the_acceptance_of_its_gates_only_until_a_timeout() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     stage.holds = (Delta, PullReply, Pull)
@@ -373,7 +375,7 @@ def test_a_node_that_leaves_waits_for_the_acceptance_of_its_gates_but_not_for_ev
     assert is_whole([a])
 
 
-def test_a_node_that_leaves_gives_its_gates_to_the_nodes_that_it_hears() -> None:
+def test_a_leaving_node_releases_its_gates_to_live_members_rather_than_suspects() -> None:
     """c has left, and b has missed its goodbye."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c", gates=6)
@@ -398,7 +400,7 @@ def test_a_node_that_leaves_alone_leaves_at_once() -> None:
 
 
 def test_a_node_that_leaves_gets_no_gate_back_and_takes_no_orphan() -> None:
-    """c dies while b leaves and its last word to a is held up."""
+    """c dies while b is leaving and b's last exchange with a is delayed."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c", gates=6)
     stage.holds = (Pull, PullReply)

@@ -1,4 +1,4 @@
-"""Serving gates: which node claims which gate and when, and which node may not."""
+"""Gate ownership: which node claims which gate and when, and which nodes are not eligible."""
 
 from __future__ import annotations
 
@@ -34,12 +34,12 @@ from tests.unit.watching import (
 
 
 def epochs(box: Box) -> dict[int, int]:
-    """Of the greatest claims."""
+    """The epoch of the greatest claim to each gate."""
     return {gate: epoch for gate, (epoch, _) in claims(box).items()}
 
 
 def shares(boxes: list[Box]) -> list[int]:
-    """How many gates each serves, fewest first."""
+    """The number of gates that each node serves, in ascending order."""
     return sorted(len(serves(box)) for box in boxes)
 
 
@@ -55,7 +55,7 @@ def test_the_founder_claims_every_gate() -> None:
     assert status(a).gates_owned == (1, 2, 3, 4, 5)
 
 
-def test_a_claim_is_shown_to_nobody_before_it_is_on_disk() -> None:
+def test_a_claim_is_not_published_before_it_is_on_disk() -> None:
     stage = Stage()
     a = stage.box("a", 1)
     a.start()
@@ -71,7 +71,7 @@ def test_a_claim_is_shown_to_nobody_before_it_is_on_disk() -> None:
 
 
 def test_a_joiner_claims_nothing_before_one_exchange() -> None:
-    """It has heard of the lot, and of nothing that was claimed in it."""
+    """The joiner knows the lot, but none of its claims."""
     stage = Stage()
     (a,) = stage.found("a")
     stage.holds = (PullReply, Delta)
@@ -85,7 +85,7 @@ def test_a_joiner_claims_nothing_before_one_exchange() -> None:
 
 
 def test_a_restarted_node_claims_nothing_before_one_exchange() -> None:
-    """Its disk says that all gates are its own, and that was long ago."""
+    """According to its outdated disk, it owns every gate."""
     stage = Stage()
     a, b = stage.found("a", "b")
     a.stop()
@@ -104,8 +104,8 @@ def test_a_restarted_node_claims_nothing_before_one_exchange() -> None:
     assert is_whole([a, b])
 
 
-def test_an_exchange_with_one_that_has_nothing_yet_is_none() -> None:
-    """a starts again and hears c only, which has just joined and waits for its snapshot."""
+def test_an_exchange_with_an_empty_joiner_does_not_permit_claims() -> None:
+    """a restarts and hears only c, which has just joined and is waiting for its snapshot."""
     stage = Stage()
     a, b = stage.found("a", "b")
     a.stop()
@@ -124,8 +124,8 @@ def test_an_exchange_with_one_that_has_nothing_yet_is_none() -> None:
     assert is_whole([a, b, c])
 
 
-def test_a_restarted_node_is_not_alone_because_the_first_that_it_met_has_left() -> None:
-    """b left before it had answered what a lacks; c, which serves a gate that was a's, is slow."""
+def test_a_restarted_node_does_not_assume_it_is_alone_when_its_first_contact_leaves() -> None:
+    """b leaves before it answers a's pull. c, which serves one of a's former gates, is slow."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     a.stop()
@@ -144,8 +144,8 @@ def test_a_restarted_node_is_not_alone_because_the_first_that_it_met_has_left() 
     wait_until(stage, lambda: is_whole([a, c]))
 
 
-def test_what_a_member_just_met_may_serve_is_not_claimed_before_its_first_heartbeat() -> None:
-    """Seed 60113348: a came back and had all that c has; b's claim had left the logs."""
+def test_no_orphan_is_claimed_before_the_first_heartbeat_of_a_new_member() -> None:
+    """Seed 60113348: a returned and had all of c's events; b's claim was trimmed from the logs."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c", gates=3)
     (gate,) = serves(a)
@@ -155,8 +155,8 @@ def test_what_a_member_just_met_may_serve_is_not_claimed_before_its_first_heartb
     taker, other = (b, c) if gate in serves(b) else (c, b)
     stage.holds = (Delta, PullReply, Heartbeat)
     a.start(knows=("b", "c"))
-    wait_until(stage, lambda: bool(answers_of(stage, other, a)))
-    for letter in answers_of(stage, other, a):
+    wait_until(stage, lambda: bool(pull_replies(stage, other, a)))
+    for letter in pull_replies(stage, other, a):
         stage.deliver(letter)
     stage.pass_ms(100)
     assert a.node.is_joined()
@@ -167,18 +167,18 @@ def test_what_a_member_just_met_may_serve_is_not_claimed_before_its_first_heartb
     assert gate not in serves(a)
 
 
-def answers_of(stage: Stage, source: Box, target: Box) -> list[Letter]:
-    """Of the first one to pulls of the other, on their way."""
+def pull_replies(stage: Stage, source: Box, target: Box) -> list[Letter]:
+    """The pull replies in transit from ``source`` to ``target``."""
     return [each for each in stage.waiting(PullReply, target) if each.source == source.name]
 
 
-def test_a_restarted_node_that_is_alone_claims_its_gates_anew_at_a_higher_epoch() -> None:
+def test_a_restarted_lone_node_claims_its_gates_again_at_a_higher_epoch() -> None:
     stage = Stage()
     (a,) = stage.found("a")
     a.stop()
     a.start()
     stage.pass_ms(1_900)
-    assert not serves(a), "somebody may still answer"
+    assert not serves(a), "a member may still respond"
     stage.pass_ms(600)
     assert claims(a) == dict.fromkeys(range(1, 5), (2, "a"))
     assert serves(a) == {1, 2, 3, 4}
@@ -199,8 +199,8 @@ def test_a_restarted_node_that_is_alone_claims_a_released_gate_with_the_other_ga
     assert serves(a) == {1, 2, 3, 4, 5, 6}
 
 
-def test_a_node_that_serves_alone_says_so_until_it_has_exchanged_with_a_new_member() -> None:
-    """Else that one would take its gates for given up."""
+def test_a_node_that_serves_alone_keeps_announcing_its_gates_before_the_first_exchange() -> None:
+    """Otherwise the new member would conclude that the gates were given up."""
     stage = Stage()
     a, b = stage.found("a", "b")
     for box in (a, b):
@@ -219,8 +219,8 @@ def test_a_node_that_serves_alone_says_so_until_it_has_exchanged_with_a_new_memb
     assert claims(a) == before
 
 
-def test_a_node_started_again_under_its_name_serves_no_gate_under_an_old_claim() -> None:
-    """b is back before anybody missed it."""
+def test_a_restarted_node_serves_no_gate_under_an_old_claim() -> None:
+    """b is back before any node suspects it."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     before = {gate: epochs(a)[gate] for gate in serves(b)}
@@ -251,7 +251,7 @@ def test_orphans_are_claimed_the_moment_their_owner_is_dead() -> None:
     assert shares([a, c]) == [3, 3]
 
 
-# --- how many there are ----------------------------------------------------------------------
+# --- the number of gates ---------------------------------------------------------------------
 
 
 def test_with_fewer_gates_than_nodes_each_is_served_once_and_nothing_moves() -> None:
@@ -265,7 +265,7 @@ def test_with_fewer_gates_than_nodes_each_is_served_once_and_nothing_moves() -> 
     assert shares(boxes) == [0, 0, 1]
 
 
-def test_gates_that_are_added_are_claimed_and_shared_out() -> None:
+def test_added_gates_are_claimed_and_balanced() -> None:
     stage = Stage()
     boxes = stage.found("a", "b", "c", gates=3)
     boxes[1].ask(SetGates(9, None), Change)
@@ -274,7 +274,7 @@ def test_gates_that_are_added_are_claimed_and_shared_out() -> None:
     assert shares(boxes) == [3, 3, 3]
 
 
-def test_gates_that_are_taken_away_are_served_by_nobody_and_admit_nobody() -> None:
+def test_removed_gates_are_not_served_and_admit_no_car() -> None:
     stage = Stage()
     boxes = stage.found("a", "b", "c", gates=6)
     boxes[0].ask(SetGates(2, None), Change)
@@ -315,17 +315,17 @@ def test_nodes_that_stop_together_and_start_again_serve_every_gate_once() -> Non
     assert not any(warns(box, WarningKind.GATES_WERE_CONTESTED) for box in boxes)
 
 
-# --- disks that fail -------------------------------------------------------------------------
+# --- failing disks ---------------------------------------------------------------------------
 
 
-def let_disk_fail(box: Box) -> None:
-    """Its next commit fails, and it knows."""
+def fail_disk(box: Box) -> None:
+    """Make the disk fail, and trigger a commit so that the node notices."""
     box.disk.fail("disk full")
     box.submit(Track("KX1", 1, None))
 
 
-def mend_disk(box: Box) -> None:
-    """What waited is committed."""
+def repair_disk(box: Box) -> None:
+    """Repair the disk, and commit the pending writes."""
     box.disk.recover()
     box.persist()
 
@@ -334,7 +334,7 @@ def test_a_node_whose_disk_fails_gives_up_its_gates_and_others_take_them() -> No
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     given_up = serves(b)
-    let_disk_fail(b)
+    fail_disk(b)
     assert not serves(b)
     stage.pass_ms(300)
     assert beats(b)[-1].gates is None
@@ -348,39 +348,39 @@ def test_a_node_whose_disk_fails_gives_up_its_gates_and_others_take_them() -> No
 def test_a_node_whose_disk_has_recovered_gets_gates_again() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
-    let_disk_fail(b)
+    fail_disk(b)
     stage.pass_ms(5_000)
-    mend_disk(b)
+    repair_disk(b)
     wait_until(stage, lambda: bool(serves(b)))
     stage.pass_ms(1_000)
     assert is_whole([a, b, c])
 
 
-def test_a_disk_that_recovers_soon_costs_no_gate() -> None:
+def test_a_disk_that_recovers_quickly_loses_no_gate() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     before = claims(a)
-    let_disk_fail(b)
+    fail_disk(b)
     stage.pass_ms(1_000)
-    mend_disk(b)
+    repair_disk(b)
     stage.pass_ms(5_000)
     assert claims(a) == claims(b) == before
     assert is_whole([a, b, c])
 
 
-def test_without_a_node_that_can_serve_every_gate_is_unowned_until_a_node_can() -> None:
+def test_all_gates_are_unowned_while_no_node_is_eligible() -> None:
     stage = Stage()
     (a,) = stage.found("a")
-    let_disk_fail(a)
+    fail_disk(a)
     stage.pass_ms(10_000)
     assert gate_states(a) == {"unowned"}
     assert warns(a, WarningKind.GATES_UNOWNED, gates=(1, 2, 3, 4))
-    mend_disk(a)
+    repair_disk(a)
     stage.pass_ms(500)
     assert is_whole([a])
 
 
-# --- what is shown ---------------------------------------------------------------------------
+# --- reported state --------------------------------------------------------------------------
 
 
 def test_a_gate_is_moving_while_its_release_is_not_accepted() -> None:
@@ -428,10 +428,10 @@ def test_wait_for_gates_holds_when_each_is_served_once_and_none_is_contested() -
     assert reached.met
 
 
-def test_a_wait_for_gates_that_are_not_whole_says_how_many_are_served() -> None:
+def test_an_unmet_wait_for_gates_reports_how_many_are_served() -> None:
     stage = Stage()
     (a,) = stage.found("a")
-    let_disk_fail(a)
+    fail_disk(a)
     handle = a.submit(WaitFor((Condition("gates", 4, at_least=False),)), 1_000)
     stage.pass_ms(1_100)
     answer = a.answer(handle)

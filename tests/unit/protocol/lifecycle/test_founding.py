@@ -1,4 +1,4 @@
-"""Founding a lot, joining one, and the meeting of two."""
+"""Founding a lot, joining one, and merging two."""
 
 from __future__ import annotations
 
@@ -17,12 +17,12 @@ from tests.unit.watching import warns
 # --- founding ----------------------------------------------------------------------------------
 
 
-@pytest.mark.parametrize(("patient", "window_ms"), [(False, 1_500), (True, 5_000)])
+@pytest.mark.parametrize(("has_peers", "window_ms"), [(False, 1_500), (True, 5_000)])
 def test_a_node_that_finds_nobody_founds_a_lot_when_the_window_has_passed(
-    patient: bool, window_ms: int
+    has_peers: bool, window_ms: int
 ) -> None:
     stage = Stage()
-    a = stage.box("a", 1, spaces=7, gates=3).start(has_peers=patient)
+    a = stage.box("a", 1, spaces=7, gates=3).start(has_peers=has_peers)
     stage.pass_ms(window_ms - 10)
     assert a.node.lot is None
     stage.pass_ms(110)
@@ -72,7 +72,7 @@ def test_a_node_that_starts_later_joins_instead_of_founding() -> None:
 
 def test_a_candidate_in_handshake_delays_the_founding_by_at_most_another_window() -> None:
     stage = Stage()
-    z = stage.box("z", 99)  # There, but it never answers.
+    z = stage.box("z", 99)  # It exists, but never responds.
     a = stage.box("a", 1).start()
     stage.pass_ms(1_200)
     a.observe(Candidate(z.address, "static"))
@@ -93,7 +93,7 @@ def test_a_lotless_node_with_a_lower_id_that_dies_is_not_waited_for() -> None:
     assert b.heard("lot_founded")
 
 
-def test_a_lot_is_told_to_nobody_before_it_is_on_disk() -> None:
+def test_a_lot_is_not_announced_before_it_is_on_disk() -> None:
     stage = Stage()
     a, b = stage.box("a", 1), stage.box("b", 2)
     a.commits = False
@@ -110,18 +110,18 @@ def test_a_lot_is_told_to_nobody_before_it_is_on_disk() -> None:
     assert b.node.lot == a.node.lot
 
 
-# --- writes meanwhile --------------------------------------------------------------------------
+# --- writes before there is a lot --------------------------------------------------------------
 
 
 def test_a_write_waits_for_the_lot_within_its_deadline() -> None:
     stage = Stage()
     a = stage.box("a", 1).start()
-    early, patient = a.submit(Track("KA1", 1, None), 1_000), a.submit(Track("KA2", 1, None), 5_000)
+    early, can_wait = a.submit(Track("KA1", 1, None), 1_000), a.submit(Track("KA2", 1, None), 5_000)
     reading = a.submit(ReadLot(), 5_000)
     stage.pass_ms(990)
-    assert [a.answer(each) for each in (early, patient, reading)] == [None] * 3
+    assert [a.answer(each) for each in (early, can_wait, reading)] == [None] * 3
     stage.pass_ms(1_200)
-    failure, entry, lot = (a.answer(each) for each in (early, patient, reading))
+    failure, entry, lot = (a.answer(each) for each in (early, can_wait, reading))
     assert isinstance(failure, Failure)
     assert failure.code == ErrorCode.NOT_READY
     assert "nothing was recorded" in failure.hint
@@ -132,7 +132,7 @@ def test_a_write_waits_for_the_lot_within_its_deadline() -> None:
 
 @pytest.mark.parametrize("sockets_first", [False, True])
 def test_a_write_whose_deadline_has_passed_in_a_pause_is_not_recorded(sockets_first: bool) -> None:
-    """The lot can be founded when the node goes on, and nobody waits for the answer any more."""
+    """The lot can be founded when the node resumes, but the client has already given up."""
     stage = Stage()
     a = stage.box("a", 1).start()
     late = a.submit(Track("KA1", 1, None), 1_000)
@@ -147,7 +147,7 @@ def test_a_write_whose_deadline_has_passed_in_a_pause_is_not_recorded(sockets_fi
     assert not a.shown("KA1")
 
 
-def test_a_joiner_mints_nothing_but_its_join_before_a_member_has_that() -> None:
+def test_a_joiner_mints_only_its_join_event_until_a_member_has_stored_it() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     a.track("KA1")
@@ -167,8 +167,8 @@ def test_a_joiner_mints_nothing_but_its_join_before_a_member_has_that() -> None:
     assert a.shown("KC1") == b.shown("KC1") == {answer.dot}
 
 
-def test_a_joiner_that_never_gets_the_record_founds_a_lot_itself() -> None:
-    """The only disk that had it may be lost."""
+def test_a_joiner_that_never_receives_the_state_founds_a_lot_itself() -> None:
+    """The only disk with that state may be lost."""
     stage = Stage()
     a = stage.box("a", 20).start()
     stage.pass_ms(2_000)
@@ -190,7 +190,7 @@ REQUEST = b"r" * 16
 
 
 def two_lots() -> tuple[Stage, Box, Box]:
-    """A founded first, B two seconds later; neither knows of the other."""
+    """a founds a lot, and b another two seconds later; neither knows of the other."""
     stage = Stage()
     a = stage.box("a", 50).start()
     stage.pass_ms(2_000)
@@ -202,22 +202,22 @@ def two_lots() -> tuple[Stage, Box, Box]:
     return stage, a, b
 
 
-def meet(stage: Stage, box: Box, other: Box) -> None:
-    """They find each other, and exchange until nothing is missing."""
+def merge(stage: Stage, box: Box, other: Box) -> None:
+    """Connect the two nodes, and let them converge."""
     box.start(knows=[other.name])
     stage.pass_ms(8_000)
     assert box.node.state.root() == other.node.state.root()
 
 
-def test_two_records_that_meet_are_joined_and_no_id_changes() -> None:
+def test_two_lots_merge_and_no_replica_id_changes() -> None:
     stage, a, b = two_lots()
     ids = a.replica, b.replica
     a.track("KA1")
     b.track("KB1", REQUEST)
     stage.pass_ms(60_000)
     lot = a.node.lot
-    meet(stage, b, a)
-    assert a.node.lot == b.node.lot == lot, "both go on under the lot that was founded first"
+    merge(stage, b, a)
+    assert a.node.lot == b.node.lot == lot, "both continue under the older lot id"
     assert (a.replica, b.replica) == ids
     for box in (a, b):
         assert sorted(stay[PLATE] for stay in box.node.state.stays.all_visible()) == ["KA1", "KB1"]
@@ -225,23 +225,23 @@ def test_two_records_that_meet_are_joined_and_no_id_changes() -> None:
 
 
 @pytest.mark.parametrize("left_at", ["a", "b"])
-def test_a_car_that_entered_in_one_record_and_left_in_the_other_is_outside(left_at: str) -> None:
+def test_a_car_that_entered_in_one_lot_and_left_in_the_other_is_outside(left_at: str) -> None:
     stage, a, b = two_lots()
     inside, outside = (b, a) if left_at == "a" else (a, b)
     inside.track("KX1")
     stage.pass_ms(10_000)
     outside.exit("KX1")
     stage.pass_ms(60_000)
-    meet(stage, b, a)
+    merge(stage, b, a)
     assert a.shown("KX1") == b.shown("KX1") == set()
 
 
-def test_a_car_inside_in_both_records_is_a_conflict_unless_its_cause_is_the_same() -> None:
+def test_a_car_inside_in_both_lots_is_a_conflict_unless_its_cause_is_the_same() -> None:
     stage, a, b = two_lots()
     for gate, box in enumerate((a, b), 1):
         box.track("KS1", REQUEST)
         box.track("KD1", gate=gate)
-    meet(stage, b, a)
+    merge(stage, b, a)
     for box in (a, b):
         lot = box.ask(ReadLot(), Lot)
         assert (lot.inside, lot.conflicts) == (2 + 1, ("KD1",))
@@ -277,7 +277,7 @@ def test_a_configuration_that_differs_from_the_lot_is_a_warning() -> None:
     assert a.ask(ReadStatus(), Status).warnings == ()
 
 
-def test_hellos_end_with_a_member_that_has_no_lot_and_still_counts_as_dead() -> None:
+def test_no_endless_hello_loop_arises_with_a_lotless_member_that_is_marked_dead() -> None:
     """Seed 940022. The member's machine has just refused a connection, and its disk is slow."""
     stage = Stage()
     (a,) = stage.found("a")

@@ -1,4 +1,4 @@
-"""The identity of nodes: names, replica ids, incarnations, and a disk that has forgotten."""
+"""Node identity: names, replica ids, incarnations, and disks that were rolled back."""
 
 from __future__ import annotations
 
@@ -33,10 +33,10 @@ def candidates(box: Box) -> dict[str, str]:
     return {row.address: row.state for row in box.ask(ReadCandidates(), CandidateList).items}
 
 
-# --- amnesia -----------------------------------------------------------------------------------
+# --- disks that were rolled back ---------------------------------------------------------------
 
 
-def test_a_peer_that_holds_later_events_of_ours_makes_us_take_a_new_id_before_minting() -> None:
+def test_a_node_takes_a_new_id_before_minting_if_a_peer_holds_later_events_of_its_id() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     older = b.disk.snapshot()
@@ -45,7 +45,7 @@ def test_a_peer_that_holds_later_events_of_ours_makes_us_take_a_new_id_before_mi
     b.disk.restore(older, noticed=False)
     b.start(knows=["a"])
     stage.pass_ms(500)
-    assert b.replica != lost[DOT_ORIGIN], "nothing is minted under an id that others know better"
+    assert b.replica != lost[DOT_ORIGIN], "nothing is minted under a rolled-back id"
     stage.pass_ms(5_000)
     assert b.shown("KB1") == a.shown("KB1") == {lost}
     fresh = b.track("KB2")
@@ -79,8 +79,8 @@ def test_a_copied_disk_that_has_recorded_nothing_yet_mints_under_another_id() ->
     assert a.shown("KB1") == c.shown("KB1") == {entered}
 
 
-def test_a_node_that_was_told_of_events_and_holds_none_makes_their_origin_take_a_new_id() -> None:
-    """They may be on their way to a third node."""
+def test_a_node_takes_a_new_id_if_a_peer_knows_of_later_events_without_holding_them() -> None:
+    """The events may be in transit to a third node."""
     stage = Stage()
     (a,) = stage.found("a")
     older, old = a.disk.snapshot(), a.replica
@@ -97,7 +97,7 @@ def test_a_node_that_was_told_of_events_and_holds_none_makes_their_origin_take_a
     assert a.track("KA2")[DOT_ORIGIN] != old
 
 
-def test_a_restarted_node_asks_before_it_mints_and_waits_two_seconds_at_most() -> None:
+def test_a_restarted_node_confirms_its_id_before_minting_and_waits_at_most_two_seconds() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     stage.cut("a")
@@ -115,8 +115,8 @@ def test_a_restarted_node_asks_before_it_mints_and_waits_two_seconds_at_most() -
     assert a.runs
 
 
-def test_one_member_that_cannot_be_asked_is_enough_for_a_new_id() -> None:
-    """A holds nothing later, but C does, and is cut off."""
+def test_one_unreachable_member_forces_a_new_id() -> None:
+    """a holds no later event, but c does, and is partitioned."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c", gates=1)
     older, old = b.disk.snapshot(), b.replica
@@ -129,14 +129,14 @@ def test_one_member_that_cannot_be_asked_is_enough_for_a_new_id() -> None:
     stage.cut("c")
     b.start(knows=["a"])
     stage.pass_ms(3_000)
-    assert b.replica != old, "C could not say what it holds"
+    assert b.replica != old, "c could not confirm the id"
     stage.heal()
     stage.pass_ms(8_000)
     assert a.node.state.root() == b.node.state.root() == c.node.state.root()
     assert b.shown("KB1")
 
 
-def test_a_node_serves_gates_soon_after_it_has_taken_a_new_id_though_an_answer_was_lost() -> None:
+def test_a_node_serves_gates_soon_after_taking_a_new_id_although_a_reply_was_lost() -> None:
     stage = Stage()
     _, b, c = stage.found("a", "b", "c", gates=3)
     old = b.replica
@@ -153,8 +153,8 @@ def test_a_node_serves_gates_soon_after_it_has_taken_a_new_id_though_an_answer_w
     assert b.node._gates.can_serve(b.now)
 
 
-def test_a_record_without_members_hears_the_nodes_in_reach_before_it_goes_on_under_its_id() -> None:
-    """Its disk is set back to a time at which it had met nobody."""
+def test_a_disk_without_members_waits_for_reachable_nodes_before_keeping_its_id() -> None:
+    """The disk is rolled back to a time before the node had any members."""
     stage = Stage()
     a = stage.found("a")[0]
     older, old = a.disk.snapshot(), a.replica
@@ -175,7 +175,7 @@ def test_a_record_without_members_hears_the_nodes_in_reach_before_it_goes_on_und
     assert b.shown("KA2") == {entry.dot}
 
 
-def test_a_record_without_members_goes_on_at_once_where_nobody_is_found() -> None:
+def test_a_disk_without_members_keeps_its_id_at_once_if_no_node_is_found() -> None:
     stage = Stage()
     a = stage.found("a")[0]
     old = a.replica
@@ -183,7 +183,7 @@ def test_a_record_without_members_goes_on_at_once_where_nobody_is_found() -> Non
     assert a.track("KA1")[DOT_ORIGIN] == old
 
 
-def test_a_record_without_members_waits_two_seconds_at_most_for_an_address_that_is_silent() -> None:
+def test_a_disk_without_members_waits_at_most_two_seconds_for_a_silent_address() -> None:
     stage = Stage()
     a = stage.found("a")[0]
     old = a.replica
@@ -198,16 +198,16 @@ def test_a_record_without_members_waits_two_seconds_at_most_for_an_address_that_
     assert entry.dot[DOT_ORIGIN] == old
 
 
-def test_what_was_said_under_the_old_id_is_sent_before_the_new_one_is_taken() -> None:
-    """Several things reach a node in one turn of the loop, and what it says to them is sent at the
-    end of that turn, under the id that the node has then."""
+def test_messages_under_the_old_id_are_sent_before_the_new_id_is_taken() -> None:
+    """Several inputs reach a node in one turn of the loop. Its replies are sent at the end of that
+    turn, under the id that it has then."""
     stage = Stage()
     a, b, _ = stage.found("a", "b", "c")
     old = b.replica
     stage.cut("c")
     b.start(knows=["a"])
     stage.pass_ms(1_900)
-    stage.mono_ms += 200  # C has had the time to answer.
+    stage.mono_ms += 200  # The timeout for c has passed.
     b.node.receive(a.sender(a.route), a.has_sent(Hello)[-1], b.now)
     b.node.tick(b.now)
     assert b.replica == old, "the answer to this hello has not been sent yet"
@@ -216,8 +216,8 @@ def test_what_was_said_under_the_old_id_is_sent_before_the_new_one_is_taken() ->
     assert b.replica != old
 
 
-def test_a_late_message_under_an_id_that_was_given_up_does_not_bring_that_id_back() -> None:
-    """C was cut off, and never heard of the id under which the process of B began."""
+def test_a_late_message_under_an_abandoned_id_does_not_restore_that_id() -> None:
+    """c was partitioned, and never learned the id under which b's process started."""
     stage = Stage()
     _, b, c = stage.found("a", "b", "c", gates=1)
     stage.cut("c")
@@ -244,11 +244,11 @@ def test_an_id_that_replaces_another_is_later_whatever_the_clock_shows() -> None
         assert not is_later_replica_id(first, second)
 
 
-# --- one replica id twice ------------------------------------------------------------------------
+# --- duplicate replica ids -----------------------------------------------------------------------
 
 
 def copy_of(stage: Stage, box: Box, name: str, *knows: str) -> Box:
-    """The same disk in a second machine, and nobody noticed."""
+    """Start a second machine on an undetected copy of this node's disk."""
     twin = stage.box(name, box.replica)
     twin.disk = FakeDisk(random.Random(7))
     twin.disk.restore(box.disk.snapshot(), noticed=False)
@@ -269,7 +269,7 @@ def test_of_two_machines_with_one_replica_id_the_newer_takes_another() -> None:
     assert a.shown("KT1") == b.shown("KT1") == {entry}
 
 
-def test_the_older_of_two_greets_the_newer_that_has_only_heard_of_others() -> None:
+def test_the_newer_duplicate_takes_another_id_when_the_older_one_discovers_it() -> None:
     stage = Stage()
     _, b = stage.found("a", "b")
     twin = copy_of(stage, b, "t")
@@ -282,13 +282,13 @@ def test_the_older_of_two_greets_the_newer_that_has_only_heard_of_others() -> No
 # --- names -------------------------------------------------------------------------------------
 
 
-def test_a_newcomer_whose_name_is_held_by_a_living_member_stops_and_names_the_holder() -> None:
+def test_a_newcomer_whose_name_a_live_member_holds_exits_and_names_the_holder() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
-    newcomer = namesake(stage, b)
+    newcomer = same_named_node(stage, b)
     newcomer.start(knows=["a"])
     stage.pass_ms(2_500)
-    assert newcomer.end is None, "it insists for a while: the holder may be dead"
+    assert newcomer.end is None, "it retries for a while: the holder may be dead"
     assert newcomer.node.lot is None, "and founds none of its own"
     stage.pass_ms(4_000)
     assert isinstance(newcomer.end, Stop)
@@ -299,37 +299,37 @@ def test_a_newcomer_whose_name_is_held_by_a_living_member_stops_and_names_the_ho
     assert b.runs
 
 
-def namesake(stage: Stage, holder: Box) -> Box:
-    """Another machine that calls itself like ``holder``."""
+def same_named_node(stage: Stage, holder: Box) -> Box:
+    """A second machine with the name of ``holder``."""
     newcomer = stage.box("namesake", 77)
     newcomer.settings = holder.settings
     return newcomer
 
 
-def test_the_warning_of_a_second_node_of_a_name_stands_as_long_as_there_is_one() -> None:
+def test_the_name_conflict_warning_lasts_as_long_as_the_conflict() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
-    newcomer = namesake(stage, b)
+    newcomer = same_named_node(stage, b)
     newcomer.start(knows=["a"])
 
-    def is_told() -> bool:
+    def is_warned() -> bool:
         return warns(a, WarningKind.NAME_CONFLICT, name="b")
 
     stage.pass_ms(100)
-    assert is_told()
+    assert is_warned()
     a.receive(c.sender(c.route), c.has_sent(Hello)[-1])
-    assert is_told(), "somebody else was admitted"
+    assert is_warned(), "admitting another node keeps the warning"
     stage.pass_ms(12_000)
     assert isinstance(newcomer.end, Stop)
-    assert is_told()
+    assert is_warned()
     stage.pass_ms(15_000)
-    assert not is_told()
+    assert not is_warned()
 
 
-def test_a_node_that_was_alone_stays_and_a_newcomer_of_its_name_goes() -> None:
+def test_a_lone_node_keeps_its_name_and_a_newcomer_with_that_name_exits() -> None:
     stage = Stage()
     (b,) = stage.found("b")
-    newcomer = namesake(stage, b)
+    newcomer = same_named_node(stage, b)
     newcomer.start(knows=["b"])
     b.observe(Candidate(newcomer.address, "mdns"))
     stage.pass_ms(10_000)
@@ -345,7 +345,7 @@ def test_a_silent_holder_of_a_name_is_replaced() -> None:
     a, b = stage.found("a", "b")
     b.stop()
     stage.pass_ms(2_500)
-    fresh = namesake(stage, b)
+    fresh = same_named_node(stage, b)
     fresh.start(knows=["a"])
     stage.pass_ms(5_000)
     assert fresh.end is None
@@ -354,7 +354,7 @@ def test_a_silent_holder_of_a_name_is_replaced() -> None:
     assert (member.replica, member.address) == (fresh.replica, fresh.address)
 
 
-def test_a_node_that_dials_itself_notices_and_is_no_member_of_its_own() -> None:
+def test_a_node_that_dials_itself_does_not_become_its_own_member() -> None:
     stage = Stage()
     a = stage.box("a", 1)
     a.start(knows=["a"])
@@ -420,7 +420,7 @@ def test_a_late_hello_under_another_replica_id_replaces_no_living_member() -> No
     assert [member.incarnation for member in a.node.members] == [b.incarnation]
 
 
-def test_a_heartbeat_that_comes_late_or_twice_says_nothing() -> None:
+def test_a_late_or_duplicate_heartbeat_is_ignored() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     (member,) = a.node.members
@@ -431,10 +431,10 @@ def test_a_heartbeat_that_comes_late_or_twice_says_nothing() -> None:
     assert stage.mono_ms
 
 
-def test_a_restarted_member_is_greeted_when_its_heartbeats_show() -> None:
+def test_a_restarted_member_gets_a_hello_when_its_heartbeats_arrive() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
-    b.start()  # It knows of nobody, but a is still subscribed to it.
+    b.start()  # b knows no peer, but a is still subscribed to it.
     a.subscribed.add("b")
     stage.pass_ms(3_000)
     assert [member.incarnation for member in a.node.members] == [b.incarnation]
@@ -444,7 +444,7 @@ def test_a_restarted_member_is_greeted_when_its_heartbeats_show() -> None:
 # --- candidates ----------------------------------------------------------------------------------
 
 
-def test_what_became_of_each_candidate_is_told() -> None:
+def test_the_state_of_each_candidate_is_reported() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     z, y = stage.box("z", 99), stage.box("y", 98)
@@ -469,7 +469,7 @@ def test_a_candidate_withdrawn_by_its_source_is_still_a_member() -> None:
     assert [member.state.value for member in a.node.members] == ["alive"]
 
 
-def test_a_candidate_that_belongs_elsewhere_is_not_dialled() -> None:
+def test_a_candidate_of_another_cluster_is_not_dialled() -> None:
     stage = Stage()
     (a,) = stage.found("a")
     y = stage.box("y", 98).start()
@@ -479,7 +479,7 @@ def test_a_candidate_that_belongs_elsewhere_is_not_dialled() -> None:
     assert not a.has_sent(Refused)
 
 
-def test_a_silent_candidate_is_greeted_with_growing_pauses() -> None:
+def test_hellos_to_a_silent_candidate_back_off_exponentially() -> None:
     stage = Stage()
     (a,) = stage.found("a")
     z = stage.box("z", 99)

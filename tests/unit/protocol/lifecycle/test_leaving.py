@@ -1,4 +1,4 @@
-"""Leaving in good order: the own head is safe with somebody, then goodbye."""
+"""Graceful shutdown: a node says goodbye once a member has its events on disk."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from tests.unit.scripted import Box, Stage
 
 
 def leave(stage: Stage, box: Box, ms: int = 4_000) -> tuple[Left, int]:
-    """The answer, and after how many milliseconds it came."""
+    """Make the node leave. Returns the response and the milliseconds that it took."""
     handle = box.submit(Leave(), 10_000)
     for passed in range(0, ms, 10):
         answer = box.answer(handle)
@@ -19,11 +19,11 @@ def leave(stage: Stage, box: Box, ms: int = 4_000) -> tuple[Left, int]:
             assert isinstance(answer, Left)
             return answer, passed
         stage.pass_ms(10)
-    raise AssertionError("it does not leave")
+    raise AssertionError("the node did not leave")
 
 
 def without_gate() -> tuple[Stage, Box, Box]:
-    """Two nodes of which the second has no gate to hand over: only its head is to be saved."""
+    """Two nodes, of which the second has only events to replicate and no gate to hand over."""
     stage = Stage()
     a, b = stage.found("a", "b", gates=1)
     return stage, a, b
@@ -45,7 +45,7 @@ def test_a_node_leaves_when_a_members_disk_covers_its_head() -> None:
     assert b.heard("member_left")
 
 
-def test_a_memory_is_not_safe_enough_to_leave() -> None:
+def test_a_copy_in_a_members_memory_is_not_enough_to_leave() -> None:
     stage, a, b = without_gate()
     a.commits = False
     entry = b.track("KB1")
@@ -68,7 +68,7 @@ def test_a_node_alone_leaves_at_once() -> None:
     assert passed < 50
 
 
-def test_nobody_is_waited_for_longer_than_three_seconds() -> None:
+def test_a_leaving_node_waits_at_most_three_seconds() -> None:
     stage, _, b = without_gate()
     stage.holds = (Pull, PullReply, Delta)
     entry = b.track("KB1")
@@ -77,7 +77,7 @@ def test_nobody_is_waited_for_longer_than_three_seconds() -> None:
     assert 2_900 <= passed <= 3_100
 
 
-def test_the_own_disk_is_waited_for_and_a_failing_one_is_not() -> None:
+def test_a_leaving_node_waits_for_its_own_disk_unless_the_disk_fails() -> None:
     stage = Stage()
     (a,) = stage.found("a")
     a.commits = False
@@ -111,7 +111,7 @@ def test_a_node_that_leaves_takes_no_more_writes_and_still_answers_reads() -> No
     assert not a.node.is_ready()
 
 
-def test_all_clients_that_asked_for_it_are_answered() -> None:
+def test_every_client_that_requested_the_shutdown_gets_a_response() -> None:
     stage = Stage()
     a, _ = stage.found("a", "b")
     handles = [a.submit(Leave(), 10_000) for _ in range(3)]
@@ -133,7 +133,7 @@ def test_nobody_waits_for_an_ephemeral_node_that_has_left() -> None:
     assert c.node.is_synced()
 
 
-def test_a_node_that_has_left_comes_back_with_its_record() -> None:
+def test_a_node_that_has_left_returns_with_its_state() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     entry = a.track("KA1")

@@ -1,4 +1,4 @@
-"""What nodes of different versions understand, and how each knows it of the others."""
+"""Protocol levels: how each node learns which features the other nodes support."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ def common(box: Box) -> int:
     return common_level(state.metadata, waited_for)
 
 
-def test_every_node_writes_its_level_into_the_record_where_people_do_not_see_it() -> None:
+def test_every_node_writes_its_level_to_the_lot_metadata_as_a_hidden_setting() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     stage.pass_ms(5_000)
@@ -28,7 +28,7 @@ def test_every_node_writes_its_level_into_the_record_where_people_do_not_see_it(
         assert not box.lines("setting")
 
 
-def test_a_member_that_is_away_counts_with_the_level_in_the_record() -> None:
+def test_an_absent_member_counts_with_its_recorded_level() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     stage.pass_ms(5_000)
@@ -39,7 +39,7 @@ def test_a_member_that_is_away_counts_with_the_level_in_the_record() -> None:
     assert common(a) == common(b) == LEVEL
 
 
-def test_a_member_that_went_back_to_version_0_1_0_is_written_down_by_the_others() -> None:
+def test_the_level_of_a_member_downgraded_to_version_0_1_0_is_corrected_by_the_others() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     stage.pass_ms(5_000)
@@ -52,7 +52,7 @@ def test_a_member_that_went_back_to_version_0_1_0_is_written_down_by_the_others(
     assert common(a) == FIRST_LEVEL
 
 
-def test_letting_go_names_members_of_version_0_1_0_only_where_there_are_any() -> None:
+def test_forget_does_not_mention_version_0_1_0_if_no_member_runs_it() -> None:
     stage = Stage()
     a, b, _ = stage.found("a", "b", "c")
     stage.pass_ms(5_000)
@@ -63,7 +63,7 @@ def test_letting_go_names_members_of_version_0_1_0_only_where_there_are_any() ->
     assert b.node.state.metadata.is_forgotten(3)
 
 
-def test_letting_go_says_that_a_member_of_version_0_1_0_goes_on_waiting(
+def test_forget_reports_that_members_of_version_0_1_0_keep_waiting(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr("parkingd.protocol.lifecycle.own_level.LEVEL", FIRST_LEVEL)
@@ -74,7 +74,7 @@ def test_letting_go_says_that_a_member_of_version_0_1_0_goes_on_waiting(
     assert "version 0.1.0" in a.ask(ForgetMember("c"), Change).what
 
 
-def test_the_earlier_id_of_a_node_that_lost_its_disk_can_be_let_go_once() -> None:
+def test_the_earlier_id_of_a_node_that_lost_its_disk_can_be_forgotten_once() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     before = b.replica

@@ -1,4 +1,4 @@
-"""Two records meet on whole nodes: one record afterwards, with the settings that ought to hold."""
+"""Lots merge on complete nodes: the result is one lot with the right settings."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ LANES = ("lane-1", "lane-2", "lane-3")
 
 
 def car_park(stage: Stage) -> list[Box]:
-    """In use, with 400 spaces, and gate 2 closed."""
+    """A lot in use, with 400 spaces and gate 2 closed."""
     lanes = stage.found(*LANES, spaces=400)
     for number in range(60):
         lanes[0].track(f"KA{number}")
@@ -27,7 +27,7 @@ def car_park(stage: Stage) -> list[Box]:
 
 
 def spare(stage: Stage, name: str, replica: int, *tried: SetSpaces | SetMode) -> Box:
-    """Tried alone on a desk: three cars, and other settings."""
+    """A spare machine that was tested alone, with three cars and other settings."""
     box = stage.box(name, replica)
     stage.cut(name)
     box.start()
@@ -40,7 +40,7 @@ def spare(stage: Stage, name: str, replica: int, *tried: SetSpaces | SetMode) ->
 
 
 def connect(stage: Stage) -> None:
-    """Everybody is told where everybody is."""
+    """Heal all partitions, and give every node the address of every other."""
     stage.heal()
     for box in stage.boxes.values():
         for other in stage.boxes.values():
@@ -75,7 +75,7 @@ def test_spare_machines_that_are_plugged_in_at_once_change_nothing(
     assert len({status(box).root for box in boxes}) == 1
 
 
-def test_what_a_meeting_dropped_can_be_brought_back() -> None:
+def test_a_setting_that_a_merge_dropped_can_be_restored() -> None:
     stage = Stage()
     lanes = car_park(stage)
     boxes = [*lanes, spare(stage, "spare-1", 90, SetSpaces(50, None))]
@@ -88,8 +88,8 @@ def test_what_a_meeting_dropped_can_be_brought_back() -> None:
         assert not warns(box, WarningKind.SETTING_DROPPED, key="spaces")
 
 
-def test_a_partition_is_no_meeting() -> None:
-    """Also not if a machine has joined one of the halves, and the setting was changed there."""
+def test_a_healed_partition_is_not_treated_as_a_merge() -> None:
+    """That holds even if a machine joined one side and the setting was changed there."""
     stage = Stage()
     lanes = car_park(stage)
     joiner = stage.box("lane-4", 4)
@@ -108,7 +108,7 @@ def test_a_partition_is_no_meeting() -> None:
         assert not warns(box, WarningKind.SETTING_DROPPED)
 
 
-def test_a_car_park_keeps_its_settings_against_a_spare_that_has_overheard_one_event() -> None:
+def test_a_lot_keeps_its_settings_against_a_spare_that_has_received_one_of_its_events() -> None:
     stage = Stage()
     lanes = car_park(stage)
     box = spare(stage, "spare", 90, SetSpaces(50, None))
@@ -126,7 +126,7 @@ def test_a_car_park_keeps_its_settings_against_a_spare_that_has_overheard_one_ev
     assert {settings(each)[0] for each in (*lanes, box)} == {400}
 
 
-def test_what_a_member_sets_under_a_new_id_after_a_meeting_is_no_value_of_another_record() -> None:
+def test_a_value_set_under_a_new_id_after_a_merge_is_not_attributed_to_another_lot() -> None:
     stage = Stage()
     boxes = [*car_park(stage), spare(stage, "spare", 90)]
     connect(stage)
@@ -146,10 +146,10 @@ def test_what_a_member_sets_under_a_new_id_after_a_meeting_is_no_value_of_anothe
 
 @pytest.mark.parametrize("is_set_before", [False, True])
 @pytest.mark.parametrize("configured", [400, 50])
-def test_a_meeting_undoes_nothing_that_a_member_has_set_behind_a_cut(
+def test_a_merge_does_not_undo_a_value_that_a_member_set_behind_a_partition(
     is_set_before: bool, configured: int
 ) -> None:
-    """An empty machine meets two lanes, which keep the last values that they know."""
+    """An empty machine merges with two lanes, which defend the last values that they know."""
     stage = Stage()
     *near, far = car_park(stage)
     if is_set_before:

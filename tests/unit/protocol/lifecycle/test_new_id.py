@@ -1,4 +1,4 @@
-"""A running node takes a new replica id: no number of its old id counts for the new id."""
+"""A running node takes a new replica id, and no seq of the old id counts for the new one."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from parkingd.protocol.wire.messages import (
     forgotten_refusal,
 )
 from tests.unit.protocol.admission.test_admission import ask_in, decision, enter, fill, gate_of
-from tests.unit.protocol.gates.test_serving import mend_disk, serves
+from tests.unit.protocol.gates.test_serving import repair_disk, serves
 from tests.unit.protocol.lifecycle.test_identity import candidates
 from tests.unit.scripted import Box, Stage
 
@@ -42,7 +42,7 @@ def test_heartbeats_name_the_gates_that_were_claimed_under_the_old_id() -> None:
 
 
 def as_released(box: Box, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Like versions 0.1.0 and 0.2.0, the node shows no lot until its disk has its new id."""
+    """Hide the lot until the new id is on disk, as versions 0.1.0 and 0.2.0 do."""
     encode = box.encode
 
     def without_lot(message: Message) -> bytes:
@@ -81,7 +81,9 @@ def test_a_member_that_takes_a_new_id_keeps_a_gate_whose_claim_has_not_arrived(
     assert (a.node._gates.served(), b.node._gates.served()) == before
 
 
-def test_a_starting_node_is_not_alone_beside_a_member_that_shows_no_lot(monkeypatch) -> None:
+def test_a_starting_node_does_not_assume_it_is_alone_beside_a_member_that_shows_no_lot(
+    monkeypatch,
+) -> None:
     """Seed 261226525."""
     stage = Stage()
     a, b = stage.found("a", "b", gates=2)
@@ -100,7 +102,7 @@ def test_a_starting_node_is_not_alone_beside_a_member_that_shows_no_lot(monkeypa
 
 
 @pytest.mark.parametrize("is_answer", [False, True])
-def test_a_late_hello_of_the_node_itself_under_its_old_id_is_no_name_conflict(is_answer) -> None:
+def test_a_nodes_own_late_hello_under_its_old_id_is_not_a_name_conflict(is_answer) -> None:
     """Seed 40735438."""
     stage = Stage()
     a, b = stage.found("a", "b", gates=2)
@@ -126,7 +128,7 @@ def test_a_node_whose_disk_fails_before_it_has_the_new_id_gives_its_gates_up() -
     renew(a, b)
     stage.pass_ms(4_000)
     assert len(serves(b)) == 4
-    mend_disk(a)
+    repair_disk(a)
     stage.pass_ms(10_000)
     assert len(serves(a)) == len(serves(b)) == 2
 
@@ -161,7 +163,7 @@ def test_the_head_in_a_late_message_is_not_taken_for_a_head_of_the_new_id(kind) 
     assert member.last_announced <= (a.replica, a.node.own_seq)
 
 
-def test_what_a_member_confirmed_of_the_old_id_confirms_no_new_admission() -> None:
+def test_a_confirmation_of_the_old_id_does_not_confirm_admissions_under_the_new_id() -> None:
     stage = Stage()
     a, b = stage.found("a", "b", spaces=30)
     fill(a, 27)
@@ -180,8 +182,8 @@ def test_what_a_member_confirmed_of_the_old_id_confirms_no_new_admission() -> No
     assert decision(a, handle).reason == "full"
 
 
-def test_a_node_that_is_alone_records_its_level_before_its_first_car() -> None:
-    """Else members take the new id for one of version 0.1.0, if the disk fails after that car."""
+def test_a_lone_node_records_its_level_before_its_first_car() -> None:
+    """Otherwise, if the disk fails after that car, members treat the new id as version 0.1.0."""
     stage = Stage()
     a, _ = stage.found("a", "b", gates=1)
     stage.cut("a")

@@ -1,4 +1,4 @@
-"""Members that have met find each other again when no discovery source helps."""
+"""The address book: former members find each other again without any discovery source."""
 
 from __future__ import annotations
 
@@ -12,12 +12,12 @@ from tests.unit.watching import member, state, states
 
 
 def addresses(box: Box) -> set[str]:
-    """All addresses that this node greets or has greeted."""
+    """All addresses in this node's table of candidates."""
     return {row.address for row in box.ask(ReadCandidates(), CandidateList).items}
 
 
 def kept_by(box: Box) -> set[str]:
-    """All addresses that this node greets when it starts again."""
+    """Restart the node, and return the addresses that it has kept."""
     box.stop()
     box.start()
     return addresses(box)
@@ -26,7 +26,7 @@ def kept_by(box: Box) -> set[str]:
 # --- after a restart -----------------------------------------------------------------------------
 
 
-def test_restarted_nodes_greet_each_other_where_they_last_met() -> None:
+def test_restarted_nodes_reconnect_at_their_last_known_addresses() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     for box in (a, b, c):
@@ -38,7 +38,7 @@ def test_restarted_nodes_greet_each_other_where_they_last_met() -> None:
     assert states(b) == {"a": "alive", "c": "alive"}
 
 
-def test_a_member_that_stays_away_is_greeted_at_its_last_address_every_few_seconds() -> None:
+def test_an_absent_member_gets_a_hello_at_its_last_address_every_few_seconds() -> None:
     """The switch starts ten minutes after the nodes."""
     stage = Stage()
     a, b = stage.found("a", "b")
@@ -54,7 +54,7 @@ def test_a_member_that_stays_away_is_greeted_at_its_last_address_every_few_secon
     assert state(a, "b") == state(b, "a") == "alive"
 
 
-def test_a_source_that_withdraws_the_address_of_a_missing_member_changes_nothing() -> None:
+def test_the_address_of_a_missing_member_stays_when_its_source_withdraws_it() -> None:
     """The records of multicast DNS expire while the member is away."""
     stage = Stage()
     a, b = stage.found("a", "b")
@@ -78,7 +78,7 @@ def test_the_address_of_a_forgotten_member_is_not_kept() -> None:
         assert str(c.address) not in addresses(box)
 
 
-def test_the_own_address_is_not_kept_when_it_was_once_that_of_a_member() -> None:
+def test_a_former_members_address_is_dropped_when_it_becomes_the_nodes_own() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     for box in (a, b):
@@ -91,7 +91,7 @@ def test_the_own_address_is_not_kept_when_it_was_once_that_of_a_member() -> None
     assert str(a.address) not in addresses(a)
 
 
-def test_a_bounded_number_of_addresses_is_kept_and_those_of_living_members_stay() -> None:
+def test_the_book_is_bounded_and_keeps_the_addresses_of_live_members() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     for number in range(ADDRESSES_MAX + 9):
@@ -109,11 +109,11 @@ def test_a_bounded_number_of_addresses_is_kept_and_those_of_living_members_stay(
     assert str(b.address) in kept
 
 
-# --- introductions -------------------------------------------------------------------------------
+# --- address gossip ------------------------------------------------------------------------------
 
 
-def strangers_with_one_friend(stage: Stage) -> list[Box]:
-    """Three members of one lot. The first knows the two others. They never heard of each other."""
+def two_nodes_with_a_common_peer(stage: Stage) -> list[Box]:
+    """Three members of one lot. The first knows the other two, which do not know each other."""
     a, b, c = boxes = [stage.box(name, place) for place, name in enumerate("abc", start=1)]
     stage.cuts.add(frozenset(("b", "c")))
     a.start()
@@ -127,34 +127,34 @@ def strangers_with_one_friend(stage: Stage) -> list[Box]:
     return boxes
 
 
-def test_two_members_that_a_third_one_greets_at_the_same_moment_are_introduced() -> None:
-    """The hellos of a leave before it has met either, and b and c have no need to greet a."""
+def test_two_members_that_a_third_contacts_at_the_same_moment_learn_of_each_other() -> None:
+    """a sends its hellos before it knows either, and b and c have no reason to send one to a."""
     stage = Stage()
-    a, b, c = strangers_with_one_friend(stage)
+    a, b, c = two_nodes_with_a_common_peer(stage)
     a.stop()
     stage.heal()
     stage.pass_ms(5_000)
     stage.holds = (Hello,)
     a.start()
     stage.pass_ms(1)
-    greetings = [each for each in stage.letters if each.source == "a"]
-    assert {each.target for each in greetings} == {"b", "c"}
-    stage.letters = greetings
+    hellos = [each for each in stage.letters if each.source == "a"]
+    assert {each.target for each in hellos} == {"b", "c"}
+    stage.letters = hellos
     stage.pass_ms(5)
     stage.release()
     stage.pass_ms(1_000)
     assert state(b, "c") == state(c, "b") == "alive"
 
 
-def test_two_members_that_missed_their_introduction_are_introduced_again() -> None:
+def test_periodic_gossip_connects_two_members_that_missed_each_other() -> None:
     stage = Stage()
-    _, b, c = strangers_with_one_friend(stage)
+    _, b, c = two_nodes_with_a_common_peer(stage)
     stage.heal()
     stage.pass_ms(60_000)
     assert state(b, "c") == state(c, "b") == "alive"
 
 
-def test_two_members_meet_that_only_a_third_one_has_met_and_that_is_down() -> None:
+def test_two_members_connect_although_their_only_common_peer_is_down() -> None:
     """They were never up at the same time before, and one of them has been restarted since."""
     stage = Stage()
     a, b, c = (stage.box(name, place) for place, name in enumerate("abc", start=1))
@@ -173,8 +173,8 @@ def test_two_members_meet_that_only_a_third_one_has_met_and_that_is_down() -> No
     assert state(b, "c") == state(c, "b") == "alive"
 
 
-def test_a_node_is_told_of_members_that_were_forgotten_and_does_not_greet_them() -> None:
-    """The member that tells it was away when they were forgotten."""
+def test_gossiped_addresses_of_forgotten_members_are_ignored() -> None:
+    """The gossiping member was down when they were forgotten."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     for box in (b, c):
@@ -187,7 +187,7 @@ def test_a_node_is_told_of_members_that_were_forgotten_and_does_not_greet_them()
     assert str(c.address) not in kept_by(a) | kept_by(b)
 
 
-def test_a_member_that_moved_is_greeted_where_it_was_met_last_whoever_met_it() -> None:
+def test_the_latest_address_of_a_member_wins_whichever_node_saw_it() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     b.stop()
@@ -201,8 +201,8 @@ def test_a_member_that_moved_is_greeted_where_it_was_met_last_whoever_met_it() -
     assert str(old) not in kept_by(a) | kept_by(b)
 
 
-def test_nodes_that_are_told_their_own_address_write_nothing_for_that() -> None:
-    """An address was given to another machine, and some members still know the old one there."""
+def test_gossip_of_a_nodes_own_address_causes_no_disk_writes() -> None:
+    """An address has passed to another machine, and some members still list its old holder."""
     stage = Stage()
     _, b, c = stage.found("a", "b", "c")
     for box in (b, c):
@@ -216,7 +216,7 @@ def test_nodes_that_are_told_their_own_address_write_nothing_for_that() -> None:
     assert str(b.address) not in kept_by(b)
 
 
-# --- another address -----------------------------------------------------------------------------
+# --- address changes -----------------------------------------------------------------------------
 
 
 def test_a_member_is_found_at_its_new_address_though_the_old_one_is_still_proposed() -> None:
@@ -238,8 +238,8 @@ def test_a_member_is_found_at_its_new_address_though_the_old_one_is_still_propos
     assert not [notice.event for notice in a.notices if notice.event.startswith("member_")]
 
 
-def test_a_member_that_is_back_is_not_greeted_over_and_over() -> None:
-    """It stays silent for this node until it is judged again: each answer looks like a return."""
+def test_a_returning_member_causes_no_storm_of_hellos() -> None:
+    """Until the next failure check it is still marked dead, so each reply looks like a return."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     stage.cut("a")

@@ -1,4 +1,4 @@
-"""What `discover` tells: of each address what was asked and what became of it, and what failed."""
+"""The table of candidates, as `discover` reports it: addresses, their states, failed lookups."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from parkingd.protocol.wire.messages import Address, Goodbye, Hello, RootQuery
 from tests.unit.scripted import Box, Stage
 
 SERVICE = "_gossip._tcp.lot.test"
-TOLD = f"SRV {SERVICE} -> pod-0.lot.test:7744"
+SRV_DETAIL = f"SRV {SERVICE} -> pod-0.lot.test:7744"
 SERVFAIL = LookUp("srv", SERVICE, "servfail", "asked 10.0.0.53:53: the server says SERVFAIL")
 
 
@@ -23,30 +23,32 @@ def rows(box: Box) -> dict[str, CandidateRow]:
     return {row.address: row for row in box.ask(ReadCandidates(), CandidateList).items}
 
 
-def test_what_the_source_was_told_stands_beside_what_became_of_the_address() -> None:
+def test_a_row_shows_the_sources_detail_and_the_connection_state() -> None:
     stage = Stage()
     (a,) = stage.found("a")
     z = stage.box("z", 99)
-    a.observe(Candidate(z.address, "srv", detail=TOLD))
-    assert rows(a)[str(z.address)] == CandidateRow("srv", str(z.address), None, "trying", TOLD)
+    a.observe(Candidate(z.address, "srv", detail=SRV_DETAIL))
+    assert rows(a)[str(z.address)] == CandidateRow(
+        "srv", str(z.address), None, "trying", SRV_DETAIL
+    )
     a.observe(ConnectionFailed(z.address, LinkFailure.REFUSED))
-    assert rows(a)[str(z.address)].detail == f"{TOLD}; nobody listens there"
+    assert rows(a)[str(z.address)].detail == f"{SRV_DETAIL}; nobody listens there"
     z.start(knows=["a"], has_peers=True)
     stage.pass_ms(2_000)
     connected = rows(a)[str(z.address)]
-    assert (connected.state, connected.detail) == ("connected", TOLD)
+    assert (connected.state, connected.detail) == ("connected", SRV_DETAIL)
 
 
-def test_an_address_known_already_is_told_with_what_a_source_says_later() -> None:
+def test_a_known_address_shows_the_detail_that_a_source_reports_later() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
-    a.observe(Candidate(b.address, "srv", detail=TOLD))
-    assert rows(a)[str(b.address)].detail == TOLD
+    a.observe(Candidate(b.address, "srv", detail=SRV_DETAIL))
+    assert rows(a)[str(b.address)].detail == SRV_DETAIL
     a.observe(Candidate(b.address, "static"))
-    assert rows(a)[str(b.address)].detail == TOLD
+    assert rows(a)[str(b.address)].detail == SRV_DETAIL
 
 
-def test_a_look_up_that_failed_has_a_row_that_says_when_until_it_is_answered() -> None:
+def test_a_failed_lookup_is_listed_with_its_age_until_it_succeeds() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     a.observe(SERVFAIL)
@@ -63,7 +65,7 @@ def test_a_look_up_that_failed_has_a_row_that_says_when_until_it_is_answered() -
     a.observe(LookUp("srv", SERVICE, "timeout", "", gone=True))
 
 
-def test_failed_look_ups_change_nothing_else() -> None:
+def test_a_failed_lookup_affects_no_member() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     before = len(a.sent)
@@ -73,7 +75,7 @@ def test_failed_look_ups_change_nothing_else() -> None:
     assert rows(a)[str(b.address)].state == "connected"
 
 
-def test_a_bounded_number_of_failed_look_ups_is_kept_and_the_rest_is_counted() -> None:
+def test_failed_lookups_are_bounded_and_the_excess_is_counted() -> None:
     stage = Stage()
     (a,) = stage.found("a")
     a.observe(SERVFAIL)
@@ -82,7 +84,7 @@ def test_a_bounded_number_of_failed_look_ups_is_kept_and_the_rest_is_counted() -
     a.observe(LookUp("srv", SERVICE, "timeout", "no answer"))
     failed = rows(a)
     assert len(failed) == LOOK_UPS_MAX
-    assert failed[SERVICE].state == "timeout", "what is known already is kept up to date"
+    assert failed[SERVICE].state == "timeout", "a listed lookup is still updated"
     counters = dict(a.ask(ReadStatus(), Status).counters)
     assert counters["look_ups_refused"] == 10
 
@@ -94,7 +96,7 @@ AT = Address("10.0.0.1", 7744)
 
 def test_an_address_is_gone_when_the_last_source_has_withdrawn_it() -> None:
     proposals = Proposals()
-    static, srv = Candidate(AT, "static"), Candidate(AT, "srv", detail=TOLD)
+    static, srv = Candidate(AT, "static"), Candidate(AT, "srv", detail=SRV_DETAIL)
     for candidate in (static, srv):
         assert proposals.heard(candidate) is candidate
     assert proposals.all() == [static, srv]
@@ -106,7 +108,7 @@ def test_an_address_is_gone_when_the_last_source_has_withdrawn_it() -> None:
 
 
 @pytest.mark.parametrize("mismatch", [None, LinkFailure.OTHER_COOKIE])
-def test_what_a_source_says_anew_replaces_what_it_said(mismatch: LinkFailure | None) -> None:
+def test_a_new_report_from_a_source_replaces_its_earlier_one(mismatch: LinkFailure | None) -> None:
     proposals = Proposals()
     proposals.heard(Candidate(AT, "mdns", "gary", LinkFailure.OTHER_CLUSTER))
     again = Candidate(AT, "mdns", "gary", mismatch)
@@ -114,8 +116,8 @@ def test_what_a_source_says_anew_replaces_what_it_said(mismatch: LinkFailure | N
     assert proposals.all() == [again]
 
 
-def test_an_address_where_another_lives_now_is_greeted_when_a_member_says_so() -> None:
-    """b and c have changed places. c has not found a, whose word that b lives there is old."""
+def test_an_address_with_a_new_holder_gets_a_hello_when_a_member_gossips_it() -> None:
+    """b and c have swapped addresses. c has not found a, which still expects b at c's address."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     for box in (b, c):
@@ -129,22 +131,22 @@ def test_an_address_where_another_lives_now_is_greeted_when_a_member_says_so() -
     stage.deliver(next(each for each in stage.waiting(Hello, b) if each.source == "c"))
     assert "c" in {member.name for member in b.node.members}
     stage.pass_ms(600)
-    said = [each for each in stage.waiting(Hello, a) if each.source == "b"][-1]
-    assert isinstance(said.message, Hello)
-    assert c.address in said.message.peers
-    stage.letters = [said]
-    stage.deliver(said)
+    sent = [each for each in stage.waiting(Hello, a) if each.source == "b"][-1]
+    assert isinstance(sent.message, Hello)
+    assert c.address in sent.message.peers
+    stage.letters = [sent]
+    stage.deliver(sent)
     stage.pass_ms(10)
-    greeted = [each.target for each in stage.letters if each.source == "a"]
-    assert "c" in greeted
+    targets = [each.target for each in stage.letters if each.source == "a"]
+    assert "c" in targets
     stage.letters.clear()
     for _ in range(3):
-        a.receive(said.sender, said.message)
-    assert not stage.waiting(Hello, c), "once is enough for a while"
+        a.receive(sent.sender, sent.message)
+    assert not stage.waiting(Hello, c), "repeated hellos are rate-limited"
 
 
-def test_an_address_where_another_lives_now_is_greeted_when_that_one_asks() -> None:
-    """b and c have changed places, and b has met a, which has not met b: its answer was lost."""
+def test_an_address_with_a_new_holder_gets_a_hello_when_that_node_sends_a_request() -> None:
+    """b and c have swapped addresses. b knows a, but a does not know b: the reply was lost."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     for box in (b, c):
@@ -156,35 +158,35 @@ def test_an_address_where_another_lives_now_is_greeted_when_that_one_asks() -> N
     b.start()
     stage.pass_ms(6_000)
 
-    def greetings() -> int:
+    def hellos() -> int:
         return sum(letter.source == "a" for letter in stage.waiting(Hello, b))
 
-    assert not greetings(), "c was known there, and is met elsewhere"
+    assert not hellos(), "c was known at that address, and has moved"
     a.receive(b.sender(b.route), RootQuery(1))
     stage.pass_ms(10)
-    assert greetings() == 1
+    assert hellos() == 1
     a.receive(b.sender(b.route), RootQuery(2))
     stage.pass_ms(10)
-    assert greetings() == 1, "once is enough for a while"
+    assert hellos() == 1, "repeated hellos are rate-limited"
 
 
-# --- more candidates than are tried at once ----------------------------------------------------
+# --- more candidates than fit into the table ---------------------------------------------------
 
 
-def invented(number: int) -> Candidate:
+def silent_candidate(number: int) -> Candidate:
     """An address at which nobody ever answers."""
     return Candidate(Address(f"10.1.{number // 250}.{number % 250}", 7744), "mdns")
 
 
-def test_a_candidate_that_found_the_table_full_gets_its_turn() -> None:
+def test_a_candidate_that_finds_the_table_full_gets_its_turn() -> None:
     stage = Stage()
     (a,) = stage.found("a")
     for number in range(CANDIDATES_MAX + 9):
-        a.observe(invented(number))
+        a.observe(silent_candidate(number))
     z = stage.box("z", 99)
     a.observe(Candidate(z.address, "static"))
     assert str(z.address) not in rows(a)
-    a.observe(replace(invented(CANDIDATES_MAX), gone=True))
+    a.observe(replace(silent_candidate(CANDIDATES_MAX), gone=True))
     stage.pass_ms(6_000)
     z.start(has_peers=True)
     tried = set(rows(a))
@@ -193,27 +195,29 @@ def test_a_candidate_that_found_the_table_full_gets_its_turn() -> None:
         tried |= set(rows(a))
     assert rows(a)[str(z.address)].state == "connected"
     assert len(rows(a)) == CANDIDATES_MAX
-    others = {invented(number) for number in range(CANDIDATES_MAX + 9) if number != CANDIDATES_MAX}
+    others = {
+        silent_candidate(number) for number in range(CANDIDATES_MAX + 9) if number != CANDIDATES_MAX
+    }
     assert tried == {str(each.address) for each in (*others, Candidate(z.address, "static"))}
     assert a.node.counters["candidates_refused"] == 0
 
 
-def test_a_bounded_number_of_candidates_waits_and_the_rest_is_counted() -> None:
+def test_the_queue_of_candidates_is_bounded_and_the_excess_is_counted() -> None:
     stage = Stage()
     (a,) = stage.found("a")
     for number in range(CANDIDATES_MAX + CANDIDATES_WAITING_MAX + 9):
-        a.observe(invented(number))
+        a.observe(silent_candidate(number))
     assert a.node.counters["candidates_refused"] == 9
 
 
-def test_the_address_of_a_member_that_has_left_gives_way_at_once() -> None:
+def test_the_address_of_a_member_that_has_left_is_evicted_at_once() -> None:
     """Its source may never withdraw it: a pod comes back at another address each time."""
     stage = Stage()
     a, b = stage.found("a", "b")
     for number in range(CANDIDATES_MAX - 1):
-        a.observe(invented(number))
+        a.observe(silent_candidate(number))
     assert str(b.address) in rows(a)
     a.receive(b.sender(b.route), Goodbye(b.node.durable_seq))
-    a.observe(invented(CANDIDATES_MAX))
+    a.observe(silent_candidate(CANDIDATES_MAX))
     assert str(b.address) not in rows(a)
-    assert str(invented(CANDIDATES_MAX).address) in rows(a)
+    assert str(silent_candidate(CANDIDATES_MAX).address) in rows(a)

@@ -1,4 +1,4 @@
-"""Which members are alive: suspicion, confirmation, refutation, and the own pauses."""
+"""The failure detector: suspicion, confirmation, refutation and local pauses."""
 
 from __future__ import annotations
 
@@ -30,14 +30,14 @@ from tests.unit.watching import (
 
 
 def silent_for(stage: Stage, box: Box, name: str, ms: int) -> None:
-    """Let time pass until this box has not heard that member for so long."""
+    """Advance the time until this node has not heard the named member for ``ms``."""
     stage.pass_ms(member(box, name).last_heard_ms + ms - stage.mono_ms)
 
 
 # --- suspicion and confirmation --------------------------------------------------------------
 
 
-def test_a_member_is_suspected_after_a_second_of_silence_and_the_others_are_told_at_once() -> None:
+def test_a_member_is_suspected_after_one_second_of_silence_and_this_is_announced_at_once() -> None:
     stage = Stage()
     a, b, _ = stage.found("a", "b", "c")
     b.stop()
@@ -53,10 +53,10 @@ def test_a_member_is_suspected_after_a_second_of_silence_and_the_others_are_told
     ("others", "deaf", "dead"),
     [(1, 0, False), (1, 1, True), (2, 1, False), (2, 2, True), (4, 2, False), (4, 3, True)],
 )
-def test_a_suspect_is_dead_after_two_seconds_if_three_others_or_all_there_are_say_so(
+def test_a_suspect_is_dead_after_two_seconds_if_three_or_all_witnesses_confirm(
     others: int, deaf: int, dead: bool
 ) -> None:
-    """``deaf`` of the others do not hear it either."""
+    """``deaf`` is the number of witnesses that do not hear the suspect either."""
     stage = Stage()
     a, x, *rest = stage.found("a", "x", *"cdef"[:others])
     stage.cut_one_way(x, a, *rest[:deaf])
@@ -68,7 +68,7 @@ def test_a_suspect_is_dead_after_two_seconds_if_three_others_or_all_there_are_sa
     assert (state(a, "x") == "dead") is dead
 
 
-def test_of_two_nodes_one_needs_nobody_to_confirm_the_death_of_the_other() -> None:
+def test_a_death_in_a_two_node_cluster_needs_no_confirmation() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     b.stop()
@@ -78,8 +78,8 @@ def test_of_two_nodes_one_needs_nobody_to_confirm_the_death_of_the_other() -> No
     assert state(a, "b") == "dead"
 
 
-def test_silence_counts_also_where_connections_are_refused_again_and_again() -> None:
-    """b, which cannot reach the machine of x, hears nothing of it; a is refused all the time."""
+def test_the_silence_timeout_applies_even_while_connections_are_refused() -> None:
+    """b cannot reach x's machine and only sees silence; a's connections are always refused."""
     stage = Stage()
     a, b, x = stage.found("a", "b", "x")
     stage.cuts.add(frozenset(("b", "x")))
@@ -94,7 +94,7 @@ def test_silence_counts_also_where_connections_are_refused_again_and_again() -> 
 def test_a_suspicion_of_an_earlier_refutation_or_incarnation_confirms_nothing(
     incarnation: int, refutation: int
 ) -> None:
-    """c repeats what was true before b answered for itself, or was started again."""
+    """c repeats a suspicion from before b refuted it or restarted."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     a.receive(b.sender(None), Heartbeat(beats(b)[-1].beat + 1, 0, b.now.wall_ms, refutation=1))
@@ -111,7 +111,7 @@ def test_a_suspicion_of_an_earlier_refutation_or_incarnation_confirms_nothing(
 
 
 def test_a_suspicion_that_was_not_repeated_for_a_second_confirms_nothing() -> None:
-    """c says it once; then only other messages of c arrive."""
+    """c reports the suspicion once, and then sends only other messages."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     b.stop()
@@ -124,7 +124,7 @@ def test_a_suspicion_that_was_not_repeated_for_a_second_confirms_nothing() -> No
     assert states(a) == {"b": "suspect", "c": "alive"}
 
 
-def test_a_node_that_reads_a_suspicion_of_itself_raises_its_number_and_answers_at_once() -> None:
+def test_a_suspected_node_increments_its_refutation_number_and_responds_at_once() -> None:
     stage = Stage()
     _, b, c = stage.found("a", "b", "c")
     before = len(beats(b))
@@ -134,13 +134,13 @@ def test_a_node_that_reads_a_suspicion_of_itself_raises_its_number_and_answers_a
     say(c, b, 1_001, Suspicion("b", b.incarnation, 0))
     say(c, b, 1_002, Suspicion("b", b.incarnation - 1, 7))
     stage.pass_ms(1)
-    assert len(beats(b)) == before + 1, "an old suspicion needs no second answer"
+    assert len(beats(b)) == before + 1, "an old suspicion is not refuted again"
     say(c, b, 1_003, Suspicion("b", b.incarnation, 1))
     stage.pass_ms(1)
     assert beats(b)[-1].refutation == 2
 
 
-def test_a_suspect_that_is_heard_again_is_alive_and_has_lost_nothing() -> None:
+def test_a_suspect_that_is_heard_again_is_alive_and_keeps_its_gates() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     before = claims(a)
@@ -154,11 +154,11 @@ def test_a_suspect_that_is_heard_again_is_alive_and_has_lost_nothing() -> None:
     assert claims(a) == claims(b) == claims(c) == before
 
 
-# --- who is over --------------------------------------------------------------------------------
+# --- ended incarnations -------------------------------------------------------------------------
 
 
-def put_back(stage: Stage, box: Box, *others: Box) -> None:
-    """It loses its disk, and comes back with a clock that shows a minute less."""
+def restart_with_earlier_clock(stage: Stage, box: Box, *others: Box) -> None:
+    """Restart the node without its disk, and with its clock set back by a minute."""
     box.stop(keep=False)
     wait_until(stage, lambda: {state(other, box.name) for other in others} == {"suspect"})
     box.skew_ms -= 60_000
@@ -166,7 +166,7 @@ def put_back(stage: Stage, box: Box, *others: Box) -> None:
     wait_until(stage, lambda: {state(other, box.name) for other in others} == {"alive"})
 
 
-def test_a_node_that_missed_a_restart_is_told_that_the_incarnation_before_is_over() -> None:
+def test_a_node_that_missed_a_restart_gets_confirmation_that_the_old_incarnation_ended() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     before = c.incarnation
@@ -180,7 +180,7 @@ def test_a_node_that_missed_a_restart_is_told_that_the_incarnation_before_is_ove
     assert member(a, "c").incarnation == before < member(b, "c").incarnation
 
 
-def test_two_nodes_that_know_that_a_third_has_left_do_not_tell_each_other_so_for_ever() -> None:
+def test_two_nodes_do_not_echo_the_suspicion_of_a_departed_node_for_ever() -> None:
     stage = Stage()
     a, b, c, d = stage.found("a", "b", "c", "d")
     stage.cut_one_way(d, a)
@@ -193,26 +193,26 @@ def test_two_nodes_that_know_that_a_third_has_left_do_not_tell_each_other_so_for
     assert accused(beats(b)[-1]) == accused(beats(c)[-1]) == {"a"}
 
 
-def test_the_gates_of_one_that_was_replaced_by_one_with_an_earlier_clock_find_an_owner() -> None:
-    """c comes back without its disk, and dies before it has heard what it owned."""
+def test_gates_are_reassigned_when_the_replacement_node_has_an_earlier_clock() -> None:
+    """c returns without its disk, and dies before it has learned which gates it owned."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     stage.holds = (Pull,)
-    put_back(stage, c, a, b)
+    restart_with_earlier_clock(stage, c, a, b)
     c.stop()
     stage.release()
     wait_until(stage, lambda: is_whole([a, b]), 6_000)
 
 
-def test_a_claim_of_a_later_incarnation_is_no_evidence_that_the_one_we_know_is_over() -> None:
-    """It may be of a disk that is lost. The last gate was c's, and there is no such gate while c
-    comes back and a starts again; when there is one again, a hears nothing of c."""
+def test_a_claim_by_a_greater_incarnation_does_not_prove_that_the_known_one_has_ended() -> None:
+    """The claim may come from a lost disk. c owned the last gate, which is removed while c returns
+    and a restarts. When the gate is added again, a cannot hear c."""
     stage = Stage()
     boxes = stage.found("a", "b", "c")
     c = next(box for box in boxes if 4 in serves(box))
     a, b = (box for box in boxes if box is not c)
     a.ask(SetGates(3, REQUEST), Change)
-    put_back(stage, c, a, b)
+    restart_with_earlier_clock(stage, c, a, b)
     a.stop()
     a.start(knows=[b.name, c.name])
     stage.pass_ms(6_000)
@@ -227,9 +227,11 @@ def test_a_claim_of_a_later_incarnation_is_no_evidence_that_the_one_we_know_is_o
     wait_until(stage, lambda: is_whole(boxes))
 
 
-def test_a_node_that_is_back_with_an_earlier_clock_serves_though_one_cannot_hear_it() -> None:
-    """a knows it from before, as dead and with the greater number; b has met it. When the disk of b
-    fails, a takes what b had served, and nothing of c."""
+def test_a_node_that_returns_with_an_earlier_clock_serves_although_one_member_cannot_hear_it() -> (
+    None
+):
+    """a knows only c's dead incarnation, which has the greater number; b knows the new one. When
+    b's disk fails, a takes over b's gates and none of c's."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c", gates=9)
     c.stop(keep=False)
@@ -250,7 +252,7 @@ def test_a_node_that_is_back_with_an_earlier_clock_serves_though_one_cannot_hear
 # --- one-way links ---------------------------------------------------------------------------
 
 
-def test_a_member_that_only_we_cannot_hear_stays_suspect_and_keeps_its_gates() -> None:
+def test_a_member_that_only_one_node_cannot_hear_stays_suspect_and_keeps_its_gates() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     before = claims(a)
@@ -261,7 +263,7 @@ def test_a_member_that_only_we_cannot_hear_stays_suspect_and_keeps_its_gates() -
     assert gate_states(a) == gate_states(b) == gate_states(c) == {"served"}
 
 
-def test_the_warning_names_the_broken_link_where_it_is_broken_and_until_it_is_mended() -> None:
+def test_only_the_receiving_end_warns_of_a_one_way_link_until_it_heals() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     stage.cut_one_way(b, a)
@@ -274,12 +276,12 @@ def test_the_warning_names_the_broken_link_where_it_is_broken_and_until_it_is_me
     assert not warns(a, WarningKind.ONE_WAY_LINK)
 
 
-# --- own pauses ------------------------------------------------------------------------------
+# --- local pauses ----------------------------------------------------------------------------
 
 
 @pytest.mark.parametrize("sockets_first", [True, False])
-def test_a_node_that_stood_still_accuses_nobody_for_a_second(sockets_first: bool) -> None:
-    """c dies while b stands still for 0.6 s: b says so a second after it woke, not before."""
+def test_a_node_suspects_nobody_for_one_second_after_a_pause(sockets_first: bool) -> None:
+    """c dies while b is paused for 0.6 s. b reports it one second after resuming, not earlier."""
     stage = Stage()
     _, b, c = stage.found("a", "b", "c")
     b.pause()
@@ -296,7 +298,7 @@ def test_a_node_that_stood_still_accuses_nobody_for_a_second(sockets_first: bool
 
 @pytest.mark.parametrize("sockets_first", [True, False])
 @pytest.mark.parametrize("ms", [600, 1_200, 1_900, 3_000, 60_000])
-def test_a_node_that_stood_still_accuses_no_living_member(sockets_first: bool, ms: int) -> None:
+def test_a_node_suspects_no_live_member_after_a_pause(sockets_first: bool, ms: int) -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     b.pause()
@@ -310,8 +312,8 @@ def test_a_node_that_stood_still_accuses_no_living_member(sockets_first: bool, m
     assert state(a, "b") == state(c, "b") == "alive"
 
 
-def test_a_node_that_stood_still_counts_the_silence_of_others_from_its_waking() -> None:
-    """c died when b fell asleep, and a says so: b waits for its own two seconds all the same."""
+def test_a_paused_node_measures_silence_from_the_time_it_resumes() -> None:
+    """c died as b's pause began. Although a confirms it, b waits for its own two seconds."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     b.pause()
@@ -324,7 +326,7 @@ def test_a_node_that_stood_still_counts_the_silence_of_others_from_its_waking() 
     assert state(b, "c") == "dead"
 
 
-def test_the_pause_of_one_and_a_half_seconds_costs_no_gate() -> None:
+def test_a_pause_of_one_and_a_half_seconds_loses_no_gate() -> None:
     stage = Stage()
     a, b, _ = stage.found("a", "b", "c")
     before = claims(a)
@@ -335,11 +337,11 @@ def test_the_pause_of_one_and_a_half_seconds_costs_no_gate() -> None:
     assert claims(a) == claims(b) == before
 
 
-# --- strangers -------------------------------------------------------------------------------
+# --- unknown nodes ---------------------------------------------------------------------------
 
 
 def restart_all_but(stage: Stage, gone: Box) -> list[Box]:
-    """Everything stops; all but this one start again and have never met it."""
+    """Stop all nodes, then restart all but ``gone``, which is thus unknown to them."""
     for box in stage.boxes.values():
         box.stop()
     stage.pass_ms(100)
@@ -349,7 +351,7 @@ def restart_all_but(stage: Stage, gone: Box) -> list[Box]:
     return rest
 
 
-def test_an_owner_that_nobody_has_met_is_dead_after_two_seconds_and_its_gates_are_served() -> None:
+def test_an_unknown_owner_is_dead_after_two_seconds_and_its_gates_are_taken_over() -> None:
     stage = Stage()
     a, c, x = stage.found("a", "c", "x")
     left_over = serves(x)
@@ -362,7 +364,7 @@ def test_an_owner_that_nobody_has_met_is_dead_after_two_seconds_and_its_gates_ar
     assert gate_states(a) == gate_states(c) == {"served"}
 
 
-def test_an_owner_that_nobody_has_met_needs_no_confirmation_when_we_are_alone() -> None:
+def test_a_lone_node_needs_no_confirmation_that_an_unknown_owner_is_dead() -> None:
     stage = Stage()
     a, x = stage.found("a", "x")
     restart_all_but(stage, x)
@@ -370,7 +372,7 @@ def test_an_owner_that_nobody_has_met_needs_no_confirmation_when_we_are_alone() 
     assert serves(a) == {1, 2, 3, 4}
 
 
-def test_an_owner_that_we_have_not_met_keeps_its_gates_while_others_hear_it() -> None:
+def test_an_unknown_owner_keeps_its_gates_while_other_members_hear_it() -> None:
     stage = Stage()
     a, c, x = stage.found("a", "c", "x")
     kept = {gate: claims(a)[gate] for gate in serves(x)}
@@ -386,8 +388,8 @@ def test_an_owner_that_we_have_not_met_keeps_its_gates_while_others_hear_it() ->
     assert {owners(c)[gate] for gate in kept} == {"x"}
 
 
-def test_an_owner_that_asks_us_something_lives_though_we_have_not_met_it() -> None:
-    """x has heard the hello of a, and its answers are lost: of x arrives what it asks for only."""
+def test_an_unknown_owner_that_sends_requests_counts_as_alive() -> None:
+    """x has received a's hello, but its replies are lost. Only its requests arrive."""
     stage = Stage()
     a, x = stage.found("a", "x")
     kept = serves(x)
@@ -406,7 +408,7 @@ def test_an_owner_that_asks_us_something_lives_though_we_have_not_met_it() -> No
     assert kept <= serves(x)
 
 
-def test_an_owner_that_was_heard_and_never_met_is_dead_when_it_asks_nothing_any_more() -> None:
+def test_an_unknown_owner_is_dead_when_its_requests_stop() -> None:
     stage = Stage()
     a, x = stage.found("a", "x")
     a.stop()
@@ -420,7 +422,7 @@ def test_an_owner_that_was_heard_and_never_met_is_dead_when_it_asks_nothing_any_
 
 
 def test_a_joiner_whose_lot_is_not_known_yet_is_a_witness() -> None:
-    """x hears b, and its word that it has joined is on its way to a."""
+    """x hears b, and its announcement that it has joined the lot is in transit to a."""
     stage = Stage()
     a, b = stage.found("a", "b")
     x = stage.box("x", 9)
@@ -439,9 +441,9 @@ def test_a_joiner_whose_lot_is_not_known_yet_is_a_witness() -> None:
 
 
 @pytest.mark.parametrize("gates", [1, 4])
-def test_a_joiner_that_has_never_met_the_dead_does_not_block_its_death(gates: int) -> None:
-    """d is alive for the others when b has been silent for two seconds, so d must say it too;
-    with one gate it knows of b only what they say, else b's claims too."""
+def test_a_joiner_that_never_knew_a_dead_node_does_not_block_the_verdict(gates: int) -> None:
+    """d is a witness by the time b has been silent for two seconds, so d must confirm. With one
+    gate, d knows b only from the suspicions; with more, also from b's claims."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c", gates=gates)
     assert bool(serves(b)) is (gates > 1)
@@ -452,13 +454,13 @@ def test_a_joiner_that_has_never_met_the_dead_does_not_block_its_death(gates: in
     assert state(a, "d") == "alive"
     assert state(a, "b") == state(c, "b") == "dead"
     assert "b" not in states(d)
-    silent_for(stage, a, "b", 3_700)  # d, which has fewest, gets the orphans, and judges too.
+    silent_for(stage, a, "b", 3_700)  # d has the fewest gates, so it gets the orphans.
     assert gate_states(a) == gate_states(d) == {"served"}
 
 
-def test_a_member_of_another_lot_does_not_block_a_death_either() -> None:
-    """x is heard with a younger lot and hears nobody, so that it keeps it: it knows neither b nor
-    any claim of b, and will never say that it suspects it."""
+def test_a_member_of_another_lot_does_not_block_the_verdict() -> None:
+    """x has a younger lot, and keeps it because it hears nobody. It knows neither b nor b's claims,
+    so it will never suspect b."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     x = stage.box("x", 9)
@@ -473,8 +475,8 @@ def test_a_member_of_another_lot_does_not_block_a_death_either() -> None:
     assert serves(a) | serves(c) == {1, 2, 3, 4}
 
 
-def four_of_whom_two_never_met(stage: Stage) -> list[Box]:
-    """a, b, c and x, where c has started again and cannot meet x, which serves nothing."""
+def four_with_two_unconnected(stage: Stage) -> list[Box]:
+    """Nodes a, b, c and x. c has restarted and cannot reach x, which serves no gate."""
     a, b, c, x = stage.found("a", "b", "c", "x", gates=1)
     c.stop()
     stage.cuts.add(frozenset(("c", "x")))
@@ -484,10 +486,10 @@ def four_of_whom_two_never_met(stage: Stage) -> list[Box]:
     return [a, b, c, x]
 
 
-def test_a_node_that_never_met_the_dead_confirms_it_to_each_node_that_suspects_it() -> None:
-    """Only b could not hear x, and c has repeated that for a while and fallen silent."""
+def test_a_node_confirms_the_death_of_an_unknown_node_to_each_member_that_suspects_it() -> None:
+    """Only b could not hear x. c has echoed that suspicion for a while, and then stopped."""
     stage = Stage()
-    a, b, c, x = four_of_whom_two_never_met(stage)
+    a, b, c, x = four_with_two_unconnected(stage)
     stage.cut_one_way(x, b)
     stage.pass_ms(8_000)
     assert (accused(beats(b)[-1]), accused(beats(c)[-1])) == ({"x"}, set())
@@ -497,10 +499,10 @@ def test_a_node_that_never_met_the_dead_confirms_it_to_each_node_that_suspects_i
     assert states(a) == {"b": "dead", "c": "alive", "x": "dead"}
 
 
-def test_a_node_that_never_met_the_dead_confirms_it_again_to_a_node_that_said_so_for_long() -> None:
-    """a never heard x, b did; now both are gone, and nobody else can tell."""
+def test_a_node_resumes_echoing_a_long_standing_suspicion_of_an_unknown_node() -> None:
+    """a could not hear x, but b could. Now b and x are gone, and only c can confirm."""
     stage = Stage()
-    a, b, c, x = four_of_whom_two_never_met(stage)
+    a, b, c, x = four_with_two_unconnected(stage)
     stage.cut_one_way(x, a)
     stage.pass_ms(8_000)
     assert (state(a, "x"), accused(beats(c)[-1])) == ("suspect", set())
@@ -509,7 +511,7 @@ def test_a_node_that_never_met_the_dead_confirms_it_again_to_a_node_that_said_so
     wait_until(stage, lambda: states(a) == {"b": "dead", "c": "alive", "x": "dead"}, 6_000)
 
 
-def test_an_owner_that_nobody_has_met_is_not_accused_any_more_when_it_owns_nothing() -> None:
+def test_an_unknown_node_is_no_longer_suspected_once_it_owns_no_gate() -> None:
     stage = Stage()
     a, c, x = stage.found("a", "c", "x")
     restart_all_but(stage, x)
@@ -519,7 +521,7 @@ def test_an_owner_that_nobody_has_met_is_not_accused_any_more_when_it_owns_nothi
     assert not accused(beats(a)[-1]) | accused(beats(c)[-1])
 
 
-def test_a_stranger_that_no_node_names_any_more_is_not_accused() -> None:
+def test_an_unknown_node_is_no_longer_suspected_once_nobody_names_it() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     say(c, a, 1_000, Suspicion("ghost", 1, 0))

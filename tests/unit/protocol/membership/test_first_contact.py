@@ -1,4 +1,4 @@
-"""A node that was told where others are, and has never met one, is not ready for a rollout."""
+"""A node that has never reached any of its configured peers is not ready for a rollout."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ NO_NAME = LookUp("srv", "_gossip._tcp.lot.test", "nxdomain", "there is no such n
 
 
 @pytest.mark.parametrize("fact", [Candidate(NOWHERE, "static"), Candidate(NOWHERE, "srv"), NO_NAME])
-def test_a_node_that_meets_none_of_those_it_was_told_of_serves_and_is_not_ready(
+def test_a_node_that_reaches_no_configured_peer_serves_but_is_not_ready(
     fact: Candidate | LookUp,
 ) -> None:
     stage = Stage()
@@ -33,7 +33,7 @@ def test_a_node_that_meets_none_of_those_it_was_told_of_serves_and_is_not_ready(
     assert not b.node.awaits_first_contact
 
 
-def test_a_node_of_a_running_car_park_stays_ready_when_it_is_cut_off_and_when_it_restarts() -> None:
+def test_a_member_of_a_running_lot_stays_ready_when_partitioned_or_restarted() -> None:
     stage = Stage()
     a, *_ = stage.found("a", "b", "c")
     stage.cut("a")
@@ -48,7 +48,7 @@ def test_a_node_of_a_running_car_park_stays_ready_when_it_is_cut_off_and_when_it
     assert not a.node.awaits_first_contact
 
 
-def test_a_node_whose_only_companion_was_forgotten_stays_ready() -> None:
+def test_a_node_whose_only_peer_was_forgotten_stays_ready() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     b.stop()
@@ -61,9 +61,7 @@ def test_a_node_whose_only_companion_was_forgotten_stays_ready() -> None:
     assert not a.node.awaits_first_contact
 
 
-def test_a_node_that_was_the_only_one_for_a_while_stays_ready_when_another_address_appears() -> (
-    None
-):
+def test_a_node_that_ran_alone_stays_ready_when_another_address_appears() -> None:
     """As when a StatefulSet of one pod is scaled up, and the second pod does not start."""
     stage = Stage()
     a = stage.box("a", 1).start(knows=["a"], has_peers=True)
@@ -74,7 +72,7 @@ def test_a_node_that_was_the_only_one_for_a_while_stays_ready_when_another_addre
     assert not a.node.awaits_first_contact
 
 
-def test_a_node_that_was_told_nothing_is_ready_alone() -> None:
+def test_a_node_without_configured_peers_is_ready_alone() -> None:
     stage = Stage()
     a = stage.box("a", 1).start()
     stage.pass_ms(6_000)

@@ -1,6 +1,6 @@
-"""Among many members: which heartbeats are left out, and what is noticed in time all the same.
+"""Heartbeat thinning: which heartbeats are skipped, and that failures are still detected in time.
 
-Eight nodes stand for two hundred: with ``members_a_beat=0.7`` a node among seven others publishes
+Eight nodes stand in for two hundred: with ``members_a_beat=0.7``, a node with seven peers publishes
 one heartbeat in ten.
 """
 
@@ -18,8 +18,8 @@ NAMES = "abcdefgh"
 EVERY = 10
 
 
-def many(stage: Stage, names: str = NAMES) -> list[Box]:
-    """Nodes in one lot that have had nothing to say for a while."""
+def large_cluster(stage: Stage, names: str = NAMES) -> list[Box]:
+    """The nodes of a lot that has been idle for a while."""
     boxes = stage.found(*names, members_a_beat=0.7, watchers=2, gates=len(names))
     stage.pass_ms(6_000)
     return boxes
@@ -42,7 +42,7 @@ def heard(stage: Stage, source: Box, ms: int) -> dict[str, int]:
 
 
 def dead_after_ms(stage: Stage, boxes: list[Box], name: str) -> dict[str, int]:
-    """How long each node takes from now on to judge this one dead."""
+    """How long each node takes, from now, to declare the named node dead."""
     begun_ms, took = stage.mono_ms, {}
     while len(took) < len(boxes) and stage.mono_ms < begun_ms + 6_000:
         stage.pass_ms(10)
@@ -54,7 +54,7 @@ def dead_after_ms(stage: Stage, boxes: list[Box], name: str) -> dict[str, int]:
 
 def test_two_watchers_hear_every_heartbeat_and_the_others_one_in_ten() -> None:
     stage = Stage()
-    *_, g, h = many(stage)
+    *_, g, h = large_cluster(stage)
     assert beats(g)[-1].every == EVERY
     assert beats(g)[-1].watchers == ("h", "a")
     counts = heard(stage, g, 10_000)
@@ -64,7 +64,7 @@ def test_two_watchers_hear_every_heartbeat_and_the_others_one_in_ten() -> None:
     assert states(h) == dict.fromkeys("abcdefg", "alive")
 
 
-def test_a_few_members_hear_every_heartbeat() -> None:
+def test_a_small_cluster_publishes_every_heartbeat() -> None:
     stage = Stage()
     a, _, _ = stage.found("a", "b", "c")
     assert beats(a)[-1].every == 1
@@ -73,7 +73,7 @@ def test_a_few_members_hear_every_heartbeat() -> None:
 
 def test_a_frozen_node_is_dead_for_all_after_two_seconds() -> None:
     stage = Stage()
-    boxes = many(stage)
+    boxes = large_cluster(stage)
     frozen = boxes.pop(3)
     stage.pass_ms(1_130)
     frozen.pause()
@@ -84,9 +84,9 @@ def test_a_frozen_node_is_dead_for_all_after_two_seconds() -> None:
     assert is_whole(boxes), "its gate is served by another node"
 
 
-def test_a_node_that_freezes_together_with_its_watchers_is_missed_as_soon() -> None:
+def test_a_node_that_freezes_together_with_its_watchers_is_detected_just_as_fast() -> None:
     stage = Stage()
-    boxes = many(stage)
+    boxes = large_cluster(stage)
     for frozen in boxes[2:5]:
         frozen.pause()
     took = dead_after_ms(stage, boxes[:2] + boxes[5:], "c")
@@ -96,7 +96,7 @@ def test_a_node_that_freezes_together_with_its_watchers_is_missed_as_soon() -> N
 
 def test_a_killed_node_is_dead_for_all_at_once() -> None:
     stage = Stage()
-    boxes = many(stage)
+    boxes = large_cluster(stage)
     killed = boxes.pop(3)
     killed.kill()
     took = dead_after_ms(stage, boxes, killed.name)
@@ -105,9 +105,9 @@ def test_a_killed_node_is_dead_for_all_at_once() -> None:
 
 
 @pytest.mark.parametrize("side", ["a", "ab", "aceg", "abcd"])
-def test_both_sides_of_a_cut_miss_the_other_side_after_two_seconds(side: str) -> None:
+def test_both_sides_of_a_partition_declare_the_other_dead_after_two_seconds(side: str) -> None:
     stage = Stage()
-    boxes = many(stage)
+    boxes = large_cluster(stage)
     stage.cut(*side)
     stage.pass_ms(2_100)
     for box in boxes:
@@ -119,20 +119,20 @@ def test_both_sides_of_a_cut_miss_the_other_side_after_two_seconds(side: str) ->
     assert all(set(states(box).values()) == {"alive"} for box in boxes)
 
 
-def test_what_is_new_is_said_to_all_within_a_heartbeat() -> None:
+def test_an_update_reaches_all_members_within_one_heartbeat() -> None:
     stage = Stage()
-    boxes = many(stage)
+    boxes = large_cluster(stage)
     boxes[0].ask(SetGates(len(NAMES) + 1, REQUEST), Change)
     stage.pass_ms(300)
     owner = next(box for box in boxes if len(beats(box)[-1].gates or ()) == 2)
-    said = beats(owner)[-1]
-    assert all(member(box, owner.name).gates == said.gates for box in boxes if box is not owner)
+    sent = beats(owner)[-1]
+    assert all(member(box, owner.name).gates == sent.gates for box in boxes if box is not owner)
 
 
-def test_a_node_among_older_members_leaves_no_heartbeat_out() -> None:
+def test_no_heartbeat_is_skipped_while_a_member_runs_an_older_version() -> None:
     """Version 0.1.0 would suspect it after a second."""
     stage = Stage()
-    boxes = many(stage)
+    boxes = large_cluster(stage)
     hello = boxes[0].has_sent(Hello)[-1]
     for box in boxes[1:]:
         member(box, "a").level = 1
@@ -142,9 +142,9 @@ def test_a_node_among_older_members_leaves_no_heartbeat_out() -> None:
 
 
 def test_a_watcher_that_gets_no_messages_is_replaced_and_causes_one_suspicion() -> None:
-    """Heartbeats that are published arrive there, and nothing that is sent to it."""
+    """The watcher receives published heartbeats, but none that are sent to it directly."""
     stage = Stage()
-    boxes = many(stage)
+    boxes = large_cluster(stage)
     e, f = boxes[4:6]
     before = stage.post
 
@@ -159,11 +159,11 @@ def test_a_watcher_that_gets_no_messages_is_replaced_and_causes_one_suspicion() 
     assert not any(box.lines("member_dead") for box in boxes)
 
 
-def test_a_node_that_hears_of_an_old_death_suspects_nobody_else() -> None:
-    """The dead are named in every heartbeat. That is news for a node that was just started, and
-    whose link to a member has just come back, and for no other: nobody else is asked to speak."""
+def test_an_old_death_causes_no_new_suspicions() -> None:
+    """Every heartbeat lists the dead. That is new only to a node that has just started, or whose
+    link to a member has just recovered, and must not start a roll call."""
     stage = Stage()
-    boxes = many(stage)
+    boxes = large_cluster(stage)
     *_, g, h = boxes
     h.kill()
     g.stop()
@@ -177,10 +177,10 @@ def test_a_node_that_hears_of_an_old_death_suspects_nobody_else() -> None:
     assert [len(box.lines("member_suspect")) for box in boxes] == before
 
 
-def test_the_numbers_of_heartbeats_count_those_that_are_left_out() -> None:
-    """They tell how long a member has been running."""
+def test_heartbeat_numbers_include_the_skipped_heartbeats() -> None:
+    """The number shows how long a member has been running."""
     stage = Stage()
-    _, b, *_ = many(stage)
+    _, b, *_ = large_cluster(stage)
     before = member(b, "a").beat
     stage.pass_ms(30_000)
     assert 108 <= member(b, "a").beat - before <= 132

@@ -28,7 +28,9 @@ from tests.unit.watching import (
 # --- refused connections ---------------------------------------------------------------------
 
 
-def test_a_killed_process_is_dead_at_once_when_all_that_held_it_alive_were_refused() -> None:
+def test_a_killed_process_is_dead_at_once_when_the_connections_of_all_witnesses_are_refused() -> (
+    None
+):
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     b.kill()
@@ -37,7 +39,7 @@ def test_a_killed_process_is_dead_at_once_when_all_that_held_it_alive_were_refus
     assert is_whole([a, c])
 
 
-def test_of_two_nodes_one_is_dead_as_soon_as_the_other_is_refused() -> None:
+def test_one_refused_connection_is_enough_in_a_two_node_cluster() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     b.kill()
@@ -46,7 +48,7 @@ def test_of_two_nodes_one_is_dead_as_soon_as_the_other_is_refused() -> None:
     assert is_whole([a])
 
 
-def test_a_refusal_is_told_at_once_and_each_node_that_hears_of_it_tries_a_connection() -> None:
+def test_a_refused_connection_is_announced_at_once_and_every_receiver_probes_the_suspect() -> None:
     """c has no link to b that could break."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
@@ -58,8 +60,8 @@ def test_a_refusal_is_told_at_once_and_each_node_that_hears_of_it_tries_a_connec
     assert state(a, "b") == state(c, "b") == "dead"
 
 
-def test_a_node_that_was_not_refused_itself_keeps_the_others_from_a_quick_verdict() -> None:
-    """c does not reach the machine at all: silence has to decide."""
+def test_a_witness_that_was_not_refused_prevents_the_fast_verdict() -> None:
+    """c cannot reach the machine at all, so the timeout decides."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     stage.cuts.add(frozenset(("b", "c")))
@@ -73,7 +75,7 @@ def test_a_node_that_was_not_refused_itself_keeps_the_others_from_a_quick_verdic
     assert state(a, "b") == state(c, "b") == "dead"
 
 
-def test_a_power_cut_refuses_nothing_and_is_judged_by_silence() -> None:
+def test_a_power_failure_is_detected_by_the_timeout() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     last_ms = min(member(box, "b").last_heard_ms for box in (a, c))
@@ -85,7 +87,7 @@ def test_a_power_cut_refuses_nothing_and_is_judged_by_silence() -> None:
 
 
 def test_a_refusal_at_one_node_only_takes_no_gate_from_a_member_that_others_hear() -> None:
-    """Somebody's firewall refuses in the name of b."""
+    """A firewall refuses connections on b's behalf."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     before = claims(a)
@@ -98,7 +100,7 @@ def test_a_refusal_at_one_node_only_takes_no_gate_from_a_member_that_others_hear
 
 
 @pytest.mark.parametrize("failure", [LinkFailure.TIMEOUT, LinkFailure.OTHER_COOKIE])
-def test_only_a_refusal_is_evidence(failure: LinkFailure) -> None:
+def test_only_a_refused_connection_is_evidence_of_death(failure: LinkFailure) -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     a.observe(ConnectionFailed(b.address, failure))
@@ -107,10 +109,10 @@ def test_only_a_refusal_is_evidence(failure: LinkFailure) -> None:
 
 
 @pytest.mark.parametrize(("late_ms", "verdict"), [(90, "dead"), (110, "alive")])
-def test_messages_up_to_100_ms_after_a_refusal_were_under_way_before_it(
+def test_a_message_up_to_100_ms_after_a_refusal_counts_as_sent_before_it(
     late_ms: int, verdict: str
 ) -> None:
-    """b is there again, and silent; only this message of it arrives."""
+    """b is silent except for this one message."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     b.pause()
@@ -123,7 +125,7 @@ def test_messages_up_to_100_ms_after_a_refusal_were_under_way_before_it(
     assert state(a, "b") == verdict
 
 
-def test_the_new_holder_of_an_address_is_not_spared_and_the_former_one_is_not_accused() -> None:
+def test_a_refused_connection_counts_against_the_new_holder_of_an_address_not_the_former() -> None:
     """b has moved to another address; n was started at its old one, and is killed there."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
@@ -142,7 +144,7 @@ def test_the_new_holder_of_an_address_is_not_spared_and_the_former_one_is_not_ac
     assert state(a, "b") == state(c, "b") == "alive"
 
 
-def test_the_new_holder_of_an_address_is_heard_when_the_former_one_shows_at_another() -> None:
+def test_the_new_holder_of_an_address_is_still_heard_when_the_former_returns_elsewhere() -> None:
     """n was started at the address of b, which is off; then b comes back at another address."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
@@ -163,8 +165,8 @@ def test_the_new_holder_of_an_address_is_heard_when_the_former_one_shows_at_anot
     assert suspected == {"b"}, "nobody has missed a heartbeat of n"
 
 
-def test_an_address_that_a_stranger_listens_at_now_is_no_evidence_of_a_death() -> None:
-    """b is cut off; its address answers, but it is n that answers there."""
+def test_an_address_that_another_node_has_taken_over_is_no_evidence_of_death() -> None:
+    """b is down. Its address accepts connections, but the listener is n."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     b.stop()
@@ -180,7 +182,7 @@ def test_an_address_that_a_stranger_listens_at_now_is_no_evidence_of_a_death() -
     assert state(a, "n") == state(c, "n") == "dead"
 
 
-def test_a_dead_member_that_is_back_by_a_hello_is_back_with_a_notice() -> None:
+def test_a_dead_member_that_returns_with_a_hello_is_logged_as_alive() -> None:
     stage = Stage()
     a, b, _ = stage.found("a", "b", "c")
     stage.cut("b")
@@ -198,7 +200,7 @@ def test_a_dead_member_that_is_back_by_a_hello_is_back_with_a_notice() -> None:
 # --- goodbyes --------------------------------------------------------------------------------
 
 
-def test_left_is_final_for_that_incarnation_whatever_of_it_comes_late() -> None:
+def test_late_messages_do_not_revive_an_incarnation_that_has_left() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     hello, beat = b.has_sent(Hello)[-1], beats(b)[-1].beat
@@ -217,8 +219,8 @@ def test_left_is_final_for_that_incarnation_whatever_of_it_comes_late() -> None:
     assert is_whole([a, c])
 
 
-def test_a_node_that_missed_a_goodbye_is_helped_by_the_nodes_that_heard_it() -> None:
-    """c takes b for silent, and nobody else suspects it: they know that it has left."""
+def test_a_node_that_missed_a_goodbye_gets_confirmation_from_those_that_received_it() -> None:
+    """Only c suspects b, because the other nodes know that b has left."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     stage.cuts = {frozenset("bc")}
@@ -231,7 +233,7 @@ def test_a_node_that_missed_a_goodbye_is_helped_by_the_nodes_that_heard_it() -> 
     assert state(a, "b") == "left"
 
 
-def test_a_node_that_has_left_is_back_as_another_incarnation() -> None:
+def test_a_node_that_has_left_returns_as_a_new_incarnation() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     b.submit(Leave(), 10_000)
@@ -246,8 +248,8 @@ def test_a_node_that_has_left_is_back_as_another_incarnation() -> None:
 # --- names -----------------------------------------------------------------------------------
 
 
-def namesake(stage: Stage, holder: Box) -> Box:
-    """Another machine that calls itself like this one; off."""
+def same_named_node(stage: Stage, holder: Box) -> Box:
+    """A second machine with the name of ``holder``, not yet started."""
     box = stage.box("namesake", 77)
     box.settings = holder.settings
     return box
@@ -258,7 +260,7 @@ def test_a_name_is_free_when_its_holder_has_been_silent_for_two_seconds() -> Non
     a, b, _ = stage.found("a", "b", "c")
     last_ms = member(a, "b").last_heard_ms
     b.stop()
-    fresh = namesake(stage, b)
+    fresh = same_named_node(stage, b)
     fresh.start(knows=["a", "c"], has_peers=True)
     stage.pass_ms(last_ms + 1_950 - stage.mono_ms)
     assert member(a, "b").replica == b.replica
@@ -268,27 +270,27 @@ def test_a_name_is_free_when_its_holder_has_been_silent_for_two_seconds() -> Non
 
 
 def test_a_name_is_free_at_once_when_its_holder_refuses_connections() -> None:
-    """Even while c, which does not reach that machine, keeps it from being dead."""
+    """The holder is not dead yet, because c cannot reach its machine and does not confirm."""
     stage = Stage()
     a, b, _ = stage.found("a", "b", "c")
     stage.cuts.add(frozenset(("b", "c")))
     b.kill()
     stage.pass_ms(10)
     assert state(a, "b") == "suspect"
-    fresh = namesake(stage, b)
+    fresh = same_named_node(stage, b)
     fresh.start(knows=["a"])
     stage.pass_ms(10)
     assert (state(a, "b"), member(a, "b").replica) == ("alive", fresh.replica)
 
 
-def two_that_meet(
+def conflicting_nodes(
     stage: Stage, *, discovered: bool = True, holds: tuple[type[Message], ...] = ()
 ) -> tuple[Box, Box, list[Box]]:
-    """An older and a newer node of one name, and the others, that meet after a partition."""
+    """An older and a newer node with the same name, and the other nodes, as a partition heals."""
     a, b, c = stage.found("a", "b", "c")
     stage.cut("b")
     stage.pass_ms(3_000)
-    newer = namesake(stage, b)
+    newer = same_named_node(stage, b)
     stage.cut("b")
     newer.start(knows=["a", "c"])
     stage.pass_ms(10_000)
@@ -301,9 +303,9 @@ def two_that_meet(
     return b, newer, [a, c]
 
 
-def test_of_two_nodes_of_one_name_the_newer_gives_up_its_gates_and_warns() -> None:
+def test_the_newer_of_two_nodes_with_one_name_gives_up_its_gates_and_warns() -> None:
     stage = Stage()
-    _, newer, others = two_that_meet(stage)
+    _, newer, others = conflicting_nodes(stage)
     wait_until(stage, lambda: newer.heard("namesake"))
     assert not serves(newer)
     assert warns(newer, WarningKind.NAME_CONFLICT, name="b")
@@ -315,10 +317,10 @@ def test_of_two_nodes_of_one_name_the_newer_gives_up_its_gates_and_warns() -> No
         assert "b" not in owners(box).values()
 
 
-def test_a_node_that_its_own_lot_refuses_gives_up_its_gates_and_greets_its_namesake() -> None:
-    """The others hold the newer one, and no discovery has ever shown the two to each other."""
+def test_a_node_rejected_by_its_own_lot_gives_up_its_gates_and_contacts_the_names_holder() -> None:
+    """The other nodes have admitted the newer node, and discovery never connected the two."""
     stage = Stage()
-    older, newer, others = two_that_meet(stage, discovered=False)
+    older, newer, others = conflicting_nodes(stage, discovered=False)
     wait_until(stage, lambda: newer.heard("namesake"))
     assert older.heard("namesake")
     assert warns(older, WarningKind.NAME_TAKEN)
@@ -332,16 +334,16 @@ def test_a_node_that_its_own_lot_refuses_gives_up_its_gates_and_greets_its_names
     assert is_whole(others)
 
 
-def test_a_node_that_asks_without_a_hello_under_a_name_that_is_held_is_told_that_too() -> None:
+def test_a_request_under_a_taken_name_is_rejected_even_without_a_hello() -> None:
     stage = Stage()
-    older, _, _ = two_that_meet(stage, discovered=False, holds=(Hello,))
+    older, _, _ = conflicting_nodes(stage, discovered=False, holds=(Hello,))
     wait_until(stage, lambda: older.heard("namesake"))
     assert not serves(older)
 
 
-def test_a_name_that_is_free_again_gives_the_gates_back() -> None:
+def test_a_node_serves_gates_again_when_its_name_conflict_ends() -> None:
     stage = Stage()
-    older, newer, (a, c) = two_that_meet(stage, discovered=False)
+    older, newer, (a, c) = conflicting_nodes(stage, discovered=False)
     wait_until(stage, lambda: newer.heard("namesake"))
     newer.kill()
     stage.pass_ms(30_000)
@@ -356,7 +358,7 @@ def test_a_name_that_is_free_again_gives_the_gates_back() -> None:
 
 
 def die(stage: Stage, box: Box, times: int) -> None:
-    """A second each time, and a second of life."""
+    """Kill the node repeatedly, leaving it down for a second and up for a second."""
     for _ in range(times):
         box.kill()
         stage.pass_ms(1_000)
@@ -411,10 +413,8 @@ def test_a_node_started_with_its_clock_set_back_is_still_the_newer_incarnation()
     assert serves(b)
 
 
-def test_a_member_of_another_protocol_version_is_dead_after_its_silence_and_discover_says_why() -> (
-    None
-):
-    """It is upgraded in place: somebody listens there, and nothing it says can be read."""
+def test_a_member_with_another_protocol_version_times_out_and_discover_shows_why() -> None:
+    """b is upgraded in place: its address accepts connections, but its messages are unreadable."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     last_ms = member(a, "b").last_heard_ms
@@ -432,7 +432,7 @@ def test_a_member_of_another_protocol_version_is_dead_after_its_silence_and_disc
     assert seen["b"] == "protocol_version"
 
 
-def test_a_member_that_has_not_stored_what_is_here_is_that_many_events_behind() -> None:
+def test_events_behind_counts_the_events_that_a_member_has_not_stored() -> None:
     stage = Stage()
     a, _ = stage.found("a", "b", gates=1)
     row = {row.name: row for row in a.ask(ReadMembers(), MemberList).items}
@@ -449,8 +449,8 @@ def test_a_member_that_has_not_stored_what_is_here_is_that_many_events_behind() 
     assert row["b"].events_behind == 0
 
 
-def test_what_is_said_of_the_node_before_is_no_evidence_against_its_successor() -> None:
-    """Its disk is lost and its clock was put back, so that the old incarnation is the greater."""
+def test_a_suspicion_of_a_replaced_node_does_not_count_against_its_successor() -> None:
+    """The disk is lost and the clock was set back, so the old incarnation is the greater one."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     c.stop(keep=False)

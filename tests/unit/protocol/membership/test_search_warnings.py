@@ -1,4 +1,4 @@
-"""A node that does not find the nodes that it should find says so, and what to do."""
+"""The warnings of a node that cannot reach the peers that it expects."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from tests.unit.watching import state, warns
 ELSEWHERE = Address("10.9.9.9", PORT)
 
 
-def test_a_node_that_is_left_alone_warns_until_a_member_is_back() -> None:
+def test_an_isolated_node_warns_until_a_member_returns() -> None:
     stage = Stage()
     a, b, _ = stage.found("a", "b", "c")
     stage.cut("a")
@@ -34,7 +34,9 @@ def test_a_node_that_is_left_alone_warns_until_a_member_is_back() -> None:
 
 @pytest.mark.parametrize("is_restarted", [False, True])
 @pytest.mark.parametrize("alone_ms", range(15_000, 16_000, 250))
-def test_no_status_says_alone_beside_a_living_member(alone_ms: int, is_restarted: bool) -> None:
+def test_status_never_reports_isolation_together_with_a_live_member(
+    alone_ms: int, is_restarted: bool
+) -> None:
     stage = Stage()
     a, _ = stage.found("a", "b")
     stage.cut("a")
@@ -49,7 +51,7 @@ def test_no_status_says_alone_beside_a_living_member(alone_ms: int, is_restarted
     assert not warns(a, WarningKind.ISOLATED)
 
 
-def test_a_node_that_restarts_alone_still_knows_that_it_was_one_of_several() -> None:
+def test_a_node_that_restarts_alone_warns_of_its_missing_members() -> None:
     stage = Stage()
     a, *others = stage.found("a", "b", "c", "d", "e")
     for box in (a, *others):
@@ -59,7 +61,7 @@ def test_a_node_that_restarts_alone_still_knows_that_it_was_one_of_several() -> 
     assert warns(a, WarningKind.ISOLATED, names="b, c, d and 1 more")
 
 
-def test_a_node_that_the_others_have_left_on_purpose_does_not_warn() -> None:
+def test_a_node_does_not_warn_when_all_others_have_left_gracefully() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     b.submit(Leave())
@@ -69,7 +71,7 @@ def test_a_node_that_the_others_have_left_on_purpose_does_not_warn() -> None:
 
 
 @pytest.mark.parametrize("source", ["static", "srv"])
-def test_a_node_whose_named_peers_never_answer_warns_until_one_does(source: str) -> None:
+def test_a_node_whose_configured_peers_never_respond_warns_until_one_does(source: str) -> None:
     stage = Stage()
     a, b = stage.box("a", 1), stage.box("b", 2)
     a.start(has_peers=True)
@@ -81,7 +83,7 @@ def test_a_node_whose_named_peers_never_answer_warns_until_one_does(source: str)
     assert not warns(a, WarningKind.NO_PEER_FOUND)
 
 
-def test_a_name_that_cannot_be_looked_up_is_a_peer_that_never_answers() -> None:
+def test_a_name_that_does_not_resolve_counts_as_a_peer_that_never_responds() -> None:
     stage = Stage()
     a = stage.box("a", 1).start(has_peers=True)
     a.observe(LookUp("static", "lane-1:7744", "unknown_name", "no such name"))
@@ -89,7 +91,7 @@ def test_a_name_that_cannot_be_looked_up_is_a_peer_that_never_answers() -> None:
     assert warns(a, WarningKind.NO_PEER_FOUND)
 
 
-def test_a_node_that_is_its_only_named_peer_or_was_given_none_does_not_warn() -> None:
+def test_a_node_with_no_configured_peer_but_itself_does_not_warn() -> None:
     stage = Stage()
     a, b = stage.box("a", 1), stage.box("b", 2)
     a.start(knows=["a"], has_peers=True)
@@ -99,7 +101,7 @@ def test_a_node_that_is_its_only_named_peer_or_was_given_none_does_not_warn() ->
     assert not warns(b, WarningKind.NO_PEER_FOUND)
 
 
-def test_nodes_with_another_cookie_are_named_as_long_as_they_are_there() -> None:
+def test_nodes_with_another_cookie_are_reported_while_they_are_present() -> None:
     stage = Stage()
     a, _ = stage.found("a", "b")
     a.observe(Candidate(ELSEWHERE, "mdns", "gary", LinkFailure.OTHER_COOKIE))
@@ -110,7 +112,7 @@ def test_nodes_with_another_cookie_are_named_as_long_as_they_are_there() -> None
     assert not warns(a, WarningKind.PEER_REJECTED)
 
 
-def test_a_handshake_that_fails_again_and_again_is_named_too() -> None:
+def test_a_repeatedly_failing_handshake_is_reported() -> None:
     stage = Stage()
     (a,) = stage.found("a")
     a.observe(Candidate(ELSEWHERE, "static"))
@@ -120,7 +122,7 @@ def test_a_handshake_that_fails_again_and_again_is_named_too() -> None:
     assert warns(a, WarningKind.PEER_REJECTED, names="10.9.9.9:7744")
 
 
-def test_another_cluster_on_the_same_network_is_named_only_by_a_node_that_met_nobody() -> None:
+def test_another_cluster_on_the_network_is_reported_only_by_a_node_without_members() -> None:
     stage = Stage()
     a, _ = stage.found("a", "b")
     c = stage.box("c", 3).start()
@@ -131,7 +133,7 @@ def test_another_cluster_on_the_same_network_is_named_only_by_a_node_that_met_no
     assert warns(c, WarningKind.PEER_REJECTED)
 
 
-def test_a_network_that_swallows_large_packets_is_named_while_the_transfer_stands_still() -> None:
+def test_a_network_that_drops_large_packets_causes_a_warning_while_the_snapshot_stalls() -> None:
     stage = Stage()
     (a,) = stage.found("a", log_events_max=1)
     for number in range(9):

@@ -1,4 +1,4 @@
-"""What becomes of an exit mark before it goes."""
+"""Thinning and garbage collection of exit marks."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ def test_a_mark_that_every_disk_has_is_thinned_and_still_hides_earlier_entries(
     assert not a.shown("KA1")
     a.kill()
     a.start(knows=["b"])
-    assert is_thin(a, "KA1"), "so it is on the disk"
+    assert is_thin(a, "KA1"), "the thinned mark is on disk"
 
 
 def test_a_mark_is_not_thinned_before_a_member_that_is_away_has_it(stage: Stage) -> None:
@@ -57,8 +57,8 @@ def test_a_mark_is_not_thinned_before_a_member_that_is_away_has_it(stage: Stage)
     assert is_thin(b, "KA1")
 
 
-def test_what_a_mark_hides_by_its_request_alone_does_not_come_back(stage: Stage) -> None:
-    """The request was repeated at a node that had heard neither of the entry nor of the exit."""
+def test_a_stay_that_a_mark_hides_only_by_request_id_does_not_reappear(stage: Stage) -> None:
+    """The request was retried on a node that had received neither the entry nor the exit."""
     a, b = stage.found("a", "b")
     stage.cut("b")
     a.track("KA1", REQUEST)
@@ -78,7 +78,7 @@ def test_what_a_mark_hides_by_its_request_alone_does_not_come_back(stage: Stage)
 def test_a_mark_waits_for_the_entries_of_a_member_that_was_away(
     stage: Stage, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """The member has the mark on its disk, and what it recorded meanwhile is still on its way."""
+    """The member has the mark on disk, but the events that it recorded meanwhile are in transit."""
     monkeypatch.setattr(exit_marks, "MARKS_MS", 10_000)
     a, b = stage.found("a", "b")
     stage.cut("b")
@@ -98,7 +98,7 @@ def test_a_mark_waits_for_the_entries_of_a_member_that_was_away(
         assert not box.node.state.stays.marks_of("KA1"), "nothing is waited for any more"
 
 
-def test_when_there_are_too_many_marks_the_oldest_go_whichever_node_made_them(
+def test_excess_marks_are_dropped_oldest_first_whichever_node_made_them(
     stage: Stage, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     a, b = stage.found("a", "b")
@@ -113,7 +113,7 @@ def test_when_there_are_too_many_marks_the_oldest_go_whichever_node_made_them(
 
 
 def run_with_a_clock_years_ahead(stage, hours):
-    """A lane that is alone starts four times, records a car, and runs for so long."""
+    """Start a lone node four times; each time it records a car and runs for ``hours``."""
     (a,) = stage.found("a")
     a.exit("KA1", REQUEST)
     a.skew_ms = 3_650 * DAY_MS
@@ -142,7 +142,7 @@ def test_a_lane_that_is_off_each_night_trusts_its_clock_after_a_day_of_running(s
 def test_new_disks_whose_clocks_are_years_ahead_keep_the_marks_that_they_take_over(stage, restarts):
     (a,) = stage.found("a")
     a.exit("KA1", REQUEST)
-    a.start()  # From here on the exit keeps its time, whatever other clocks say.
+    a.start()  # From here on the exit keeps its time, whatever other clocks show.
     new = [stage.box("b", 2), stage.box("c", 3)]
     stage.cut("a")
     for box in new * (1 + restarts):

@@ -1,4 +1,4 @@
-"""Push, gap repair and anti-entropy between nodes, letter by letter."""
+"""Push, gap repair and anti-entropy between nodes, message by message."""
 
 from __future__ import annotations
 
@@ -18,9 +18,9 @@ from parkingd.protocol.wire.messages import (
 from tests.unit.scripted import Box, Letter, Stage
 
 
-def trio() -> tuple[Stage, Box, Box, Box]:
-    """Three nodes in sync, and from here on every letter is delivered by hand. The lot is never
-    almost full: nobody mints a word about that between its cars."""
+def three_in_sync() -> tuple[Stage, Box, Box, Box]:
+    """Three nodes in sync, with manual message delivery from here on. The lot is never almost full,
+    so no node mints an event about that between its cars."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c", spaces=100_000)
     stage.flows = False
@@ -45,24 +45,26 @@ def import_many(box: Box, first: int, count: int) -> None:
 
 
 def test_own_events_are_pushed_in_order_as_soon_as_they_are_durable() -> None:
-    stage, a, b, _ = trio()
+    stage, a, b, _ = three_in_sync()
     first, second = a.track("KA1"), a.track("KA2")
     pushed = [letter for letter in stage.waiting(Delta, b) if letter.sender.link is None]
     runs = [run for letter in pushed for run in letter.message.runs]  # type: ignore[union-attr]
     assert [(run.origin, run.first) for run in runs] == [first, second]
 
 
-def test_entries_of_others_may_gather_unless_somebody_waits_or_more_follows() -> None:
-    stage, a, b, _ = trio()
+def test_effects_of_remote_entries_are_deferred_unless_a_client_waits_or_more_work_follows() -> (
+    None
+):
+    stage, a, b, _ = three_in_sync()
 
     def can_defer_effects() -> bool:
-        """Of b, when it has heard all that a has sent, and its effects were not taken yet."""
+        """Whether b can defer its effects after it has received everything that a has sent."""
         for letter in stage.waiting(Delta, b):
             stage.letters.remove(letter)
             b.node.receive(letter.sender, letter.message, b.now)
-        patient = b.node.can_defer_effects
+        can_defer = b.node.can_defer_effects
         b.take()
-        return patient
+        return can_defer
 
     a.track("KA1")
     assert can_defer_effects()
@@ -71,7 +73,7 @@ def test_entries_of_others_may_gather_unless_somebody_waits_or_more_follows() ->
     a.track("KA2")
     stage.letters.clear()
     a.track("KA3")
-    assert not can_defer_effects(), "b has to ask for KA2"
+    assert not can_defer_effects(), "b has to request KA2"
     stage.flows = True
     stage.pass_ms(3_000)
     stage.flows = False
@@ -80,8 +82,8 @@ def test_entries_of_others_may_gather_unless_somebody_waits_or_more_follows() ->
     assert not can_defer_effects()
 
 
-def test_a_delta_that_comes_twice_changes_nothing() -> None:
-    stage, a, b, _ = trio()
+def test_a_duplicate_delta_changes_nothing() -> None:
+    stage, a, b, _ = three_in_sync()
     entry = a.track("KA1")
     letter = only(stage.waiting(Delta, b))
     stage.deliver(letter, keep=True)
@@ -93,7 +95,7 @@ def test_a_delta_that_comes_twice_changes_nothing() -> None:
 
 
 def test_a_delta_adds_only_the_dots_it_was_given() -> None:
-    stage, a, b, _ = trio()
+    stage, a, b, _ = three_in_sync()
     first, second = a.track("KA1"), a.track("KA2")
     b.give(a, second)
     context = b.node.state.context
@@ -103,9 +105,9 @@ def test_a_delta_adds_only_the_dots_it_was_given() -> None:
     assert stage.letters
 
 
-def test_nothing_is_passed_on_that_was_not_asked_for() -> None:
-    """What is pushed by its origin is not echoed."""
-    stage, a, b, _ = trio()
+def test_pushed_events_are_not_forwarded() -> None:
+    """Only the origin pushes an event."""
+    stage, a, b, _ = three_in_sync()
     a.track("KA1")
     stage.deliver(only(stage.waiting(Delta, b)))
     assert [letter for letter in stage.waiting(Delta) if letter.source == "b"] == []
@@ -125,8 +127,8 @@ def wants(stage: Stage) -> list[Letter]:
     return stage.waiting(Want)
 
 
-def test_a_gap_is_asked_for_at_its_origin_after_a_jitter() -> None:
-    stage, a, b, _ = trio()
+def test_a_gap_is_requested_from_its_origin_after_a_random_delay() -> None:
+    stage, a, b, _ = three_in_sync()
     first, _ = lose_the_first_of_two(stage, a, b)
     stage.pass_ms(19)
     assert wants(stage) == []
@@ -140,8 +142,8 @@ def test_a_gap_is_asked_for_at_its_origin_after_a_jitter() -> None:
     assert not b.node.state.context.has_intervals()
 
 
-def test_a_gap_that_closes_by_itself_is_not_asked_for() -> None:
-    stage, a, b, _ = trio()
+def test_a_gap_that_closes_by_itself_is_not_requested() -> None:
+    stage, a, b, _ = three_in_sync()
     first, _ = lose_the_first_of_two(stage, a, b)
     stage.pass_ms(10)
     b.give(a, first)
@@ -149,8 +151,8 @@ def test_a_gap_that_closes_by_itself_is_not_asked_for() -> None:
     assert wants(stage) == []
 
 
-def test_a_head_in_a_heartbeat_tells_of_a_lost_tail() -> None:
-    stage, a, b, _ = trio()
+def test_the_head_in_a_heartbeat_reveals_a_lost_tail() -> None:
+    stage, a, b, _ = three_in_sync()
     entry = a.track("KA1")
     stage.letters.clear()
     stage.pass_ms(300)
@@ -162,13 +164,13 @@ def test_a_head_in_a_heartbeat_tells_of_a_lost_tail() -> None:
     assert letter.message == Want(((*entry, entry[DOT_SEQ]),))
 
 
-def test_after_two_failures_at_the_origin_anybody_is_asked_and_after_four_nobody() -> None:
+def test_a_gap_request_goes_to_any_member_after_two_failures_and_stops_after_four() -> None:
     stage = Stage()
     a, b, *_ = stage.found("a", "b", "c", "d", "e", "f", gates=1)
     stage.flows = False
     lose_the_first_of_two(stage, a, b)
     asked = []
-    for _ in range(19):  # Nothing arrives but heartbeats: all count as alive.
+    for _ in range(19):  # Only heartbeats are delivered, so all nodes stay alive.
         stage.pass_ms(100)
         asked += [letter.target for letter in wants(stage) if letter.source == "b"]
         for beat in stage.waiting(Heartbeat):
@@ -180,7 +182,7 @@ def test_after_two_failures_at_the_origin_anybody_is_asked_and_after_four_nobody
     assert b.node.counters["gap_requests"] == 4
 
 
-def test_a_gap_of_a_dead_origin_is_asked_for_elsewhere() -> None:
+def test_a_gap_of_a_dead_origin_is_requested_from_another_member() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c", sync_ms=3_600_000)
     stage.flows = False
@@ -222,7 +224,7 @@ def first_pull(stage: Stage, source: Box, target: Box) -> Letter:
 
 
 def test_one_round_trip_repairs_both_sides() -> None:
-    stage, a, b, _ = trio()
+    stage, a, b, _ = three_in_sync()
     ours, theirs = a.track("KA1"), b.track("KB1")
     stage.letters.clear()
     pull = first_pull(stage, a, b)
@@ -237,8 +239,8 @@ def test_one_round_trip_repairs_both_sides() -> None:
     assert a.node.state.root() == b.node.state.root()
 
 
-def test_a_reply_that_nobody_asked_for_is_counted_and_dropped() -> None:
-    stage, a, b, _ = trio()
+def test_an_unsolicited_reply_is_counted_and_dropped() -> None:
+    stage, a, b, _ = three_in_sync()
     entry = b.track("KB1")
     pull = first_pull(stage, a, b)
     stage.letters.clear()
@@ -250,8 +252,8 @@ def test_a_reply_that_nobody_asked_for_is_counted_and_dropped() -> None:
     assert a.shown("KB1") == {entry}
 
 
-def test_a_long_backlog_comes_in_frames_with_more_until_all_is_there() -> None:
-    stage, a, b, _ = trio()
+def test_a_long_backlog_is_pulled_frame_by_frame_until_it_is_complete() -> None:
+    stage, a, b, _ = three_in_sync()
     import_many(a, 1, 3_000)
     stage.letters.clear()
     pull = first_pull(stage, b, a)
@@ -266,7 +268,7 @@ def test_a_long_backlog_comes_in_frames_with_more_until_all_is_there() -> None:
     stage.deliver(letter)
     had = b.node.state.stays.visible_count
     assert 0 < had < 3_000
-    assert b.node.state.context.upto(a.replica) < a.node.own_seq, "only what came was added"
+    assert b.node.state.context.upto(a.replica) < a.node.own_seq, "only received dots were added"
     stage.flows = True
     stage.flow()
     stage.pass_ms(5)
@@ -277,7 +279,7 @@ def test_a_long_backlog_comes_in_frames_with_more_until_all_is_there() -> None:
 
 
 def test_a_backlog_is_sent_back_in_a_few_frames_and_the_rest_is_pulled() -> None:
-    stage, a, b, _ = trio()
+    stage, a, b, _ = three_in_sync()
     import_many(a, 1, 8_000)
     stage.letters.clear()
     pull = first_pull(stage, a, b)
@@ -293,8 +295,8 @@ def test_a_backlog_is_sent_back_in_a_few_frames_and_the_rest_is_pulled() -> None
     assert b.node.state.root() == a.node.state.root()
 
 
-def test_when_a_member_falls_silent_two_others_are_asked_at_once() -> None:
-    """Its last messages may be known to one node only."""
+def test_when_a_member_falls_silent_a_node_pulls_from_two_others_at_once() -> None:
+    """The member's last events may have reached only one node."""
     stage = Stage()
     a, b, c, d = stage.found("a", "b", "c", "d", sync_ms=3_600_000)
     stage.flows = False
@@ -312,7 +314,7 @@ def test_when_a_member_falls_silent_two_others_are_asked_at_once() -> None:
 # --- the log and its floor -----------------------------------------------------------------------
 
 
-def test_events_that_every_disk_of_the_roster_has_leave_the_log() -> None:
+def test_events_that_every_members_disk_has_are_trimmed_from_the_log() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     import_many(a, 1, 10)
@@ -323,7 +325,7 @@ def test_events_that_every_disk_of_the_roster_has_leave_the_log() -> None:
         assert log.floor(a.replica) == a.node.own_seq
 
 
-def test_events_that_somebody_lacks_stay_in_the_log_however_long_it_is_silent() -> None:
+def test_events_that_a_member_lacks_stay_in_the_log_however_long_it_is_silent() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c", gates=1)
     c.stop()
@@ -336,7 +338,7 @@ def test_events_that_somebody_lacks_stay_in_the_log_however_long_it_is_silent() 
     assert c.node.counters["snapshots_joined"] == 0
 
 
-def test_past_its_cap_the_log_lets_the_oldest_go_and_a_node_without_them_takes_a_snapshot() -> None:
+def test_a_full_log_drops_its_oldest_events_and_a_node_that_lacks_them_takes_a_snapshot() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c", log_events_max=100)
     gone = c.track("KB5")
@@ -366,9 +368,9 @@ def test_a_floor_survives_a_restart() -> None:
     assert a.node.state.stays.visible_count == 10
 
 
-def test_more_holes_than_a_message_can_name_are_not_taken_in() -> None:
-    """Else this node's vector would be refused by everybody, and by its own next start."""
-    stage, a, b, _ = trio()
+def test_a_node_accepts_no_more_holes_than_a_message_can_list() -> None:
+    """Otherwise every peer, and the node itself after a restart, would reject its context."""
+    stage, a, b, _ = three_in_sync()
     holes = INTERVALS_MAX + 76
     import_many(a, 1, 2 * holes)
     stage.letters.clear()
@@ -382,8 +384,8 @@ def test_more_holes_than_a_message_can_name_are_not_taken_in() -> None:
 
 
 def test_more_early_removals_than_a_message_can_name_survive_a_restart() -> None:
-    """Exits at A of cars whose entries have not come: they arrive before what they cover."""
-    stage, a, b, c = trio()
+    """b receives exits from a before the entries that they cover."""
+    stage, a, b, c = three_in_sync()
     count = 2 * (INTERVALS_MAX + 76)
     import_many(c, 1, count)
     first = c.node.own_seq - count + 1

@@ -1,4 +1,4 @@
-"""Roots: what they compare, and the repair of a copy that is damaged under an intact context."""
+"""Roots (state checksums): when they are compared, and how a corrupt replica is repaired."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ from tests.unit.watching import warns
 
 
 def test_equal_vectors_with_holes_above_them_are_not_compared() -> None:
-    """E0, E1 covers 0 at A; B gets only 1; B and C have equal vectors and different views."""
+    """Event 1 covers event 0 at a. b receives only 1, so b and c differ at equal vectors."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c", gap_wait_ms_min=3_600_000, gap_wait_ms_max=3_600_000)
     stage.cut("a")
@@ -76,7 +76,7 @@ def test_a_digest_groups_the_nodes_by_their_root_and_names_the_silent_ones() -> 
     assert c.runs
 
 
-def test_a_node_ahead_of_its_disk_tells_no_root_rather_than_a_wrong_one() -> None:
+def test_a_node_ahead_of_its_disk_reports_no_root_rather_than_a_wrong_one() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     b.commits = False
@@ -95,7 +95,7 @@ DAMAGES = ("lost stay", "ghost of a car that left", "another plate", "another ga
 
 
 def damage(box: Box, how: str) -> None:
-    """Change the stays behind the back of everything that keeps them right."""
+    """Corrupt the stays directly, bypassing the event log."""
     stays = box.node.state.stays
     (stay,) = stays.visible("KA1")
     if stay[CAUSE] is not None:
@@ -119,7 +119,7 @@ def damage(box: Box, how: str) -> None:
 
 
 def is_alarmed(box: Box) -> bool:
-    """Whether its status tells of replicas that differ."""
+    """Whether this node's status reports diverged replicas."""
     return warns(box, WarningKind.REPLICAS_DIFFER) or warns(box, WarningKind.REPAIR_IMPOSSIBLE)
 
 
@@ -136,7 +136,7 @@ def damaged_one_of_three(how: str) -> tuple[Stage, Box, Box, Box]:
 
 
 @pytest.mark.parametrize("how", DAMAGES)
-def test_a_damaged_copy_raises_the_alarm_and_is_repaired_from_the_majority(how: str) -> None:
+def test_a_corrupt_replica_raises_a_warning_and_is_repaired_from_the_majority(how: str) -> None:
     stage, a, b, c = damaged_one_of_three(how)
     stage.pass_ms(15_000)
     assert any(box.heard("replicas_differ") for box in (a, b, c))
@@ -156,7 +156,7 @@ def test_a_damaged_copy_raises_the_alarm_and_is_repaired_from_the_majority(how: 
 
 
 @pytest.mark.parametrize("how", DAMAGES)
-def test_a_repair_is_on_the_disk(how: str) -> None:
+def test_a_repair_survives_a_restart(how: str) -> None:
     stage, a, b, _ = damaged_one_of_three(how)
     stage.pass_ms(15_000)
     b.start(knows=["a"])
@@ -164,8 +164,8 @@ def test_a_repair_is_on_the_disk(how: str) -> None:
     assert b.node.state.stays.stay_count == 3
 
 
-def test_a_repair_does_not_bring_back_what_was_closed_after_the_snapshot_was_frozen() -> None:
-    """The sender has not heard of a removal, which leaves no mark to hide the stay behind."""
+def test_a_repair_does_not_resurrect_a_stay_that_was_closed_after_the_freeze() -> None:
+    """The sender has not received a removal, and a removal leaves no mark that hides the stay."""
     stage, a, b, c = damaged_one_of_three("lost stay")
     parts = (SnapshotHeader, SnapshotChunk, SnapshotTrailer)
     stage.holds = parts
@@ -191,9 +191,9 @@ def test_a_repair_does_not_bring_back_what_was_closed_after_the_snapshot_was_fro
     assert a.shown("KC1") == {again}
 
 
-def test_the_alarm_ends_on_the_nodes_that_raised_it_too() -> None:
+def test_the_warning_is_also_cleared_on_the_nodes_that_detected_the_divergence() -> None:
     stage, a, b, c = damaged_one_of_three("lost stay")
-    for _ in range(600):  # Until both have asked the damaged one, which asks nobody.
+    for _ in range(600):  # Until a and c have both pulled from b, which never pulls.
         b.node._replication._next_sync_ms = stage.mono_ms + 6_000
         stage.pass_ms(100)
         if is_alarmed(a) and is_alarmed(c):
@@ -206,7 +206,7 @@ def test_the_alarm_ends_on_the_nodes_that_raised_it_too() -> None:
     assert not any(is_alarmed(box) for box in (a, b, c))
 
 
-def test_of_two_that_differ_nobody_is_believed_and_an_operator_is_asked() -> None:
+def test_two_diverged_nodes_repair_nothing_and_warn_the_operator() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     a.track("KA1")
@@ -222,15 +222,15 @@ def test_of_two_that_differ_nobody_is_believed_and_an_operator_is_asked() -> Non
 
 
 def test_a_node_that_holds_more_events_has_no_vote() -> None:
-    """A root belongs to a context: of another context it says nothing."""
+    """Roots are comparable only at equal contexts."""
     stage, a, b, c = damaged_one_of_three("lost stay")
     stage.holds = (RootQuery,)
     for _ in range(200):
         if stage.waiting(RootQuery):
             break
         stage.pass_ms(100)
-    asker = stage.boxes[stage.waiting(RootQuery)[0].source]
-    other = next(box for box in (a, b, c) if box is not asker)
+    requester = stage.boxes[stage.waiting(RootQuery)[0].source]
+    other = next(box for box in (a, b, c) if box is not requester)
     stage.flows = False
     for letter in stage.waiting(RootQuery):
         stage.letters.remove(letter)
@@ -239,8 +239,8 @@ def test_a_node_that_holds_more_events_has_no_vote() -> None:
         target.receive(letter.sender, letter.message)
     for letter in stage.waiting(RootAnswer):
         stage.deliver(letter)
-    asker.tick()
-    assert not asker.has_sent(SnapshotRequest)
+    requester.tick()
+    assert not requester.has_sent(SnapshotRequest)
     stage.flows = True
     stage.release()
     stage.pass_ms(20_000)

@@ -1,4 +1,4 @@
-"""The header of a snapshot: when it comes, and what is done when it does not."""
+"""The snapshot header: when it is sent, and what happens when it is lost."""
 
 from __future__ import annotations
 
@@ -19,11 +19,11 @@ HEADER_MS = 2_000
 """The default of `snapshot_header_ms`."""
 
 SLACK_MS = 500
-"""An exchange with a member finds out that this node is still behind, and asks again."""
+"""The time for an exchange to find that the node is still behind, and to retry."""
 
 
 def writes_without_a_pause(box: Box, number: int) -> None:
-    """One commit ends, and the next transaction has begun already: the disk never catches up."""
+    """Finish one commit after the next write has begun, so that the disk never catches up."""
     facts = box.disk.commit_next()
     box.submit(Track(f"KW{number}", 1, None))
     for fact in facts:
@@ -31,8 +31,8 @@ def writes_without_a_pause(box: Box, number: int) -> None:
     assert box.node.durable_seq < box.node.own_seq
 
 
-def a_busy_sender() -> tuple[Stage, Box, Box]:
-    """A always has something that is not on its disk, and B asks it for a snapshot."""
+def busy_sender() -> tuple[Stage, Box, Box]:
+    """Two nodes, of which a has an event that is not on its disk yet."""
     stage = Stage()
     a, b = stage.found("a", "b", gates=1)
     a.commits = False
@@ -43,9 +43,9 @@ def a_busy_sender() -> tuple[Stage, Box, Box]:
 # --- the sender ----------------------------------------------------------------------------------
 
 
-def test_a_sender_that_never_stops_writing_sends_what_it_had_when_it_was_asked() -> None:
-    """It waited for a moment at which nothing of its own was on the way to its disk."""
-    stage, a, b = a_busy_sender()
+def test_a_sender_that_never_stops_writing_sends_its_state_as_of_the_request() -> None:
+    """The sender must not wait for a moment at which it has no pending writes."""
+    stage, a, b = busy_sender()
     assert a.node.lot is not None
     had = a.node.own_seq
     a.receive(b.sender(b.route), SnapshotRequest(5, a.node.lot, 0))
@@ -57,7 +57,7 @@ def test_a_sender_that_never_stops_writing_sends_what_it_had_when_it_was_asked()
 
 
 def test_a_header_names_nothing_that_is_not_on_the_senders_disk() -> None:
-    _, a, b = a_busy_sender()
+    _, a, b = busy_sender()
     assert a.node.lot is not None
     a.receive(b.sender(b.route), SnapshotRequest(5, a.node.lot, 0))
     a.tick()
@@ -68,8 +68,8 @@ def test_a_header_names_nothing_that_is_not_on_the_senders_disk() -> None:
     assert own == a.node.durable_seq
 
 
-def test_a_node_that_asks_again_while_the_disk_is_slow_gets_one_answer_to_the_last_one() -> None:
-    _, a, b = a_busy_sender()
+def test_requests_retried_during_a_slow_commit_get_one_reply_to_the_last_of_them() -> None:
+    _, a, b = busy_sender()
     assert a.node.lot is not None
     had = a.node.own_seq
     a.receive(b.sender(b.route), SnapshotRequest(5, a.node.lot, 0))
@@ -87,8 +87,8 @@ def test_a_node_that_asks_again_while_the_disk_is_slow_gets_one_answer_to_the_la
 
 
 @pytest.mark.parametrize("rest", ["nothing", "chunks", "everything"])
-def test_a_header_that_does_not_come_is_asked_for_again(rest: str) -> None:
-    """Chunks alone say nothing: without their header nobody knows where they belong."""
+def test_a_lost_header_causes_a_new_request(rest: str) -> None:
+    """Chunks cannot be used without their header."""
     stage, a, c = a_joiner()
     stage.letters.remove(header(stage))
     assert c.node._snapshots.is_receiving
@@ -107,7 +107,7 @@ def test_a_header_that_does_not_come_is_asked_for_again(rest: str) -> None:
     assert c.node.state.root() == a.node.state.root()
 
 
-def test_a_header_within_its_time_is_waited_for() -> None:
+def test_a_header_that_arrives_before_the_timeout_is_accepted() -> None:
     stage, a, c = a_joiner()
     stage.pass_ms(HEADER_MS - 200)
     assert len(c.has_sent(SnapshotRequest)) == 1
@@ -117,7 +117,7 @@ def test_a_header_within_its_time_is_waited_for() -> None:
     assert c.node.state.root() == a.node.state.root()
 
 
-def test_what_follows_the_header_has_the_longer_time() -> None:
+def test_the_chunks_have_a_longer_timeout_than_the_header() -> None:
     stage, a, c = a_joiner()
     stage.deliver(header(stage))
     stage.pass_ms(2 * HEADER_MS)

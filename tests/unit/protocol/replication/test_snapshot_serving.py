@@ -1,4 +1,4 @@
-"""The sender of snapshots: to whom, how many at a time, how many chunks in flight."""
+"""The snapshot sender: which requests it serves, how many at a time, and its flow control."""
 
 from __future__ import annotations
 
@@ -18,8 +18,8 @@ from tests.unit.protocol.replication.test_snapshots import PARTS, a_joiner, head
 from tests.unit.scripted import Stage
 
 
-def test_a_snapshot_is_given_whether_the_join_of_the_asker_is_here_or_not() -> None:
-    """The join of a node with a record of its own may have left all logs long ago."""
+def test_a_snapshot_is_sent_even_if_the_requesters_join_event_is_unknown() -> None:
+    """If the requester already has data, its join may have been trimmed from all logs long ago."""
     stage = Stage()
     a, _ = stage.found("a", "b")
     c = stage.box("c", 3).start(knows=["a"])
@@ -30,7 +30,7 @@ def test_a_snapshot_is_given_whether_the_join_of_the_asker_is_here_or_not() -> N
     assert len(a.has_sent(SnapshotHeader)) == before + 1
 
 
-def test_only_so_many_chunks_are_in_flight() -> None:
+def test_the_chunks_in_flight_are_limited_by_the_credit() -> None:
     stage, _, _ = a_joiner((CHUNK_CREDIT + 3) * CHUNK_RECORDS_MAX)
     assert len(stage.waiting(SnapshotChunk)) == CHUNK_CREDIT
     stage.deliver(header(stage))
@@ -41,7 +41,7 @@ def test_only_so_many_chunks_are_in_flight() -> None:
     assert len(stage.waiting(SnapshotChunk)) == CHUNK_CREDIT
 
 
-def test_a_node_serves_four_at_a_time_and_tells_a_fifth_to_come_again() -> None:
+def test_a_node_serves_four_transfers_at_a_time_and_refuses_a_fifth() -> None:
     stage = Stage()
     a, *_ = stage.found("a", "b", "c", "d", "e", "f")
     assert a.node.lot is not None
@@ -54,10 +54,10 @@ def test_a_node_serves_four_at_a_time_and_tells_a_fifth_to_come_again() -> None:
     stage.pass_ms(11_000)
     f = stage.boxes["f"]
     a.receive(f.sender(f.route), SnapshotRequest(6, a.node.lot, 0))
-    assert len(stage.waiting(SnapshotHeader, f)) == 1, "who takes nothing for ten seconds is let go"
+    assert len(stage.waiting(SnapshotHeader, f)) == 1, "an idle transfer is dropped after 10 s"
 
 
-def test_a_sender_that_lacks_too_much_itself_sends_no_snapshot() -> None:
+def test_a_sender_that_is_too_far_behind_sends_no_snapshot() -> None:
     """Its early removals would not fit the header, and the receiver would refuse it."""
     stage = Stage()
     a, b = stage.found("a", "b")

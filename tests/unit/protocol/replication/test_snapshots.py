@@ -1,4 +1,4 @@
-"""Snapshots between nodes: streamed into an empty joiner, staged by everybody else."""
+"""Snapshot transfers: streamed into an empty joiner, and staged by any other node."""
 
 from __future__ import annotations
 
@@ -56,8 +56,8 @@ def a_joiner(cars: int = CARS, *, skew_ms: int = 0) -> tuple[Stage, Box, Box]:
     return stage, a, c
 
 
-def a_member_behind() -> tuple[Stage, Box, Box, Dot]:
-    """A member that was away while the others' logs let go; it holds a car they saw leave."""
+def lagging_member() -> tuple[Stage, Box, Box, Dot]:
+    """A member that was down while the logs were trimmed, and still holds a car that has left."""
     stage = Stage()
     a, _, c = stage.found("a", "b", "c", log_events_max=50)
     gone = a.track("KB1")
@@ -93,7 +93,7 @@ def header(stage: Stage) -> Letter:
 # --- streamed ----------------------------------------------------------------------------------
 
 
-def test_an_empty_joiner_has_the_whole_record_after_a_streamed_snapshot() -> None:
+def test_an_empty_joiner_has_the_whole_state_after_a_streamed_snapshot() -> None:
     stage, a, c = a_joiner()
     stage.release()
     stage.pass_ms(3_000)
@@ -114,7 +114,8 @@ def test_the_senders_context_has_the_joiners_join_before_it_freezes() -> None:
 
 
 def test_the_highest_hybrid_time_travels_in_the_header(monkeypatch: pytest.MonkeyPatch) -> None:
-    """The exit was minted by a fast clock and its mark is collected: no record tells of it."""
+    """A node with a fast clock minted the exit, and its mark is collected: no record has its
+    time."""
     monkeypatch.setattr(exit_marks, "MARKS_MS", 1_000)
     stage = Stage()
     a, b = stage.found("a", "b")
@@ -152,7 +153,7 @@ def test_nothing_is_minted_or_answered_from_a_half_joined_state() -> None:
 
 
 def test_events_inside_the_frozen_context_that_arrive_during_a_streamed_join_are_ignored() -> None:
-    """E0, E1 covers 0 at A; freeze; chunk (1) is applied; 0 comes by another way."""
+    """Event 1 covers event 0 at a. The chunk with 1 is applied, then 0 arrives in a delta."""
     stage = Stage()
     a, b = stage.found("a", "b")
     zero, one = a.track("KA1"), a.track("KA1")
@@ -171,7 +172,7 @@ def test_events_inside_the_frozen_context_that_arrive_during_a_streamed_join_are
     assert c.shown("KA1") == {one}
 
 
-def test_events_that_were_ignored_during_a_streamed_join_come_again() -> None:
+def test_events_that_were_ignored_during_a_streamed_join_are_fetched_again() -> None:
     stage, a, c = a_joiner(10)
     stage.deliver(header(stage))
     late = a.track("KB1")
@@ -181,8 +182,8 @@ def test_events_that_were_ignored_during_a_streamed_join_come_again() -> None:
     assert c.shown("KB1") == {late}
 
 
-def test_an_answer_to_what_was_asked_before_the_snapshot_brings_no_second_one() -> None:
-    """It names an event that the snapshot has not, and tells how far behind c was when it asked."""
+def test_a_reply_to_a_pull_from_before_the_snapshot_causes_no_second_snapshot() -> None:
+    """The reply names an event that the snapshot lacks, and shows how far behind c used to be."""
     stage, a, c = a_joiner(10)
     stage.holds = (*PARTS, Pull, PullReply)
     for _ in range(50):
@@ -204,7 +205,7 @@ def test_an_answer_to_what_was_asked_before_the_snapshot_brings_no_second_one() 
 
 
 def test_a_member_that_lacks_an_event_takes_no_snapshot_of_a_node_that_has_just_joined() -> None:
-    """c has it by a snapshot, and so not in its log; in that of a it is."""
+    """c received the event in a snapshot, so only a has it in its log."""
     stage = Stage()
     a, b = stage.found("a", "b", sync_ms=3_600_000)
     stage.pass_ms(8_000)
@@ -291,7 +292,7 @@ def test_a_streamed_join_commits_in_one_transaction() -> None:
 
 
 def test_a_staged_join_changes_nothing_before_the_trailer() -> None:
-    stage, a, c, gone = a_member_behind()
+    stage, a, c, gone = lagging_member()
     before = (c.node.state.root(), c.node.state.context.parts())
     stage.deliver(header(stage))
     while stage.waiting(SnapshotChunk):
@@ -306,7 +307,7 @@ def test_a_staged_join_changes_nothing_before_the_trailer() -> None:
 
 @pytest.mark.parametrize("how", ["abort", "crash in the middle", "wrong count"])
 def test_a_staged_join_is_all_or_nothing(how: str) -> None:
-    stage, a, c, gone = a_member_behind()
+    stage, a, c, gone = lagging_member()
     before = (c.node.state.root(), c.node.state.context.parts())
     stage.deliver(header(stage))
     while stage.waiting(SnapshotChunk):
@@ -337,7 +338,7 @@ def test_a_staged_join_is_all_or_nothing(how: str) -> None:
 
 
 def test_own_events_of_a_member_survive_a_staged_join_and_reach_the_others() -> None:
-    stage, a, c, _ = a_member_behind()
+    stage, a, c, _ = lagging_member()
     own = c.track("KC1")
     stage.deliver(header(stage))
     between = c.track("KC2")
@@ -349,8 +350,8 @@ def test_own_events_of_a_member_survive_a_staged_join_and_reach_the_others() -> 
     assert c.node.state.root() == a.node.state.root()
 
 
-def test_events_that_arrive_while_a_snapshot_is_staged_are_applied_as_ever() -> None:
-    stage, a, c, _ = a_member_behind()
+def test_events_that_arrive_while_a_snapshot_is_staged_are_applied_as_usual() -> None:
+    stage, a, c, _ = lagging_member()
     stage.deliver(header(stage))
     late = a.track("KD1")
     stage.flow()
@@ -362,8 +363,8 @@ def test_events_that_arrive_while_a_snapshot_is_staged_are_applied_as_ever() -> 
 
 
 def test_events_inside_the_frozen_context_that_arrive_between_two_slices_are_ignored() -> None:
-    """E0, E1 covers 0 at A; 1 is in the snapshot, and 0 comes by another way."""
-    stage, a, c, _ = a_member_behind()
+    """Event 1 covers event 0 at a. The snapshot has 1, and 0 arrives in a delta."""
+    stage, a, c, _ = lagging_member()
     (one,) = a.shown("KB2")
     zero = (one[DOT_ORIGIN], one[DOT_SEQ] - 1)
     assert not c.node.state.context.contains(*zero)
