@@ -231,7 +231,7 @@ def test_all_nodes_of_a_car_park_have_one_admission_mode(
     larry = start(cluster, "larry", one)
     gary = cluster.fail_to_start("gary")
     assert gary.status == 2
-    assert "has another --admission than this one, which is local" in gary.complaint
+    assert "a different --admission; this node uses local" in gary.complaint
     larry.stop()
     assert "with --admission strong; start it so" in cluster.fail_to_start("larry").complaint
     local = cluster.start("harry")

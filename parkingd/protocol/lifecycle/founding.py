@@ -80,8 +80,8 @@ class Founding:
             return
         own = shared.settings.admission
         shared.outbox.end = Stop(
-            f"the node at {address} has another --admission than this one, which is {own}",
-            "give all nodes of a car park the same: see docs/howto-strong.md",
+            f"the node at {address} uses a different --admission; this node uses {own}",
+            "give all nodes of a car park the same --admission: see docs/howto-strong.md",
         )
 
     def _mint_join(self, now: Now) -> None:

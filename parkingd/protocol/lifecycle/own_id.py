@@ -24,8 +24,8 @@ from parkingd.protocol.effects import Level
 from parkingd.protocol.membership.peering import RUNS_TWICE
 from parkingd.protocol.node_context import NodeContext
 
-HELD_ELSEWHERE = "members hold later events of this replica than its disk"
-UNCONFIRMED = "not every member could say that it holds no later event of this replica"
+HELD_ELSEWHERE = "members hold events of this replica that are missing from its disk"
+UNCONFIRMED = "not every member confirmed that it holds no later event of this replica"
 
 
 class OwnId:

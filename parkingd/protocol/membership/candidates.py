@@ -109,7 +109,7 @@ class Candidates:
         known.dialled = candidate.mismatch is None
         if candidate.mismatch is not None:
             known.state = candidate.mismatch.value
-            known.detail = "its announcement says so"
+            known.detail = "according to its announcement"
 
     def on_gossip(self, address: Address, name: str, now: Now) -> None:
         """Handle a report from the member ``name`` that a node listens at this address.
@@ -184,10 +184,10 @@ class Candidates:
             known.detail = {
                 LinkFailure.REFUSED: "nobody listens there",
                 LinkFailure.TIMEOUT: "no answer",
-                LinkFailure.OTHER_COOKIE: "the handshake failed: another cookie or cluster",
-                LinkFailure.PROTOCOL_VERSION: "it speaks another protocol version",
-                LinkFailure.OTHER_CLUSTER: "it belongs to another cluster",
-                LinkFailure.OTHER_ADMISSION: "it was started with another --admission",
+                LinkFailure.OTHER_COOKIE: "handshake failed: different cookie or cluster",
+                LinkFailure.PROTOCOL_VERSION: "the node uses a different protocol version",
+                LinkFailure.OTHER_CLUSTER: "the node belongs to a different cluster",
+                LinkFailure.OTHER_ADMISSION: "the node uses a different --admission",
             }[fact.failure]
 
     @property
@@ -327,7 +327,7 @@ class Candidates:
         member = self._shared.members.get(entry.name or "")
         is_silent = member is not None and member.state in _SILENT
         if entry.state == STATE_CONNECTED and is_silent:
-            entry.state, entry.detail = STATE_TRYING, "it fell silent"
+            entry.state, entry.detail = STATE_TRYING, "the node stopped responding"
 
     def _needs_hello(self, entry: CandidateEntry) -> bool:
         if not entry.dialled or entry.state == STATE_SELF:

@@ -41,8 +41,8 @@ GOSSIP_INTERVAL_MS: Final = 10_000
 too, but they may be lost, and two members that join at the same moment are not in each other's
 list. Half: two members that only a third one knows connect after 5 s instead of 10 s. Double: half
 as many hellos between nodes that already know each other."""
-RUNS_TWICE = "another machine runs with this replica id"
-REFUSED_BY_MEMBERS = "a member of version 0.1.0 has let this replica go"
+RUNS_TWICE = "another running node has the same replica id"
+REFUSED_BY_MEMBERS = "a member of version 0.1.0 has decommissioned this replica"
 
 
 class PeeringListener(Protocol):

@@ -50,16 +50,16 @@ class Decommissioning:
             dots = tuple(self._set_waited_for(replica, False, now) for replica in gone)
             text = f"{name} is no longer waited for"
             if shared.common_level() < LEVEL_OF_DECOMMISSIONING:
-                text += ", but by members of version 0.1.0 until they are upgraded"
+                text += ", except by members of version 0.1.0 until they are upgraded"
             return Change((), dots, (), text)
         if name == shared.settings.name or (member is not None and member.state is ALIVE):
             return Failure(
                 ErrorCode.MEMBER_ALIVE,
                 f"{name} is alive",
-                "only a dead member can be forgotten; stop it with `leave` if it should go",
+                "only a dead member can be forgotten; stop it with `leave` first",
             )
         is_known = any(join.name == name for join in state.metadata.names.values())
-        hint = "it has been forgotten already" if is_known else "see `parkingd-ctl members`"
+        hint = "it has already been forgotten" if is_known else "see `parkingd-ctl members`"
         return Failure(ErrorCode.UNKNOWN_MEMBER, f"no member called {name} is waited for", hint)
 
     def leave(self, now: Now) -> None:

@@ -124,15 +124,15 @@ class Snapshots:
         if receiving is None or receiving.header == header:
             return
         if receiving.header is not None:
-            self._abort("a second header", now)
+            self._abort("received a second header", now)
             return
         if header.lot != self._shared.lot:
-            self._abort("another lot", now)
+            self._abort("the snapshot belongs to another lot", now)
             return
         replica = self._shared.replica
         if from_wire(header.context).highest(replica.id) > replica.own_seq:
             # This disk was cloned or rolled back: the next exchange leads to a new replica id.
-            self._abort("it has events of this replica that are not on this disk", now)
+            self._abort("it has events of this replica that this disk lacks", now)
             return
         receiving.header = header
         receiving.deadline_ms = now.mono_ms + self._shared.settings.snapshot_timeout_ms
@@ -229,10 +229,10 @@ class Snapshots:
             joining = self._repaired if receiving.repair else self._merged
             yield from joining(receiving, header, context)
         elif receiving.records != trailer.records:
-            raise WireError("malformed", "a snapshot with another count than it says")
+            raise WireError("malformed", "the snapshot has the wrong number of records")
         state.join_context(context, header.early, header.hybrid_high, metadata)
         if receiving.streams and state.root() != trailer.root:
-            raise WireError("malformed", "a snapshot with another root than it says")
+            raise WireError("malformed", "the snapshot does not match its root")
         self._shared.replica.raise_floors(context)
         self._shared.replica.apply_unknown_events()
 
@@ -285,7 +285,7 @@ class Snapshots:
                 unpack_requests_untrusted(payload)
             yield
         if counted != announced:
-            raise WireError("malformed", "a snapshot with another count than it says")
+            raise WireError("malformed", "the snapshot has the wrong number of records")
 
     def _finish(self, receiving: Receiving, now: Now) -> None:
         shared = self._shared
@@ -342,7 +342,7 @@ class Snapshots:
         gone = member is None or member.state in GONE
         if gone or now.mono_ms >= receiving.deadline_ms:
             began = gone or receiving.header is not None
-            self._abort("the sender fell silent" if began else "it did not begin", now)
+            self._abort("the sender stopped responding" if began else "no header arrived", now)
 
     def next_deadline(self, now_ms: int) -> int | None:
         """When `tick` has something to do."""

@@ -443,7 +443,7 @@ def test_a_node_of_another_admission_mode_does_not_found_its_own_lot() -> None:
     a = stage.box("a", 1).start()
     a.observe(ConnectionFailed(Address("10.0.0.9", 7744), LinkFailure.OTHER_ADMISSION))
     assert a.end is not None
-    assert "another --admission than this one, which is local" in str(a.end.error)
+    assert "a different --admission; this node uses local" in str(a.end.error)
     (b,) = Stage().found("b")
     b.observe(ConnectionFailed(Address("10.0.0.9", 7744), LinkFailure.OTHER_ADMISSION))
     assert b.end is None
