@@ -58,7 +58,7 @@ def main(argv: Sequence[str] | None = None) -> int:
     except OSError as error:
         where = error.filename or "standard output"
         trouble = Trouble(
-            "output", f"{where}: {error.strerror}", "make room there, or choose another"
+            "output", f"{where}: {error.strerror}", "free some space there, or write elsewhere"
         )
         report(sys.stderr, _wants_json(argv), trouble)
         os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
@@ -90,7 +90,7 @@ def _interrupted(session: Session) -> Trouble:
     return Trouble(
         "interrupted",
         f"interrupted; {session.may_have}",
-        f"repeat it with --request-id {session.request_id.hex()}",
+        f"retry with --request-id {session.request_id.hex()}",
     )
 
 

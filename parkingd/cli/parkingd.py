@@ -53,41 +53,41 @@ SUMMARY: Final = "Run one node of a car park that no single machine can take dow
 EXAMPLES: Final = (
     Example(
         "parkingd --name gary",
-        "Start a node. `parkingd-ctl invite` prints what to type on other machines.",
+        "Start a node. `parkingd-ctl invite` prints the command for other machines.",
     ),
     Example(
         "parkingd --name north --cluster airport --spaces 400 --gates 6",
-        "Found a car park, or join it if it is there.",
+        "Create a car park, or join it if it exists.",
     ),
     Example(
         "parkingd --name south --no-mdns --peer 10.0.0.2:7744 --peer 10.0.0.3:7744",
-        "Join by address, where multicast does not reach.",
+        "Join by address, where multicast is not available.",
     ),
 )
 NOTES: Final = """\
-It stays in the foreground; Ctrl-C hands over and stops it. Ask it with
-parkingd-ctl. What a flag says can also be said by an environment variable or in
-a TOML file (try --print-config). A flag wins over a variable, a variable over
-the file.
+The daemon stays in the foreground; Ctrl-C hands over its gates and stops it.
+Control it with parkingd-ctl. Settings come from flags, environment variables
+and a TOML file (try --print-config). A flag overrides a variable, and a
+variable overrides the file.
 """
 EXIT_STATUS: Final = (
-    ("0", "The node has handed over and left."),
-    ("2", "It cannot start like this; one line says why and what to do."),
+    ("0", "The node handed over its gates and left the cluster."),
+    ("2", "The node cannot start; one line gives the cause and the remedy."),
     ("70", "A bug."),
-    ("130", "Interrupted before it had started."),
+    ("130", "Interrupted during startup."),
 )
 
 _REST: Final = (
-    ("--check-config", "Check the configuration, start nothing and leave."),
+    ("--check-config", "Validate the configuration and exit."),
     (
         "--print-config",
-        "Print the configuration as TOML, with the origin of each value, and leave.",
+        "Print the configuration as TOML, with the origin of each value, and exit.",
     ),
-    ("--version", "Print the versions of parkingd and of what it runs on, and leave."),
-    ("--help", "Print this help and leave."),
+    ("--version", "Print the versions of parkingd and its dependencies, and exit."),
+    ("--help", "Print this help and exit."),
 )
 
-_BY_DEBUG: Final = ", with what PARKINGD_LOG_LEVEL=debug shows"
+_BY_DEBUG: Final = " with the output of PARKINGD_LOG_LEVEL=debug"
 
 _log = logging.getLogger("parkingd")
 
@@ -189,7 +189,7 @@ def _cookie_warnings(config: Config) -> tuple[str, ...]:
         path = config.home / DEFAULT_FILE
         if not path.exists():
             if not os.access(config.home, os.W_OK | os.X_OK):
-                raise ConfigError(f"cannot make the cookie {path}", NAME_A_COOKIE)
+                raise ConfigError(f"cannot create the cookie {path}", NAME_A_COOKIE)
             return ()
     cookie = load_cookie(
         text=config.cookie, file=config.cookie_file, home=config.home, data_dir=config.data_dir
@@ -279,7 +279,7 @@ def config_as_toml(config: Config) -> str:
         origin = config.origins[option.key]
         value: object = getattr(config, option.key)
         if value is None:
-            said = option.default if origin == DEFAULT else f"overruled; from {origin}"
+            said = option.default if origin == DEFAULT else f"overridden; from {origin}"
             lines.append(f"# {option.key} is not set  # {said}")
         elif option.key in ("cookie", "join"):
             lines.append(f'# {option.key} = "********"  # masked; from {origin}')
@@ -305,7 +305,7 @@ def _toml(value: object) -> str:
         case str() | Path() | Address() | EtcdAddress():
             return _toml_text(str(value))
         case _:
-            raise AssertionError(f"no setting is a {type(value).__name__}")
+            raise AssertionError(f"unexpected type of setting: {type(value).__name__}")
 
 
 def _toml_text(text: str) -> str:
@@ -332,7 +332,7 @@ def _print(text: str) -> int:
             os.dup2(nowhere.fileno(), sys.stdout.fileno())
         if error.errno != errno.EPIPE:
             raise UsageError(
-                f"cannot write to standard output: {error.strerror}", "send it elsewhere"
+                f"cannot write to standard output: {error.strerror}", "redirect it elsewhere"
             ) from error
     return EXIT_DONE
 

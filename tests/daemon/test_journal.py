@@ -91,7 +91,7 @@ def test_events_are_followed_over_a_restart_and_old_ones_are_forgotten_at_the_st
     assert (days[0]["entries"], days[-1]["exits"]) == (1, 1), "cars outlive their lines"
     assert [day["peak"] for day in days] == [1] * len(days)
     assert len(days) in (9, 10)  # Midnight may pass meanwhile.
-    assert "nothing is known here of the time before" in gary.ctl(*asked).err
+    assert "this node has no data before" in gary.ctl(*asked).err
     client.close()
     gary.stop()
     with closing(sqlite3.connect(cluster.data_dir("gary") / "parkingd.db")) as stored:

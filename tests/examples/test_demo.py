@@ -225,9 +225,9 @@ def test_the_cars_of_the_show_are_those_of_the_day(day: str) -> None:
 @pytest.mark.parametrize(
     ("flags", "says"),
     [
-        (["--speed", "0"], "--speed 0 makes no sense"),
-        (["--kill-every", "nan"], "--kill-every nan makes no sense"),
-        (["--seconds", "5", "--minutes", "1"], "exclude each other"),
+        (["--speed", "0"], "--speed 0 is out of range"),
+        (["--kill-every", "nan"], "--kill-every nan is out of range"),
+        (["--seconds", "5", "--minutes", "1"], "mutually exclusive"),
         (["--day", "sunday"], "--day is trier, oldenburg or ulm"),
     ],
 )

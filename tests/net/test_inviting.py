@@ -30,7 +30,7 @@ def invited(host: Daemon, *words: str) -> list[str]:
     """The flags of the line that ``invite`` prints, without the name."""
     answer = ctl_plain("invite", *words, "--control", f"ipc://{host.control}", "-o", "table")
     assert answer.status == 0, answer.err
-    assert "it holds the cookie" in answer.err
+    assert "it contains the cookie" in answer.err
     program, name, _, *flags = shlex.split(answer.out)
     assert (program, name) == ("parkingd", "--name")
     return flags
@@ -45,7 +45,7 @@ def test_a_second_machine_joins_by_the_line_that_the_first_prints(strangers: Net
     second = strangers.boot("lane-2", *flags, mdns=False)
     strangers.until_together()
     agree([first, second])
-    for name, why in (("lane-2", "is alive"), ("lane 3", "is not a node name")):
+    for name, why in (("lane-2", "is already running"), ("lane 3", "is not a node name")):
         refused = first.ctl("invite", name)
         assert (refused.status, why in refused.error["reason"]) == (2, True)
     assert second.plates() == ["ABC123"]

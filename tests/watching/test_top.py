@@ -205,7 +205,7 @@ def test_a_frozen_daemon_is_stale_and_not_gone_and_keys_still_work(cluster: Clus
         window.until_shown("gary", "inside")
         gary.process.send_signal(signal.SIGSTOP)
         try:
-            window.until_shown("STALE", "gary lives, but has not answered")
+            window.until_shown("STALE", "gary is running, but has not responded")
             window.type(b"?")
             window.until_shown("mask plates")
             window.type(b"?")

@@ -71,7 +71,7 @@ def script_for(shell: str) -> str:
 def _ctl_tree() -> argparse.ArgumentParser:
     root = argparse.ArgumentParser(prog=PROGRAM, add_help=False)
     add_global_flags(root)
-    root.add_argument("--version", action="store_true", help="print the version and leave")
+    root.add_argument("--version", action="store_true", help="print the version and exit")
     commands = root.add_subparsers()
     for name, described in COMMANDS.items():
         parser = commands.add_parser(name, help=described.summary, add_help=False)

@@ -96,7 +96,7 @@ def _exit(session: Session) -> int:
     unmatched = session.ask("unmatched", {"dot": [int(replica, 16), seq]})
     if isinstance(unmatched, Trouble):
         session.show(answer)
-        session.warn([f"nobody said which plates inside are like it: {unmatched.reason}"])
+        session.warn([f"cannot look up similar plates inside: {unmatched.reason}"])
         return EXIT_DONE
     alike = [stay for item in unmatched["items"] for stay in item["alike"]]
     session.show(answer | {"alike": alike})
@@ -134,7 +134,7 @@ def _conflicts(session: Session) -> int:
     if not isinstance(answer, Trouble) and answer["items"]:
         session.advise(
             "remove the stay that is wrong; if the car has left, `parkingd-ctl exit PLATE GATE`"
-            " closes all of a plate",
+            " closes all its stays",
             repeat=False,
         )
     return status
@@ -150,7 +150,7 @@ def _leave(session: Session) -> int:
     answer = session.ask("leave", {})
     status = session.tell(answer)
     if not isinstance(answer, Trouble) and session.socket and not await_end(session.socket):
-        session.warn([f"it has left, and its process still runs after {ENDED_WAIT_S:.0f} s"])
+        session.warn([f"the node has left, but its process still runs after {ENDED_WAIT_S:.0f} s"])
     return status
 
 
@@ -323,8 +323,8 @@ def parse_condition(text: str) -> list[str | int | bool]:
     else:
         meant = did_you_mean(key, (*COUNTED, *FLAGS))
     raise UsageError(
-        f"{text!r} is no condition to wait for",
-        f"{meant} There are members=N, gates=N, inside=N, members>=N, synced and ready".lstrip(),
+        f"{text!r} is not a valid condition",
+        f"{meant} Use members=N, gates=N, inside=N, members>=N, synced or ready".lstrip(),
     )
 
 

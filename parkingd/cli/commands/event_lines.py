@@ -87,7 +87,7 @@ def chosen_types(given: Sequence[str] | None) -> tuple[str, ...]:
     for word in chosen:
         if word not in EVENT_TYPES:
             raise UsageError(
-                f"no event is of type {word!r}",
+                f"unknown event type {word!r}",
                 did_you_mean(word, EVENT_TYPES) or f"the types are {', '.join(EVENT_TYPES)}",
             )
     return chosen

@@ -25,8 +25,8 @@ EVENT_COLUMNS: Final = ("time", "type", "plate", "gate", "replica", "seq", "deta
 
 _EMPTY_LOG: Final = (
     "empty_log",
-    "the event log is empty: every member has all of it on its disk",
-    "`parkingd-ctl log --format csv` lists what has happened",
+    "the event log is empty: every member has saved all events",
+    "`parkingd-ctl log --format csv` lists past events",
 )
 
 

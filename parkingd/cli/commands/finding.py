@@ -55,7 +55,7 @@ def _letters(part: str) -> str:
     """The regular expression for the text between two asterisks, which may be empty."""
     letters = normalise_plate(part)
     if letters is None and any(map(str.isalnum, part)):
-        raise UsageError(f"{part!r} is no part of a plate", "a * stands for what you do not know")
+        raise UsageError(f"{part!r} is not a valid part of a plate", "* matches any characters")
     return re.escape(letters or "")
 
 

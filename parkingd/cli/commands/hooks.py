@@ -43,7 +43,7 @@ class Hook:
         program is not found.
         """
         if shutil.which(program[0], path=environ.get("PATH")) is None:
-            raise UsageError(f"there is no program {program[0]!r} to run", "watch -- CMD ARG...")
+            raise UsageError(f"program {program[0]!r} not found", "watch -- CMD ARG...")
         self._program = tuple(program)
         self._run_s_max = run_s_max
         self._environ = dict(environ)
@@ -83,12 +83,12 @@ class Hook:
         except OSError as error:
             return f"cannot be run: {error.strerror}"
         except subprocess.TimeoutExpired:
-            return f"was ended after {self._run_s_max:g} s"
+            return f"was killed after {self._run_s_max:g} s"
         finally:
             if child is not None:
                 _end(child)
         if child.returncode < 0:
-            return f"was ended by {_name_of_signal(-child.returncode)}"
+            return f"was killed by {_name_of_signal(-child.returncode)}"
         return f"failed with status {child.returncode}" if child.returncode else None
 
 

@@ -52,7 +52,7 @@ def run_import(session: Session) -> int:
             source, lambda: _named_gates(client), Choices(given.encoding, given.dates, given.gate)
         )
         understood = cars.understood
-        early = [f"columns that were not used: {', '.join(understood.unused)}"]
+        early = [f"unused columns: {', '.join(understood.unused)}"]
         early = early if understood.unused else []
         if not session.wants_json:
             _print_format(session, understood)
@@ -78,8 +78,8 @@ def _named_gates(client: ControlClient) -> dict[str, int]:
     answer = client.call("gates", {})
     if isinstance(answer, Trouble):
         raise UsageError(
-            f"the file names gates, and their names are not known: {answer.reason}",
-            "write the numbers of the gates, or try again",
+            f"the file uses gate names, but they cannot be fetched: {answer.reason}",
+            "use gate numbers in the file, or try again",
         )
     return {row["name"]: row["gate"] for row in answer["items"] if row.get("name")}
 
@@ -90,7 +90,7 @@ def _print_format(session: Session, understood: Understood) -> None:
     encoding = f", {understood.encoding}" if understood.encoding else ""
     lines = [f"{session.args.file}: {rows}, {understood.form}{encoding}"]
     if understood.header is not None:
-        lines.append(f"line {understood.header} names the columns")
+        lines.append(f"line {understood.header} is the header")
     named = [f"{what} from {name!r}" for what, name in understood.columns.items()]
     if understood.rows:
         lines.append(", ".join(named) + (f", {understood.dates}" if understood.dates else ""))

@@ -28,27 +28,27 @@ _UNIT_S: Final = {"s": 1, "m": 60, "h": 3_600, "d": 86_400}
 
 _STATES: Final = {
     "other_cookie": (
-        "the node there has another cookie",
-        "type `parkingd-ctl invite` here, stop the node there, and start it with what is printed",
+        "the other node has a different cookie",
+        "run `parkingd-ctl invite` here, and restart the other node with the printed command",
     ),
     "other_cluster": (
-        "the node there has another cluster name",
+        "the other node has a different cluster name",
         "start one of the two with the --cluster of the other",
     ),
     "other_admission": (
-        "the node there has another --admission",
+        "the other node has a different --admission",
         "start both with the same --admission: see docs/howto-strong.md",
     ),
     "protocol_version": (
-        "the node there speaks another version of the protocol",
+        "the other node uses a different protocol version",
         "install the same version of parkingd on both",
     ),
-    "self": ("this node itself listens there", "name the address of another machine"),
+    "self": ("that is this node's own address", "give the address of another machine"),
 }
 """The `discover` states that end the wait with an error, each with its message and hint."""
 _WAITING: Final = {
-    "refused": "nothing listens there: does parkingd run there, and with this port?",
-    "timeout": "nothing comes back: is there a firewall, or is the address wrong?",
+    "refused": "connection refused: is parkingd running there, on this port?",
+    "timeout": "no response: is there a firewall, or is the address wrong?",
 }
 
 
@@ -64,14 +64,14 @@ def run_invite(session: Session) -> int:
     if name is None:
         name = _free_name(set(states))
     elif states.get(name) == "alive":
-        raise UsageError(f"a node that is called {name} is alive", "choose another name")
+        raise UsageError(f"a node named {name} is already running", "choose another name")
     answer = session.ask("invite", {"valid_s": valid_s})
     if isinstance(answer, Trouble):
         return session.fail(answer)
     command = joining_command(name, answer["cluster"], answer["invitation"])
     hosts = [host_and_port(address)[0] for address in answer["addresses"]]
     warnings = (
-        [f"this node listens on {', '.join(hosts)} only, where no other machine reaches it"]
+        [f"this node listens on {', '.join(hosts)} only, so no other machine can reach it"]
         if all(map(is_loopback, hosts))
         else []
     )
@@ -83,8 +83,8 @@ def run_invite(session: Session) -> int:
         until = datetime.fromisoformat(answer["until"]).replace(tzinfo=UTC).astimezone()
         session.note(
             "secret",
-            f"type this line on the other machine before {until:%Y-%m-%d %H:%M}",
-            "it holds the cookie, so show it to nobody else",
+            f"run this command on the other machine before {until:%Y-%m-%d %H:%M}",
+            "it contains the cookie, so keep it secret",
         )
     return EXIT_DONE
 
@@ -97,8 +97,8 @@ def run_join(session: Session) -> int:
         is_known = is_ip_address(address.host)
         hosts = [address.host] if is_known else system_lookup(address.host, address.port)
     except (OSError, UnicodeError) as error:
-        reason = getattr(error, "strerror", None) or "no machine has such a name"
-        return session.fail(Trouble("usage", f"{address.host} cannot be looked up: {reason}"))
+        reason = getattr(error, "strerror", None) or "unknown host"
+        return session.fail(Trouble("usage", f"cannot resolve {address.host}: {reason}"))
     asked = session.ask("join", {"host": address.host, "port": address.port})
     if isinstance(asked, Trouble):
         return session.fail(asked)
@@ -124,8 +124,8 @@ def _say(session: Session, asked: Document, found: dict[str, Any] | None, state:
     if state == "connected":
         session.show(document)
         return EXIT_DONE
-    session.show(document | {"warnings": [_WAITING.get(state, "no node has answered there yet")]})
-    session.advise("this node goes on trying; `parkingd-ctl discover` shows it", repeat=False)
+    session.show(document | {"warnings": [_WAITING.get(state, "no node has responded there yet")]})
+    session.advise("this node keeps trying; see `parkingd-ctl discover`", repeat=False)
     return EXIT_TIMED_OUT
 
 
@@ -139,7 +139,7 @@ def _rank(item: dict[str, Any]) -> int:
 def _seconds(text: str) -> int:
     found = _TIME.fullmatch(text.strip())
     if found is None or not 0 < int(found[1]) * _UNIT_S[found[2]] <= 30 * _UNIT_S["d"]:
-        raise UsageError(f"--valid: {text!r} is not a time", "30m, 2h or 7d; at most 30d")
+        raise UsageError(f"--valid: {text!r} is not a valid duration", "30m, 2h or 7d; at most 30d")
     return int(found[1]) * _UNIT_S[found[2]]
 
 

@@ -78,14 +78,14 @@ def _import(session: Session) -> int:
             "columns": known.columns,
             "unused": list(known.unused),
         }
-    words = Words("plate", "the list was not changed", "what the list says already is skipped")
+    words = Words("plate", "the list was not changed", "unchanged entries are skipped")
     return end(session, tally, body, trouble, words)
 
 
 def _warnings(known: KnownList) -> list[str]:
     found = []
     if known.unused:
-        found.append(f"columns that were not used: {', '.join(known.unused)}")
+        found.append(f"unused columns: {', '.join(known.unused)}")
     if known.title is not None:
         found.append(f"not read as a plate: line {known.title.line} ({known.title.reason[:40]!r})")
     return found
@@ -117,7 +117,7 @@ def _tell(session: Session, known: KnownList, rows: list[PlateRow | BadRow]) -> 
         said = f"line {first.line}: {first.plate} " + (
             "is denied" if first.is_denied else "is known"
         )
-        said += f", of the group {first.group}" if first.group else ""
+        said += f", in group {first.group}" if first.group else ""
         if first.until_ms is not None:
             said += f", until {local_time(rfc3339(first.until_ms))}"
         lines.append(said)

@@ -41,7 +41,7 @@ def remove_many(session: Session) -> int:
         if not isinstance(answer, Trouble):
             closed.append(stay["dot"])
         elif answer.code != ErrorCode.NOT_INSIDE:  # The car has left meanwhile.
-            hint = f"{len(closed)} cars were removed; the same command removes the others"
+            hint = f"{len(closed)} cars were removed; run the command again to remove the rest"
             return session.fail(answer._replace(hint=hint))
     what = "1 car was removed" if len(closed) == 1 else f"{len(closed)} cars were removed"
     body = {"closed": closed, "created": [], "settings": [], "warnings": [], "what": what}

@@ -55,8 +55,8 @@ def run_report(session: Session) -> int:
     if since_ms < begins_ms:
         since = datetime.fromtimestamp(begins_ms / 1_000).astimezone()
         if args.since:
-            text = f"nothing is known here of the time before {since.isoformat(' ', 'minutes')}"
-            session.note("known_since", text, "a node that ran before that may know more")
+            text = f"this node has no data before {since.isoformat(' ', 'minutes')}"
+            session.note("known_since", text, "a node that has run longer may have more")
     periods = counted(
         quarters,
         args.by,
@@ -103,9 +103,7 @@ def _events(session: Session, since_ms: int) -> list[dict[str, Any]] | Trouble:
     journal = JournalPages(session, Selection(COUNTED, since_ms=since_ms))
     journal.has_right_times = True
     last = journal.end()
-    if (
-        isinstance(last, Trouble) and last.code == ErrorCode.USAGE
-    ):  # The daemon is of version 0.1.0.
+    if isinstance(last, Trouble) and last.code == ErrorCode.USAGE:  # A 0.1.0 daemon.
         first = tuple(kind for kind in COUNTED if kind != RECOUNTED)
         journal = JournalPages(session, Selection(first, since_ms=since_ms))
         last = journal.end()

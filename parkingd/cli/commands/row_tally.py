@@ -110,7 +110,7 @@ def end(
             hint = f"{trouble.hint}; {hint}".lstrip("; ")
         return session.fail(trouble._replace(hint=hint))
     if not tally.accepted + tally.skipped + tally.readable + tally.failed_count:
-        reason = f"nothing was read: {given.file} names no {words.row}"
+        reason = f"nothing was read: {given.file} contains no {words.row}"
         session.fail(Trouble(CODE_NOTHING_READ, reason))
         return EXIT_NO
     return EXIT_NO if tally.failed_count else EXIT_DONE

@@ -66,7 +66,7 @@ def _run_hook(session: Session, journal: JournalPages, after: int, hook: Hook) -
     def run(events: Sequence[Document]) -> bool:
         for event in events:
             if not hook.run(event) and stops:
-                session.note("stopped", f"to go on with this event: --from {event['seq']}")
+                session.note("stopped", f"to resume at this event: --from {event['seq']}")
                 return False
         return True
 
@@ -109,7 +109,7 @@ def _follow(
             count -= len(events)
             if count == 0:
                 return EXIT_DONE
-    raise AssertionError("a journal is followed until something is wrong")
+    raise AssertionError("following a journal ends only with an error")
 
 
 def gap_words(page: Page) -> tuple[str, str]:

@@ -53,7 +53,7 @@ class LaneComputers:
         for name in names:
             met = self.ask(name, "wait", {"conditions": wanted}, MEET_S_MAX)["met"]
             if not met:
-                raise Unexpected(f"{name} has not met the others within {MEET_S_MAX:g} s")
+                raise Unexpected(f"{name} has not synced with the others within {MEET_S_MAX:g} s")
 
     def start_alone(self, *names: str) -> None:
         """Start these daemons, and wait only until their control sockets respond."""

@@ -47,7 +47,7 @@ def run_script(main: Callable[[], int]) -> int:
     try:
         return main()
     except Unexpected as error:
-        print(f"{Path(sys.argv[0]).stem}: not as it should be: {error}", file=sys.stderr)
+        print(f"{Path(sys.argv[0]).stem}: failed: {error}", file=sys.stderr)
         return 1
     except BrokenPipeError:
         # The reader closed the pipe; discard the rest of the buffer.

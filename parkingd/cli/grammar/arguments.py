@@ -21,12 +21,12 @@ from parkingd.errors import UsageError
 
 AddArguments: TypeAlias = Callable[[argparse.ArgumentParser], object]
 
-PLATE: Final = "the plate as typed or read; it has 1 to 16 letters or digits"
+PLATE: Final = "the licence plate: 1 to 16 letters or digits"
 _GATE_NUMBER: Final = re.compile(r"[0-9]{1,18}")
 
 NO_PLATE: Final = "NO_PLATE"
 """The placeholder for an unreadable plate, as cameras report it and the daemon receives it."""
-GATE_FLAG: Final = "the gate, given by a flag; default: the argument GATE"
+GATE_FLAG: Final = "the gate, as a flag; default: the GATE argument"
 
 INTERVAL_S_MIN: Final = 0.1
 INTERVAL_S_MAX: Final = 3_600.0
@@ -87,7 +87,7 @@ def add_plate(parser: argparse.ArgumentParser) -> None:
 
 def add_where(parser: argparse.ArgumentParser) -> None:
     """The arguments of `where`."""
-    more = "; a * stands for what you do not know"
+    more = "; * matches any characters"
     parser.add_argument("plate", metavar="PLATE", help=PLATE + more)
     _add_region(parser)
 
@@ -96,7 +96,7 @@ def _add_region(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--region",
         metavar="NAME",
-        help="the country or state of the plate, such as D or CA, which keeps equal plates apart;"
+        help="the plate's country or state, such as D or CA, to distinguish equal plates;"
         " default: any",
     )
 
@@ -105,14 +105,12 @@ def add_plate_and_gate(parser: argparse.ArgumentParser) -> None:
     """A plate and a gate, which may also be given by a flag."""
     parser.add_argument("plate", metavar="PLATE", nargs="?", help=PLATE)
     _add_region(parser)
-    parser.add_argument(
-        "gate", metavar="GATE", type=int, nargs="?", help="number of the gate, from 1"
-    )
+    parser.add_argument("gate", metavar="GATE", type=int, nargs="?", help="the gate number, from 1")
     parser.add_argument("--gate", metavar="N", type=int, dest="gate_flag", help=GATE_FLAG)
     parser.add_argument(
         "--no-plate",
         action="store_true",
-        help="the plate cannot be read: the car is counted all the same; default: a PLATE is given",
+        help="count a car whose plate is unreadable; default: PLATE is required",
     )
 
 
@@ -122,7 +120,7 @@ def add_reading(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--time",
         metavar="TIME",
-        help="when it happened, if it is recorded afterwards: 15m (ago), 2h, 2026-08-01T12:30, in"
+        help="the time of the event, if it is recorded late: 15m (ago), 2h, 2026-08-01T12:30, in"
         " local time, or in UTC with a Z; default: now",
     )
 
@@ -134,22 +132,20 @@ def check_gate_once(command: str, given: argparse.Namespace) -> None:
             given.plate, given.gate = None, int(given.plate)
         if given.plate is not None:
             raise UsageError(
-                "give a PLATE or --no-plate, and not both", f"{PROGRAM} {command} --no-plate 1"
+                "give either PLATE or --no-plate, not both", f"{PROGRAM} {command} --no-plate 1"
             )
         given.plate, given.region = NO_PLATE, None
     elif given.plate is None:
         raise UsageError("PLATE is missing", f"{PROGRAM} {command} ABC123 1")
     if given.gate is None and given.gate_flag is None:
-        raise UsageError(
-            "GATE is missing: at which gate?", f"{PROGRAM} {command} {shlex.quote(given.plate)} 1"
-        )
+        raise UsageError("GATE is missing", f"{PROGRAM} {command} {shlex.quote(given.plate)} 1")
     if given.gate is not None and given.gate_flag is not None:
         raise UsageError(
-            "name the gate once, as GATE or with --gate N", f"{PROGRAM} {command} ABC123 1"
+            "give the gate only once, as GATE or with --gate N", f"{PROGRAM} {command} ABC123 1"
         )
     given.gate = given.gate_flag if given.gate is None else given.gate
     if given.gate < 1:
-        raise UsageError(f"there is no gate {given.gate}", "gates are numbered from 1")
+        raise UsageError(f"invalid gate {given.gate}", "gates are numbered from 1")
 
 
 def add_enter(parser: argparse.ArgumentParser) -> None:
@@ -158,28 +154,28 @@ def add_enter(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--seen",
         metavar="FENCE",
-        help="the greatest fence that the barrier has seen; give it after the barrier has refused"
-        " the fence of the last answer; default: none",
+        help="the highest fencing token that the barrier has seen; give it when the barrier has"
+        " rejected the fence of the last decision; default: none",
     )
 
 
 def add_correct(parser: argparse.ArgumentParser) -> None:
     """The arguments of `correct`."""
-    parser.add_argument("old", metavar="OLD", help="the plate as it was misread")
+    parser.add_argument("old", metavar="OLD", help="the misread plate")
     parser.add_argument(
-        "new", metavar="NEW", nargs="?", help="the right plate; refused if it is inside"
+        "new", metavar="NEW", nargs="?", help="the correct plate; refused if it is already inside"
     )
     parser.add_argument(
         "--exit",
         action="store_true",
-        help="the last entry of OLD was its exit, at that gate and time; default: OLD is misread",
+        help="turn OLD's last entry into an exit, same gate and time; default: rename OLD to NEW",
     )
 
 
 def check_correct(_: str, given: argparse.Namespace) -> None:
     """Raises UsageError."""
     if given.exit == (given.new is not None):
-        raise UsageError("name the right plate, or --exit", f"{PROGRAM} correct ABC123 ABC128")
+        raise UsageError("give either NEW or --exit", f"{PROGRAM} correct ABC123 ABC128")
 
 
 def add_remove(parser: argparse.ArgumentParser) -> None:
@@ -189,25 +185,25 @@ def add_remove(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--all",
         action="store_true",
-        help="remove every car, as after a count by hand; default: only PLATE",
+        help="remove every car, for example after a manual count; default: only PLATE",
     )
     parser.add_argument(
         "--older-than",
         metavar="TIME",
-        help="remove the cars that came before this time: 3d (ago), 12h, yesterday or 2026-08-01;"
+        help="remove cars that entered before this time: 3d (ago), 12h, yesterday or 2026-08-01;"
         " default: only PLATE",
     )
     parser.add_argument(
         "--dot",
         metavar="DOT",
-        help="remove only this stay, REPLICA:SEQ as conflicts shows it; default: all stays of the"
-        " plate that this node knows",
+        help="remove only this stay, given as REPLICA:SEQ (see conflicts); default: every stay of"
+        " the plate that this node knows",
     )
     parser.add_argument(
         "--exit",
         metavar="DOT",
-        help="the car left with this unmatched exit, REPLICA:SEQ as unmatched shows it, which is"
-        " settled with that; default: none",
+        help="the car left with this unmatched exit, given as REPLICA:SEQ (see unmatched); this"
+        " also settles that exit; default: none",
     )
     _add_reason(parser)
 
@@ -215,10 +211,10 @@ def add_remove(parser: argparse.ArgumentParser) -> None:
 def check_remove(_: str, given: argparse.Namespace) -> None:
     """Raises UsageError."""
     if given.dot is not None and given.exit is not None:
-        raise UsageError("--dot and --exit exclude each other", f"see {PROGRAM} remove --help")
+        raise UsageError("--dot and --exit are mutually exclusive", f"see {PROGRAM} remove --help")
     if [given.plate is not None, given.all, given.older_than is not None].count(True) != 1:
         raise UsageError(
-            "name one PLATE, or --all, or --older-than TIME", f"{PROGRAM} remove ABC123"
+            "give exactly one of PLATE, --all and --older-than TIME", f"{PROGRAM} remove ABC123"
         )
     if given.plate is None and (given.dot or given.exit or given.region):
         raise UsageError("--dot, --exit and --region need a PLATE", f"see {PROGRAM} remove --help")
@@ -229,16 +225,15 @@ def add_import(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "file",
         metavar="FILE",
-        help="a table with columns such as plate, gate and time, as CSV or .xlsx, or JSON objects;"
-        " - is standard input",
+        help="a CSV, .xlsx or JSON file with columns such as plate, gate and time; - for stdin",
     )
     parser.add_argument(
         "--dry-run",
         action="store_true",
-        help="say what was understood and which rows cannot be read, and record nothing",
+        help="show the detected format and the invalid rows, but record nothing",
     )
     parser.add_argument(
-        "--gate", metavar="N", type=int, help="the gate of rows that name none; default: none"
+        "--gate", metavar="N", type=int, help="the gate for rows that have none; default: none"
     )
     _add_reading_of_files(parser)
 
@@ -248,13 +243,13 @@ def _add_reading_of_files(parser: argparse.ArgumentParser) -> None:
         "--dates",
         metavar="ORDER",
         choices=("day-first", "month-first"),
-        help="how to read dates such as 01/08/2026: day-first or month-first; default: as the other"
-        " dates of the file tell",
+        help="how to read dates such as 01/08/2026: day-first or month-first; default: detected"
+        " from the other dates in the file",
     )
     parser.add_argument(
         "--encoding",
         metavar="NAME",
-        help="how the letters are encoded, such as cp1251; default: as the file tells",
+        help="the character encoding, such as cp1251; default: detected from the file",
     )
 
 
@@ -269,7 +264,7 @@ def _check_encoding(given: argparse.Namespace) -> None:
             "".encode(given.encoding)
         except LookupError:
             raise UsageError(
-                f"there is no encoding {given.encoding!r}", "such as utf-8, cp1252 or cp932"
+                f"unknown encoding {given.encoding!r}", "use a name such as utf-8, cp1252 or cp932"
             ) from None
 
 
@@ -279,46 +274,43 @@ def add_list(parser: argparse.ArgumentParser) -> None:
         "action",
         metavar="add|remove|import",
         nargs="?",
-        help="add: put a plate on the list, or change what the list says of it; remove: take it"
-        " off; import: add the plates of a file; default: show the list",
+        help="add: add a plate to the list, or update its entry; remove: delete its entry; import:"
+        " add the plates in a file; default: show the list",
     )
     parser.add_argument(
         "plate",
         metavar="PLATE|FILE",
         nargs="?",
-        help="the plate as typed or read; for import a table with columns such as plate, group and"
-        " until, as CSV or .xlsx, or JSON objects; - is standard input",
+        help="the licence plate; for import, a CSV, .xlsx or JSON file with columns such as plate,"
+        " group and until; - for stdin",
     )
     _add_region(parser)
     parser.add_argument(
         "--group",
         metavar="NAME",
-        help="the group of the plate, such as season or staff; enter answers with it, and it may"
-        " have spaces of its own: see set spaces; without add or import: show only this group;"
-        " default: none",
+        help="the plate's group, such as season or staff, which enter reports and which may have"
+        " reserved spaces (see set spaces); when listing, show only this group; default: none",
     )
     parser.add_argument(
         "--until",
         metavar="TIME",
-        help="the entry counts until then: 2026-12-31 (to the end of that day), 2026-12-31T18:00,"
-        " 12h or 30d (from now); default: for good",
+        help="when the entry expires: 2026-12-31 (at the end of that day), 2026-12-31T18:00, 12h or"
+        " 30d (from now); default: never",
     )
     parser.add_argument(
         "--deny",
         action="store_true",
-        help="the car may not come in: enter denies it; default: it may, if there is a space",
+        help="make enter deny this car; default: it is admitted if a space is free",
     )
     parser.add_argument(
         "--reason",
         metavar="TEXT",
-        help="why; list shows this text, and enter answers with it when it denies the car; default:"
-        " none",
+        help="a note that list shows, and that enter returns when it denies the car; default: none",
     )
     parser.add_argument(
         "--dry-run",
         action="store_true",
-        help="with import: say what was understood and which rows cannot be read, and change"
-        " nothing",
+        help="with import: show the detected format and the invalid rows, but change nothing",
     )
     _add_reading_of_files(parser)
 
@@ -327,7 +319,7 @@ def check_list(_: str, given: argparse.Namespace) -> None:
     """Raises UsageError."""
     if given.action is not None and given.action not in LIST_ACTIONS:
         raise UsageError(
-            f"list knows {', '.join(LIST_ACTIONS)}, not {given.action!r}",
+            f"unknown action {given.action!r}: list takes {', '.join(LIST_ACTIONS)}",
             did_you_mean(given.action, LIST_ACTIONS) or f"{PROGRAM} list add {given.action}",
         )
     if given.action is not None and given.plate is None:
@@ -348,7 +340,7 @@ def check_list(_: str, given: argparse.Namespace) -> None:
     wrong = [flag for flag, is_given in flags.items() if is_given and flag not in taken]
     if wrong:
         command = " ".join(filter(None, ("list", given.action)))
-        raise UsageError(f"{command} has no {wrong[0]}", f"see {PROGRAM} list --help")
+        raise UsageError(f"{command} takes no {wrong[0]}", f"see {PROGRAM} list --help")
     _check_encoding(given)
 
 
@@ -357,14 +349,14 @@ def add_export(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--log",
         action="store_true",
-        help="write the events that some member does not have on its disk yet; for all that has"
-        " happened see log",
+        help="write the events that some member has not saved to disk yet; for the full history use"
+        " the log command",
     )
     parser.add_argument(
         "--format",
         metavar="FORMAT",
         choices=("csv", "jsonl"),
-        help="csv, or jsonl for one JSON object a line; default: csv",
+        help="csv, or jsonl for one JSON object per line; default: csv",
     )
 
 
@@ -380,41 +372,40 @@ def add_set(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "what",
         metavar="WHAT",
-        help=f"one of {', '.join(SETTINGS)}. almost-full, full: from how many cars on the lot is"
-        f" shown so. {subjects}",
+        help=f"one of {', '.join(SETTINGS)}. almost-full, full: the occupancy at which the lot"
+        f" enters that state. {subjects}",
     )
     parser.add_argument(
         "number",
         metavar="N",
         type=_number_or_word,
         help="the new value. almost-full, full: the percentage of spaces taken. gate-name: the"
-        f" gate. {'. '.join(values)}",
+        f" gate number. {'. '.join(values)}",
     )
     parser.add_argument(
         "gate_name",
         metavar="NAME",
         nargs="?",
-        help="the name of the gate, as lists and people call it; '' takes it away; only for"
-        " gate-name",
+        help="only for gate-name: the name that people and imported files use; '' removes it",
     )
     parser.add_argument(
         "--group",
         metavar="GROUP",
-        help="keep these spaces for a group of known plates (see list), 0 for none; only for"
-        " spaces; default: the spaces of the whole car park",
+        help="only for spaces: reserve N spaces for this group of known plates (see list), 0 for"
+        " none; default: set the spaces of the whole car park",
     )
     parser.add_argument(
         "--clear",
         metavar="PERCENT",
         type=int,
-        help="the lot is not shown so any more when fewer spaces than this are taken; default: the"
-        " same distance below N as now",
+        help="the occupancy below which the lot leaves that state; default: as far below N as it is"
+        " now",
     )
     parser.add_argument(
         "--if-current",
         metavar="OLD",
         type=_number_or_word,
-        help="change the setting only if it is OLD now, else exit status 6; default: always",
+        help="change the setting only if it is OLD, else exit with status 6; default: always",
     )
     _add_reason(parser)
 
@@ -428,12 +419,12 @@ def check_set(_: str, given: argparse.Namespace) -> None:
     """Raises UsageError."""
     if given.what not in SETTINGS:
         raise UsageError(
-            f"set knows {', '.join(SETTINGS)}, not {given.what!r}",
+            f"unknown setting {given.what!r}: set takes {', '.join(SETTINGS)}",
             did_you_mean(given.what, SETTINGS) or f"{PROGRAM} set spaces 120",
         )
     if (given.gate_name is None) == (given.what == GATE_NAME):
         raise UsageError(
-            "gate-name takes the gate and its name, and other settings take one number",
+            "gate-name takes a gate number and a name; other settings take one value",
             f"{PROGRAM} set gate-name 1 'Nord 1'",
         )
     words = tuple(_WORDS.get(given.what, ()))
@@ -441,22 +432,24 @@ def check_set(_: str, given: argparse.Namespace) -> None:
         if value is not None and not (value in words if words else isinstance(value, int)):
             wanted = " or ".join(words) if words else "a whole number"
             raise UsageError(
-                f"{given.what} is {wanted}, not {value!r}",
+                f"{given.what} must be {wanted}, not {value!r}",
                 f"{PROGRAM} set " + (f"{given.what} {words[-1]}" if words else "spaces 120"),
             )
     if given.what == GATE_NAME and given.if_current is not None:
-        raise UsageError("gate-name has no --if-current", f"{PROGRAM} set gate-name 1 'Nord 1'")
+        raise UsageError("gate-name takes no --if-current", f"{PROGRAM} set gate-name 1 'Nord 1'")
     if given.group is not None and given.what != "spaces":
         example = f"{PROGRAM} set spaces 80 --group season"
-        raise UsageError(f"{given.what} has no --group", example)
+        raise UsageError(f"{given.what} takes no --group", example)
     if given.clear is None:
         return
     if given.what not in THRESHOLDS:
-        raise UsageError(f"{given.what} has no --clear", f"{PROGRAM} set almost-full 90 --clear 85")
+        raise UsageError(
+            f"{given.what} takes no --clear", f"{PROGRAM} set almost-full 90 --clear 85"
+        )
     if given.clear > given.number:
         raise UsageError(
-            f"{given.what} cannot be clear at {given.clear} % when it begins at {given.number} %",
-            "give a --clear that is not greater",
+            f"{given.what} cannot clear at {given.clear} %, above its threshold {given.number} %",
+            "give a --clear value at or below the threshold",
         )
 
 
@@ -468,12 +461,12 @@ def add_gate(parser: argparse.ArgumentParser) -> None:
         help="open: the gate admits every car that is not inside; close: it admits none; auto: it"
         " decides by the free spaces",
     )
-    parser.add_argument("gate", metavar="N", type=int, help="number of the gate")
+    parser.add_argument("gate", metavar="N", type=int, help="the gate number")
     parser.add_argument(
         "--if-current",
         metavar="OLD",
         choices=("open", "closed", "auto"),
-        help="change the gate only if it is OLD (open, closed or auto) now, else exit status 6;"
+        help="change the mode only if it is OLD (open, closed or auto), else exit with status 6;"
         " default: always",
     )
     _add_reason(parser)
@@ -483,7 +476,7 @@ def check_gate(_: str, given: argparse.Namespace) -> None:
     """Raises UsageError."""
     if given.mode not in MODES:
         raise UsageError(
-            f"gate knows {', '.join(MODES)}, not {given.mode!r}",
+            f"unknown mode {given.mode!r}: gate takes {', '.join(MODES)}",
             did_you_mean(given.mode, MODES) or f"{PROGRAM} gate close 2",
         )
 
@@ -492,7 +485,7 @@ def _add_reason(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--reason",
         metavar="TEXT",
-        help="why you change it; settings shows this text; default: none",
+        help="the reason for the change, recorded with it; default: none",
     )
 
 
@@ -501,9 +494,7 @@ def _add_reason(parser: argparse.ArgumentParser) -> None:
 
 def add_members(parser: argparse.ArgumentParser) -> None:
     """The arguments of `members`."""
-    parser.add_argument(
-        "action", metavar="forget", nargs="?", help="forget a dead member, so that nobody waits"
-    )
+    parser.add_argument("action", metavar="forget", nargs="?", help="decommission a dead member")
     parser.add_argument("member", metavar="NAME", nargs="?", help="the member to forget")
 
 
@@ -513,7 +504,7 @@ def check_members(_: str, given: argparse.Namespace) -> None:
         return
     if given.action != "forget":
         raise UsageError(
-            f"members knows forget, not {given.action!r}",
+            f"unknown action {given.action!r}: members takes forget",
             did_you_mean(given.action, ["forget"]) or f"{PROGRAM} members forget NAME",
         )
     if given.member is None:
@@ -522,19 +513,19 @@ def check_members(_: str, given: argparse.Namespace) -> None:
 
 def add_top(parser: argparse.ArgumentParser) -> None:
     """The arguments of `top`."""
-    parser.add_argument("--once", action="store_true", help="print one frame and leave")
+    parser.add_argument("--once", action="store_true", help="print one frame and exit")
     parser.add_argument(
-        "--svg", metavar="FILE", help="draw one frame as a picture and leave; default: none"
+        "--svg", metavar="FILE", help="save one frame as an SVG image and exit; default: none"
     )
     parser.add_argument(
         "--interval",
         metavar="SECONDS",
         type=float,
         default=1.0,
-        help="how often to ask the daemon, 0.1 to 3600 seconds; default: 1",
+        help="how often to poll the daemon, 0.1 to 3600 seconds; default: 1",
     )
     parser.add_argument(
-        "--demo", action="store_true", help="show an invented cluster; needs --once or --svg"
+        "--demo", action="store_true", help="show sample data; needs --once or --svg"
     )
 
 
@@ -542,7 +533,7 @@ def check_top(_: str, given: argparse.Namespace) -> None:
     """Raises UsageError."""
     if not INTERVAL_S_MIN <= given.interval <= INTERVAL_S_MAX:
         raise UsageError(
-            f"{given.interval:g} is no possible interval",
+            f"{given.interval:g} is not a valid interval",
             f"from {INTERVAL_S_MIN:g} to {INTERVAL_S_MAX:g} seconds",
         )
 
@@ -557,17 +548,17 @@ def add_demo(parser: argparse.ArgumentParser) -> None:
         help=f"one of {', '.join(DAYS)}; default: ulm",
     )
     parser.add_argument(
-        "--seed", metavar="N", type=int, default=1, help="draws the cars; default: 1"
+        "--seed", metavar="N", type=int, default=1, help="random seed for the cars; default: 1"
     )
     parser.add_argument(
         "--speed",
         metavar="TIMES",
         type=float,
         default=300.0,
-        help="how many times as fast as the day was; default: 300",
+        help="replay speed, as a multiple of real time; default: 300",
     )
     parser.add_argument(
-        "--seconds", metavar="S", type=float, help="how long; default: until the day is over"
+        "--seconds", metavar="S", type=float, help="how long to run; default: until the day is over"
     )
     parser.add_argument(
         "--minutes", metavar="M", type=float, help="the same in minutes; default: as --seconds"
@@ -577,7 +568,7 @@ def add_demo(parser: argparse.ArgumentParser) -> None:
         metavar="SECONDS",
         type=float,
         default=20.0,
-        help="the time between two daemons that die; default: 20",
+        help="how often to kill a daemon; default: 20",
     )
 
 
@@ -587,10 +578,10 @@ def check_demo(_: str, given: argparse.Namespace) -> None:
         value = getattr(given, flag)
         if value is not None and not 0 < value < float("inf"):
             name = flag.replace("_", "-")
-            raise UsageError(f"--{name} {value:g} makes no sense", "give a number above 0")
+            raise UsageError(f"--{name} {value:g} is out of range", "give a number above 0")
     if given.minutes is not None:
         if given.seconds is not None:
-            raise UsageError("--seconds and --minutes exclude each other", "give one of them")
+            raise UsageError("--seconds and --minutes are mutually exclusive", "give one of them")
         given.seconds = 60 * given.minutes
 
 
@@ -609,6 +600,6 @@ def add_completion(parser: argparse.ArgumentParser) -> None:
         "shell",
         metavar="SHELL",
         choices=_Shells(SHELLS),
-        help="bash, zsh or fish. For bash and zsh write this line into ~/.bashrc, or into ~/.zshrc"
-        ' after compinit: eval "$(parkingd-ctl completion bash)". The line for fish stands above.',
+        help="bash, zsh or fish. For bash and zsh add this line to ~/.bashrc, or to ~/.zshrc"
+        ' after compinit: eval "$(parkingd-ctl completion bash)". For fish, see the example above.',
     )

@@ -29,10 +29,10 @@ from parkingd.cli.grammar.journal_arguments import (
 from parkingd.cli.text.flag_parser import Entry, Example, FlagParser, HelpPage, Section
 
 REPEATING: Final = """\
-For scripts: choose one id for one event and give it with --request-id. When no
-answer comes (exit status 3 or 4), or the disk failed (6), repeat the very same
-command under the same id, here or on another node: within 24 hours it has one
-effect, and a repeat gets the first answer. Only a denied car is decided anew.
+For scripts: choose one id per event and pass it with --request-id. After no
+response (exit status 3 or 4) or a disk failure (6), retry the same command with
+the same id, on any node. Within 24 hours it takes effect only once, and a retry
+returns the first response. Only a denied car gets a new decision.
 """
 """Part of the help of each command that takes a request id."""
 
@@ -62,7 +62,7 @@ _ID: Final = "3f0a9c5e7d214b86a1c2d3e4f5061728"
 COMMANDS: Final = {
     "track": CommandHelp(
         "PLATE GATE",
-        "Record here that a car entered, without asking.",
+        "Record that a car entered, with no admission check.",
         (
             "track ABC123 1",
             "track 'KA 12 AB 3456' --gate 2",
@@ -77,7 +77,7 @@ COMMANDS: Final = {
     ),
     "enter": CommandHelp(
         "PLATE GATE",
-        "Ask to admit a car; exit status 1 when it is denied.",
+        "Request entry for a car; exit status 1 if denied.",
         (
             "enter ABC123 1",
             "enter 'KA 12 AB 3456' --gate 2",
@@ -91,7 +91,7 @@ COMMANDS: Final = {
     ),
     "exit": CommandHelp(
         "PLATE GATE",
-        "Record here that a car left, known or not.",
+        "Record that a car left, even an unknown one.",
         (
             "exit ABC123 1",
             "exit ABC123 --gate 2 --json",
@@ -118,7 +118,7 @@ COMMANDS: Final = {
         argument(
             "--older-than",
             metavar="TIME",
-            help="only the cars that came before this time, the first of them first: 3d (ago), 12h,"
+            help="list only the cars that entered before this time, oldest first: 3d (ago), 12h,"
             " yesterday or 2026-08-01; default: every car",
         ),
     ),
@@ -153,36 +153,36 @@ COMMANDS: Final = {
         arguments.check_members,
     ),
     "status": CommandHelp(
-        "", "Show how this node and its cluster are.", ("status", "status --json"), verb="status"
+        "", "Show the health of node and cluster.", ("status", "status --json"), verb="status"
     ),
     "digest": CommandHelp(
         "",
-        "Compare the records of all members.",
+        "Compare the state checksums of all members.",
         ("digest", "digest --json"),
         verb="digest",
     ),
     "discover": CommandHelp(
         "",
-        "List the addresses that were tried, and the outcome.",
+        "List the peer addresses tried, with the results.",
         ("discover", "discover -o tsv"),
         verb="discover",
     ),
     "invite": CommandHelp(
         "[NODE]",
-        "Print what to type on another machine to add it.",
+        "Print the command that adds another machine.",
         ("invite", "invite lane-2 --valid 2d", "invite lane-2 > /media/usb/invitation"),
         all_of(
             argument(
                 "node",
                 metavar="NODE",
                 nargs="?",
-                help="the name of the new node; default: lane-N, which no member has",
+                help="the name of the new node; default: an unused name of the form lane-N",
             ),
             argument(
                 "--valid",
                 metavar="TIME",
                 default="1h",
-                help="for how long the line can be used, such as 30m or 2d; default: 1h",
+                help="how long the invitation is valid, such as 30m or 2d; default: 1h",
             ),
         ),
     ),
@@ -193,7 +193,7 @@ COMMANDS: Final = {
         argument(
             "address",
             metavar="HOST[:PORT]",
-            help="where the other node listens; port 7744 unless another is given",
+            help="the address of the other node; the port defaults to 7744",
         ),
     ),
     "set": CommandHelp(
@@ -223,7 +223,7 @@ COMMANDS: Final = {
     ),
     "gate": CommandHelp(
         "open|close|auto N",
-        "Hold a gate open or closed, or let it decide again.",
+        "Hold a gate open or closed, or reset it to auto.",
         (
             "gate close 2 --reason 'barrier is broken'",
             "gate open 1 --reason fire",
@@ -236,7 +236,7 @@ COMMANDS: Final = {
     ),
     "correct": CommandHelp(
         "OLD NEW|--exit",
-        "Repair a misread plate, or make an entry an exit.",
+        "Correct a misread plate, or an entry that was an exit.",
         ("correct ABC123 ABC128", "correct ABC123 --exit"),
         arguments.add_correct,
         arguments.check_correct,
@@ -244,7 +244,7 @@ COMMANDS: Final = {
     ),
     "remove": CommandHelp(
         "PLATE|--all",
-        "Take cars out of the record that are not there.",
+        "Remove cars that are recorded as inside but are gone.",
         (
             "remove ABC123",
             "remove ABC123 --dot 00000000000000ab:17",
@@ -273,7 +273,7 @@ COMMANDS: Final = {
     ),
     "forget": CommandHelp(
         "PLATE",
-        "Take a plate out of the record of the past, everywhere.",
+        "Erase a plate from the history on every node.",
         ("forget ABC123", "forget 'KA 12 AB 3456' --json"),
         arguments.add_plate,
         verb="forget_plate",
@@ -281,7 +281,7 @@ COMMANDS: Final = {
     ),
     "wait": CommandHelp(
         "--for COND",
-        "Wait until conditions hold; exit status 4 if late.",
+        "Wait for conditions; exit status 4 on timeout.",
         (
             "wait --for ready",
             "wait --for members=3 --for synced --timeout 10",
@@ -299,7 +299,7 @@ COMMANDS: Final = {
     ),
     "import": CommandHelp(
         "FILE",
-        "Record entries and exits from a table or JSON.",
+        "Record entries and exits from CSV, .xlsx or JSON.",
         (
             "import cars.csv --dry-run",
             "import cars.csv",
@@ -312,7 +312,7 @@ COMMANDS: Final = {
     ),
     "export": CommandHelp(
         "",
-        "Write vehicles, for import to read, or the event log.",
+        "Export the cars inside (for import) or the event log.",
         ("export > cars.csv", "export --format jsonl", "export --log"),
         arguments.add_export,
     ),
@@ -320,18 +320,18 @@ COMMANDS: Final = {
         "FILE",
         "Copy this node's database while it runs.",
         ("backup /var/backups/gary.db",),
-        argument("file", metavar="FILE", help="the copy, a new file on the daemon's machine"),
+        argument("file", metavar="FILE", help="the new file to write, on the daemon's machine"),
     ),
     "top": CommandHelp(
         "",
-        "Watch the lot and its cluster live; q leaves, ? helps.",
+        "Show a live dashboard; press q to quit, ? for help.",
         ("top", "top --name gary --interval 2", "top --once", "top --svg car-park.svg"),
         arguments.add_top,
         arguments.check_top,
     ),
     "demo": CommandHelp(
         "",
-        "Watch a real day on three daemons of its own; q leaves.",
+        "Replay a real day on three temporary daemons.",
         ("demo", "demo --speed 60 --minutes 10 --kill-every 60", "demo --day trier"),
         arguments.add_demo,
         arguments.check_demo,
@@ -350,7 +350,7 @@ COMMANDS: Final = {
     ),
     "log": CommandHelp(
         "",
-        "List what has happened, for as long as it is kept.",
+        "List past events from the journal.",
         (
             "log --since 2h",
             "log --since yesterday --until today --format csv > yesterday.csv",
@@ -370,10 +370,10 @@ COMMANDS: Final = {
         ),
         add_report_flags,
     ),
-    "leave": CommandHelp("", "Hand over and stop the daemon.", ("leave --name gary",)),
+    "leave": CommandHelp("", "Hand over the gates and stop the daemon.", ("leave --name gary",)),
     "completion": CommandHelp(
         "SHELL",
-        "Print what makes a shell complete both commands.",
+        "Print a shell completion script for both commands.",
         ("completion bash", "completion zsh", "completion fish | source"),
         arguments.add_completion,
     ),
@@ -405,7 +405,7 @@ def add_flags(parser: argparse.ArgumentParser, described: CommandHelp) -> None:
         parser.add_argument(
             "--request-id",
             metavar="ID",
-            help="32 hexadecimal digits or a UUID; default: a new one for each call",
+            help="32 hexadecimal digits or a UUID; default: a new id for each call",
         )
     add_global_flags(parser)
 
@@ -413,9 +413,9 @@ def add_flags(parser: argparse.ArgumentParser, described: CommandHelp) -> None:
 EXIT_STATUS: Final = (
     ("0", "done, admitted, true"),
     ("1", "denied, the answer is no, or the output could not be written"),
-    ("2", "the command line makes no sense"),
-    ("3", "no daemon is there"),
-    ("4", "no answer in time"),
+    ("2", "invalid command line"),
+    ("3", "no daemon is running"),
+    ("4", "timed out"),
     ("5", "not found"),
     ("6", "refused by the daemon"),
     ("7", "not permitted"),
@@ -424,10 +424,10 @@ EXIT_STATUS: Final = (
 )
 
 EXAMPLES: Final = (
-    Example(f"{PROGRAM} track ABC123 1", "A car has come in at gate 1."),
-    Example(f"{PROGRAM} enter ABC123 1", "May it come in?"),
-    Example(f"{PROGRAM} --name gary lot --json", "How full is it? One JSON object, for a program."),
-    Example(f"{PROGRAM} wait --for members=3 --for synced", "Until three nodes agree."),
+    Example(f"{PROGRAM} track ABC123 1", "Record that a car entered at gate 1."),
+    Example(f"{PROGRAM} enter ABC123 1", "Ask whether the car may enter, and record it if so."),
+    Example(f"{PROGRAM} --name gary lot --json", "Print the occupancy as one JSON object."),
+    Example(f"{PROGRAM} wait --for members=3 --for synced", "Wait until three nodes agree."),
 )
 
 
@@ -436,9 +436,9 @@ def overview_page() -> HelpPage:
     parser = FlagParser(
         PROGRAM,
         "COMMAND [flags]",
-        "Ask a running parkingd daemon, and tell it what happens in the car park.",
+        "Query and control a running parkingd daemon, and record entries and exits.",
         EXAMPLES,
-        f"{PROGRAM} COMMAND --help says more about one command.",
+        f"{PROGRAM} COMMAND --help describes one command in detail.",
     )
     add_global_flags(parser)
     page = parser.page()
@@ -447,7 +447,7 @@ def overview_page() -> HelpPage:
         for name, described in COMMANDS.items()
     )
     (flags,) = page.sections
-    version = Entry("--version", "print the version of this command and leave")
+    version = Entry("--version", "print the version of this command and exit")
     statuses = tuple(Entry(status, meaning) for status, meaning in EXIT_STATUS)
     return page._replace(
         sections=(

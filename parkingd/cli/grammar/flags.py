@@ -31,7 +31,7 @@ def add_global_flags(parser: argparse.ArgumentParser) -> None:
     group.add_argument(
         "--name",
         metavar="NODE",
-        help="the daemon to ask; default: the only one that runs here (PARKINGD_NAME)",
+        help="the daemon to use; default: the only one on this machine (PARKINGD_NAME)",
     )
     group.add_argument(
         "--cluster",
@@ -41,19 +41,19 @@ def add_global_flags(parser: argparse.ArgumentParser) -> None:
     group.add_argument(
         "--runtime-dir",
         metavar="DIR",
-        help="the folder of the daemon's control socket; default: the folders of this user's and of"
-        " the system's daemons (PARKINGD_RUNTIME_DIR)",
+        help="the directory of the daemon's control socket; default: the user's and the system's"
+        " runtime directories (PARKINGD_RUNTIME_DIR)",
     )
     group.add_argument(
         "--control",
         metavar="ipc://PATH",
-        help="the control socket itself; default: found by the daemon's name (PARKINGD_CONTROL)",
+        help="the path of the control socket; default: found by node name (PARKINGD_CONTROL)",
     )
     group.add_argument(
         "--timeout",
         metavar="SECONDS",
         type=float,
-        help="how long to wait for the answer, up to 86400; default: 5, backup 60, leave 15,"
+        help="how long to wait for a response, up to 86400; default: 5, backup 60, leave 15,"
         " report 30, wait 30 (PARKINGD_TIMEOUT)",
     )
     group.add_argument(
@@ -73,4 +73,4 @@ def add_global_flags(parser: argparse.ArgumentParser) -> None:
         default="auto",
         help="whether to use colours: auto, always or never; default: auto",
     )
-    group.add_argument("-h", "--help", action="store_true", help="show this help and leave")
+    group.add_argument("-h", "--help", action="store_true", help="show this help and exit")

@@ -44,23 +44,23 @@ def add_watch_flags(parser: argparse.ArgumentParser) -> None:
         metavar="SEQ",
         dest="first",
         type=int,
-        help="begin with the event of this number; default: with the next event",
+        help="start at the event with this sequence number; default: the next event",
     )
     _add_choice(parser)
     parser.add_argument(
-        "--count", metavar="N", type=int, help="leave after N events; default: never"
+        "--count", metavar="N", type=int, help="exit after N events; default: never"
     )
     parser.add_argument(
         "--reconnect",
         metavar="SECONDS",
         type=float,
         default=RECONNECT_S,
-        help="how long to wait for a daemon that has stopped; 0 means not at all;"
+        help="how long to wait for a stopped daemon to return; 0 exits at once;"
         f" default: {RECONNECT_S:g}",
     )
     group = parser.add_argument_group(
         "with -- CMD ARG..., which is run once for each event",
-        f"CMD finds the event in its environment as {', '.join(map(variable_of, HOOK_FIELDS))},"
+        f"CMD receives the event in its environment as {', '.join(map(variable_of, HOOK_FIELDS))},"
         f" and as JSON in {EVENT_VARIABLE} and on its standard input.",
     )
     group.add_argument(
@@ -68,12 +68,12 @@ def add_watch_flags(parser: argparse.ArgumentParser) -> None:
         metavar="SECONDS",
         type=float,
         default=KILL_AFTER_S,
-        help=f"end a run of CMD that takes longer; default: {KILL_AFTER_S:g}",
+        help=f"kill a run of CMD after this time; default: {KILL_AFTER_S:g}",
     )
     group.add_argument(
         "--stop-on-error",
         action="store_true",
-        help="leave with exit status 1 when a run of CMD fails",
+        help="exit with status 1 when a run of CMD fails",
     )
 
 
@@ -88,12 +88,12 @@ def add_log_flags(parser: argparse.ArgumentParser) -> None:
         "--since",
         metavar="TIME",
         help="list events from this time on: 2h (ago), 3d, today, yesterday, 2026-08-01 or"
-        " 2026-08-01T12:30, in local time, or in UTC with a Z; default: from the oldest on",
+        " 2026-08-01T12:30, in local time, or in UTC with a Z; default: the oldest event",
     )
     parser.add_argument(
         "--until",
         metavar="TIME",
-        help="list events before this time, written in the same way; default: now",
+        help="list events before this time, in the same formats; default: now",
     )
     _add_choice(parser)
     parser.add_argument(
@@ -103,9 +103,9 @@ def add_log_flags(parser: argparse.ArgumentParser) -> None:
         "--format",
         metavar="FORMAT",
         choices=LOG_FORMATS,
-        help="table, csv or jsonl; default: as -o says",
+        help="table, csv or jsonl; default: the value of -o",
     )
-    parser.add_argument("-f", "--follow", action="store_true", help="go on with new events")
+    parser.add_argument("-f", "--follow", action="store_true", help="keep printing new events")
 
 
 def add_report_flags(parser: argparse.ArgumentParser) -> None:
@@ -120,22 +120,22 @@ def add_report_flags(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--since",
         metavar="TIME",
-        help="begin at this time: 2h (ago), 3d, today, yesterday, 2026-08-01 or 2026-08-01T12:30;"
-        " default: today, with --by day 30d. Counts are kept for more than a year",
+        help="start at this time: 2h (ago), 3d, today, yesterday, 2026-08-01 or 2026-08-01T12:30;"
+        " default: today, or 30d with --by day. Counts are kept for more than a year",
     )
     parser.add_argument(
-        "--until", metavar="TIME", help="end at this time, written in the same way; default: now"
+        "--until", metavar="TIME", help="end at this time, in the same formats; default: now"
     )
     parser.add_argument(
         "--each-gate",
         action="store_true",
-        help="one line for each gate at which something happened, without the cars inside",
+        help="one line per period for each gate with traffic, without the peak occupancy",
     )
     parser.add_argument(
         "--format",
         metavar="FORMAT",
         choices=("csv",),
-        help="csv, for a spreadsheet; default: as -o says",
+        help="csv, for a spreadsheet; default: the value of -o",
     )
 
 
@@ -169,7 +169,7 @@ def check_log(_: str, namespace: argparse.Namespace) -> None:
     """Raises UsageError."""
     _insist("--limit", namespace.limit, 1, COUNT_MAX)
     if namespace.follow and namespace.until is not None:
-        raise UsageError("--follow and --until exclude each other", "leave out one of the two")
+        raise UsageError("--follow and --until are mutually exclusive", "leave out one of the two")
 
 
 def _insist(flag: str, value: float | None, least: float, most: float) -> None:

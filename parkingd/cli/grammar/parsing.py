@@ -49,15 +49,15 @@ def parse(arguments: Sequence[str]) -> tuple[str, argparse.Namespace]:
     if command not in COMMANDS:
         # The word may be the value of a misspelt flag.
         raise _unknown_flag(arguments[: list(arguments).index(command)]) or UsageError(
-            f"there is no command {command!r}",
+            f"unknown command {command!r}",
             did_you_mean(command, COMMANDS) or f"{PROGRAM} --help lists them",
         )
     parser = parser_of(command)
     if "-h" in rest or "--help" in rest:
         if command in _CAMERA_COMMANDS and (after or any(map(_names_a_gate, rest))):
             raise UsageError(
-                "a help flag stands beside a gate: nothing was recorded",
-                f"{PROGRAM} {command} --help; a plate that begins with a dash stands after --",
+                "a help flag was given together with a gate: nothing was recorded",
+                f"{PROGRAM} {command} --help; put -- before a plate that begins with a dash",
             )
         return "--help", argparse.Namespace(text=parser.format_help())
     program = after if command == "watch" else None

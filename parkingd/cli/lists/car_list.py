@@ -163,18 +163,18 @@ class CarList:
             raise UsageError("no plate: none of the objects has a key such as plate", _EXAMPLE_JSON)
         if not is_readable:
             raise UsageError(
-                "no line names the columns, and no line is plate,gate",
-                "write what is in each column above it, such as plate,gate,time",
+                "the file has no header, and no line has the form plate,gate",
+                "add a header line, such as plate,gate,time",
             )
         if used.gate is None and self._choices.gate is None:
             raise UsageError(
-                f"none of the columns says the gate: {', '.join(filter(None, used.names))}",
-                "call one of them gate, or add --gate N for all rows",
+                f"no gate column among: {', '.join(filter(None, used.names))}",
+                "name one of them gate, or add --gate N for all rows",
             )
         if self._dates.is_open and self._dates.order is None:
             raise UsageError(
-                f"{self._dates.open} may begin with the day or with the month, and the other dates"
-                " do not tell",
+                f"{self._dates.open} is ambiguous, and no other date shows whether the day or the"
+                " month comes first",
                 "add --dates day-first or --dates month-first",
             )
 
@@ -201,7 +201,7 @@ class CarList:
             lines = ", ".join(self._skipped) + (f" and {more} more" if more else "")
             found.append(f"not read as cars: {lines}")
         if self._future_count:
-            found.append(f"{self._future_count} of the times lie in the future")
+            found.append(f"{self._future_count} of the times are in the future")
         return found
 
     def _row(self, record: Record) -> Row | LeftRow | BadRow | None:
@@ -311,4 +311,4 @@ def _no_gate(text: str) -> str:
         return f"the gate is missing: {text}"
     if text[:1].isdecimal() or text[:1] in "+-":
         return f"{text} is not a gate number"
-    return f"no gate is called {text!r}: `parkingd-ctl set gate-name N {text!r}` names one"
+    return f"unknown gate {text!r}: name one with `parkingd-ctl set gate-name N {text!r}`"

@@ -185,8 +185,8 @@ def require_plate(cells: Sequence[str], least: int, more: Container[str] = ()) -
     other columns. The line is then a header, and the first column is not the plate."""
     if len(cells) > 1 and names_in(cells, more) >= least:
         raise UsageError(
-            f"none of the columns says the plate: {', '.join(filter(None, cells))}",
-            "call one of them plate",
+            f"no plate column among: {', '.join(filter(None, cells))}",
+            "name one of them plate",
         )
 
 

@@ -62,7 +62,7 @@ class ObjectArray:
         """Raises UsageError."""
         text = source.text(ARRAY_LENGTH_MAX)
         if text is None:
-            raise UsageError("the JSON array is too long", "write one object a line")
+            raise UsageError("the JSON array is too long", "write one object per line")
         text = "\n".join("" if is_comment(line) else line for line in text.split("\n"))
         try:
             found: object = json.loads(text)

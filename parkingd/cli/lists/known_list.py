@@ -172,8 +172,8 @@ class KnownList:
             )
         if self._dates.is_open and self._dates.order is None:
             raise UsageError(
-                f"{self._dates.open} may begin with the day or with the month, and the other dates"
-                " do not tell",
+                f"{self._dates.open} is ambiguous, and no other date shows whether the day or the"
+                " month comes first",
                 "add --dates day-first or --dates month-first",
             )
         self.unused = tuple(name for name in names if name not in self.columns.values())
@@ -208,16 +208,16 @@ class KnownList:
         if isinstance(plate, BadPlate):
             return BadRow(line, plate.reason)
         if len(group) > GROUP_LENGTH_MAX:
-            return BadRow(line, f"the group has more than {GROUP_LENGTH_MAX} letters")
+            return BadRow(line, f"the group has more than {GROUP_LENGTH_MAX} characters")
         if len(reason) > TEXT_LENGTH_MAX:
-            return BadRow(line, f"the reason has more than {TEXT_LENGTH_MAX} letters")
+            return BadRow(line, f"the reason has more than {TEXT_LENGTH_MAX} characters")
         is_denied: bool | None = None
         word = _cell(record, indexes.access) if self._has_access else ""
         if not word and plain(group) in _DENIED:
             word = group  # A group with a name such as "blacklist" is denied.
         if plain(word):
             if plain(word) not in _ALLOWED and plain(word) not in _DENIED:
-                return BadRow(line, f"{word!r} does not say whether the car may come in")
+                return BadRow(line, f"{word!r} means neither allow nor deny")
             is_denied = plain(word) in _DENIED
         until_ms: int | None = None
         until = _cell(record, indexes.until)

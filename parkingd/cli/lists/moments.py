@@ -169,8 +169,8 @@ def _parse(text: str, order: str | None) -> datetime | str:
         return datetime.fromtimestamp(seconds, UTC)
     if _SERIAL.fullmatch(text):
         return (
-            "is a number that a spreadsheet has made of the time: give its column the format of a"
-            " date there, and save the list again"
+            "is a spreadsheet's serial number: format the column as a date in the spreadsheet, and"
+            " save the list again"
         )
     if compact := _COMPACT.fullmatch(text):
         text = "{}-{}-{} {}:{}:{}{}".format(*compact.groups())
@@ -178,7 +178,7 @@ def _parse(text: str, order: str | None) -> datetime | str:
     text = _WEEKDAY.sub("", text, count=1).replace(" de ", " ")
     if unclear := _UNCLEAR_YEAR.match(text):
         if order is None:
-            return f"has a year of two digits: add --dates {DAY_FIRST} or {MONTH_FIRST}"
+            return f"has a two-digit year: add --dates {DAY_FIRST} or {MONTH_FIRST}"
         text = f"{unclear[1]}20{text[unclear.start(3) :]}"
     date = _date(text, order)
     if date is None:

@@ -23,7 +23,7 @@ def open_records(source: IO[bytes], encoding: str | None) -> tuple[Records, Text
     beginning = source.read(SAMPLE_BYTES)
     for mark, form in _OTHER_FORMS.items():
         if beginning.startswith(mark):
-            raise UsageError(f"{form} is no list of cars", "give a table, as CSV or .xlsx, or JSON")
+            raise UsageError(f"{form} is not a list of cars", "give a CSV, .xlsx or JSON file")
     if is_workbook(beginning):
         return Workbook(source), None
     text = TextSource(source, named_columns, encoding)

@@ -52,16 +52,16 @@ def read_plate(cell: str, region: str, others: str, text: TextSource | None) -> 
     if len(whole) > RAW_LENGTH_MAX or not (is_ascii or _is_unicode(plate)):
         return _no_plate(plate)
     if _CONTROL.search(plate):
-        return BadPlate(f"{plate!r} has characters that no letter is: type the plate again")
+        return BadPlate(f"{plate!r} contains control characters: type the plate again")
     if "+" in plate and _ROUNDED.fullmatch(plate):
-        return BadPlate(f"{plate} is a number that a spreadsheet has made of the plate")
+        return BadPlate(f"{plate} is a plate that a spreadsheet has converted to a number")
     if not (is_ascii or text is None or text.is_known(plate + others + region)):
         return BadPlate(
             f"{plate!r} has letters of an unknown code page: add --encoding, such as cp1251"
         )
     is_usual = len(whole) <= PLATE_LENGTH_MAX and _USUAL.fullmatch(whole)
     if not is_usual and _MARKUP.search(whole):
-        return BadPlate(f"{whole!r} has HTML in it: save the list as plain text")
+        return BadPlate(f"{whole!r} contains HTML: save the list as plain text")
     if not is_usual and normalise_plate(whole) is None:
         return _no_plate(plate)
     return whole
@@ -69,7 +69,7 @@ def read_plate(cell: str, region: str, others: str, text: TextSource | None) -> 
 
 def _no_plate(text: str) -> BadPlate:
     shown = text if len(text) <= RAW_LENGTH_MAX else f"{text[:RAW_LENGTH_MAX]}..."
-    return BadPlate(f"{shown!r} is not a plate: one has 1 to 16 letters or digits")
+    return BadPlate(f"{shown!r} is not a valid plate: a plate has 1 to 16 letters or digits")
 
 
 def _is_unicode(text: str) -> bool:

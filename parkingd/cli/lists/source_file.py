@@ -27,7 +27,7 @@ def open_file(name: str) -> AbstractContextManager[IO[bytes]]:
             return _spooled(source)
     except OSError as error:
         raise UsageError(
-            f"cannot read {name}: {error.strerror}", "name a file that can be read, or - for input"
+            f"cannot read {name}: {error.strerror}", "give a readable file, or - for standard input"
         ) from error
 
 

@@ -47,9 +47,7 @@ class Workbook:
                     for name in workbook.sheet_names
                 }
         except CalamineError as error:
-            raise UsageError(
-                f"not a spreadsheet that can be read: {error}", "save it as CSV"
-            ) from error
+            raise UsageError(f"cannot read the spreadsheet: {error}", "save it as CSV") from error
         self._names: tuple[str, ...] | None = None
         self._header = 0
         self._rows: Sequence[Sequence[object]] = []

@@ -79,8 +79,8 @@ _EXIT_OF_CODE: Final[Mapping[str, int]] = {
 """Any other code is a refusal by the daemon and exits with `EXIT_REFUSED`."""
 
 _NEXT_STEPS: Final[Mapping[str, str]] = {
-    CODE_TIMED_OUT: "give it longer with --timeout, or ask another node",
-    CODE_DAEMON_STOPPED: "start it again, or ask another node",
+    CODE_TIMED_OUT: "raise --timeout, or use another node",
+    CODE_DAEMON_STOPPED: "start it again, or use another node",
     CODE_NO_DAEMON: "start it, or try again in a moment",
 }
 """Default hints by error code, for errors that arrive without one."""
@@ -89,21 +89,21 @@ _WARNING_WORDS: Final[Mapping[str, str]] = {
     "missed_exit": "this car was inside already: its exit was missed (missed_exit)",
     "unmatched": "this car was not inside (unmatched)",
     "unknown_gate": "the lot has no such gate (unknown_gate)",
-    "unreadable": "this is no plate: it was recorded as one that nobody could read (unreadable)",
-    "repeated": "this request had been recorded before: nothing new was recorded (repeated)",
-    "unknown_admission_mode": "no node serves this gate, and this one is too old for the lot"
+    "unreadable": "this is not a valid plate: it was recorded as unreadable (unreadable)",
+    "repeated": "this request is a duplicate: nothing new was recorded (repeated)",
+    "unknown_admission_mode": "no node serves this gate, and this node is too old for the lot"
     " (unknown_admission_mode)",
-    "left_after_this_entry": "a car of this plate has left since, so it is not inside"
+    "left_after_this_entry": "this car left after that time, so it is not inside"
     " (left_after_this_entry)",
-    "came_again_later": "this car has come again since, and is inside since then"
+    "came_again_later": "this car entered again later, and counts as inside from then"
     " (came_again_later)",
-    "read_again": "this gate has read this car just before: nothing new was recorded (read_again)",
-    "misread_exit": "this car was inside by the record: it had left under a plate like its own"
+    "read_again": "this gate read this plate moments ago: nothing new was recorded (read_again)",
+    "misread_exit": "this car was recorded as inside: its exit was read as a similar plate"
     " (misread_exit)",
-    "not_synced": "this node has not heard from the others since it started: it may lack what they"
-    " recorded (not_synced)",
-    "too_old": "entries were skipped that are older than the exits that are still known; `track`"
-    " the cars that are inside (too_old)",
+    "not_synced": "this node has not synced with the others since it started: its data may be"
+    " stale (not_synced)",
+    "too_old": "entries older than the retained exits were skipped; `track` the cars that are"
+    " inside (too_old)",
 }
 """The human-readable text of each warning; programs read the codes."""
 
@@ -235,7 +235,7 @@ class Session:
 
     def way_on(self, seq: int) -> str:
         """The hint on how to resume `watch` at this sequence number."""
-        return f"to go on from here: --from {seq}"
+        return f"to resume from here: --from {seq}"
 
     @property
     def wants_colour(self) -> bool:
@@ -298,8 +298,8 @@ class Session:
     def _how_to_repeat(self) -> str:
         assert self.request_id is not None
         return (
-            f"repeat it with --request-id {self.request_id.hex()}, here or on another node:"
-            " it has one effect, however often it is asked for"
+            f"retry with --request-id {self.request_id.hex()}, here or on another node:"
+            " it takes effect only once, however often it is sent"
         )
 
 
@@ -332,6 +332,6 @@ def _output(args: Namespace, environ: Mapping[str, str], terminal: bool) -> str:
     if chosen not in OUTPUTS:
         raise UsageError(
             f"PARKINGD_OUTPUT is not one of {', '.join(OUTPUTS)}",
-            did_you_mean(chosen, OUTPUTS) or "make it one of them, or unset it",
+            did_you_mean(chosen, OUTPUTS) or "set it to one of them, or unset it",
         )
     return chosen

@@ -25,7 +25,7 @@ def print_banner(started: Started) -> None:
         ("lot", started.spaces),
         ("looking for others", ", ".join(started.discovery)),
         *((name, url) for name, url in ways_in if url is not None),
-        ("another machine", f"parkingd-ctl --name {started.name} invite says what to type there"),
+        ("another machine", f"parkingd-ctl --name {started.name} invite prints what to run there"),
     )
     if not sys.stdout.isatty():
         return

@@ -162,7 +162,7 @@ class FlagParser(argparse.ArgumentParser):
             return
         known = [str(choice) for choice in action.choices]
         raise UsageError(
-            f"{_name(action)} is {_listed(known)}, not {value!r}",
+            f"{_name(action)} must be {_listed(known)}, not {value!r}",
             did_you_mean(str(value), known) or self._way_out(),
         )
 
@@ -175,12 +175,12 @@ class FlagParser(argparse.ArgumentParser):
             if wanted is None:
                 raise
             raise UsageError(
-                f"{_name(action)} is {wanted}, not {arg_string!r}", self._way_out()
+                f"{_name(action)} must be {wanted}, not {arg_string!r}", self._way_out()
             ) from error
 
     def _way_out(self) -> str:
         see = f"see {self.prog} --help"
-        return f"such as: {self._examples[0].command}; {see}" if self._examples else see
+        return f"example: {self._examples[0].command}; {see}" if self._examples else see
 
 
 _TITLES: Final = {"positional arguments": "Arguments", "options": "Flags"}

@@ -1,7 +1,7 @@
 """Structured logging for the daemon: one event per line, as text on a terminal, otherwise JSON.
 
-How it works. The layers below log with the standard library, the event's name as the message and
-what belongs to it in ``extra``::
+How it works. The lower layers log with the standard library, passing the event name as the message
+and its values in ``extra``::
 
     log.warning("mdns_off", extra={"values": {"reason": reason}})
     log.warning("frame_refused", extra={"values": {"reason": reason}, "limit_key": reason})

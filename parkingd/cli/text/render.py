@@ -101,14 +101,14 @@ _COLOURS: Final[Mapping[str, int]] = {
 
 _DENIED: Final[Mapping[str, str]] = {
     Denial.FULL: "the lot is full",
-    Denial.NO_RIGHTS: "no rights are left where this gate is served",
+    Denial.NO_RIGHTS: "the node that serves this gate has no admission rights left",
     Denial.ALREADY_INSIDE: "this car is inside already",
     Denial.GATE_CLOSED: "the gate is closed",
-    Denial.PLATE_DENIED: "the list of known plates says so",
-    Denial.DRAINING: "the node that decides about this gate is leaving",
-    Denial.INVALID_PLATE: "this is no plate: one has 1 to 16 letters or digits",
+    Denial.PLATE_DENIED: "the plate is denied in the list of known plates",
+    Denial.DRAINING: "the node that serves this gate is leaving",
+    Denial.INVALID_PLATE: "invalid plate: a plate has 1 to 16 letters or digits",
     Denial.UNKNOWN_GATE: "the lot has no such gate",
-    Denial.NO_OWNER: "nobody who serves this gate has answered",
+    Denial.NO_OWNER: "no node that serves this gate has responded",
     Denial.NOT_READY: "this node is not ready yet",
 }
 """Why a car was denied, in words for people; programs read the codes."""
@@ -258,7 +258,7 @@ def _owner_note(gate: Document) -> str:
         case "moving":
             return f"to {gate['target']}"
         case "unowned":
-            return "nobody serves it" if gate["epoch"] else "nobody serves it yet"
+            return "no node serves it" if gate["epoch"] else "no node serves it yet"
         case _:
             return ""
 
@@ -282,7 +282,7 @@ def _run(gates: Sequence[int]) -> str:
 
 def _unowned(gates: Sequence[int]) -> str:
     numbers = _gate_numbers(gates)
-    return f"{numbers}: nobody serves {'it' if len(gates) == 1 else 'them'}" if gates else numbers
+    return f"{numbers}: no node serves {'it' if len(gates) == 1 else 'them'}" if gates else numbers
 
 
 def _contested(gates: Sequence[int]) -> str:

@@ -50,7 +50,7 @@ def parse_end(flag: str, text: str, now_ms: int) -> int:
     try:
         at_ms = parse_time(flag, text, now_ms)
     except UsageError as error:
-        raise UsageError(f"{flag}: {text!r} is not a time", END_FORMS) from error
+        raise UsageError(f"{flag}: {text!r} is not a valid time", END_FORMS) from error
     if word not in _DAYS_AGO and not _DAY.fullmatch(word):
         return at_ms
     midnight = datetime.fromtimestamp(at_ms / 1_000)  # noqa: DTZ006 - a local day is meant
@@ -75,5 +75,5 @@ def parse_time(flag: str, text: str, now_ms: int) -> int:
     except (ValueError, OverflowError):
         at_ms = -1
     if not 0 <= at_ms <= WALL_MS_MAX:
-        raise UsageError(f"{flag}: {text!r} is not a time", FORMS)
+        raise UsageError(f"{flag}: {text!r} is not a valid time", FORMS)
     return at_ms

@@ -58,7 +58,7 @@ def run_top(session: Session, environ: Mapping[str, str]) -> int:
     """Run the command and return the exit status. Raises UsageError."""
     args = session.args
     if args.output not in (None, "table"):
-        raise UsageError("top has no output for programs", "use parkingd-ctl status --json")
+        raise UsageError("top has no machine-readable output", "use parkingd-ctl status --json")
     single = args.once or args.svg is not None
     if args.demo and not single:
         raise UsageError("--demo draws one frame", "add --once or --svg FILE")
@@ -136,7 +136,7 @@ def _poll_once(path: Path, timeout_s: float) -> Model | Trouble:
     finally:
         feed.stop()
     if model.polled is None:
-        return Trouble(CODE_TIMED_OUT, "the daemon did not answer in time")
+        return Trouble(CODE_TIMED_OUT, "the daemon did not respond in time")
     return model
 
 

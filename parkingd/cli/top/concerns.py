@@ -65,7 +65,7 @@ def of_members(members: Sequence[Member]) -> Iterator[Concern]:
         if member.state in ("suspect", "dead"):
             silent_s = member.last_heard_s
             text = f"{member.name} has been silent for {ago(silent_s)}"
-            yield Concern(f"member {member.name}", text, f"look after {member.name}", silent_s)
+            yield Concern(f"member {member.name}", text, f"check {member.name}", silent_s)
 
 
 def of_warnings(
@@ -91,5 +91,5 @@ def of_records(groups: Sequence[EqualNodes] | None) -> Iterator[Concern]:
     """A concern if the roots of the replicas differ."""
     if groups is not None and len(groups) > 1:
         names = ", ".join(name for group in groups[1:] for name in group.nodes)
-        text = f"the record of {names} differs from the others"
+        text = f"the replica of {names} differs from the others"
         yield Concern("records", text, "see panel 4", lasts_s=DIFFER_S, is_usual=True)

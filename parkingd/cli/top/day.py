@@ -58,7 +58,7 @@ def day_lines(model: Model, ui: Ui, width: int, height: int) -> list[Line]:
     lot, traffic = model.lot, model.traffic
     if lot is None or traffic is None:
         waits = model.tells_events is not False
-        return [line(("the day is being counted" if waits else "this daemon tells no day", "dim"))]
+        return [line(("loading the history" if waits else "this daemon has no history", "dim"))]
     height -= 1 - height % 2
     beside = width - GATES_WIDTH - GAP
     if beside < CURVE_WIDTH_MIN:

@@ -25,18 +25,18 @@ _FLOW_CAPTION_WIDTH: Final = 100
 """A narrower window leaves out the caption of the sparkline."""
 
 HELP: Final = (
-    ("q, Ctrl-C", "leave"),
+    ("q, Ctrl-C", "quit"),
     ("?", "this page; any key closes it"),
-    ("tab, 1-6", "choose a panel; its digit again or enter gives it the whole window"),
+    ("tab, 1-6", "focus a panel; enter, or its digit again, maximises it"),
     ("j k, arrows", "one line down or up; page up and down, home and end"),
     ("s", "sort the panel by its next column"),
-    ("/", "show only lines with some text; enter keeps it, escape drops it"),
+    ("/", "filter the panel by text; enter applies, escape cancels"),
     ("escape", "back: no filter, all panels, follow the newest event"),
-    ("space", "stop the picture; the header goes on"),
-    ("+ -", "look less or more often"),
+    ("space", "pause the panels; the header stays live"),
+    ("+ -", "poll less or more often"),
     ("m", "mask plates"),
-    ("Ctrl-L", "draw everything again"),
-    ("Ctrl-Z", "suspend; fg comes back"),
+    ("Ctrl-L", "redraw the screen"),
+    ("Ctrl-Z", "suspend; fg resumes"),
 )
 
 
@@ -84,9 +84,9 @@ def _advice(model: Model, ui: Ui, now: Moment) -> Part:
     if model.polled is None:
         return "one moment"
     if model.lost is not None:
-        return "start parkingd here again", "bad"
+        return "restart parkingd here", "bad"
     if model.is_stale(now, ui.interval_s):
-        return "look after this machine", "warn"
+        return "check this machine", "warn"
     concerns = model.concerns()
     if not concerns:
         return ("no faults" if model.lot and model.lot.overbooked else "all is well"), "good"
@@ -98,13 +98,13 @@ def _message(model: Model, ui: Ui, width: int, now: Moment) -> Line:
     if model.lost is not None:
         since = clock(model.lost.at.wall_ms)
         text = f"no daemon since {since}, {ago(now.mono_s - model.lost.at.mono_s)} ago"
-        text += f": {model.lost.reason}; trying again"
+        text += f": {model.lost.reason}; retrying"
         return line((fit(text, width, glyphs), "bad"))
     if model.polled is None:
-        return line((fit("asking the daemon", width, glyphs), "dim"))
+        return line((fit("waiting for the daemon", width, glyphs), "dim"))
     if model.is_stale(now, ui.interval_s):
         since = clock(model.polled.wall_ms)
-        text = f"{model.node} lives, but has not answered since {since}"
+        text = f"{model.node} is running, but has not responded since {since}"
         return line((fit(text, width, glyphs), "warn"))
     concerns = model.concerns()
     if not concerns:
@@ -125,7 +125,7 @@ def _message(model: Model, ui: Ui, width: int, now: Moment) -> Line:
 def _traffic_summary(model: Model) -> str:
     """The traffic of the last 24 hours in one line, for windows too small for the curve."""
     if model.traffic is None or model.lot is None:
-        return "nothing to warn of"
+        return "no warnings"
     gates = model.traffic.gates
     came, left = sum(each.day_in for each in gates), sum(each.day_out for each in gates)
     text = f"last 24 hours: {came} {'car' if came == 1 else 'cars'} in, {left} out"
@@ -143,7 +143,7 @@ def lot_summary(model: Model, now: Moment) -> str:
     if model.polled is None:
         return ""
     since_s = 0.0 if model.lost is not None else model.age_s(now) or 0.0
-    source = ", in and out are net of the count" if model.tells_events is False else ""
+    source = ", in and out are net changes" if model.tells_events is False else ""
     place = f"{model.cluster}, seen by {model.node}, up {duration(model.uptime_s + since_s)}"
     return f"{place}{_majority(model.majority)}{source}"
 
@@ -153,9 +153,9 @@ def _majority(majority: Majority | None) -> str:
     if majority is None:
         return ""
     if not majority.heard:
-        return ", no majority answers"
+        return ", no etcd quorum"
     behind = f", {majority.behind} events behind" if majority.behind else ""
-    return f", agreed in {majority.round_ms} ms{behind}"
+    return f", etcd round trip {majority.round_ms} ms{behind}"
 
 
 def lot_lines(model: Model, ui: Ui, width: int, now: Moment) -> list[Line]:
@@ -240,7 +240,7 @@ def footer(ui: Ui, width: int) -> Line:
     """The keys that can be pressed now."""
     if ui.typing is not None:
         name = ui.focus.name.lower()
-        text = f"only {name} with: {ui.typing}_   enter keeps it, escape drops it"
+        text = f"filter {name}: {ui.typing}_   enter applies, escape cancels"
         return line((fit(text, width, ui.glyphs), "strong"))
     sort = ui.sort_of(ui.focus)
     hints = [("q", "quit"), ("?", "help"), ("1-6", "panel"), ("/", "filter")]
@@ -248,7 +248,7 @@ def footer(ui: Ui, width: int) -> Line:
         hints.append(("s", f"sort: {sort}"))
     if ui.focus is Panel.EVENTS and not ui.follows:
         hints.append(("end", "follow"))
-    hints += [("space", "go on" if ui.paused else "pause")]
+    hints += [("space", "resume" if ui.paused else "pause")]
     hints += [("m", "unmask" if ui.masked else "mask"), ("+-", f"every {ui.interval_s:g} s")]
     parts: list[Part] = []
     for key, does in hints:
@@ -264,8 +264,8 @@ def help_lines(width: int, glyphs: Glyphs) -> list[Line]:
         ("DISCONNECTED", "strong"),
         " no daemon   ",
         ("STALE", "strong"),
-        " it does not answer   ",
+        " no response   ",
         ("DEGRADED", "strong"),
-        " somebody should look: see line 2",
+        " needs attention: see line 2",
     )
     return [line(("Keys", "title")), line(""), *rows, line(""), words]

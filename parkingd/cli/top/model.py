@@ -48,7 +48,7 @@ STALE_AFTER_S: Final = 3.0
 STALE_INTERVALS: Final = 2.5
 """The same limit in poll intervals, for a dashboard that polls less often."""
 
-NO_EVENTS: Final = "this daemon tells no events"
+NO_EVENTS: Final = "this daemon has no event stream"
 
 _DIRECTIONS: Final = {
     "admitted": "in",

@@ -154,7 +154,7 @@ def test_another_shell_is_told_for_which_there_is_a_script(
 ) -> None:
     assert main(["completion", "tcsh"]) == 2
     said = capsys.readouterr().err.splitlines()[0]
-    assert said == "parkingd-ctl: SHELL is bash, zsh or fish, not 'tcsh'"
+    assert said == "parkingd-ctl: SHELL must be bash, zsh or fish, not 'tcsh'"
 
 
 def test_the_daemons_that_run_here_are_listed(

@@ -338,11 +338,11 @@ def test_the_id_of_an_enter_is_new_each_time_or_the_given_one(
 def test_the_gates_are_shown_with_what_is_wrong_in_words(ctl: Ctl, server: RunningServer) -> None:
     table = ctl("gates", "-o", "table").out
     assert "contested  claimed by gary, joe" in table
-    assert "unowned    nobody serves it" in table
+    assert "unowned    no node serves it" in table
     assert "moving     to gary" in table
     status = dict(line.split(maxsplit=1) for line in ctl("status", "-o", "table").out.splitlines())
     assert status["gates.owned"] == "1, 2"
-    assert status["gates.unowned"] == "3: nobody serves it"
+    assert status["gates.unowned"] == "3: no node serves it"
     assert status["gates.contested"] == "none"
 
 
@@ -410,14 +410,14 @@ def test_settings_and_gates_reach_the_node_as_they_were_given(
 @pytest.mark.parametrize(
     ("words", "said"),
     [
-        (("set", "spaces", "9", "--clear", "8"), "spaces has no --clear"),
-        (("set", "spaces", "9", "Nord 1"), "other settings take one number"),
-        (("set", "gate-name", "1"), "gate-name takes the gate and its name"),
-        (("set", "gate-name", "1", "N", "--if-current", "8"), "gate-name has no --if-current"),
-        (("set", "full", "90", "--clear", "91"), "cannot be clear at 91 % when it begins at 90 %"),
+        (("set", "spaces", "9", "--clear", "8"), "spaces takes no --clear"),
+        (("set", "spaces", "9", "Nord 1"), "other settings take one value"),
+        (("set", "gate-name", "1"), "gate-name takes a gate number and a name"),
+        (("set", "gate-name", "1", "N", "--if-current", "8"), "gate-name takes no --if-current"),
+        (("set", "full", "90", "--clear", "91"), "cannot clear at 91 %, above its threshold 90 %"),
         (("set", "almostfull", "9"), "did you mean almost-full?"),
         (("gate", "closed", "2"), "did you mean close?"),
-        (("gate", "open", "two"), "is a whole number"),
+        (("gate", "open", "two"), "must be a whole number"),
         (("gate", "open", "2", "--if-current", "close"), "did you mean closed?"),
     ],
     ids=lambda value: " ".join(value) if isinstance(value, tuple) else "",
@@ -559,7 +559,7 @@ def test_the_environment_stands_in_for_flags(
 
 def test_gates_are_numbered_from_one(ctl: Ctl) -> None:
     run = ctl("track", "ABC123", "0")
-    assert (run.status, "there is no gate 0" in run.err) == (2, True)
+    assert (run.status, "invalid gate 0" in run.err) == (2, True)
 
 
 def test_what_the_daemon_cannot_read_is_said_in_the_words_that_were_typed(
@@ -692,7 +692,7 @@ def test_a_list_may_name_gates_as_the_lot_does(
     (tmp_path / "cars.csv").write_text("plate,gate\nA1,NORD 1\nB2,South\n")
     run = ctl("import", str(tmp_path / "cars.csv"), "--json")
     assert run.json["accepted"] == 1
-    assert "no gate is called 'South'" in run.json["failed"][0]["reason"]
+    assert "unknown gate 'South'" in run.json["failed"][0]["reason"]
 
 
 def test_a_dry_run_says_what_was_understood_and_records_nothing(
@@ -702,7 +702,7 @@ def test_a_dry_run_says_what_was_understood_and_records_nothing(
     run = ctl("import", str(tmp_path / "cars.csv"), "--dry-run")
     assert run.status == 0
     assert "plate from 'Kennzeichen', gate from 'Tor'" in run.err
-    assert "columns that were not used: Farbe" in run.err
+    assert "unused columns: Farbe" in run.err
     assert "2 cars can be read; nothing was recorded" in run.err
     answer = ctl("import", str(tmp_path / "cars.csv"), "--dry-run", "--json").json
     assert (answer["accepted"], answer["readable"]) == (0, 2)
@@ -771,14 +771,14 @@ def test_a_plate_is_put_on_the_list_and_taken_off(ctl: Ctl, server: RunningServe
 @pytest.mark.parametrize(
     ("line", "reason"),
     [
-        ("list ABC123", "list knows add, remove, import, not 'ABC123'"),
+        ("list ABC123", "unknown action 'ABC123': list takes add, remove, import"),
         ("list add", "PLATE is missing"),
         ("list import", "FILE is missing"),
-        ("list --deny", "list has no --deny"),
-        ("list remove ABC123 --group season", "list remove has no --group"),
-        ("list add ABC123 --dry-run", "list add has no --dry-run"),
-        ("list add ABC123 --until soon", "--until: 'soon' is not a time"),
-        ("set gates 4 --group season", "gates has no --group"),
+        ("list --deny", "list takes no --deny"),
+        ("list remove ABC123 --group season", "list remove takes no --group"),
+        ("list add ABC123 --dry-run", "list add takes no --dry-run"),
+        ("list add ABC123 --until soon", "--until: 'soon' is not a valid time"),
+        ("set gates 4 --group season", "gates takes no --group"),
     ],
 )
 def test_a_line_about_the_list_that_makes_no_sense_is_explained(
@@ -798,7 +798,7 @@ def test_a_file_of_known_plates_is_imported(
     dry = ctl("list", "import", str(file), "--group", "season", "--dry-run")
     assert dry.status == 1
     assert "plate from 'Kennzeichen', group from 'Gruppe', reason from 'Notiz'" in dry.err
-    assert "line 2: CAR0 is known, of the group season" in dry.err
+    assert "line 2: CAR0 is known, in group season" in dry.err
     assert "1201 plates can be read; the list was not changed" in dry.err
     assert f"{file}:1202: the plate is missing" in dry.err
     assert not server.node.seen
@@ -998,7 +998,7 @@ def test_a_part_of_a_plate_finds_its_cars(ctl: Ctl, server: RunningServer) -> No
     assert len(ctl("where", "*", "--json").json["items"]) == 3
     for part in ("KA?I*", f"{'A' * 17}*"):
         run = ctl("where", part)
-        assert (run.status, "no part of a plate" in run.err) == (2, True)
+        assert (run.status, "not a valid part of a plate" in run.err) == (2, True)
 
 
 def test_a_part_of_a_plate_finds_its_cars_of_every_region_or_of_one(
@@ -1012,5 +1012,5 @@ def test_a_part_of_a_plate_finds_its_cars_of_every_region_or_of_one(
 def test_a_name_that_no_machine_can_have_is_not_looked_for(ctl: Ctl, server: RunningServer) -> None:
     for name in ("gate..lan", "g" * 64):
         run = ctl("join", name)
-        assert (run.status, "cannot be looked up" in run.err) == (2, True)
+        assert (run.status, "cannot resolve" in run.err) == (2, True)
     assert not server.node.seen

@@ -305,7 +305,7 @@ def test_a_run_that_hangs_is_ended_with_everything_it_has_started(
     line = "watch --from 1 --count 2 --kill-after 0.5 -- sh -c"
     run = ctl(*line.split(), script)
     assert run.status == 1
-    assert "event 1: sh was ended after 0.5 s" in run.err
+    assert "event 1: sh was killed after 0.5 s" in run.err
     assert "1 of 2 runs failed" in run.err
     until(lambda: is_gone(int((tmp_path / "pid").read_text())))
 
@@ -325,7 +325,7 @@ def test_a_run_that_a_signal_has_ended_is_a_failure(number: int, name: str) -> N
         ("sh", "-c", f"kill -{number} $$"), 60.0, os.environ, lambda _, text: said.append(text)
     )
     assert not hook.run({"seq": 1})
-    assert said == [f"event 1: sh was ended by {name}"]
+    assert said == [f"event 1: sh was killed by {name}"]
 
 
 def test_a_signal_that_comes_while_a_program_starts_ends_the_program_too(
@@ -366,7 +366,7 @@ def test_a_program_that_is_not_there_is_said_before_anything_is_watched(
 ) -> None:
     run = ctl("watch", "--", "no-such-program", "--json")
     assert run.status == 2
-    assert run.err.startswith("parkingd-ctl: there is no program 'no-such-program'")
+    assert run.err.startswith("parkingd-ctl: program 'no-such-program' not found")
     assert daemon.asked == []
 
 
@@ -439,12 +439,12 @@ def test_times_of_a_log_reach_the_daemon_as_milliseconds(ctl: Ctl, daemon: Journ
 @pytest.mark.parametrize(
     ("line", "says"),
     [
-        ("log --since teatime", "--since: 'teatime' is not a time"),
+        ("log --since teatime", "--since: 'teatime' is not a valid time"),
         ("log --since 1h --until 2h", "--until is not later than --since"),
-        ("log --until today --follow", "--follow and --until exclude"),
+        ("log --until today --follow", "--follow and --until are mutually exclusive"),
         ("log --limit 0", "--limit 0 is out of range"),
-        ("log --type admited", "no event is of type 'admited'"),
-        ("watch --type admitted,cars", "no event is of type 'cars'"),
+        ("log --type admited", "unknown event type 'admited'"),
+        ("watch --type admitted,cars", "unknown event type 'cars'"),
         ("watch --from -1", "--from -1 is out of range"),
         ("watch --count 0", "--count 0 is out of range"),
         ("watch --kill-after 0 -- true", "--kill-after 0 is out of range"),

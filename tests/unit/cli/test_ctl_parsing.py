@@ -93,28 +93,28 @@ def test_members_alone_lists_them() -> None:
     ("line", "says"),
     [
         ("", "missing"),
-        ("stauts", "no command"),
+        ("stauts", "unknown command"),
         ("track ABC", "GATE is missing"),
-        ("track ABC 1 --gate 2", "gate once"),
+        ("track ABC 1 --gate 2", "gate only once"),
         ("track", "PLATE"),
         ("track ABC 1 --no-plate", "not both"),
-        ("track ABC one", "GATE is a whole number, not 'one'"),
+        ("track ABC one", "GATE must be a whole number, not 'one'"),
         ("enter ABC", "GATE is missing"),
-        ("enter ABC 1 --gate 1", "gate once"),
+        ("enter ABC 1 --gate 1", "gate only once"),
         ("gates 1", "'1'"),
         ("gates --request-id 00", "--request-id"),
         ("set gates", "N"),
-        ("set gates four", "gates is a whole number"),
+        ("set gates four", "gates must be a whole number"),
         ("lot extra", "'extra'"),
         ("lot --jsn", "--jsn"),
         ("lot -o yaml", "yaml"),
         ("lot --request-id 00", "--request-id"),
         ("lot --timeout", "--timeout needs a value"),
-        ("lot --timeout soon", "--timeout is a number, not 'soon'"),
+        ("lot --timeout soon", "--timeout must be a number, not 'soon'"),
         ("lot --json=yes", "--json takes no value"),
         ("--name", "--name needs a value"),
-        ("set doors 5", "not 'doors'"),
-        ("members remove joe", "not 'remove'"),
+        ("set doors 5", "unknown setting 'doors'"),
+        ("members remove joe", "unknown action 'remove'"),
         ("members forget", "name of the member"),
         ("export --format xml", "xml"),
     ],
@@ -186,7 +186,7 @@ def test_conditions_are_read(text: str, condition: list[object]) -> None:
 def test_what_is_no_condition_is_refused(text: str) -> None:
     with pytest.raises(UsageError) as refusal:
         parse_condition(text)
-    assert refusal.value.hint.endswith("synced and ready")
+    assert refusal.value.hint.endswith("synced or ready")
 
 
 @pytest.mark.parametrize(
@@ -199,7 +199,7 @@ def test_what_is_no_condition_is_refused(text: str) -> None:
         ("gates", "gates takes a whole number, as in gates=3 or gates>=3. "),
         ("inside<4", "inside takes a whole number, as in inside=3 or inside>=3. "),
         ("synced=yes", "synced takes no value. "),
-        ("free=1", "There are "),
+        ("free=1", "Use "),
     ],
 )
 def test_what_is_wrong_with_a_condition_is_said(text: str, hint: str) -> None:

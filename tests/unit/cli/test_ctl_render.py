@@ -190,7 +190,7 @@ def test_a_reason_of_a_later_daemon_is_shown_as_it_is() -> None:
 
 def test_a_plate_that_is_none_is_shown_escaped_and_nothing_as_nothing() -> None:
     assert sentence(decision("denied", "invalid_plate", plate="\x1b[2J")).startswith(
-        r"denied \x1b[2J at gate 1: this is no plate"
+        r"denied \x1b[2J at gate 1: invalid plate"
     )
     assert "denied nothing at gate 1" in sentence(decision("denied", "invalid_plate", plate=""))
 
@@ -217,8 +217,8 @@ def test_a_table_of_gates_says_in_words_what_is_wrong_with_them() -> None:
         "1     gary   7      served     held closed: ice",
         "2     gary   9      contested  claimed by gary, joe",
         "3     gary   12     moving     to mary",
-        "4     -      8      unowned    nobody serves it",
-        "5     -      0      unowned    nobody serves it yet",
+        "4     -      8      unowned    no node serves it",
+        "5     -      0      unowned    no node serves it yet",
     ]
 
 
@@ -246,8 +246,8 @@ def test_gates_for_programs_have_the_fields_of_the_contract() -> None:
     [
         ("owned", [1, 2, 3, 7, 9, 10], "1-3, 7, 9, 10"),
         ("owned", [], "none"),
-        ("unowned", [3], "3: nobody serves it"),
-        ("unowned", [3, 4], "3, 4: nobody serves them"),
+        ("unowned", [3], "3: no node serves it"),
+        ("unowned", [3, 4], "3, 4: no node serves them"),
         ("unowned", [], "none"),
         ("contested", [1, 2, 3], "1-3: claimed by more than one node"),
         ("contested", [], "none"),

@@ -112,4 +112,4 @@ def test_help_can_be_asked_for_in_any_way(
 def test_whatever_takes_a_request_id_says_how_a_script_uses_it(command: str) -> None:
     page = PAGES[f"parkingd-ctl {command}"]
     assert "--request-id" in page.notes
-    assert "within 24 hours" in page.notes
+    assert "Within 24 hours" in page.notes

@@ -261,7 +261,7 @@ def test_check_config_looks_at_the_cookie_as_the_daemon_will(
     assert "is empty" in capsys.readouterr().err
     monkeypatch.setenv("HOME", "/proc/none")
     assert main(["--check-config"]) == 2
-    assert "cannot make the cookie /proc/none" in capsys.readouterr().err
+    assert "cannot create the cookie /proc/none" in capsys.readouterr().err
 
 
 def test_without_a_home_the_way_out_is_named(

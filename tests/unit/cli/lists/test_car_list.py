@@ -292,18 +292,18 @@ def test_all_dates_say_whether_the_day_comes_first(other: str, given: str | None
 @pytest.mark.parametrize(
     ("text", "cause"),
     [
-        ("plate,gate,time\nA1,1,02/01/2026\n", "day or with the month"),
-        ("plate,gate,time\nA1,1,02/01/2026\nB,1,13/01/2026\nC,1,01/13/2026\n", "day or with the"),
-        ("plate,colour\nA1,red\n", "none of the columns says the gate"),
-        ("colour,gate\nred,1st\n", "no line names the columns"),
+        ("plate,gate,time\nA1,1,02/01/2026\n", "day or the month"),
+        ("plate,gate,time\nA1,1,02/01/2026\nB,1,13/01/2026\nC,1,01/13/2026\n", "day or the month"),
+        ("plate,colour\nA1,red\n", "no gate column among"),
+        ("colour,gate\nred,1st\n", "the file has no header"),
         (
             "Parkhaus Nord\nTicket;Spur;Einfahrt\n4711;1;14.08.2026 07:52\n",
-            "none of the columns says the plate: Ticket, Spur, Einfahrt",
+            "no plate column among: Ticket, Spur, Einfahrt",
         ),
         ("%PDF-1.7\n", "a PDF"),
         ('[{"plate": "A1"', "not JSON"),
         ('[{"car": "A1"}]', "no plate"),
-        ("PK\x03\x04 and nothing", "not a spreadsheet"),
+        ("PK\x03\x04 and nothing", "cannot read the spreadsheet"),
     ],
 )
 def test_a_list_that_cannot_be_read_rightly_is_refused_as_a_whole(text: str, cause: str) -> None:
@@ -320,11 +320,14 @@ def test_a_list_that_cannot_be_read_rightly_is_refused_as_a_whole(text: str, cau
         ("A,\n", "gate is missing"),
         ("A,#DIV/0!\n", "gate is missing"),
         ("A,NaN\n", "gate is missing"),
-        ("A,1,46249.73\n", "a number that a spreadsheet has made of the time"),
-        ("\x1b[32mA7\x1b[0m,1\n", "characters that no letter is"),
-        ("<b>KA7</b>,1\n", "has HTML in it"),
-        ('"KA&nbsp;7",1\n', "has HTML in it"),
-        ('"KA-PI 314\nof a guest of ours",1\n', "'KA-PI 314 of a guest of ours' is not a plate"),
+        ("A,1,46249.73\n", "a spreadsheet's serial number"),
+        ("\x1b[32mA7\x1b[0m,1\n", "contains control characters"),
+        ("<b>KA7</b>,1\n", "contains HTML"),
+        ('"KA&nbsp;7",1\n', "contains HTML"),
+        (
+            '"KA-PI 314\nof a guest of ours",1\n',
+            "'KA-PI 314 of a guest of ours' is not a valid plate",
+        ),
     ],
 )
 def test_a_row_that_is_refused_names_the_cause(text: str, cause: str) -> None:
@@ -352,7 +355,7 @@ def test_spaces_and_accents_of_other_programs_make_no_other_row() -> None:
 def test_a_time_in_the_future_is_worth_a_warning() -> None:
     found = cars("A1,1,2126-08-01T12:00:00Z\n")
     assert len(list(found.rows())) == 1
-    assert found.warnings() == ["1 of the times lie in the future"]
+    assert found.warnings() == ["1 of the times are in the future"]
 
 
 def test_a_field_in_quotes_may_have_several_lines() -> None:

@@ -72,12 +72,12 @@ def test_a_group_that_is_called_a_block_list_may_not_come_in() -> None:
 @pytest.mark.parametrize(
     ("row", "reason"),
     [
-        ("?,,,", "'?' is not a plate"),
+        ("?,,,", "'?' is not a valid plate"),
         (",season,,", "the plate is missing"),
-        ("1.2E+05,,,", "1.2E+05 is a number that a spreadsheet has made of the plate"),
+        ("1.2E+05,,,", "1.2E+05 is a plate that a spreadsheet has converted to a number"),
         ("A1,season,soon,", "the time 'soon' is not a time"),
-        ("A1,season,,perhaps", "'perhaps' does not say whether the car may come in"),
-        (f"A1,{'x' * 41},,", "the group has more than 40 letters"),
+        ("A1,season,,perhaps", "'perhaps' means neither allow nor deny"),
+        (f"A1,{'x' * 41},,", "the group has more than 40 characters"),
     ],
 )
 def test_a_row_that_cannot_be_read_is_refused_alone(row: str, reason: str) -> None:
@@ -89,7 +89,7 @@ def test_a_row_that_cannot_be_read_is_refused_alone(row: str, reason: str) -> No
 
 def test_dates_that_may_begin_with_day_or_month_need_a_person() -> None:
     text = "plate,until\nA1,01/02/2027\n"
-    with pytest.raises(UsageError, match="may begin with the day or with the month"):
+    with pytest.raises(UsageError, match="whether the day or the month"):
         rows(text)
     (row,) = rows(text, "day-first")
     assert row == PlateRow(2, "A1", None, local_ms("2027-02-02"), None, None)
@@ -106,7 +106,7 @@ def test_objects_without_a_plate_are_refused_as_a_whole() -> None:
     ["group,until\nseason,2026-12-31\n", "Name;Gruppe\nAnna;Personal\n", "Nord\nName;Bis\nA;\n"],
 )
 def test_a_table_without_plates_is_no_list_of_what_stands_in_its_first_column(text: str) -> None:
-    with pytest.raises(UsageError, match="none of the columns says the plate"):
+    with pytest.raises(UsageError, match="no plate column among"):
         rows(text)
 
 
@@ -123,7 +123,7 @@ def test_a_day_counts_to_its_end_and_a_time_exactly() -> None:
     assert parse_end("--until", "today", now_ms) == local_ms("2026-08-02")
     assert parse_end("--until", "2026-12-31T18:00", now_ms) == local_ms("2026-12-31T18:00")
     assert parse_end("--until", "30d", now_ms) == now_ms + 30 * 86_400_000
-    with pytest.raises(UsageError, match="--until: 'soon' is not a time"):
+    with pytest.raises(UsageError, match="--until: 'soon' is not a valid time"):
         parse_end("--until", "soon", now_ms)
     (row,) = rows('{"plate": "A1", "until": "2026-12-31T00:00:00.000Z"}')
     assert row[3] == round(datetime.fromisoformat("2026-12-31T00:00:00Z").timestamp() * 1_000)
@@ -131,4 +131,4 @@ def test_a_day_counts_to_its_end_and_a_time_exactly() -> None:
 
 def test_a_reason_that_is_too_long_is_not_blamed_on_the_group() -> None:
     found = rows(f"plate,group,reason\nA1,season,{'x' * 201}\n")
-    assert found == [BadRow(2, "the reason has more than 200 letters")]
+    assert found == [BadRow(2, "the reason has more than 200 characters")]

@@ -51,10 +51,10 @@ def test_a_time_is_read_as_it_was_written(text: str, expected: str) -> None:
     ("text", "cause"),
     [
         ("01/02/2026 08:00", "--dates"),
-        ("01/02/26 08:00", "two digits"),
+        ("01/02/26 08:00", "two-digit year"),
         ("08:00", "has no date"),
         ("yesterday", "is not a time"),
-        ("46235.33", "a number that a spreadsheet has made"),
+        ("46235.33", "a spreadsheet's serial number"),
         ("31.02.2026", "is not a time"),
         ("01.08.2026 25:00", "is not a time"),
         ("01.08.2026 08:00 in the morning", "is not a time"),

@@ -50,7 +50,7 @@ def test_a_node_that_is_started_again_is_no_degradation() -> None:
 
 def test_a_node_that_stays_away_is_one_at_the_first_look_too() -> None:
     line = first_line(folded(silent(100, LASTS_S)))
-    assert "look after joe" in line
+    assert "check joe" in line
     assert "DEGRADED" in line
 
 

@@ -79,8 +79,8 @@ def test_a_terminal_without_unicode_gets_a_curve_of_ascii() -> None:
 
 def test_a_lot_without_a_day_says_why() -> None:
     unknown = replace(model([0] * MINUTES, 5), traffic=None)
-    assert curve(unknown, 9) == ["the day is being counted"]
-    assert curve(replace(unknown, tells_events=False), 9) == ["this daemon tells no day"]
+    assert curve(unknown, 9) == ["loading the history"]
+    assert curve(replace(unknown, tells_events=False), 9) == ["this daemon has no history"]
 
 
 def counted(*cars: tuple[int, str, int]) -> Traffic:

@@ -199,21 +199,21 @@ def test_a_daemon_that_does_not_answer_is_stale_and_members_are_not_heard_now() 
     frame = compose(quiet(), Ui(), Size(80, 24), later)
     lines = [each.plain for each in frame.lines]
     assert "STALE 7s" in lines[0]
-    assert f"gary lives, but has not answered since {clock(NOW.wall_ms)}" in lines[1]
+    assert f"gary is running, but has not responded since {clock(NOW.wall_ms)}" in lines[1]
     assert not any("  now  " in each for each in lines)
 
 
 def test_a_daemon_without_events_says_so_and_the_rest_works() -> None:
     model = replace(quiet(), events=(), last_cars={})
     shown = text(after(model, TellsNothing(NOW, "no verb 'watch'")))
-    assert "this daemon tells no events" in shown
-    assert "net of the count" in shown
+    assert "this daemon has no event stream" in shown
+    assert "net changes" in shown
     assert "42/100" in shown
 
 
 def test_before_the_first_answer_there_is_a_frame() -> None:
     shown = text(Model())
-    assert "asking the daemon" in shown
+    assert "waiting for the daemon" in shown
     assert "no lot yet" in shown
 
 
@@ -253,7 +253,7 @@ def test_a_filter_leaves_what_matches_and_shows_itself() -> None:
 
 def test_what_is_being_typed_filters_at_once() -> None:
     lines = drawn(demo_model(), ui=Ui(focus=Panel.GATES, typing="mov"))
-    assert "only gates with: mov_" in lines[-1]
+    assert "filter gates: mov_" in lines[-1]
     assert sum("served" in row for row in lines) == 1  # in the summary
 
 
@@ -395,12 +395,12 @@ def test_a_letter_that_takes_no_column_stays_with_the_one_before() -> None:
     ("majority", "said"),
     [
         (None, "seen by gary, up 3 h 25 min ─"),
-        (Majority(heard=True, round_ms=4, behind=0, exits_waiting=0), ", agreed in 4 ms "),
+        (Majority(heard=True, round_ms=4, behind=0, exits_waiting=0), ", etcd round trip 4 ms "),
         (
             Majority(heard=True, round_ms=4, behind=12, exits_waiting=0),
-            "agreed in 4 ms, 12 events behind",
+            "etcd round trip 4 ms, 12 events behind",
         ),
-        (Majority(heard=False, round_ms=4, behind=0, exits_waiting=0), ", no majority answers "),
+        (Majority(heard=False, round_ms=4, behind=0, exits_waiting=0), ", no etcd quorum "),
     ],
 )
 def test_the_lot_says_how_a_majority_answers(majority: Majority | None, said: str) -> None:

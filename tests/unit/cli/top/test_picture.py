@@ -92,9 +92,9 @@ def test_colours_can_be_asked_for(capsys: pytest.CaptureFixture[str]) -> None:
     ("words", "says"),
     [
         (["--demo"], "--demo draws one frame"),
-        (["--once", "--json"], "top has no output for programs"),
-        (["--interval", "0"], "no possible interval"),
-        (["--interval", "nan"], "no possible interval"),
+        (["--once", "--json"], "top has no machine-readable output"),
+        (["--interval", "0"], "not a valid interval"),
+        (["--interval", "nan"], "not a valid interval"),
         (["--once", "ABC"], "ABC"),
     ],
     ids=" ".join,
