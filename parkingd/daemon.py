@@ -443,7 +443,7 @@ class Daemon:
         sender = Sender(decoded.name, decoded.replica, decoded.incarnation, link)
         self._node.receive(sender, decoded.message, read_now())
         if self._ops is not None:
-            self._ops.tally.heard(decoded.message)
+            self._ops.tally.count_message(decoded.message)
         if self._node.is_idle:
             return
         if not (isinstance(decoded.message, Delta) and self._node.can_defer_effects):
@@ -611,8 +611,8 @@ class Daemon:
         self._store.watch()
         self._node.tick(now)
         if self._ops is not None:
-            self._ops.tally.ticked(now.mono_ms - self._timer_due_ms, self._node.members)
+            self._ops.tally.count_tick(now.mono_ms - self._timer_due_ms, self._node.members)
         if self._manager.tick(now.mono_ms):
             self._node.submit(MANAGER_HANDLE, ReadStatus(), now.mono_ms, now)
         self._pump()
-        self._control.look()
+        self._control.poll()

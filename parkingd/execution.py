@@ -70,7 +70,7 @@ class EffectExecutor:
     def execute(self, effects: Effects) -> None:
         """Execute all effects but the end of the node."""
         if self._ops is not None:
-            self._ops.tally.did(effects)
+            self._ops.tally.count_effects(effects)
         for batch in effects.persist:
             self._persist(batch)
         transport = self._transport
@@ -124,5 +124,5 @@ class EffectExecutor:
             if reply.handle == MANAGER_HANDLE:
                 assert isinstance(reply.outcome, Status)
                 self._manager.status(status_line(reply.outcome))
-            elif self._ops is not None and self._ops.is_asked(reply.handle):
+            elif self._ops is not None and self._ops.owns_handle(reply.handle):
                 self._ops.reply(reply)

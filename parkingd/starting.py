@@ -156,5 +156,5 @@ def _answering(
                 node=config.name,
             )
             undo.callback(server.close)
-            server.keep_looking()
+            server.start_polling()
         yield

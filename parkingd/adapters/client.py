@@ -184,7 +184,7 @@ class ControlClient:
     def _is_daemon_gone(self) -> bool:
         """True if no reply can arrive any more. The lock is consulted only before the handshake:
         afterwards, a daemon's last reply may still be in transit when its lock is released."""
-        if self._connection.has_met:
+        if self._connection.is_established:
             return self._connection.has_ended
         return self._has_lock and lock_holder(self._path) is None
 

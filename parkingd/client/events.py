@@ -77,7 +77,7 @@ class _Reader:
         """False once the program has closed the client or cancelled the call."""
         return not self._connections.is_closed and self._is_wanted()
 
-    def way_on(self, seq: int) -> str:
+    def resume_hint(self, seq: int) -> str:
         """A hint on how to resume at this event."""
         return f"to go on from here: watch(after={seq - 1})"
 

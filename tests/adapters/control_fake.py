@@ -303,7 +303,7 @@ class RunningServer:
         self.server = ControlServer(
             self._loop, self.path, self._on_command, self._on_direct, node="gary"
         )
-        self.server.keep_looking()
+        self.server.start_polling()
         self._bound.set()
         self._loop.run_forever()
         self.server.close()

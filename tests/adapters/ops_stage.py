@@ -190,21 +190,21 @@ class OpsOnStage:
 
         def watched() -> Effects:
             effects = take_effects()
-            service.tally.did(effects)
+            service.tally.count_effects(effects)
             for reply in effects.replies:
-                if service.is_asked(reply.handle):
+                if service.owns_handle(reply.handle):
                     service.reply(reply)
             return effects
 
         def heard(sender: Sender, message: Message, now: Now) -> None:
-            service.tally.heard(message)
+            service.tally.count_message(message)
             receive(sender, message, now)
 
         tick = node.tick
 
         def ticked(now: Now) -> None:
             tick(now)
-            service.tally.ticked(0, node.members)
+            service.tally.count_tick(0, node.members)
 
         node.tick = ticked  # type: ignore[method-assign]
         node.take_effects = watched  # type: ignore[method-assign]
@@ -238,9 +238,9 @@ class OpsOnStage:
     def __exit__(self, *_: object) -> None:
         asyncio.run(self.service.stop())
 
-    def look(self) -> MetricsInput:
+    def scrape(self) -> MetricsInput:
         """The input of a scrape."""
-        return asyncio.run(self.service.look())
+        return asyncio.run(self.service.scrape())
 
     def get(self, target: str) -> Response:
         """The response to a GET, bypassing the socket."""

@@ -47,7 +47,7 @@ def test_it_accepts_the_metrics_of_a_node_that_has_seen_everything() -> None:
         ops.network.dropped["full"] += 1
         gary.node.counters["refused_auth"] += 1
         gary.stage.pass_ms(3_000)
-        text = exposition(ops.look())
+        text = exposition(ops.scrape())
     assert promtool("check", "metrics", stdin=text) == ""
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import difflib
 from typing import Any, Final
 
-from parkingd.adapters.api.cameras import WAYS, Camera
+from parkingd.adapters.api.cameras import VERB_OF_DIRECTION, Camera
 from parkingd.adapters.api.formats import FORMATS, Format
 from parkingd.errors import ConfigError
 from parkingd.protocol.limits import GATES_MAX
@@ -62,7 +62,7 @@ def _camera(name: str, table: object, where: str) -> Camera:
             given.value("direction", str),
             'write direction = "in" or "out", or name the value that has it',
         ),
-        directions=given.texts("directions", tuple(WAYS)) or {},
+        directions=given.texts("directions", tuple(VERB_OF_DIRECTION)) or {},
         id=given.id() or known.id,
         time=time,
         confidence=given.value("confidence", str) or known.confidence,

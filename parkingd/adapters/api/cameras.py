@@ -33,7 +33,7 @@ LATE_S: Final = 60.0
 CARS_MAX: Final = 16
 """The most cars in one message. No camera sees more, and all are recorded before the response."""
 
-WAYS: Final = {"in": "track", "out": "exit"}
+VERB_OF_DIRECTION: Final = {"in": "track", "out": "exit"}
 """Maps the direction of a car to the verb that records it."""
 
 
@@ -101,7 +101,7 @@ class Camera:
             if found is None or wanted not in ("*", found):
                 return f"{path} is {'missing' if found is None else _redacted(found)}"
         args: dict[str, object] = {"plate": self._plate(message), "gate": self._gate(message)}
-        verb = WAYS[self._direction(message)]
+        verb = VERB_OF_DIRECTION[self._direction(message)]
         happened_s = self._time(message)
         if happened_s is not None and happened_s < now_s - LATE_S:
             args["time_ms"] = round(happened_s * 1_000)
@@ -131,11 +131,11 @@ class Camera:
         return int(text)
 
     def _direction(self, message: Message) -> str:
-        if self.direction in WAYS:
+        if self.direction in VERB_OF_DIRECTION:
             return self.direction
         text = _required(message, "direction", self.direction).lower()
         way = self.directions.get(text, text)
-        if way not in WAYS:
+        if way not in VERB_OF_DIRECTION:
             raise UsageError(
                 f"{self.direction} is {_redacted(text)}, and no direction",
                 'say what it means: directions = { approach = "in", leave = "out" }',

@@ -29,7 +29,7 @@ from parkingd.adapters.api.verbs import EVENTS, VERBS
 from parkingd.adapters.client import Trouble
 from parkingd.adapters.discovery.addresses import is_loopback
 from parkingd.adapters.documents.document_values import Document
-from parkingd.adapters.ops.http import CLOSE, METHODS, HttpServer, Request, Response, Room
+from parkingd.adapters.ops.http import CLOSE, METHODS, BodyLimit, HttpServer, Request, Response
 from parkingd.errors import ConfigError, UsageError
 from parkingd.protocol.api.commands import Verb
 from parkingd.protocol.wire.messages import Address
@@ -84,7 +84,7 @@ class ApiService:
             ended,
             flag="--api",
             clients_max=CLIENTS_MAX,
-            room=self._body_limit,
+            body_limit=self._body_limit,
             tls=tls,
             failed=lambda why: self._answers.refusal(
                 Trouble(why.code, why.reason, why.hint), (CLOSE,)
@@ -109,12 +109,12 @@ class ApiService:
         for threads in (self._threads, self._following):
             threads.shutdown(wait=False, cancel_futures=True)
 
-    def _body_limit(self, request: Request) -> Room:
+    def _body_limit(self, request: Request) -> BodyLimit:
         path, _, query = request.target.partition("?")
         if not path.startswith(CAMERAS_PATH):
-            return Room(ROWS_BYTES_MAX if path == "/v1/import_rows" else BODY_BYTES_MAX)
+            return BodyLimit(ROWS_BYTES_MAX if path == "/v1/import_rows" else BODY_BYTES_MAX)
         role = self._tokens.role_of_camera(request.headers.get("authorization", ""), query)
-        return Room(CAMERA_BYTES_MAX, CAMERA_S, is_kept=role in CAMERA_ROLES)
+        return BodyLimit(CAMERA_BYTES_MAX, CAMERA_S, is_kept=role in CAMERA_ROLES)
 
     async def _answer(self, request: Request) -> Response:
         path, _, query = request.target.partition("?")

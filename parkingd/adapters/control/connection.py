@@ -21,7 +21,7 @@ import time
 from pathlib import Path
 from typing import Final
 
-from parkingd.adapters.control.zmtp import CLIENT_HELLO, Conversation, message
+from parkingd.adapters.control.zmtp import CLIENT_HELLO, ZmtpSession, message
 from parkingd.errors import WireError
 
 READ_BYTES: Final = 65_536
@@ -42,7 +42,7 @@ class Connection:
 
     def __init__(self, path: Path) -> None:
         self._path = path
-        self._parser = Conversation(is_client=True)
+        self._parser = ZmtpSession(is_client=True)
         self._socket: socket.socket | None = None
         self._poll = select.poll()
         self._unsent = bytearray()
@@ -55,7 +55,7 @@ class Connection:
         self._connect()
 
     @property
-    def has_met(self) -> bool:
+    def is_established(self) -> bool:
         """Whether the handshake has completed."""
         return self._parser.is_ready
 
@@ -84,7 +84,7 @@ class Connection:
         if self._socket is None:
             self._reconnect(wait_s)
             return False
-        is_writing = bool(self._unsent) and self.has_met
+        is_writing = bool(self._unsent) and self.is_established
         self._poll.modify(self._socket, select.POLLIN | (select.POLLOUT if is_writing else 0))
         if not self._poll.poll(math.ceil(max(0, wait_s) * 1_000)):
             return False
@@ -109,7 +109,7 @@ class Connection:
         except OSError:
             made.close()
             return
-        self._socket, self._parser = made, Conversation(is_client=True)
+        self._socket, self._parser = made, ZmtpSession(is_client=True)
         self._poll.register(made)
 
     def _reconnect(self, wait_s: float) -> None:
@@ -124,12 +124,12 @@ class Connection:
     def _read(self, connected: socket.socket) -> bool:
         try:
             data = connected.recv(READ_BYTES)
-            self._unsent += self._parser.hear(data)
+            self._unsent += self._parser.feed(data)
         except BlockingIOError:
             return False
         except (OSError, WireError):
             data = b""
-        if not data and self.has_met:
+        if not data and self.is_established:
             self.close()
         elif not data:
             self._close_socket()

@@ -22,7 +22,7 @@ from pathlib import Path
 from typing import Final
 
 from parkingd.adapters.control.connection import NO_SIGNAL
-from parkingd.adapters.control.zmtp import GREETING, Conversation, message
+from parkingd.adapters.control.zmtp import GREETING, ZmtpSession, message
 from parkingd.adapters.system.descriptors import are_descriptors_scarce
 from parkingd.errors import WireError
 
@@ -50,7 +50,7 @@ class Client:
 
     def __init__(self, connection: socket.socket) -> None:
         self.socket = connection
-        self.parser = Conversation()
+        self.parser = ZmtpSession()
         self.unsent = bytearray()
         self.is_gone = False
         """The client can no longer receive replies."""
@@ -98,7 +98,7 @@ class Listener:
         return is_all
 
     def take(self) -> tuple[Client, bytes | None] | None:
-        """The next buffered request, round-robin over clients: see `Conversation.messages`."""
+        """The next buffered request, round-robin over clients: see `ZmtpSession.messages`."""
         if not self._with_requests:
             return None
         client = self._with_requests.popleft()
@@ -111,7 +111,7 @@ class Listener:
         """Send one message. False if the client's send buffer is full."""
         return self._write(client, message(parts))
 
-    def keep_house(self) -> None:
+    def maintain(self) -> None:
         """Disconnect clients whose handshake timed out, and resume accepting. Recreate the socket
         file if it was deleted, for example by a cleaner of temporary directories."""
         now_s = time.monotonic()
@@ -176,7 +176,7 @@ class Listener:
         """Read from a client whose requests were all taken. Returns the number of bytes."""
         try:
             data = client.socket.recv(READ_BYTES)
-            if answer := client.parser.hear(data):
+            if answer := client.parser.feed(data):
                 self._write(client, answer)
         except BlockingIOError:
             return 0

@@ -3,7 +3,7 @@
 Each request frame is decoded, parsed and passed with a new handle to ``on_command`` (for the node)
 or ``on_direct`` (for the daemon). The handler calls `reply` or `reply_document` with that handle,
 once per page, immediately or later. A request whose deadline may have passed is rejected instead:
-see `lateness`.
+see `deadlines`.
 
 Each turn of the loop does a bounded part of the work, so that a flood delays the node by
 milliseconds at most. `listener` has the connections.
@@ -36,7 +36,7 @@ from parkingd.adapters.control.control_wire import (
     decode_request_untrusted,
     encode_reply,
 )
-from parkingd.adapters.control.lateness import LOOK_MS, Lateness, asked_ms
+from parkingd.adapters.control.deadlines import POLL_MS, DeadlineTracker, first_attempt_ms
 from parkingd.adapters.control.listener import Client, Listener
 from parkingd.adapters.documents.documents import to_wire
 from parkingd.adapters.request_errors import fail_request
@@ -55,7 +55,7 @@ FRAMES_PER_TURN: Final = 128
 TURN_MS: Final = 10
 """Limits on the requests of one loop turn. Small ones total about 6 ms; imports take longer."""
 
-TOGETHER_BYTES_MAX: Final = 65_536
+BATCH_BYTES_MAX: Final = 65_536
 """A batch of replies is sent as soon as it reaches this size."""
 
 PAGES_PER_TURN: Final = 4
@@ -119,7 +119,7 @@ class ControlServer:
         self._pump_scheduled = False
         self._polled_ms = boot_ms()
         self._next_poll: asyncio.TimerHandle | None = None
-        self._lateness = Lateness(self._polled_ms)
+        self._deadlines = DeadlineTracker(self._polled_ms)
         self.counters: Counter[str] = Counter()
         """The number of ``requests``, and of rejections and drops by reason."""
         try:
@@ -190,7 +190,7 @@ class ControlServer:
             batch.append(page)
             frames.append(frame)
             size += len(frame)
-            if size >= TOGETHER_BYTES_MAX:
+            if size >= BATCH_BYTES_MAX:
                 self._send_batch(client, batch, frames)
                 batch, frames, size = [], [], 0
         self._send_batch(client, batch, frames)
@@ -225,13 +225,13 @@ class ControlServer:
         if self._listener.is_closed:
             return
         now_ms = boot_ms()
-        self._lateness.looked(now_ms)
+        self._deadlines.note_poll(now_ms)
         is_all_read = self._listener.exchange()
         more_pages = bool(self._queues) and self._send_queued()
         before = self.counters["requests"]
         more_requests = self._take_requests()
         if is_all_read and not more_requests:
-            self._lateness.found_empty(now_ms)
+            self._deadlines.note_empty(now_ms)
         if more_pages or more_requests:
             self._schedule_pump()
         if self.counters["requests"] > before:
@@ -270,12 +270,12 @@ class ControlServer:
                 client, id_, Failure(ErrorCode.OVERLOADED, reason, "try again in a moment")
             )
             return
-        until_ms = now_ms + self._lateness.time_left_ms(request, now_ms)
+        until_ms = now_ms + self._deadlines.time_left_ms(request, now_ms)
         if until_ms <= now_ms:
             self._refuse(client, id_, TOO_LATE)
             return
         try:
-            command = parse_command(verb, args, asked_ms(request, now_ms))
+            command = parse_command(verb, args, first_attempt_ms(request, now_ms))
             if isinstance(command, Direct):
                 self._on_direct(self._admit((client, id_, until_ms)), command)
             else:
@@ -367,26 +367,26 @@ class ControlServer:
         for handle in [handle for handle, (of, _, _) in self._in_flight.items() if of is client]:
             del self._in_flight[handle]
 
-    def look(self) -> None:
+    def poll(self) -> None:
         """Poll the socket and expire overdue requests. The owner calls this at least about every
-        `LOOK_MS`, when it is awake anyway: a wakeup costs more than a poll."""
+        `POLL_MS`, when it is awake anyway: a wakeup costs more than a poll."""
         now_ms = boot_ms()
-        if self._listener.is_closed or now_ms - self._polled_ms < LOOK_MS // 2:
+        if self._listener.is_closed or now_ms - self._polled_ms < POLL_MS // 2:
             return
         self._polled_ms = now_ms
-        self._listener.keep_house()
+        self._listener.maintain()
         if self._in_flight or self._queues:
             self._expire_overdue(now_ms)
         if not self._pump_scheduled:  # Otherwise this turn would dispatch requests a third time.
             self._pump()
 
-    def keep_looking(self) -> None:
-        """Call `look` periodically until the server closes, for an owner without its own timer."""
-        self._next_poll = self._loop.call_later(LOOK_MS / 1_000, self._on_poll_timer)
+    def start_polling(self) -> None:
+        """Call `poll` periodically until the server closes, for an owner without its own timer."""
+        self._next_poll = self._loop.call_later(POLL_MS / 1_000, self._on_poll_timer)
 
     def _on_poll_timer(self) -> None:
-        self.keep_looking()
-        self.look()
+        self.start_polling()
+        self.poll()
 
     def _expire_overdue(self, now_ms: int) -> None:
         overdue = [

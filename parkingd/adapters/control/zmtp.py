@@ -4,7 +4,7 @@ Each side sends a greeting of 64 bytes, then the command READY, then frames. A f
 flags, a length of one or eight bytes, and a body. The daemon acts as a ROUTER and a client as a
 DEALER. This module does no I/O.
 
-Invariant: for any input, `Conversation.hear` returns or raises WireError. It buffers at most one
+Invariant: for any input, `ZmtpSession.feed` returns or raises WireError. It buffers at most one
 partial frame, of up to `REQUEST_BYTES_MAX` in the daemon and `REPLY_BYTES_MAX` in a client.
 """
 
@@ -53,7 +53,7 @@ def message(parts: Sequence[bytes]) -> bytes:
     return b"".join([*[_framed(part, _MORE) for part in parts[:-1]], last])
 
 
-class Conversation:
+class ZmtpSession:
     """The incremental parser and handshake state of one connection."""
 
     __slots__ = ("_has_greeting", "_has_parts", "_is_client", "_unfinished", "is_ready", "messages")
@@ -70,7 +70,7 @@ class Conversation:
         self._has_parts = False
         self._unfinished = b""
 
-    def hear(self, data: bytes) -> bytes:
+    def feed(self, data: bytes) -> bytes:
         """Parse the next bytes from the peer. Returns the bytes to send back (READY or PONG)."""
         data = self._unfinished + data
         at, size, answer = 0, len(data), b""

@@ -29,7 +29,7 @@ from parkingd.adapters.client import (
 )
 from parkingd.adapters.control.control_wire import Reply
 from parkingd.adapters.documents.document_values import API, Document, rfc3339
-from parkingd.adapters.documents.right_times import right_times
+from parkingd.adapters.documents.time_corrections import corrected_events
 
 PAGE_EVENTS: Final = 500
 """About 100 KiB: enough to read a month in seconds, with little memory."""
@@ -94,7 +94,7 @@ class Reader(Protocol):
     def is_read(self) -> bool:
         """Whether the output is still being read."""
 
-    def way_on(self, seq: int) -> str:
+    def resume_hint(self, seq: int) -> str:
         """A hint on how to resume later at this sequence number."""
 
 
@@ -107,7 +107,7 @@ class JournalPages:
         self._reconnect_s = reconnect_s
         self.watches_output = True
         """Whether to raise BrokenPipeError as soon as the output is no longer read."""
-        self.has_right_times = False
+        self.corrects_times = False
         """Whether to correct the timestamps that came from a wrong clock. Must be off when
         following the journal, because a restore is detected by the timestamp of the last event."""
         self._followed: str | None = None
@@ -198,7 +198,7 @@ class JournalPages:
         reply = self._receive(client, id_, time.monotonic() + answer_s + GRACE_S)
         if isinstance(reply, Trouble):
             return reply
-        items = right_times(reply.body) if self.has_right_times else reply.body.get("items", ())
+        items = corrected_events(reply.body) if self.corrects_times else reply.body.get("items", ())
         return _page_of(reply, items, after or 0)
 
     def _receive(self, client: ControlClient, id_: int, until_s: float) -> Reply | Trouble:
@@ -229,7 +229,7 @@ class _Outage:
 
     def should_give_up(self, trouble: Trouble, after: int) -> bool:
         """Whether the reader gives up after this error. Reports the start of an outage."""
-        resume = self._session.way_on(after + 1)
+        resume = self._session.resume_hint(after + 1)
         self.final_error = trouble._replace(hint=trouble.hint or resume)
         if trouble.code not in _TRANSIENT or self._timeout_s <= 0:
             return True

@@ -19,7 +19,7 @@ from dataclasses import dataclass, field
 from typing import Any, Final
 
 from parkingd.adapters.documents.car_events import ENTRIES, EXITS, MOVES, count_change
-from parkingd.adapters.documents.right_times import right_times, wall_ms_of
+from parkingd.adapters.documents.time_corrections import corrected_events, wall_ms_of
 
 DAY_MS: Final = 24 * 3_600 * 1_000
 
@@ -62,7 +62,7 @@ class LastDay:
 
     def begin(self, oldest: Mapping[str, Any], now_ms: int) -> None:
         """Set the start of the journal from the page with its oldest line."""
-        found = right_times(oldest)
+        found = corrected_events(oldest)
         self._begun_ms = wall_ms_of(found[0]) if found else now_ms
 
     def since_ms(self, now_ms: int) -> int:
@@ -74,7 +74,7 @@ class LastDay:
 
     def take(self, page: Mapping[str, Any]) -> bool:
         """Count the events of the next journal page. Returns False if more pages remain."""
-        for event in right_times(page):
+        for event in corrected_events(page):
             self._count(event)
         self.position = page["next"]
         return bool(self.position >= page["last"])

@@ -13,7 +13,7 @@ from collections.abc import Iterable, Mapping
 from typing import Any, NamedTuple
 
 from parkingd.adapters.documents.car_events import DENIED, ENTRIES, EXITS, QUARTER_MS, count_change
-from parkingd.adapters.documents.right_times import wall_ms_of
+from parkingd.adapters.documents.time_corrections import wall_ms_of
 
 
 class GateCount(NamedTuple):

@@ -22,7 +22,7 @@ from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Status
 from parkingd.protocol.members import MemberState
 
-LOOP_STILL_MS_MAX: Final = 5_000
+LOOP_STALL_MS_MAX: Final = 5_000
 """A node's timer fires at least four times a second."""
 
 DEGRADATIONS: Final = {
@@ -47,7 +47,7 @@ def live_checks(daemon: DaemonView) -> list[Check]:
     """The liveness checks. They run on the event loop, so any response shows that it runs."""
     stalled_ms = daemon.now.mono_ms - daemon.ticked_ms
     problem = f"the node's timer did not fire for {stalled_ms / 1000:.1f} s"
-    return [Check("loop", problem if stalled_ms > LOOP_STILL_MS_MAX else "")]
+    return [Check("loop", problem if stalled_ms > LOOP_STALL_MS_MAX else "")]
 
 
 def ready_checks(daemon: DaemonView, status: Status) -> list[Check]:

@@ -9,7 +9,7 @@ Beyond `CLIENTS_MAX` connections, the least recently active one is evicted. A cl
 request promptly is served within milliseconds, so idle or slow clients cannot starve a probe, and
 no client has to wait for their timeouts.
 
-Request bodies, and methods other than GET and HEAD, are accepted only if ``room`` is given.
+Request bodies, and methods other than GET and HEAD, are accepted only if ``body_limit`` is given.
 
 Invariants: no client input raises an exception here or causes unbounded memory growth; a client
 that is slow to send or to read is disconnected. When descriptors run out, accepting is retried. An
@@ -113,7 +113,7 @@ class Request:
 
 
 @dataclass(frozen=True, slots=True)
-class Room:
+class BodyLimit:
     """The size limit and the timeout for a request body."""
 
     bytes_max: int
@@ -138,17 +138,17 @@ class HttpServer:
         *,
         flag: str = "--ops",
         clients_max: int = CLIENTS_MAX,
-        room: Callable[[Request], Room] | None = None,
+        body_limit: Callable[[Request], BodyLimit] | None = None,
         tls: ssl.SSLContext | None = None,
         failed: Callable[[Failure], Response] = lambda failure: _refusal(500, failure.reason),
     ) -> None:
         """``ended`` is called when the accept task ends. ``failed`` builds the response to a
         request that raised an exception. ``flag``: the option that enabled this server, for error
-        messages. ``room``: returns the body limits for a request head; None: bodies are rejected,
-        and only GET and HEAD are served."""
+        messages. ``body_limit``: returns the body limits for a request head; None: bodies are
+        rejected, and only GET and HEAD are served."""
         self._listener = listen(address, flag)
         self._clients_max = clients_max
-        self._room = room
+        self._body_limit = body_limit
         self._tls = tls
         self._flag = flag
         self._failed = failed
@@ -241,8 +241,10 @@ class HttpServer:
             try:
                 if (request := await _next_request(wire, reader, wait_s)) is None:
                     return
-                if request.has_body and self._room is not None:
-                    request = await _with_body(wire, request, reader, writer, self._room(request))
+                if request.has_body and self._body_limit is not None:
+                    request = await _with_body(
+                        wire, request, reader, writer, self._body_limit(request)
+                    )
                 self._note_activity()
                 response = await self._respond(request)
             except h11.RemoteProtocolError as error:
@@ -275,7 +277,7 @@ class HttpServer:
         await _send(wire, writer, h11.EndOfMessage())
 
     async def _respond(self, request: Request) -> Response:
-        if self._room is not None:
+        if self._body_limit is not None:
             return await self._answer(request)
         if request.method not in METHODS:
             allow = (("Allow", ", ".join(METHODS)), CLOSE)
@@ -340,26 +342,26 @@ async def _with_body(
     request: Request,
     reader: asyncio.StreamReader,
     writer: asyncio.StreamWriter,
-    room: Room,
+    body_limit: BodyLimit,
 ) -> Request:
     """The request with its body. Raises RemoteProtocolError if the body is too large or slow."""
     if wire.they_are_waiting_for_100_continue:
         writer.write(wire.send(h11.InformationalResponse(status_code=100, headers=[])) or b"")
     body, size = bytearray(), 0
     try:
-        async with asyncio.timeout(room.seconds):
+        async with asyncio.timeout(body_limit.seconds):
             while not isinstance(event := wire.next_event(), h11.EndOfMessage):
                 if event is h11.NEED_DATA:
                     wire.receive_data(await reader.read(READ_BYTES))
                 elif isinstance(event, h11.Data):
                     size += len(event.data)
-                    if room.is_kept:
+                    if body_limit.is_kept:
                         body += event.data
-                if size > room.bytes_max:
-                    large = f"a body has {room.bytes_max} bytes at most"
+                if size > body_limit.bytes_max:
+                    large = f"a body has {body_limit.bytes_max} bytes at most"
                     raise h11.RemoteProtocolError(large, HTTPStatus.REQUEST_ENTITY_TOO_LARGE)
     except TimeoutError:
-        late = f"a body has {room.seconds:g} s to arrive"
+        late = f"a body has {body_limit.seconds:g} s to arrive"
         raise h11.RemoteProtocolError(late, HTTPStatus.REQUEST_TIMEOUT) from None
     return replace(request, body=bytes(body))
 

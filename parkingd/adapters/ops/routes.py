@@ -69,7 +69,7 @@ class Backend(Protocol):
     async def read_lines(self, asked: ReadJournal) -> Document:
         """Read one page of the journal. Raises Unanswered."""
 
-    async def look(self) -> MetricsInput:
+    async def scrape(self) -> MetricsInput:
         """Collect the input for the metrics. Raises Unanswered."""
 
 
@@ -115,7 +115,7 @@ class Routes:
         return _health("readyz", checks, degradations(status), is_verbose=is_verbose)
 
     async def _metrics(self, _: bool) -> Response:
-        return Response(HTTPStatus.OK, exposition(await self._backend.look()), CONTENT_TYPE)
+        return Response(HTTPStatus.OK, exposition(await self._backend.scrape()), CONTENT_TYPE)
 
     async def _status(self, _: bool) -> Response:
         status = await self._backend.ask(ReadStatus(), Status)

@@ -86,7 +86,7 @@ class OpsService:
         """Disconnect all clients and release the port."""
         await self._server.stop()
 
-    def is_asked(self, handle: int) -> bool:
+    def owns_handle(self, handle: int) -> bool:
         """Whether a reply with this handle is for this service."""
         return handle <= FIRST_HANDLE
 
@@ -134,7 +134,7 @@ class OpsService:
         self._next_handle -= 1
         return self._next_handle + 1
 
-    async def look(self) -> MetricsInput:
+    async def scrape(self) -> MetricsInput:
         """Collect the input for the metrics. Raises Unanswered."""
         status = await self.ask(ReadStatus(), Status)
         members = await self.ask(ReadMembers(), MemberList)

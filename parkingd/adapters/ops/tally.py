@@ -78,11 +78,11 @@ class Tally:
         self._members: dict[str, tuple[int, MemberState]] = {}
         """Member name -> its incarnation and state at the last tick."""
 
-    def heard(self, message: Message) -> None:
+    def count_message(self, message: Message) -> None:
         """Count a valid message from another node."""
         self.received[type(message).__name__] += 1
 
-    def ticked(self, late_ms: int, members: Iterable[Member]) -> None:
+    def count_tick(self, late_ms: int, members: Iterable[Member]) -> None:
         """Record the lag of a timer tick, and count the members' state changes since the last.
 
         States are compared directly, because some transitions produce no notice.
@@ -98,7 +98,7 @@ class Tally:
             was_dead = known is not None and known[1] is MemberState.DEAD
             self.flaps += was_dead and shown[1] is MemberState.ALIVE
 
-    def did(self, effects: Effects) -> None:
+    def count_effects(self, effects: Effects) -> None:
         """Count the messages, replies and storage failures in these effects."""
         for outgoing in effects.outgoing:
             if isinstance(outgoing, Publish | Send):

@@ -39,9 +39,9 @@ def run_log(session: Session) -> int:
         last = journal.end()
         if isinstance(last, Trouble):
             return session.fail(last)
-        journal.has_right_times = form != "jsonl"
+        journal.corrects_times = form != "jsonl"
         trouble = _list(session, journal, lines, last)
-        journal.has_right_times = False
+        journal.corrects_times = False
         if trouble is not None:
             return session.fail(trouble)
         return follow_lines(session, journal, last, lines) if args.follow else EXIT_DONE

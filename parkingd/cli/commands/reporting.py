@@ -101,7 +101,7 @@ def _counts(session: Session, since_ms: int) -> tuple[Quarters, int] | Trouble:
 def _events(session: Session, since_ms: int) -> list[dict[str, Any]] | Trouble:
     """The journal events from ``since_ms`` to now that a report counts."""
     journal = JournalPages(session, Selection(COUNTED, since_ms=since_ms))
-    journal.has_right_times = True
+    journal.corrects_times = True
     last = journal.end()
     if isinstance(last, Trouble) and last.code == ErrorCode.USAGE:  # A 0.1.0 daemon.
         first = tuple(kind for kind in COUNTED if kind != RECOUNTED)

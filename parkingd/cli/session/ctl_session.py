@@ -233,7 +233,7 @@ class Session:
         poll.register(number, 0)
         return not any(found & (select.POLLERR | select.POLLHUP) for _, found in poll.poll(0))
 
-    def way_on(self, seq: int) -> str:
+    def resume_hint(self, seq: int) -> str:
         """The hint on how to resume `watch` at this sequence number."""
         return f"to resume from here: --from {seq}"
 

@@ -14,7 +14,7 @@ import pytest
 from parkingd.adapters.client import ControlClient
 from parkingd.adapters.control import connection as connection_module
 from parkingd.adapters.control.connection import Connection
-from parkingd.adapters.control.zmtp import CLIENT_HELLO, GREETING, Conversation, message
+from parkingd.adapters.control.zmtp import CLIENT_HELLO, GREETING, ZmtpSession, message
 from parkingd.adapters.system.rundir import control_socket_path
 from tests.adapters.control_fake import running
 from tests.adapters.stand_in import StandIn
@@ -42,8 +42,8 @@ def handshake(listener):
     """Accept a connection and complete the handshake. Returns the socket and its parser."""
     accepted, _ = listener.accept()
     accepted.settimeout(TIMEOUT_S)
-    parser = Conversation()
-    accepted.sendall(GREETING + parser.hear(accepted.recv(len(CLIENT_HELLO))))
+    parser = ZmtpSession()
+    accepted.sendall(GREETING + parser.feed(accepted.recv(len(CLIENT_HELLO))))
     return accepted, parser
 
 
@@ -85,7 +85,7 @@ def test_requests_to_a_stalled_daemon_are_sent_later_in_order(listener, connecti
         while len(parser.messages) < len(frames):
             connection.exchange(0)
             if select.select([accepted], [], [], 0)[0]:
-                parser.hear(accepted.recv(50_000))
+                parser.feed(accepted.recv(50_000))
     assert list(parser.messages) == frames
 
 
@@ -115,7 +115,7 @@ def test_a_peer_that_fails_the_handshake_gets_no_request(listener, connection):
         accepted.sendall(b"HTTP/1.1 400 Bad Request\r\n" * 4)
         connection.send(b"ABC123")
         assert accepted.makefile("rb").read() == CLIENT_HELLO
-    assert not connection.has_met
+    assert not connection.is_established
 
 
 def test_a_connection_uses_one_descriptor_and_releases_it(listener):
@@ -129,7 +129,7 @@ def test_writing_to_a_closed_connection_does_not_raise_sigpipe(listener):
     program = (
         "import signal, sys; from parkingd.adapters.control.connection import Connection;"
         "signal.signal(signal.SIGPIPE, signal.SIG_DFL); made = Connection(sys.argv[1]);"
-        "made.exchange(30); print(made.has_met, flush=True); input(); made.send(b'request')"
+        "made.exchange(30); print(made.is_established, flush=True); input(); made.send(b'request')"
     )
     command = [sys.executable, "-c", program, listener.getsockname()]
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as client:

@@ -23,7 +23,7 @@ from parkingd.adapters.control.control_wire import (
     decode_reply,
     encode_request,
 )
-from parkingd.adapters.control.lateness import SETTLE_MS, Lateness
+from parkingd.adapters.control.deadlines import SETTLE_MS, DeadlineTracker
 from parkingd.adapters.control.server import ControlServer
 from parkingd.adapters.system.clock import boot_ms
 from parkingd.adapters.system.rundir import ControlLock
@@ -113,7 +113,7 @@ def test_replies_that_are_ready_together_are_sent_as_one_message(
     bytes_max: int,
     together: list[list[int]],
 ) -> None:
-    monkeypatch.setattr(control, "TOGETHER_BYTES_MAX", bytes_max)
+    monkeypatch.setattr(control, "BATCH_BYTES_MAX", bytes_max)
     server.node.silent = True
     client, other = connect(server), connect(server)
     for id_ in (1, 2, 3):
@@ -448,14 +448,14 @@ def test_the_node_receives_the_time_of_the_first_attempt(
 
 def test_requests_read_just_after_a_pause_are_treated_as_queued_during_it() -> None:
     """A client that connected during the pause sends after the socket was first seen empty."""
-    lateness = Lateness(0)
-    lateness.looked(10_000)
-    lateness.found_empty(10_000)
+    deadlines = DeadlineTracker(0)
+    deadlines.note_poll(10_000)
+    deadlines.note_empty(10_000)
     old = Request(1, "exit", {}, 5_000)
-    assert lateness.time_left_ms(old, 10_001) < 0
-    lateness.looked(10_000 + SETTLE_MS)
-    lateness.found_empty(10_000 + SETTLE_MS)
-    assert lateness.time_left_ms(old, 10_001 + SETTLE_MS) == 5_000
+    assert deadlines.time_left_ms(old, 10_001) < 0
+    deadlines.note_poll(10_000 + SETTLE_MS)
+    deadlines.note_empty(10_000 + SETTLE_MS)
+    assert deadlines.time_left_ms(old, 10_001 + SETTLE_MS) == 5_000
 
 
 def test_a_deleted_socket_file_is_recreated(server: RunningServer) -> None:

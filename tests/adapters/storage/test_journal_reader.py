@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 
 from parkingd.adapters.documents.document_values import rfc3339
-from parkingd.adapters.documents.right_times import right_times
+from parkingd.adapters.documents.time_corrections import corrected_events
 from parkingd.adapters.storage import journal, journal_table
 from parkingd.adapters.storage.data_dir import DataDir
 from parkingd.adapters.storage.journal import JournalReader, line_document
@@ -197,7 +197,7 @@ def test_a_line_is_told_with_the_same_time_for_ever_and_its_right_time_beside_it
         answer = await desk.answer(desk.ask(0))
         told = [line_document(line(1)), line_document(line(2))]
         assert (answer["items"], answer["moved"]) == (told, [[1, 3_600_000]])
-        times = [item["time"] for item in right_times(answer)]
+        times = [item["time"] for item in corrected_events(answer)]
         assert times == [rfc3339(line(1).at_ms + 3_600_000), rfc3339(line(2).at_ms)]
         answer = await desk.answer(desk.ask(0, since_ms=line(1).at_ms + 3_600_000))
         assert [item["seq"] for item in answer["items"]] == [1]

@@ -15,7 +15,7 @@ from prometheus_client.parser import text_string_to_metric_families
 
 from parkingd import __version__
 from parkingd.adapters.ops import service
-from parkingd.adapters.ops.health import LOOP_STILL_MS_MAX, degradations
+from parkingd.adapters.ops.health import LOOP_STALL_MS_MAX, degradations
 from parkingd.adapters.ops.metrics import CONTENT_TYPE, exposition, families
 from parkingd.adapters.ops.tally import Histogram, Tally
 from parkingd.protocol.api.commands import (
@@ -81,7 +81,7 @@ def pair() -> tuple[Box, Box]:
 def scrape(ops: OpsOnStage) -> dict[str, dict[tuple[str, ...], float]]:
     """Samples of parkingd's own metrics: name -> values of the labels, in order -> value."""
     found: dict[str, dict[tuple[str, ...], float]] = {}
-    for family in text_string_to_metric_families(exposition(ops.look()).decode()):
+    for family in text_string_to_metric_families(exposition(ops.scrape()).decode()):
         for sample in family.samples:
             rows = found.setdefault(sample.name.removeprefix("parkingd_"), {})
             rows[tuple(sample.labels[key] for key in sorted(sample.labels))] = sample.value
@@ -104,7 +104,7 @@ def test_every_name_has_the_prefix_and_every_label_is_of_a_known_set() -> None:
         gary.exit("A1")
         diane.exit("B2")
         gary.stage.pass_ms(1_000)
-        own = [f for f in families(ops.look()) if not f.name.startswith("process_")]
+        own = [f for f in families(ops.scrape()) if not f.name.startswith("process_")]
     assert all(family.name.startswith("parkingd_") for family in own)
     assert len({family.name for family in own}) == len(own)
     labelled = {family.name.removeprefix("parkingd_"): _labels(family) for family in own}
@@ -290,8 +290,8 @@ def test_network_and_rejection_counters_are_exported_by_reason(ops: OpsOnStage) 
 
 
 def test_a_failing_disk_degrades_the_node_and_is_counted(ops: OpsOnStage) -> None:
-    look = ops.look()
-    failing = replace(look, status=replace(look.status, warning_codes=("disk_failing",)))
+    snapshot = ops.scrape()
+    failing = replace(snapshot, status=replace(snapshot.status, warning_codes=("disk_failing",)))
     rows = {
         sample.labels["reason"]: sample.value
         for family in families(failing)
@@ -307,7 +307,7 @@ def test_a_failing_disk_degrades_the_node_and_is_counted(ops: OpsOnStage) -> Non
         "gates": 0,
     }
     failed = Notice(Level.ERROR, "storage_failed", (("reason", "no space"),))
-    ops.service.tally.did(Effects(notices=(failed,)))
+    ops.service.tally.count_effects(Effects(notices=(failed,)))
     assert scrape(ops)["storage_failures_total"][()] == 1
 
 
@@ -339,7 +339,7 @@ def test_histogram_buckets_are_cumulative_and_inclusive() -> None:
 def test_timer_lag_is_recorded_and_an_early_timer_counts_as_zero() -> None:
     tally = Tally()
     for late_ms in (-3, 0, 30, 2_000):
-        tally.ticked(late_ms, ())
+        tally.count_tick(late_ms, ())
     assert dict(tally.lag.buckets())["0.001"] == 2
     assert dict(tally.lag.buckets())["1.5"] == 3
 
@@ -347,7 +347,7 @@ def test_timer_lag_is_recorded_and_an_early_timer_counts_as_zero() -> None:
 def test_internal_requests_of_the_daemon_are_not_counted() -> None:
     tally = Tally()
     failure = Failure("not_ready", "no lot yet")
-    tally.did(Effects(replies=(Reply(-1_000, failure), Reply(1, failure))))
+    tally.count_effects(Effects(replies=(Reply(-1_000, failure), Reply(1, failure))))
     assert tally.failures == {"not_ready": 1}
 
 
@@ -361,7 +361,7 @@ def test_the_gate_label_is_bounded_for_any_gate_number(
         Decision: Decision("denied", "unknown_gate", "A1", gate, None, None, None),
     }[kind]
     tally = Tally()
-    tally.did(Effects(replies=(Reply(1, outcome),)))
+    tally.count_effects(Effects(replies=(Reply(1, outcome),)))
     (counted,) = [*tally.entries, *(each[0] for each in (*tally.exits, *tally.admissions))]
     assert counted == (gate if 1 <= gate <= 1_000 else 0)
 
@@ -371,7 +371,7 @@ def test_the_gate_label_is_bounded_for_any_gate_number(
 
 def test_liveness_fails_when_the_event_loop_stalls(ops: OpsOnStage) -> None:
     assert ops.get("/livez").body == b"ok\n"
-    ops.ticked_ms = ops.box.now.mono_ms - LOOP_STILL_MS_MAX - 1
+    ops.ticked_ms = ops.box.now.mono_ms - LOOP_STALL_MS_MAX - 1
     reply = ops.get("/livez")
     assert reply.status == 503
     assert reply.body.startswith(b"[-]loop failed: the node's timer did not fire for 5.0 s\n")
@@ -390,7 +390,7 @@ def test_a_leaving_node_is_alive_and_not_ready() -> None:
 
 
 def test_an_unowned_gate_degrades_the_node(ops: OpsOnStage) -> None:
-    status = ops.look().status
+    status = ops.scrape().status
     assert isinstance(status, Status)
     with_hole = replace(status, gates_unowned=(2,))
     assert degradations(with_hole) == ["alone", "gates"]

@@ -45,7 +45,7 @@ def shown() -> dict[str, set[str]]:
     for admission in ("local", "strong"):
         (box,) = Stage().found("gary", gates=1, admission=admission)
         with OpsOnStage(box) as ops:
-            found += families(ops.look())
+            found += families(ops.scrape())
     names: dict[str, set[str]] = {}
     for family in found:
         labels = LABELS.get(family.name.removeprefix("parkingd_"), set())

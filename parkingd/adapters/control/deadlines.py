@@ -22,10 +22,10 @@ from parkingd.protocol.limits import REQUEST_MEMORY_MS
 AGE_MS_MAX: Final = REQUEST_MEMORY_MS
 """The deduplication window. Clients do not retry a request for longer."""
 
-LOOK_MS: Final = 250
+POLL_MS: Final = 250
 """The interval at which the server polls its socket, even when idle."""
 
-STANDSTILL_MS: Final = 1_000
+PAUSE_MS: Final = 1_000
 """A longer gap between two polls means that the process was paused. Shorter queueing delays are
 ignored."""
 
@@ -34,26 +34,26 @@ SETTLE_MS: Final = 500
 long after a pause an empty socket proves nothing."""
 
 
-def asked_ms(request: Request, now_ms: int) -> int:
+def first_attempt_ms(request: Request, now_ms: int) -> int:
     """The time of the client's first attempt, by `clock.boot_ms`."""
     if request.first_ms is None or request.first_ms >= now_ms:
         return now_ms
     return max(request.first_ms, now_ms - AGE_MS_MAX)
 
 
-class Lateness:
+class DeadlineTracker:
     """Bounds the time that a request was queued in the socket. Times are `clock.boot_ms`."""
 
     def __init__(self, now_ms: int) -> None:
         self._polled_ms = self._empty_ms = self._settled_ms = now_ms
 
-    def looked(self, now_ms: int) -> None:
+    def note_poll(self, now_ms: int) -> None:
         """The server is about to read from its socket."""
-        if now_ms - self._polled_ms > STANDSTILL_MS:
+        if now_ms - self._polled_ms > PAUSE_MS:
             self._settled_ms = now_ms + SETTLE_MS
         self._polled_ms = now_ms
 
-    def found_empty(self, now_ms: int) -> None:
+    def note_empty(self, now_ms: int) -> None:
         """The server has drained its socket."""
         if now_ms >= self._settled_ms:
             self._empty_ms = now_ms
@@ -63,4 +63,4 @@ class Lateness:
         if request.until_ms is not None:
             return min(request.deadline_ms, request.until_ms - now_ms)
         waited_ms = now_ms - self._empty_ms
-        return request.deadline_ms - (waited_ms if waited_ms > STANDSTILL_MS else 0)
+        return request.deadline_ms - (waited_ms if waited_ms > PAUSE_MS else 0)

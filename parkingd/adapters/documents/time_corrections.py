@@ -18,7 +18,7 @@ def wall_ms_of(event: Mapping[str, Any]) -> int:
     return round(datetime.fromisoformat(event["time"]).timestamp() * 1_000)
 
 
-def right_times(page: Mapping[str, Any]) -> list[Document]:
+def corrected_events(page: Mapping[str, Any]) -> list[Document]:
     """The events of an EventList, with the corrections applied to their times."""
     moved = dict(page.get("moved") or ())
     return [
