@@ -121,8 +121,8 @@ class Entering:
             command.plate, command.gate, request, deadline_ms, handle, seen=command.seen
         )
         if len(self.waiting) >= CARS_MAX:
-            reason = "too many cars wait for a decision at this node"
-            self._respond(car, Failure(ErrorCode.OVERLOADED, reason, "try later"))
+            reason = "too many `enter` requests are pending at this node"
+            self._respond(car, Failure(ErrorCode.OVERLOADED, reason, "retry later"))
             return
         self._consider(car, now)
 
@@ -530,7 +530,7 @@ class Entering:
             return False
         if car.forward_nonce is not None:
             self._forwarded.pop(car.forward_nonce, None)
-        hint = "repeat it with the same request id: it may have been admitted"
+        hint = "retry with the same request id: the car may have been admitted"
         return self._deny(car, reason, now, hint)
 
     # --- responses ------------------------------------------------------------------------

@@ -138,8 +138,8 @@ class Consensus:
         """Queue the request for the next round, or refuse it at once."""
         failure = self.refusal()
         if failure is None and len(self.waiting) >= WAITING_MAX:
-            reason = "too many requests wait for a majority at this node"
-            failure = Failure(ErrorCode.OVERLOADED, reason, "try later")
+            reason = "too many requests are waiting for the etcd quorum at this node"
+            failure = Failure(ErrorCode.OVERLOADED, reason, "retry later")
         if failure is None:
             self.waiting[request] = None
         else:
@@ -371,8 +371,8 @@ class Consensus:
         held = f"{round_.head or round_.position} {(shared.lot or b'').hex()}"
         return Failure(
             ErrorCode.ENGINE_LOST,
-            f"the engine has lost what was agreed: here the log ended with '{held}'",
-            "see docs/howto-strong.md: the engine has to know that log again",
+            f"etcd has lost committed events: the log on this node ended with '{held}'",
+            "see docs/howto-strong.md: etcd must be restored to that head of the log",
         )
 
     def _set_failure(self, failure: Failure | None) -> None:
@@ -416,7 +416,7 @@ class Consensus:
             self._silent_since_ms = now.mono_ms
         if fact.is_full:
             self._note_response(round_, now)
-            hint = "see docs/howto-strong.md: compact it, defragment it and disarm the alarm"
+            hint = "see docs/howto-strong.md: compact and defragment etcd, then disarm the alarm"
             failure = Failure(ErrorCode.ENGINE_FULL, fact.reason, hint)
             self._set_failure(failure)
             self._next_ms = now.mono_ms + CATCH_UP_MS
@@ -472,8 +472,8 @@ def no_majority() -> Failure:
     """The failure that clients get while the quorum is unreachable."""
     return Failure(
         ErrorCode.NO_MAJORITY,
-        "no majority has agreed in time: it is not known whether this was recorded",
-        "repeat it with the same --request-id, here or on another node",
+        "no etcd quorum responded in time: the request may or may not have been recorded",
+        "retry with the same --request-id, on this or another node",
     )
 
 
@@ -481,8 +481,8 @@ def not_ready() -> Failure:
     """The failure while etcd responds, but members must still supply missing events."""
     return Failure(
         ErrorCode.NOT_READY,
-        "this node still lacks a part of what was agreed",
-        "see `parkingd-ctl status`; ask another node",
+        "this node still lacks some committed events",
+        "see `parkingd-ctl status`, or try another node",
     )
 
 

@@ -65,9 +65,7 @@ from parkingd.protocol.requests.queries.reports import Reports
 WAITING_MAX: Final = 1_024
 """Capacity of the request queue. Further requests are refused at once (backpressure)."""
 
-MAY_BE_STALE: Final = (
-    "no majority answers, so this node cannot know whether its record is up to date"
-)
+MAY_BE_STALE: Final = "the etcd quorum is unreachable, so this node's data may be stale"
 
 RETRY_MS: Final = 100
 """Polling interval for queued requests while the node is otherwise idle."""
@@ -118,7 +116,9 @@ class Intake:
         elif self._can_perform(command, now):
             self._perform(handle, command, now)
         elif len(self.waiting) >= WAITING_MAX:
-            failure = Failure(Code.OVERLOADED, "too many requests wait for this node", "try later")
+            failure = Failure(
+                Code.OVERLOADED, "too many requests are queued at this node", "retry later"
+            )
             self._shared.outbox.reply(handle, failure)
         else:
             self.waiting.append((handle, command, deadline_ms))
@@ -164,7 +164,7 @@ class Intake:
     def _refuse(self, handle: int, command: Read | Write, now: Now, failure: Failure) -> None:
         """Fail a request that the quorum has not confirmed. An exit is queued for later instead."""
         if failure.code == Code.NO_MAJORITY and not isinstance(command, Write):
-            failure = replace(failure, reason=MAY_BE_STALE, hint="ask another node, or try later")
+            failure = replace(failure, reason=MAY_BE_STALE, hint="try another node, or retry later")
         late = self.late_exits.enqueue(command, now) if isinstance(command, RecordExit) else None
         self._shared.replies.answer(handle, late or failure)
 
@@ -271,7 +271,7 @@ class Intake:
         level = VERB_OF_COMMAND[type(command)].level
         if level is None or self._shared.common_level() >= level.number:
             return None
-        hint = "upgrade it, or let it go with `parkingd-ctl members forget NAME`"
+        hint = "upgrade the member, or decommission it with `parkingd-ctl members forget NAME`"
         return Failure(Code.OLD_MEMBER, level.refusal, hint)
 
     def _refusal(self) -> Failure | None:
@@ -283,11 +283,11 @@ class Intake:
 
     def _not_ready(self) -> Failure:
         if self._shared.lot is None:
-            why = "no lot yet: this node still looks for others"
+            why = "there is no lot yet: this node is still searching for other nodes"
         elif self._snapshots.is_receiving:
-            why = "this node is still taking over the record of the others"
+            why = "this node is still receiving a snapshot from another node"
         else:
-            why = "this node waits for a member that knows it"
+            why = "this node is waiting for a member that knows it"
         return Failure(Code.NOT_READY, why, "see `parkingd-ctl status`; nothing was recorded")
 
     # --- pages ---------------------------------------------------------------------------

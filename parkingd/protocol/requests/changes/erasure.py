@@ -44,8 +44,8 @@ def forget_plate(shared: NodeContext, text: str, refusal: Failure | None, now: N
     )
     keys = [key for key in dict.fromkeys((plate, *others)) if may_be_same_car(key, plate)]
     if any(map(stays.visible, keys)):
-        hint = f"`parkingd-ctl exit {plate} GATE` if it has left; then ask again"
-        return Failure(ErrorCode.STILL_INSIDE, f"{plate} is inside: it has to leave first", hint)
+        hint = f"`parkingd-ctl exit {plate} GATE` if it has left; then retry"
+        return Failure(ErrorCode.STILL_INSIDE, f"{plate} is inside and must leave first", hint)
     if refusal is not None:
         return refusal
     dots = []
@@ -53,10 +53,10 @@ def forget_plate(shared: NodeContext, text: str, refusal: Failure | None, now: N
         body = Setting(erasure_register(erased_key(key)), 1, None)
         event = shared.replica.mint(body, shared.event_time_ms(now))
         dots.append((event.origin, event.seq))
-    what = f"{plate} is forgotten; a hash of it is kept, so that what arrives late is forgotten too"
+    what = f"{plate} is forgotten; a hash of it is kept, so that late events are erased too"
     away = _unreachable(shared)
     if away:
-        what += f"; {', '.join(away)} will forget it when back"
+        what += f"; {', '.join(away)} will erase it after reconnecting"
     return Change((), tuple(dots), (WARNING_AWAY,) if away else (), what)
 
 

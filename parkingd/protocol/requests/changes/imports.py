@@ -27,7 +27,7 @@ from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.replication.exit_marks import exits_known_since_ms
 
 NOT_A_PLATE: Final = "not a plate: 1 to 16 letters or digits, separators do not count"
-REUSED: Final = "its request id was used for another"
+REUSED: Final = "its request id was already used for another plate or command"
 WARNING_TOO_OLD: Final = "too_old"
 """Entries were skipped because the exit marks of their period have been collected."""
 

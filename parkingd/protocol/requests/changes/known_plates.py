@@ -35,7 +35,7 @@ from parkingd.protocol.requests.changes.recording import invalid_plate
 PAGE_ROWS: Final = 2_000
 """Rows per page. One page is built per turn of the event loop."""
 
-LIST_FULL: Final = f"the list is full: {LISTED_MAX:,} plates fit"
+LIST_FULL: Final = f"the list is full: {LISTED_MAX:,} plates at most"
 
 
 class KnownPlates:
@@ -61,10 +61,10 @@ class KnownPlates:
         if created == NOT_A_PLATE:
             return invalid_plate(row.plate)
         if isinstance(created, str):
-            hint = "take off what nobody needs: `parkingd-ctl list remove PLATE`"
+            hint = "remove unused entries: `parkingd-ctl list remove PLATE`"
             return Failure(ErrorCode.LIST_FULL, created, hint)
         is_expired = row.until_ms is not None and row.until_ms <= self._shared.event_time_ms(now)
-        warnings = ("that time is over: the entry counts as not there",) if is_expired else ()
+        warnings = ("the entry has already expired and has no effect",) if is_expired else ()
         what = f"{normalise_plate(row.plate)} " + ("is denied" if row.is_denied else "is known")
         what += f", of the group {row.group}" if row.group else ""
         return Change((), () if created is None else (created,), warnings, what)
@@ -105,10 +105,10 @@ class KnownPlates:
             return invalid_plate(text)
         known = self._shared.replica.state.plate_list.same_text(key)
         if not known:
-            hint = "`parkingd-ctl list` shows the plates that are"
+            hint = "`parkingd-ctl list` shows the listed plates"
             return Failure(ErrorCode.NOT_LISTED, f"{key} is not on the list", hint)
         created = self._mint(Listing(key, ACCESS_NONE, _dots(known)), now)
-        return Change((), (created,), (), f"{key} is not on the list any more")
+        return Change((), (created,), (), f"{key} was removed from the list")
 
     def _mint(self, body: Listing, now: Now) -> Dot:
         event = self._shared.replica.mint(body, self._shared.event_time_ms(now))

@@ -73,7 +73,7 @@ class LotSettings:
                     return pair
                 return self._set(command, pair, current, now)
             case SetRule(key=key) if key == APART_KEY and self._shared.is_strong:
-                reason = "a majority decides in this car park, so no node keeps spaces for another"
+                reason = "an etcd quorum decides in this lot, so no spaces are reserved for nodes"
                 return Failure(ErrorCode.USAGE, reason, "there is nothing to set")
             case SetRule(key=key, value=value, current=current):
                 return self._set(command, ((key, value),), current, now)
@@ -110,7 +110,7 @@ class LotSettings:
     def _name_taken(self, gate: int, name: str) -> Failure | None:
         for other, known in self._record.gate_names().items():
             if other != gate and known.casefold() == name.casefold():
-                return Failure(ErrorCode.USAGE, f"gate {other} is called {known}", "choose another")
+                return Failure(ErrorCode.USAGE, f"gate {other} is called {known}", "use a new name")
         return None
 
     def _set(
@@ -164,7 +164,7 @@ class LotSettings:
             wanted = now._replace(full=command.percent, full_clear=clear)
         wrong = wanted.validation_error()
         if wrong:
-            return Failure(ErrorCode.USAGE, wrong, "give a --clear that is not greater")
+            return Failure(ErrorCode.USAGE, wrong, "--clear must not exceed the threshold")
         return (command.key, command.percent), (key, clear)
 
     def with_warnings(self, outcome: Outcome) -> Outcome:
@@ -180,7 +180,7 @@ class LotSettings:
         found: tuple[str, ...] = (WarningKind.OVERBOOKED.of(cars=-free).text,) if free < 0 else ()
         if kept > self._record.spaces:
             found = (*found, f"{kept} spaces are kept for groups, and the lot has fewer")
-        return (*found, "the lot is closed: every gate is") if self._record.is_closed() else found
+        return (*found, "the lot is closed at every gate") if self._record.is_closed() else found
 
     # --- reading -------------------------------------------------------------------
 

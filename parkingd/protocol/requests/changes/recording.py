@@ -187,7 +187,7 @@ class Recording:
         for other in self._rereads.alike(plate, command.gate, now) if at is None else ():
             self._recounting.note_double_reading(plate, other, now)
             warnings += (
-                f"{other} was read at this gate just before; if it is this car: `parkingd-ctl"
+                f"{other} was just read at this gate; if it is the same car: `parkingd-ctl"
                 f" remove {other}`",
             )
         return Entry(
@@ -277,11 +277,11 @@ class Recording:
         if not inside:
             return not_inside(old)
         if len(inside) > 1:
-            hint = "settle it first: `exit`, or `remove` with the --dot of the wrong one"
+            hint = "resolve that first: `exit`, or `remove` with the --dot of the wrong stay"
             return Failure(ErrorCode.IN_CONFLICT, f"{old} is inside more than once", hint)
         if stays.visible(new):
             hint = f"if the car is the same, `remove {old}` drops the misread one"
-            return Failure(ErrorCode.ALREADY_INSIDE, f"{new} is inside already", hint)
+            return Failure(ErrorCode.ALREADY_INSIDE, f"{new} is already inside", hint)
         (stay,) = inside
         _, _, _, _, gate, _, extra = stay
         closed = open_dots(stays.stays_of(old))
@@ -376,7 +376,7 @@ class Recording:
         found = find_unmatched(stays.requests, dot)
         if found is None:
             shown = f"{replica_hex(dot[DOT_ORIGIN])}:{dot[DOT_SEQ]}"
-            hint = "`parkingd-ctl unmatched` lists them"
+            hint = "`parkingd-ctl unmatched` lists the unmatched exits"
             return Failure(ErrorCode.UNKNOWN_EXIT, f"no unmatched exit {shown} is known here", hint)
         request, (time, _, left_as, *_) = found
         settling = settling_request(request)
@@ -384,7 +384,7 @@ class Recording:
         if effect is not None:
             _, _, settled_as, *_ = effect
             if settled_as != plate:
-                reason = f"that exit is settled: its car was recorded as {settled_as}"
+                reason = f"that exit is already settled: its car was recorded as {settled_as}"
                 return Failure(ErrorCode.EXIT_SETTLED, reason)
             return Change((), (), (WARNING_REPEATED,), f"{plate} was removed: it left as {left_as}")
         inside = [s for s in stays.visible(plate) if may_have_been(s, time)]
@@ -460,7 +460,7 @@ class Recording:
             time_ms = physical_ms - late_ms
         if time_ms > physical_ms + AHEAD_MS_MAX:
             return Failure(
-                ErrorCode.USAGE, "the time lies in the future", "leave --time out for now"
+                ErrorCode.USAGE, "the time is in the future", "omit --time to use the current time"
             )
         return backdated_time(time_ms, physical_ms, is_exit=is_exit)
 
@@ -532,7 +532,7 @@ def invalid_plate(text: str) -> Failure:
     shown = repr(text) if text.isprintable() else ascii(text[:32])
     if len(text) > 32:
         shown = f"{text[:32]!a}..."
-    hint = "give it as typed or read, such as 'KA 12 AB 3456'"
+    hint = "give the plate as typed or read, such as 'KA 12 AB 3456'"
     return Failure(ErrorCode.INVALID_PLATE, f"{shown} is {NOT_A_PLATE}", hint)
 
 
@@ -542,7 +542,7 @@ def not_inside(plate: str, dot: Dot | None = None) -> Failure:
         reason = f"{plate} is inside, but has no stay {replica_hex(dot[DOT_ORIGIN])}:{dot[DOT_SEQ]}"
         hint = f"`parkingd-ctl where {plate}` lists its stays"
         return Failure(ErrorCode.NOT_INSIDE, reason, hint)
-    hint = "`parkingd-ctl vehicles` lists the cars that are"
+    hint = "`parkingd-ctl vehicles` lists the cars that are inside"
     return Failure(ErrorCode.NOT_INSIDE, f"{plate} is not inside", hint)
 
 

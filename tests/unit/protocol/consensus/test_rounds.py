@@ -373,7 +373,7 @@ def test_admissions_at_several_nodes_respect_the_spaces_of_a_group() -> None:
 
 def test_fair_shares_cannot_be_enabled_in_the_mode_strong() -> None:
     _, (a, _, _) = found()
-    assert "a majority decides" in a.ask(SetRule("apart", "share", None), Failure).reason
+    assert "an etcd quorum decides" in a.ask(SetRule("apart", "share", None), Failure).reason
 
 
 def test_a_node_without_a_quorum_hands_its_gates_to_the_others() -> None:

@@ -98,7 +98,7 @@ def test_an_absent_member_erases_the_plate_when_it_returns() -> None:
     a.exit("KA314", LEFT)
     answer = forget(b)
     assert answer.warnings == ("members_away",)
-    assert "c will forget it when back" in answer.what
+    assert "c will erase it after reconnecting" in answer.what
     stage.pass_ms(3_000)
     assert not traces(a), "though c still lacks the exit"
     assert not traces(b)
