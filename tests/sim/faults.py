@@ -394,7 +394,7 @@ def journal_counts_a_car_twice() -> Iterator[None]:
     def nothing(self: Journal, more: int) -> None:
         """Never adjust the count of a line."""
 
-    with replaced(Journal, "_add_up", nothing):
+    with replaced(Journal, "_reconcile_count", nothing):
         yield
 
 
@@ -533,7 +533,7 @@ def future_exit_mark_not_restamped() -> Iterator[None]:
     def nothing(self: Replica, plate: str, physical: int) -> None:
         """Leave the mark in place, so that it hides the new entry."""
 
-    with replaced(Replica, "_bring_marks_back", nothing):
+    with replaced(Replica, "_restamp_future_marks", nothing):
         yield
 
 
