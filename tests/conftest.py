@@ -1,8 +1,8 @@
 """Settings of the whole suite: how many examples Hypothesis draws, and how.
 
 The profile ``gate`` (the default) draws the same examples every time, so that the same change gets
-the same verdict. ``HYPOTHESIS_PROFILE=search`` draws many new ones and prints how to repeat
-a failure.
+the same result. ``HYPOTHESIS_PROFILE=search`` draws many new ones and prints how to repeat a
+failure.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from pathlib import Path
 import pytest
 from hypothesis import HealthCheck, settings
 
-# Hundreds of processes start, and each would compile the whole program anew.
+# Hundreds of processes start, and each would otherwise recompile the whole program.
 sys.dont_write_bytecode = False
 os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
 
@@ -58,7 +58,7 @@ if settings.default.derandomize:
 
 @pytest.hookimpl(wrapper=True)
 def pytest_collection(session: pytest.Session) -> Iterator[None]:
-    """The first worker compiles the tests; the others wait, and read what it has compiled."""
+    """Let the first worker compile the tests. The others wait and reuse its bytecode."""
     is_first = os.environ.get("PYTEST_XDIST_WORKER", "gw0") == "gw0"
     with Path(__file__).open() as file:
         fcntl.flock(file, fcntl.LOCK_EX if is_first else fcntl.LOCK_SH)
@@ -67,7 +67,7 @@ def pytest_collection(session: pytest.Session) -> Iterator[None]:
 
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_makereport(item):
-    """A test that fails shows the last lines that its daemons and servers have logged."""
+    """Add the last log lines of its daemons and servers to the report of a failed test."""
     report = yield
     folder = (getattr(item, "funcargs", None) or {}).get("tmp_path")
     if report.failed and folder is not None:

@@ -1,7 +1,7 @@
-"""A terminal of a few sequences: those that the dashboard writes, and no others.
+"""A minimal terminal emulator that supports only the escape sequences of the dashboard.
 
-What it does not know is an error, so that a test also says which sequences a terminal must have.
-Wide characters take two columns, as in a real one.
+An unknown sequence is an error, so the tests also document what a terminal must support. Wide
+characters take two columns, as in a real terminal.
 """
 
 from __future__ import annotations
@@ -15,23 +15,23 @@ SEQUENCE = re.compile(r"\x1b\[(\??)([0-9;]*)([A-Za-z])")
 
 
 class Emulator:
-    """Feed it bytes, then look at `lines` and `modes`."""
+    """Feed it bytes, then inspect `lines` and `modes`."""
 
     def __init__(self, width: int, height: int) -> None:
         self.modes: set[int] = {7, 25}
-        """DEC private modes that are on; a terminal begins with wrapping and a cursor."""
+        """The enabled DEC private modes. Wrapping and the cursor are on initially."""
         self.reversed_text: list[str] = []
-        """Every letter that was written reversed."""
+        """Every character written in reverse video."""
         self.coloured_text: list[str] = []
-        """Every letter that was written in a colour."""
+        """Every character written in colour."""
         self.clears = 0
         self.columns_beyond = 0
-        """How often something was written outside the window."""
+        """The number of writes outside the window."""
         self._attributes = ""
         self._decoder = codecs.getincrementaldecoder("utf-8")()
         self._rest = ""
         self._left_at = 0, 0
-        """Where the cursor goes when the alternate screen is left."""
+        """The cursor position to restore on leaving the alternate screen."""
         self.resize(width, height)
 
     def resize(self, width: int, height: int) -> None:
@@ -40,7 +40,7 @@ class Emulator:
 
     @property
     def lines(self) -> list[str]:
-        """Without what is blank at their ends."""
+        """The lines of the screen, without trailing blanks."""
         return ["".join(row).rstrip() for row in self._rows]
 
     @property
@@ -57,7 +57,7 @@ class Emulator:
                 continue
             found = SEQUENCE.match(text)
             if found is None and "\x1b" in text[1:]:
-                text = text[text.index("\x1b", 1) :]  # It was cut off.
+                text = text[text.index("\x1b", 1) :]  # The sequence was truncated.
                 continue
             if found is None:
                 assert len(text) < 20, f"an unknown sequence: {text[:20]!r}"

@@ -1,8 +1,8 @@
-"""Ports of loopback for servers that have to be told their port before they start.
+"""Loopback ports for servers that need their port number before they start.
 
-The kernel may hand out a port that it has called free again at once, to another server or to a
-connection. So these ports lie below the kernel's range. A UDP socket of the same number reserves
-each port until this process ends: no other test takes the port, even while its server is dead.
+The kernel may reuse a free ephemeral port at once, for another server or a connection, so these
+ports lie below the ephemeral range. A UDP socket with the same number reserves each port until this
+process ends. No other test can take the port, even while its server is down.
 """
 
 from __future__ import annotations
@@ -13,11 +13,11 @@ import socket
 from contextlib import ExitStack
 
 PORTS = range(20_000, 32_000)
-"""Below the range from which the kernel hands out ports."""
+"""Below the kernel's ephemeral range."""
 
 
 def free_port(count: int = 1) -> int:
-    """The first of so many TCP ports in a row that no other test gets."""
+    """Reserve ``count`` consecutive TCP ports and return the first."""
     for first in random.SystemRandom().sample(PORTS, 100):
         with ExitStack() as held:
             try:

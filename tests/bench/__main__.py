@@ -1,8 +1,8 @@
-"""The benchmark: ``python -m tests.bench`` measures three real daemons through what users use.
+"""The benchmark: ``python -m tests.bench`` measures real daemons through their public interfaces.
 
-Figures stand beside those of the Elixir system parkingd replaces, and the ones it must reach. The
-row `stream` starts Redis beside the daemons where it is installed, and `ctlimport` an SQLite.
-Nothing here fails because it was slow: the exit status is 1 only when a run itself went wrong.
+Each figure is printed with its target, if it has one. The row `stream` compares with Redis, if it
+is installed, and `ctlimport` with SQLite. A missed target is not a failure: the exit status is 1
+only if a run itself failed.
 """
 
 from __future__ import annotations
@@ -76,18 +76,18 @@ ROWS: Final[dict[str, Measure]] = {
 """``import`` also measures the memory per car."""
 
 LONG: Final = ("join1m",)
-"""Left out by ``--quick``."""
+"""The rows that ``--quick`` skips."""
 
 RUNS: Final = 3
 
 STOPPED: Final = 130
-"""Exit status after Ctrl-C: what was measured by then is printed."""
+"""The exit status after Ctrl-C. The figures measured so far are still printed."""
 
 
 def main() -> int:
-    """Measure, print, and write JSON where asked."""
+    """Run the measurements, print the table, and write JSON if requested."""
     args = _arguments()
-    signal.signal(signal.SIGTERM, signal.default_int_handler)  # Ended early, it ends its daemons.
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # SIGTERM also stops the daemons.
     Lot.directory, Lot.profile = args.directory, args.profile
     if args.profile is not None:
         args.profile.mkdir(parents=True, exist_ok=True)
@@ -108,7 +108,7 @@ def main() -> int:
             missing.append({"row": name, "failed": str(error)})
         except KeyboardInterrupt:
             stopped = True
-            missing.append({"row": name, "not_measured": "stopped before its end"})
+            missing.append({"row": name, "not_measured": "interrupted"})
         print(f"{time.monotonic() - begun:.0f} s", file=sys.stderr, flush=True)
         if stopped:
             break
@@ -132,10 +132,10 @@ def main() -> int:
 def _arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="python -m tests.bench", description=__doc__)
     parser.add_argument("--rows", metavar="ROW,ROW", help=f"of {', '.join(ROWS)}; default: all")
-    parser.add_argument("--runs", type=int, default=RUNS, help=f"of each row; default: {RUNS}")
-    parser.add_argument("--json", type=Path, metavar="FILE", help="write the figures there too")
+    parser.add_argument("--runs", type=int, default=RUNS, help=f"runs per row; default: {RUNS}")
+    parser.add_argument("--json", type=Path, metavar="FILE", help="also write the figures as JSON")
     parser.add_argument("--quick", action="store_true", help="one short run each, fewer cars")
-    parser.add_argument("--directory", type=Path, help="where the daemons' data goes")
+    parser.add_argument("--directory", type=Path, help="parent of the daemons' data directories")
     parser.add_argument("--profile", type=Path, help="profile the daemons' loops into this folder")
     args = parser.parse_args()
     if args.rows is None:
@@ -143,10 +143,10 @@ def _arguments() -> argparse.Namespace:
     else:
         args.rows = args.rows.split(",")
     if sys.platform != "linux":
-        parser.error("the processes are looked at through /proc and `ss`, which only Linux has")
+        parser.error("the benchmark requires Linux: it inspects processes through /proc and `ss`")
     unknown = [name for name in args.rows if name not in ROWS]
     if unknown or args.runs < 1:
-        parser.error(f"no row {unknown[0]!r}" if unknown else "--runs is at least 1")
+        parser.error(f"unknown row {unknown[0]!r}" if unknown else "--runs must be at least 1")
     return args
 
 

@@ -1,9 +1,9 @@
-"""Arrivals: 600 cars at once at the three gates of a lot with 100 spaces, each gate on a node.
+"""Arrivals: 600 cars at once at a lot with 100 spaces and three gates, one gate per node.
 
-Every car comes over a connection of its own, 200 to each node; all are connected before the first
-one asks. Asked is either the node that serves the gate, as a lane computer asks its own daemon, or
-any node, so that two of three requests are forwarded. Afterwards every answer is compared with the
-record of every node.
+Every car has its own connection, 200 per node, and all connect before the first request. A request
+goes either to the gate's owner, as when a lane computer uses its own daemon, or to any node, so
+that two of three requests are forwarded. Afterwards every reply is compared with the state of every
+node.
 """
 
 from __future__ import annotations
@@ -26,16 +26,16 @@ NAMES: Final = ("ann", "bob", "cid")
 GATES: Final = 3
 SPACES: Final = 100
 CONNECTIONS: Final = 200
-"""To each node."""
+"""Connections per node."""
 
 ENTER_MS: Final = 10_000
 ANSWERS_S: Final = 12.0
 FILES: Final = 4_096
-"""Each connection takes two or three."""
+"""The limit of open files. Each connection needs two or three."""
 
 
 class Car(NamedTuple):
-    """One arrival, and over which connection it asks."""
+    """One arrival and the connection that it uses."""
 
     row: Row
     node: int
@@ -43,23 +43,23 @@ class Car(NamedTuple):
 
 
 class Burst(NamedTuple):
-    """What became of all arrivals."""
+    """The results of one burst of arrivals."""
 
     inside: int
     wrong: int
-    """Answers that the record of some node contradicts."""
+    """Replies that the state of some node contradicts."""
     unanswered: int
-    """Without a decision, or decided by nobody."""
+    """Arrivals that no node decided."""
     took_ms: tuple[float, ...]
-    """Of each answer."""
+    """The reasons of the replies."""
     reasons: Counter[str]
 
 
 def measure(runs: int, *, quick: bool) -> list[Figure]:
-    """A quick run asks only the nodes that serve the gates."""
+    """Measure both routings. A quick run sends requests only to the gates' owners."""
     resource.setrlimit(resource.RLIMIT_NOFILE, _file_limits())
     figures = []
-    for is_own, where in ((True, "where its gate is served"), (False, "at any node")):
+    for is_own, where in ((True, "to its gate's owner"), (False, "to any node")):
         if is_own or not quick:
             bursts = [_burst(run, is_own=is_own) for run in range(runs)]
             figures += _figures(where, bursts)
@@ -69,12 +69,12 @@ def measure(runs: int, *, quick: bool) -> list[Figure]:
 def _figures(where: str, bursts: Sequence[Burst]) -> list[Figure]:
     reasons = sum((burst.reasons for burst in bursts), Counter[str]())
     took = tuple(max(burst.took_ms) for burst in bursts)
-    name = f"{len(NAMES) * CONNECTIONS} arrivals at once, each asked {where}"
+    name = f"{len(NAMES) * CONNECTIONS} arrivals at once, each sent {where}"
     return [
         Figure("arrivals", f"{name}: cars inside, {SPACES} spaces", "cars",
-               tuple(float(burst.inside) for burst in bursts), "203-304", SPACES + 2,
+               tuple(float(burst.inside) for burst in bursts), must=SPACES + 2,
                note=f"answers: {dict(reasons)}"),
-        Figure("arrivals", f"{name}: answers that the record contradicts", "cars",
+        Figure("arrivals", f"{name}: replies that the state contradicts", "cars",
                tuple(float(burst.wrong) for burst in bursts), must=0),
         Figure("arrivals", f"{name}: without a decision", "cars",
                tuple(float(burst.unanswered) for burst in bursts)),
@@ -116,7 +116,7 @@ def _reason(reply: Reply) -> str:
 
 
 def _all_at_once(nodes: Sequence[Node], arrivals: Sequence[Car]) -> list[tuple[Car, Reply, float]]:
-    """Every answer that came, and after how many seconds."""
+    """Send all requests at once. Returns each reply with its latency in seconds."""
     context = zmq.Context()
     context.set(zmq.MAX_SOCKETS, 2 * len(arrivals))
     try:

@@ -1,4 +1,4 @@
-"""Cars for measurements: plates that look like plates, request ids that do not compress."""
+"""Test data for the benchmark: realistic plates and incompressible request ids."""
 
 from __future__ import annotations
 
@@ -13,8 +13,8 @@ from parkingd.adapters.client import ControlClient, Trouble
 from tests.bench.figures import BenchError
 
 BATCH_ROWS: Final = 500
-REQUESTS_UNDER_WAY: Final = 4
-"""As `parkingd-ctl import` does."""
+REQUESTS_IN_FLIGHT: Final = 4
+"""The number of requests in flight, as in `parkingd-ctl import`."""
 
 GATES: Final = 4
 REQUEST_TIMEOUT_S: Final = 60.0
@@ -24,7 +24,8 @@ Row = tuple[int, str, int, None, bytes]
 
 
 def cars(seed: int) -> Iterator[Row]:
-    """Distinct cars without end: 8 characters a plate, a random request id each."""
+    """An endless sequence of distinct cars, each with an 8-character plate and a random request
+    id."""
     dice = Random(seed)
     seen: set[str] = set()
     line = 0
@@ -46,7 +47,7 @@ def batches(rows: Iterator[Row], count: int) -> list[list[Row]]:
 def ask(
     client: ControlClient, verb: str, args: dict[str, Any] | None = None, timeout_s: float = 30.0
 ) -> dict[str, Any]:
-    """The whole answer. Raises BenchError when there is none."""
+    """Send a request and return its complete reply. Raises BenchError if there is none."""
     answer = client.call(verb, args or {}, timeout_s)
     if isinstance(answer, Trouble):
         raise BenchError(f"{verb}: {answer.code}: {answer.reason}")
@@ -54,16 +55,16 @@ def ask(
 
 
 def record(clients: Sequence[ControlClient], requests: Sequence[list[Row]]) -> None:
-    """Import them, in turn over the nodes; returns when all are acknowledged.
+    """Import the batches round-robin over the nodes, and return when all are acknowledged.
 
-    Some requests are ahead of their answers.
+    The requests are pipelined.
     """
     waiting = [iter(requests[start :: len(clients)]) for start in range(len(clients))]
     under_way: list[set[int]] = [set() for _ in clients]
     accepted = 0
     while True:
         for client, rest, ids in zip(clients, waiting, under_way, strict=True):
-            for rows in islice(rest, REQUESTS_UNDER_WAY - len(ids)):
+            for rows in islice(rest, REQUESTS_IN_FLIGHT - len(ids)):
                 ids.add(client.send("import_rows", {"rows": rows}, REQUEST_TIMEOUT_S))
         if not any(under_way):
             break
@@ -79,12 +80,12 @@ def record(clients: Sequence[ControlClient], requests: Sequence[list[Row]]) -> N
 
 
 def begin_wait(client: ControlClient, cars_inside: int, timeout_s: float) -> int:
-    """Ask to be told when so many cars are inside; the id for `end_wait`."""
+    """Start waiting until this many cars are inside. Returns the request id for `end_wait`."""
     return client.send("wait", {"conditions": [["inside", cars_inside, True]]}, timeout_s)
 
 
 def end_wait(client: ControlClient, id_: int, timeout_s: float) -> int:
-    """When the answer arrived, in `time.monotonic_ns`. Raises BenchError if it was no."""
+    """When the reply arrived, in `time.monotonic_ns`. Raises BenchError if the wait failed."""
     page = client.page(id_, time.monotonic() + timeout_s)
     arrived_ns = time.monotonic_ns()
     if isinstance(page, Trouble):

@@ -1,16 +1,16 @@
-"""The dashboard: what `top` writes while nothing happens, and how soon it shows what happened.
+"""The dashboard: the output rate of an idle `top`, and how soon it shows a change.
 
-Five nodes, and `parkingd-ctl top` in a terminal of 120x36 that a program reads. Quiet means that no
-car comes; the last car of each gate is on the screen, so that ages are counted there.
+The setup is five nodes and `parkingd-ctl top` in an emulated terminal of 120x36. No car arrives in
+the idle measurement, but each gate's last car is on the screen, so its age keeps changing.
 
-How soon: a node is killed and started again, and the network is cut and mended. Beside the screen
-the control socket of the node that the dashboard asks is read all the time. Judged is what the
-dashboard adds: from the last answer of the node that did not say so yet until a whole frame says
-so. Noticing a death takes a node up to 2 s by design, and stands in the time since it happened.
-The panel of members is read anew once a second and it happens just after such a reading, so that
-the figures are the bad ones; the lines of events come by themselves.
+For latency, a node is killed and restarted, and the network is partitioned and healed. The control
+socket of the dashboard's node is polled alongside the screen. The target applies to the delay that
+the dashboard adds: from the node's last reply without the change until a complete frame shows it.
+Failure detection takes up to 2 s by design, and counts only in the total time. The members panel is
+refreshed once a second, and the fault is injected just after a refresh, so the figures are worst
+cases. Event lines are pushed.
 
-A cut needs a network namespace for each node, which needs root.
+A partition needs a network namespace for each node, which needs root.
 """
 
 from __future__ import annotations
@@ -41,7 +41,7 @@ from tests.net.network import Network, refusal
 NAMES: Final = ("ann", "bob", "cid", "dan", "eve")
 VICTIM: Final = "eve"
 SIDES: Final = (("ann", "bob"), ("cid", "dan", "eve"))
-"""Of the cut. The first of each has a dashboard."""
+"""The sides of the partition. The first node of each has a dashboard."""
 
 WIDTH: Final = 120
 HEIGHT: Final = 36
@@ -51,30 +51,30 @@ COMMAND: Final = "import sys; from parkingd.cli.ctl import main; sys.exit(main()
 QUIET_S: Final = 20.0
 QUIET_QUICK_S: Final = 8.0
 SETTLE_S: Final = 3.0
-"""After the last car and the first frame."""
+"""The delay after the last car and the first frame."""
 
-LOOK_S: Final = 0.01
-"""Between two looks at a node; what has come on the screen is read at once."""
+POLL_S: Final = 0.01
+"""The interval between two polls of a node. Screen output is read immediately."""
 SHOWN_S: Final = 60.0
-"""A failed run, not a slow one."""
+"""The timeout after which the run counts as failed."""
 
 BYTES_PER_S_MUST: Final = 2_000
 LAG_S_MUST: Final = 2.0
 
 SYNCHRONIZED_UPDATE: Final = 2026
-"""A terminal's mode: while it is on, what has come is part of a frame."""
+"""The terminal mode that is on while a frame is being drawn."""
 
 NOTICED: Final = ("suspect", "dead")
-"""The states of a member that was missed."""
+"""The states of a member that has stopped responding."""
 DEAD: Final = ("dead",)
 ALIVE: Final = ("alive",)
 
 _MEMBER: Final = re.compile(rf"\b(alive|suspect|dead|left) +({'|'.join(NAMES)})\b")
-"""A line of the members panel; no word of a line of events begins so."""
+"""Matches a line of the members panel, but no event line."""
 _EVENT: Final = re.compile(rf"\bmember_(alive|suspect|dead) +({'|'.join(NAMES)})\b")
 
 States = Mapping[str, str]
-"""Of each member."""
+"""The state of each member."""
 
 
 class Dashboard:
@@ -83,9 +83,9 @@ class Dashboard:
     def __init__(self, lot: Lot, node: Node) -> None:
         self.node = node
         self.received = 0
-        """Bytes so far."""
+        """The number of bytes read so far."""
         self._told: dict[str, str] = {}
-        """Member -> its state by the last event about it; the line may have left the screen."""
+        """Member -> its state according to its last event, which may have scrolled away."""
         self._screen = Emulator(WIDTH, HEIGHT)
         self._leader, follower = pty.openpty()
         fcntl.ioctl(self._leader, termios.TIOCSWINSZ, struct.pack("HHHH", HEIGHT, WIDTH, 0, 0))
@@ -101,7 +101,7 @@ class Dashboard:
         os.close(follower)
 
     def read(self, wait_s: float) -> None:
-        """What comes within this time, and everything that has come with it."""
+        """Wait up to this long for output, then read all that is available."""
         while select.select([self._leader], [], [], wait_s)[0]:
             try:
                 data = os.read(self._leader, 65_536)
@@ -113,11 +113,11 @@ class Dashboard:
 
     @property
     def text(self) -> str:
-        """What is on the screen."""
+        """The content of the screen."""
         return self._screen.text
 
     def states(self, *, by_event: bool) -> States | None:
-        """By the panel of members, or by the events; None while a frame is on its way."""
+        """The member states in the panel or in the events; None while a frame is incomplete."""
         if SYNCHRONIZED_UPDATE in self._screen.modes:
             return None
         if not by_event:
@@ -126,59 +126,59 @@ class Dashboard:
         return self._told
 
     def until_shown(self, words: str) -> None:
-        """Wait for them."""
+        """Wait until these words are on the screen."""
         until_s = time.monotonic() + SHOWN_S
         while words not in self.text:
             if time.monotonic() > until_s:
                 raise BenchError(f"top of {self.node.name} does not show {words!r}:\n{self.text}")
-            self.read(LOOK_S)
+            self.read(POLL_S)
 
     def close(self) -> None:
-        """End it."""
+        """Stop the dashboard."""
         self._process.kill()
         self._process.wait()
         os.close(self._leader)
 
 
 class Shown(NamedTuple):
-    """How long it took, seconds."""
+    """How long a change took to appear, in seconds."""
 
     lag_s: float
-    """Since the node that is asked knew it."""
+    """Since the dashboard's node knew of the change."""
     total_s: float
-    """Since it happened."""
+    """Since the change happened."""
 
 
-class Wanted(NamedTuple):
-    """What a dashboard is to show."""
+class Expected(NamedTuple):
+    """The member states that a dashboard is expected to show."""
 
     dashboard: Dashboard
     names: Collection[str]
-    """Of these members, each."""
+    """The members, all of which must match."""
     states: Collection[str]
-    """One of these."""
+    """The acceptable states."""
     by_event: bool = False
-    """In the lines of events, not in the panel of members."""
+    """Whether to read the event lines instead of the members panel."""
 
     def holds(self, states: States) -> bool:
-        """Whether these say so."""
+        """Whether these states match."""
         return all(states.get(name) in self.states for name in self.names)
 
 
 class Watch:
-    """A dashboard, and the node that it asks, until both say what is wanted."""
+    """Polls a dashboard and its node until both show the expected states."""
 
-    def __init__(self, wanted: Wanted) -> None:
+    def __init__(self, wanted: Expected) -> None:
         self.wanted = wanted
         self._client = wanted.dashboard.node.connect()
         self._unknown_s = self._shown_s = 0.0
-        """When the node was last asked in vain, and when the screen said it first."""
+        """When the node last replied without the change, and when the screen first showed it."""
         self._is_known = False
 
-    def look(self) -> bool:
-        """Whether both have said it."""
+    def poll(self) -> bool:
+        """Poll once. Returns whether both have shown the change."""
         wanted = self.wanted
-        wanted.dashboard.read(LOOK_S)
+        wanted.dashboard.read(POLL_S)
         states = wanted.dashboard.states(by_event=wanted.by_event)
         if not self._shown_s and states is not None and wanted.holds(states):
             self._shown_s = time.monotonic()
@@ -191,13 +191,13 @@ class Watch:
         return self._is_known and self._shown_s > 0
 
     def shown(self, begun_s: float) -> Shown:
-        """What happened at ``begun_s`` cannot have been known before."""
+        """The delays for a change made at ``begun_s``, which cannot have been known earlier."""
         known_s = max(begun_s, self._unknown_s)
         return Shown(self._shown_s - known_s, self._shown_s - begun_s)
 
 
 def measure(runs: int, *, quick: bool) -> list[Figure]:
-    """Bytes that `top` writes a second when nothing happens."""
+    """Measure the bytes per second that an idle `top` writes."""
     quiet_s = QUIET_QUICK_S if quick else QUIET_S
     rates: list[float] = []
     first = 0
@@ -215,46 +215,46 @@ def measure(runs: int, *, quick: bool) -> list[Figure]:
                 before, begun_s = dashboard.received, time.monotonic()
                 _read_for(dashboard, quiet_s)
                 rates.append((dashboard.received - before) / (time.monotonic() - begun_s))
-    note = f"over {quiet_s:.0f} s; everything is shown first in {first:,} bytes"
+    note = f"over {quiet_s:.0f} s; the first frame takes {first:,} bytes"
     what = f"`top` of {len(NAMES)} quiet nodes at {WIDTH}x{HEIGHT}, bytes to the terminal"
     return [Figure("top", what, "B/s", tuple(rates), must=BYTES_PER_S_MUST, note=note)]
 
 
 def measure_kill(runs: int, *, quick: bool) -> list[Figure]:
-    """One death and one return of each lot."""
+    """Kill and restart one node in each run."""
     dead: list[Shown] = []
-    told: list[Shown] = []
+    logged: list[Shown] = []
     back: list[Shown] = []
     for _ in range(runs):
         with Lot() as lot:
             nodes = lot.start_all(*NAMES)
             with _dashboards(lot, nodes[:1]) as (dashboard,):
                 killed = lot.nodes[VICTIM]
-                shown = _happened(
+                shown = _trigger(
                     partial(killed.process.send_signal, signal.SIGKILL),
-                    Wanted(dashboard, (VICTIM,), DEAD),
-                    Wanted(dashboard, (VICTIM,), DEAD, by_event=True),
+                    Expected(dashboard, (VICTIM,), DEAD),
+                    Expected(dashboard, (VICTIM,), DEAD, by_event=True),
                 )
                 dead += shown[:1]
-                told += shown[1:]
+                logged += shown[1:]
                 killed.stop()
-                back += _happened(partial(lot.start, VICTIM), Wanted(dashboard, NAMES, ALIVE))
+                back += _trigger(partial(lot.start, VICTIM), Expected(dashboard, NAMES, ALIVE))
     return [
-        *_figures("topkill", "a killed node as dead", dead, told),
-        *_figures("topkill", "a node that is started again as alive", back),
+        *_figures("topkill", "a killed node as dead", dead, logged),
+        *_figures("topkill", "a restarted node as alive", back),
     ]
 
 
 def measure_cut(runs: int, *, quick: bool) -> list[Figure]:
-    """One cut of each lot, as both of its sides show it."""
+    """Partition the cluster once in each run, and watch both sides."""
     why = refusal()
     if why is not None:
         raise Unavailable(f"a cut {why}")
     missed: list[Shown] = []
-    told: list[Shown] = []
+    logged: list[Shown] = []
     dead: list[Shown] = []
     healed: list[Shown] = []
-    healed_told: list[Shown] = []
+    healed_logged: list[Shown] = []
     for _ in range(runs):
         with closing(Network()) as network, Lot() as lot:
             machines = {name: network.add_machine() for name in NAMES}
@@ -265,26 +265,26 @@ def measure_cut(runs: int, *, quick: bool) -> list[Figure]:
             firsts = [nodes[side[0]] for side in SIDES]
             with _dashboards(lot, firsts) as dashboards:
                 far = list(zip(dashboards, reversed(SIDES), strict=True))
-                shown = _happened(
+                shown = _trigger(
                     partial(network.cut, *pieces),
-                    *(Wanted(each, names, NOTICED) for each, names in far),
-                    *(Wanted(each, names, NOTICED, by_event=True) for each, names in far),
-                    *(Wanted(each, names, DEAD) for each, names in far),
+                    *(Expected(each, names, NOTICED) for each, names in far),
+                    *(Expected(each, names, NOTICED, by_event=True) for each, names in far),
+                    *(Expected(each, names, DEAD) for each, names in far),
                 )
                 missed += shown[:2]
-                told += shown[2:4]
+                logged += shown[2:4]
                 dead += shown[4:]
-                shown = _happened(
+                shown = _trigger(
                     network.mend,
-                    *(Wanted(each, NAMES, ALIVE) for each in dashboards),
-                    *(Wanted(each, names, ALIVE, by_event=True) for each, names in far),
+                    *(Expected(each, NAMES, ALIVE) for each in dashboards),
+                    *(Expected(each, names, ALIVE, by_event=True) for each, names in far),
                 )
                 healed += shown[:2]
-                healed_told += shown[2:]
+                healed_logged += shown[2:]
     return [
-        *_figures("topcut", "all beyond a cut as suspect or dead", missed, told),
-        *_figures("topcut", "all beyond a cut as dead", dead),
-        *_figures("topcut", "all as alive after a cut was mended", healed, healed_told),
+        *_figures("topcut", "the other side of a partition as suspect or dead", missed, logged),
+        *_figures("topcut", "the other side of a partition as dead", dead),
+        *_figures("topcut", "all as alive after a partition heals", healed, healed_logged),
     ]
 
 
@@ -296,7 +296,7 @@ def _read_for(dashboard: Dashboard, seconds: float) -> None:
 
 @contextmanager
 def _dashboards(lot: Lot, nodes: Sequence[Node]) -> Iterator[list[Dashboard]]:
-    """One of each of these nodes, when it shows all members."""
+    """Start a dashboard for each node, and wait until it shows all members."""
     with ExitStack() as open_ones:
         dashboards = [open_ones.enter_context(closing(Dashboard(lot, node))) for node in nodes]
         for each in dashboards:
@@ -305,14 +305,14 @@ def _dashboards(lot: Lot, nodes: Sequence[Node]) -> Iterator[list[Dashboard]]:
         yield dashboards
 
 
-def _happened(event: Callable[[], object], *wanted: Wanted) -> list[Shown]:
-    """Let it happen; how soon the dashboards show each of these."""
+def _trigger(event: Callable[[], object], *wanted: Expected) -> list[Shown]:
+    """Trigger the event, and measure how soon the dashboards show each expected state."""
     watches = [Watch(each) for each in wanted]
     begun_s = time.monotonic()
     event()
     left = watches
     while left:
-        left = [watch for watch in left if not watch.look()]
+        left = [watch for watch in left if not watch.poll()]
         if left and time.monotonic() - begun_s > SHOWN_S:
             dashboard, names, states, _ = left[0].wanted
             raise BenchError(f"{names} are not shown as {states}:\n{dashboard.text}")
@@ -320,13 +320,13 @@ def _happened(event: Callable[[], object], *wanted: Wanted) -> list[Shown]:
 
 
 def _figures(
-    row: str, what: str, shown: Sequence[Shown], told: Sequence[Shown] = ()
+    row: str, what: str, shown: Sequence[Shown], logged: Sequence[Shown] = ()
 ) -> Iterator[Figure]:
-    """``told``: in the lines of events."""
+    """The figures for one change. ``logged`` has the delays of the event lines."""
     name, since = f"`top` shows {what}", "since it happened"
-    note = "since the last answer of its node that did not say so"
+    note = "since its node's last reply without the change"
     lags = tuple(each.lag_s for each in shown)
     yield Figure(row, f"{name}, since its node knows", "s", lags, must=LAG_S_MUST, note=note)
     yield Figure(row, f"{name}, {since}", "s", tuple(each.total_s for each in shown))
-    if told:
-        yield Figure(row, f"{name}: events, {since}", "s", tuple(each.total_s for each in told))
+    if logged:
+        yield Figure(row, f"{name}: events, {since}", "s", tuple(each.total_s for each in logged))

@@ -1,12 +1,12 @@
-"""Failover: the gates of a node that is killed (kill -9) or frozen (SIGSTOP) are served by others.
+"""Failover: other nodes take over the gates of a killed (kill -9) or frozen (SIGSTOP) node.
 
-Time runs from the signal until `gates` on *all* survivors shows every gate with one living owner,
-and then until an `enter` at each orphaned gate, asked of every survivor, is admitted. Survivors are
-asked for their gates all the time. Cars that arrive at the orphaned gates at the very moment of the
-signal are counted apart: they wait for the new owner.
+Time runs from the signal until `gates` on *all* survivors shows one live owner for every gate, and
+then until every survivor has admitted an `enter` at each orphaned gate. The survivors are polled
+continuously. Cars that arrive at the orphaned gates at the moment of the signal are counted
+separately, because they wait for the new owner.
 
-A node may die only so often before it is given no more gates, so a lot is used for a few deaths and
-then a new one is founded. Before each, all have to agree, and the gates are shared out.
+A node that dies too often is given no more gates, so each lot is used for a few deaths only. Before
+each death, all nodes must agree and the gates must be balanced.
 """
 
 from __future__ import annotations
@@ -27,14 +27,14 @@ from tests.bench.site import FLAGS, NAMES, POLL_S, Site
 from tests.bench.traffic import Traffic, under_way
 
 KILLS: Final = 6
-"""Of one lot: each node twice."""
+"""Kills per lot: each node twice."""
 FREEZES: Final = 3
-"""Of one lot: each node once."""
+"""Freezes per lot: each node once."""
 
 SERVED_S: Final = 20.0
 AGREED_S: Final = 30.0
 STAY_FROZEN_S: Final = 1.0
-"""After the others have taken over."""
+"""How long the node stays frozen after the takeover."""
 
 SURVIVOR: Final = "any survivor, while the other was frozen"
 
@@ -47,25 +47,25 @@ class Moment(NamedTuple):
 
     @classmethod
     def now(cls) -> Moment:
-        """This one."""
+        """The current moment."""
         return cls(time.monotonic(), time.time())
 
 
 class Takeover(NamedTuple):
-    """How long it took, seconds since the signal."""
+    """The durations of one takeover, in seconds since the signal."""
 
     shown_s: float
-    """`gates` on all survivors shows a living owner for every gate."""
+    """Until `gates` on all survivors shows a live owner for every gate."""
     admitted_s: float
-    """And arrivals asked then were admitted."""
+    """Until the arrivals sent after that were admitted."""
     waiting_s: tuple[float, ...]
-    """Arrivals asked at the moment of the signal, until each was admitted."""
+    """Until each arrival sent at the moment of the signal was admitted."""
     refused: Counter[str]
-    """What those were told otherwise."""
+    """The reasons for which those arrivals were refused."""
 
 
 def measure_kill(runs: int, *, quick: bool) -> list[Figure]:
-    """Deaths of whole lots; a quick run has one death."""
+    """Measure the failover after a kill. A quick run has one kill."""
     taken: list[Takeover] = []
     for run in range(runs):
         with Lot(*FLAGS) as lot:
@@ -73,19 +73,19 @@ def measure_kill(runs: int, *, quick: bool) -> list[Figure]:
             deaths = Counter(dict.fromkeys(NAMES, 0))
             for _ in range(1 if quick else KILLS):
                 view = site.shared_out(evenly=not quick)
-                # As the peer was measured: the node with most gates, of those that died least.
+                # Kill the node with the most gates, among those killed least often.
                 least = min(deaths.values())
-                mortal = [name for name in NAMES if deaths[name] == least]
-                victim = max(mortal, key=lambda name: len(owned_by(view, name)))
+                candidates = [name for name in NAMES if deaths[name] == least]
+                victim = max(candidates, key=lambda name: len(owned_by(view, name)))
                 deaths[victim] += 1
                 begun = Moment.now()
                 site.nodes[victim].process.send_signal(signal.SIGKILL)
                 taken.append(_take_over(site, victim, owned_by(view, victim), begun))
-    return [*_taken_over("kill", "killed", "217", taken, must_s=0.2, must_worst_s=1.0)]
+    return [*_taken_over("kill", "killed", taken, must_s=0.2, must_worst_s=1.0)]
 
 
 def measure_freeze(runs: int, *, quick: bool) -> list[Figure]:
-    """A quick run has one freeze."""
+    """Measure the failover after a freeze. A quick run has one freeze."""
     taken: list[Takeover] = []
     lookups: list[float] = []
     enters: list[float] = []
@@ -117,33 +117,33 @@ def measure_freeze(runs: int, *, quick: bool) -> list[Figure]:
                     refused += each.refused
     note = f"refused: {dict(refused)}" if refused else "none was refused"
     return [
-        *_taken_over("freeze", "frozen", "71,000", taken, must_s=3.0),
+        *_taken_over("freeze", "frozen", taken, must_s=3.0),
         Figure("freeze", "longest look-up (`lot`) meanwhile on a survivor", "ms",
-               _ms(lookups), "70,800-71,200", 1_000),
+               _ms(lookups), must=1_000),
         Figure("freeze", "longest `enter` meanwhile at a gate of a survivor", "ms", _ms(enters),
                must=1_000, note=note),
         Figure("freeze", "thawed until one claim per gate and equal roots on all", "s",
-               tuple(healed), "for good in 1 of 2", 5),
-        Figure("freeze", "epochs that fell on a node", "gates", (float(fallen),), must=0),
+               tuple(healed), must=5),
+        Figure("freeze", "epochs that decreased on a node", "gates", (float(fallen),), must=0),
     ]  # fmt: skip
 
 
 class Epochs:
-    """The highest epoch of every gate that each of some nodes has shown."""
+    """The highest epoch that each observed node has shown for each gate."""
 
     def __init__(self) -> None:
         self._highest: dict[tuple[str, int], int] = {}
         self.fallen = 0
 
     def note(self, where: str, view: View) -> None:
-        """What this node shows now."""
+        """Record this node's current view."""
         for number, gate in view.items():
             highest = self._highest.get((where, number), 0)
             self.fallen += gate.epoch < highest
             self._highest[where, number] = max(highest, gate.epoch)
 
     def are_reached(self, where: str, view: View) -> bool:
-        """Whether no gate in this view is behind what was shown there."""
+        """Whether no gate in this view has a lower epoch than that node has shown."""
         return all(
             number in view and view[number].epoch >= epoch
             for (shown, number), epoch in self._highest.items()
@@ -152,7 +152,7 @@ class Epochs:
 
 
 def _heal(site: Site, epochs: Epochs) -> float:
-    """Seconds since the frozen node runs again."""
+    """Wait for agreement. Returns the seconds since the frozen node resumed."""
     clients = site.clients
     begun_s = time.monotonic()
     while True:
@@ -197,18 +197,18 @@ def _take_over(site: Site, victim: str, orphans: Sequence[int], begun: Moment) -
 
 
 def _send(site: Site, client: ControlClient, gates: Sequence[int]) -> None:
-    """One arrival at each of these gates, all at once."""
+    """Send one arrival to each of these gates, all at once."""
     for gate in gates:
         client.send("enter", arrival(next(site.rows), gate), SERVED_S / 2)
 
 
 def _answers(client: ControlClient, count: int, until_s: float) -> list[Reply | Trouble]:
-    """To all that was asked over this connection, in the order of their arrival."""
+    """The replies to all requests on this connection, in the order of their arrival."""
     return [client.receive(until_s) for _ in range(count)]
 
 
 def _refusal(answer: Reply | Trouble) -> str | None:
-    """Why the car was not admitted; None: it was."""
+    """Why the car was not admitted; None if it was."""
     if isinstance(answer, Trouble):
         return answer.code
     return None if answer.body["decision"] == "admitted" else str(answer.body["reason"])
@@ -217,7 +217,6 @@ def _refusal(answer: Reply | Trouble) -> str | None:
 def _taken_over(
     row: str,
     what: str,
-    peer: str,
     taken: Sequence[Takeover],
     *,
     must_s: float,
@@ -228,13 +227,13 @@ def _taken_over(
     waited = [seconds for each in taken for seconds in each.waiting_s]
     served = _ms([each.admitted_s for each in taken])
     note = "signal until shown by all survivors and arrivals at each of these gates are admitted"
-    yield Figure(row, name, "ms", served, peer, must_s * 1000, note=note)
+    yield Figure(row, name, "ms", served, must=must_s * 1000, note=note)
     if must_worst_s is not None:
-        yield Figure(row, f"{name}: the worst", "ms", (max(served),), must=must_worst_s * 1000)
+        yield Figure(row, f"{name}: worst case", "ms", (max(served),), must=must_worst_s * 1000)
     yield Figure(row, f"{name}: shown", "ms", _ms([each.shown_s for each in taken]))
     if waited:
         note = f"refused: {dict(refused)}" if refused else "none was refused"
-        what = f"arrivals at gates of a {what} node, asked at that moment, until admitted"
+        what = f"arrivals at gates of a {what} node, sent at that moment, until admitted"
         yield Figure(row, what, "ms", _ms(waited), note=note)
 
 

@@ -1,4 +1,4 @@
-"""Figures: what was measured, beside what a peer reached and what parkingd must reach."""
+"""The results of the benchmark, each with its target and an optional baseline."""
 
 from __future__ import annotations
 
@@ -11,11 +11,11 @@ HEAD: Final = ("what", "unit", "peer", "must", "median", "min - max", "runs", "m
 
 
 class BenchError(Exception):
-    """A run failed: its figure would say nothing."""
+    """A run failed, so its figure would be meaningless."""
 
 
 class Unavailable(Exception):
-    """This row cannot be measured on this machine; the text says why."""
+    """This row cannot be measured on this machine. The message gives the reason."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -23,29 +23,29 @@ class Figure:
     """One line of the table."""
 
     row: str
-    """The word for ``--rows``."""
+    """The name for ``--rows``."""
     what: str
     unit: str
     values: tuple[float, ...]
     """One per run."""
     peer: str = "-"
-    """What another program reached. It is the Elixir system unless the text names another."""
+    """The result of another program in the same run."""
     must: float | None = None
-    """None: reported, nothing asked."""
+    """The target; None if the figure is only reported."""
     higher_is_better: bool = False
     note: str = ""
-    """How it was measured, or what else was seen."""
+    """The method, or further observations."""
 
     @property
     def is_met(self) -> bool | None:
-        """None where nothing is asked."""
+        """Whether the median meets the target; None without a target."""
         if self.must is None:
             return None
         middle = median(self.values)
         return middle >= self.must if self.higher_is_better else middle <= self.must
 
     def document(self) -> dict[str, Any]:
-        """For ``--json``."""
+        """The figure as an object for ``--json``."""
         return {
             "row": self.row,
             "what": self.what,
@@ -72,7 +72,7 @@ def table(figures: Sequence[Figure]) -> str:
     lines.insert(1, "  ".join("-" * width for width in widths))
     lines += [
         "",
-        "peer: the Elixir system that parkingd was modelled on, or the program named there",
+        "peer: another program, measured in the same run",
     ]
     notes = [f"  {figure.what}: {figure.note}" for figure in figures if figure.note]
     if notes:

@@ -12,11 +12,12 @@ from tests.bench.figures import BenchError
 from tests.bench.processes import POLL_S
 
 GATES: Final = 4
-"""Of a lot that nobody asked for another number."""
+"""The default number of gates."""
 
 ASK_S: Final = 10.0
 SHARE_S: Final = 45.0
-"""A joiner is given gates after seconds; a gate that has just moved stays for five more."""
+"""The timeout for rebalancing. A new node gets gates after seconds, and a moved gate stays for 5 s.
+"""
 
 
 class Gate(NamedTuple):
@@ -29,11 +30,11 @@ class Gate(NamedTuple):
 
 
 View = Mapping[int, Gate]
-"""By number."""
+"""The gates by number."""
 
 
 def gates_of(client: ControlClient, timeout_s: float = ASK_S) -> View:
-    """What this node shows."""
+    """The gates as this node shows them."""
     return {
         item["gate"]: Gate(item["owner"], item["epoch"], item["state"], tuple(item["claims"]))
         for item in ask(client, "gates", timeout_s=timeout_s)["items"]
@@ -41,7 +42,7 @@ def gates_of(client: ControlClient, timeout_s: float = ASK_S) -> View:
 
 
 def is_served(view: View, living: Collection[str], count: int = GATES) -> bool:
-    """Whether every gate has exactly one owner and that is one of these."""
+    """Whether every gate has exactly one owner, which is among ``living``."""
     return len(view) == count and all(
         gate.state == "served" and gate.owner in living and gate.claims == (gate.owner,)
         for gate in view.values()
@@ -62,7 +63,7 @@ def is_even(view: View, names: Collection[str]) -> bool:
 def agreed(
     clients: Sequence[ControlClient], names: Collection[str], count: int = GATES
 ) -> View | None:
-    """What all show alike, with one owner among these for every gate; None if they do not."""
+    """The common view, if all nodes agree and each gate has one owner among them; else None."""
     views = [gates_of(client) for client in clients]
     is_alike = all(view == views[0] for view in views)
     return views[0] if is_alike and is_served(views[0], names, count) else None
@@ -75,7 +76,7 @@ def until_shared(
     *,
     evenly: bool = True,
 ) -> View:
-    """Wait until all show the same, and the gates are shared out over these nodes."""
+    """Wait until all nodes agree and the gates are distributed over them."""
     until_s = time.monotonic() + SHARE_S
     while True:
         view = agreed(clients, names, count)
@@ -83,7 +84,7 @@ def until_shared(
             return view
         if time.monotonic() > until_s:
             shown = [gates_of(client) for client in clients]
-            raise BenchError(f"the gates are not shared out over {', '.join(names)}: {shown}")
+            raise BenchError(f"the gates are not distributed over {', '.join(names)}: {shown}")
         time.sleep(POLL_S)
 
 

@@ -1,6 +1,6 @@
 """Growth: what a day of 50,000 exits costs one node among 100,000 cars, and among a million.
 
-What is measured for each car or each exit should be the same at both sizes.
+The cost per car and per exit should be the same at both sizes.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ START_S: Final = 300.0
 
 
 def measure(runs: int, *, quick: bool) -> list[Figure]:
-    """The same figures at each size."""
+    """Measure the same figures at each size."""
     part = QUICK_PART if quick else 1
     values: dict[tuple[str, str], list[float]] = defaultdict(list)
     for run in range(runs):
@@ -58,7 +58,7 @@ def _day(size: int, exits: int, rest_s: float, seed: int) -> Iterator[tuple[str,
         node.stop()
         node = lot.start("ann")
         if ask(node.connect(START_S), "lot")["inside"] != size - exits:
-            raise BenchError("the node has another number of cars after its restart")
+            raise BenchError("the node has a different number of cars after its restart")
         yield "CPU for a restart", "s", processor_s(node.pid)
 
 

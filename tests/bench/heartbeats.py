@@ -1,6 +1,6 @@
-"""Heartbeats: what clusters of many sizes cost when idle, and who is taken for dead when busy.
+"""Heartbeats: the idle cost of clusters of several sizes, and false deaths under CPU load.
 
-All nodes share the processors of one machine, so that a cluster of 40 is also a test of patience.
+All nodes share the processors of one machine, so a cluster of 40 also stresses failure detection.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ BUSY_PROCESSES: Final = 16
 BUSY_S: Final = 30.0
 
 STARTING: Final = 4
-"""Started at a time: more would only wait for each other."""
+"""The number of nodes started at a time. More would only compete for the processors."""
 
 JOIN_S: Final = 120.0
 SETTLE_S: Final = 15.0
@@ -37,7 +37,7 @@ IDLE_QUICK_S: Final = 3.0
 
 
 def measure(runs: int, *, quick: bool) -> list[Figure]:
-    """One cluster of each size; ``runs`` does not multiply them: there is one value a node."""
+    """Measure one cluster of each size, with one value per node. ``runs`` is ignored."""
     figures = []
     for size in SIZES_QUICK if quick else SIZES:
         with Lot() as lot:
@@ -74,7 +74,7 @@ def _idle(nodes: list[Node], idle_s: float) -> list[Figure]:
     ]
     name = f"{len(nodes)} nodes, idle"
     each = median(rates) / (len(nodes) - 1)
-    note = f"payload that each receives, {each:.0f} B/s from each other; as much is sent"
+    note = f"payload received, {each:.0f} B/s per peer; the same amount is sent"
     return [
         Figure("heartbeats", f"{name}: CPU of a daemon", "% of a core", tuple(percent)),
         Figure("heartbeats", f"{name}: traffic of a daemon, each way", "B/s", tuple(rates),
@@ -84,19 +84,21 @@ def _idle(nodes: list[Node], idle_s: float) -> list[Figure]:
 
 
 def _busy(nodes: list[Node]) -> list[Figure]:
-    said = _events(nodes)
+    logged = _events(nodes)
     with _busy_processes():
         time.sleep(BUSY_S)
     name = f"{len(nodes)} nodes beside {BUSY_PROCESSES} busy processes on {os.cpu_count()} cores"
-    return [_deaths(f"{name}, {BUSY_S:.0f} s: false deaths", nodes, said, must=0)]
+    return [_deaths(f"{name}, {BUSY_S:.0f} s: false deaths", nodes, logged, must=0)]
 
 
 def _deaths(
     what: str, nodes: list[Node], before: Counter[str], must: float | None = None
 ) -> Figure:
-    said = _events(nodes) - before
-    note = f"{said['member_suspect']} suspicions; load of the machine then {machine.load()}"
-    return Figure("heartbeats", what, "deaths", (float(said["member_dead"]),), must=must, note=note)
+    logged = _events(nodes) - before
+    note = f"{logged['member_suspect']} suspicions; load of the machine then {machine.load()}"
+    return Figure(
+        "heartbeats", what, "deaths", (float(logged["member_dead"]),), must=must, note=note
+    )
 
 
 def _events(nodes: list[Node]) -> Counter[str]:

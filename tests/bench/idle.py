@@ -1,4 +1,4 @@
-"""Idle traffic: what two nodes in sync send each other, each way, and nothing else to do."""
+"""Idle traffic: the bytes that two idle, synchronized nodes send each other."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from tests.bench.figures import Figure
 from tests.bench.processes import Lot, equal_roots
 
 CARS: Final = 10_000
-"""As many as the peer held."""
+"""The number of cars in the lot."""
 
 SETTLE_S: Final = 5.0
 IDLE_S: Final = 30.0
@@ -20,7 +20,7 @@ IDLE_QUICK_S: Final = 10.0
 
 
 def measure(runs: int, *, quick: bool) -> list[Figure]:
-    """Bytes a second in all six directions of every run."""
+    """Measure the bytes per second in all six directions of every run."""
     rates: list[float] = []
     idle_s = IDLE_QUICK_S if quick else IDLE_S
     for run in range(runs):
@@ -39,4 +39,4 @@ def measure(runs: int, *, quick: bool) -> list[Figure]:
             ]
     note = f"`ss` over {idle_s:.0f} s with {CARS:,} cars; every pair, both ways"
     what = "idle traffic per pair in sync, TCP payload each way"
-    return [Figure("idle", what, "B/s", tuple(rates), "18,600", 1_000, note=note)]
+    return [Figure("idle", what, "B/s", tuple(rates), must=1_000, note=note)]

@@ -1,7 +1,7 @@
-"""Import of 100,000 cars on A until all three nodes hold all, and the memory a car takes.
+"""Import: the time until 100,000 cars imported on A are on all three nodes, and memory per car.
 
-Memory is what the kernel says is resident, before the import and once it has settled after the log
-was trimmed; no daemon is asked to collect anything.
+Memory is the resident set size, read before the import and again once it has settled after the log
+was trimmed. No garbage collection is forced.
 """
 
 from __future__ import annotations
@@ -60,9 +60,9 @@ def measure(runs: int, *, quick: bool) -> list[Figure]:
                 growth[node.name].append((_settled_rss(node) - empty[node.name]) / count)
                 peak.append(node.peak_rss_bytes() / 2**20)
     what = f"{count:,} entries imported on A"
-    note = f"CPU in the program + in the kernel, last run: {split}"
+    note = f"user + system CPU, last run: {split}"
     figures = [
-        Figure("import", f"{what} until all three hold all", "s", tuple(took), "21.6 (async)", 5,
+        Figure("import", f"{what} until all three hold all", "s", tuple(took), must=5,
                note=note),
         Figure("import", f"{what} until acknowledged there", "s", tuple(on_a)),
         *(
@@ -73,12 +73,12 @@ def measure(runs: int, *, quick: bool) -> list[Figure]:
     ]  # fmt: skip
     for name, per_car in growth.items():
         what = f"memory per car at {count:,}, resident, {name}"
-        figures.append(Figure("memory", what, "B", tuple(per_car), "779 (3,100 resident)", 300))
+        figures.append(Figure("memory", what, "B", tuple(per_car), must=300))
     return figures
 
 
 def _settled_rss(node: Node) -> int:
-    """Resident bytes once they have not moved for some seconds."""
+    """The resident set size in bytes, once it has been stable for some seconds."""
     until_s = time.monotonic() + SETTLE_S_MAX
     seen = [node.rss_bytes()]
     while time.monotonic() < until_s:

@@ -1,10 +1,9 @@
-"""Join: an empty node meets two that hold everything.
+"""Join: an empty node joins two nodes that hold all cars.
 
-The two recorded half of the cars each, in turn. Time runs from the joiner's log line
-``member_found``, which it writes when its hello was answered, until its root equals the others'
-and what it holds is on its disk: a write to it is acknowledged, and the disk commits first in,
-first out. The bytes are the TCP payload that the joiner's sockets have received by then, the
-handshakes and what the others sent unasked included.
+Each of the two recorded half of the cars. Time runs from the joiner's log line ``member_found``,
+written when its hello is answered, until its root equals the others' and its state is on disk. An
+acknowledged write proves the latter, because the disk commits in order. The bytes are the TCP
+payload that the joiner has received by then, including handshakes and unsolicited messages.
 """
 
 from __future__ import annotations
@@ -22,23 +21,21 @@ CARS_QUICK: Final = 20_000
 CARS_MANY: Final = 1_000_000
 FILL_S: Final = 600.0
 TRIM_S: Final = 5.0
-"""The log is trimmed within this of the last import: until then a joiner gets events."""
+"""The log is trimmed within this time after the last import. Until then a joiner gets events."""
 
 
 def measure(runs: int, *, quick: bool) -> list[Figure]:
-    """The small join."""
+    """Measure the join with 100,000 cars."""
     count = CARS_QUICK if quick else CARS
-    return _figures("join", count, runs, peer=("14.2", "129"), must=(1, 3))
+    return _figures("join", count, runs, must=(1, 3))
 
 
 def measure_many(runs: int, *, quick: bool) -> list[Figure]:
-    """The large one."""
-    return _figures("join1m", CARS_MANY, runs, peer=("-", "-"), must=(10, 30))
+    """Measure the join with a million cars."""
+    return _figures("join1m", CARS_MANY, runs, must=(10, 30))
 
 
-def _figures(
-    row: str, count: int, runs: int, *, peer: tuple[str, str], must: tuple[float, float]
-) -> list[Figure]:
+def _figures(row: str, count: int, runs: int, *, must: tuple[float, float]) -> list[Figure]:
     times: list[float] = []
     megabytes: list[float] = []
     peaks: list[float] = []
@@ -54,9 +51,9 @@ def _figures(
             joiner.stop()
     what = f"join of an empty node, {count:,} cars"
     return [
-        Figure(row, f"{what}: time", "s", tuple(times), peer[0], must[0],
+        Figure(row, f"{what}: time", "s", tuple(times), must=must[0],
                note="hello answered (its log) until roots are equal and a write to it is on disk"),
-        Figure(row, f"{what}: bytes to it", "MB", tuple(megabytes), peer[1], must[1],
+        Figure(row, f"{what}: bytes received", "MB", tuple(megabytes), must=must[1],
                note="TCP payload received by its sockets, as `ss` counts it"),
         Figure(row, f"{what}: its peak memory", "MiB", tuple(peaks)),
     ]  # fmt: skip
@@ -71,7 +68,7 @@ def _fill(nodes: list[Node], requests: list[list[Row]]) -> None:
 
 
 def _join(lot: Lot, name: str, held: list[Node], probe: Row) -> tuple[float, int, Node]:
-    """Seconds, payload bytes and the joiner."""
+    """Join one node. Returns the seconds, the payload bytes and the node."""
     members = len(lot.running()) + 1
     joiner = lot.start(name)
     client = joiner.connect()

@@ -1,11 +1,11 @@
-"""Many members: what an idle node costs among 200, more than one machine can run as daemons.
+"""Large clusters: the cost of an idle node among 200 members, too many to run as daemons.
 
-One real `Node` runs in made-up time among members that are scripts: they greet it, and then say
-what an idle node says, as often as it does. Every message is encoded, so the bytes are exact, with
-what ZeroMQ and CURVE add to each frame. The processor time has two parts: the verbs of the node,
-measured there, and what the codec, libzmq, the loop and the kernel take for a frame, measured
-between two processes on real sockets, frame by frame. The second part is an estimate: frames that
-arrive together cost less, and a thousand connections more.
+One real `Node` runs in virtual time among scripted members, which send a hello and then the
+messages of an idle node at the usual rate. Every message is encoded, so the byte counts are exact,
+including the overhead of ZeroMQ and CURVE. Processor time has two parts. The calls into the node
+are measured directly. The cost per frame of the codec, libzmq, the loop and the kernel is measured
+between two processes on real sockets. That part is an estimate: frames that arrive together cost
+less, and a thousand connections cost more.
 """
 
 from __future__ import annotations
@@ -58,13 +58,13 @@ PORT: Final = 7744
 CLUSTER: Final = "default"
 
 FRAME_OVERHEAD_BYTES: Final = 35
-"""What a frame of less than 256 bytes has around it in its TCP stream: the head of a ZMTP command,
-and the name, nonce, authenticator and flags of a CURVE message."""
+"""The overhead of a frame of less than 256 bytes in its TCP stream: the header of a ZMTP command,
+and the name, nonce, authenticator and flags of a CURVE message.
+"""
 
-UPKEEP_BYTES: Final = 90
-"""What each end of an open link sends a second: a question whether the other end is there, and the
-answer to that of the other end."""
-UPKEEP_FRAMES: Final = 2
+KEEPALIVE_BYTES: Final = 90
+"""The keepalive bytes that each end of an open link sends per second: one ping and one pong."""
+KEEPALIVE_FRAMES: Final = 2
 
 FRAMES: Final = 1_000
 FRAME_EVERY_S: Final = 0.005
@@ -76,23 +76,23 @@ TRAFFIC_MUST: Final = 20_000.0
 
 
 def measure(runs: int, *, quick: bool) -> list[Figure]:
-    """One crowd of each size; ``runs`` multiplies only the frames on real sockets."""
-    sent_us, heard_us = zip(*(_socket_us() for _ in range(runs)), strict=True)
+    """Measure one cluster of each size. ``runs`` repeats only the measurement on real sockets."""
+    sent_us, received_us = zip(*(_socket_us() for _ in range(runs)), strict=True)
     figures = [
-        Figure("crowd", "one small frame heard: codec, loop, libzmq, kernel", "us", heard_us),
+        Figure("crowd", "one small frame received: codec, loop, libzmq, kernel", "us", received_us),
         Figure("crowd", "one small frame sent: libzmq, kernel", "us", sent_us),
     ]
     for size in SIZES:
-        crowd = Crowd(size)
-        crowd.run(FOUND_MS)
-        crowd.meet()
-        crowd.run(SETTLE_MS)
-        figures += crowd.idle(IDLE_MS // 4 if quick else IDLE_MS, min(sent_us), min(heard_us))
+        cluster = ScriptedCluster(size)
+        cluster.run(FOUND_MS)
+        cluster.connect()
+        cluster.run(SETTLE_MS)
+        figures += cluster.idle(IDLE_MS // 4 if quick else IDLE_MS, min(sent_us), min(received_us))
     return figures
 
 
-class Crowd:
-    """One real node and the scripts around it."""
+class ScriptedCluster:
+    """One real node and its scripted peers."""
 
     def __init__(self, size: int) -> None:
         self.size = size
@@ -108,7 +108,7 @@ class Crowd:
         stored = StoredState(self._replica(self._own), WALL_MS, fresh=True)
         self.node = Node(settings, stored, now=self._now, seed=size)
         self.cpu_s = 0.0
-        self.heard = self.sent = self.heard_bytes = self.sent_bytes = 0
+        self.heard = self.sent = self.received_bytes = self.sent_bytes = 0
         self._do(self.node.observe, DiscoveryReady(has_peers=False))
 
     # --- time --------------------------------------------------------------------------------
@@ -121,7 +121,7 @@ class Crowd:
         heappush(self._due, (self._mono_ms + max(1, round(ms)), next(self._numbers), act))
 
     def run(self, ms: int) -> None:
-        """Let this time pass."""
+        """Advance virtual time by this many milliseconds."""
         end_ms = self._mono_ms + ms
         while True:
             tick_ms = max(self._mono_ms + 1, self.node.next_deadline())
@@ -138,7 +138,7 @@ class Crowd:
     # --- the node ----------------------------------------------------------------------------
 
     def _do(self, verb: Callable[..., None], *values: Any) -> None:
-        """One verb and its effects, as the daemon does it; their processor time is counted."""
+        """Call the node and execute its effects as the daemon does, counting the processor time."""
         begun_s = time.thread_time()
         verb(*values, self._now)
         effects = None
@@ -181,10 +181,10 @@ class Crowd:
     def _address(self, number: int) -> Address:
         return Address(f"10.0.{number // 250}.{1 + number % 250}", PORT)
 
-    def _say(self, number: int, message: Message, link: Address | Route | None) -> None:
+    def _deliver(self, number: int, message: Message, link: Address | Route | None) -> None:
         frame = self._encode(message, number)
         self.heard += 1
-        self.heard_bytes += len(frame) + FRAME_OVERHEAD_BYTES
+        self.received_bytes += len(frame) + FRAME_OVERHEAD_BYTES
         sender = Sender(self._names[number], self._replica(number), WALL_MS, link)
         decoded = codec.decode_untrusted(frame, cluster=CLUSTER).message
         self._do(self.node.receive, sender, decoded)
@@ -192,22 +192,22 @@ class Crowd:
     def _route(self, number: int) -> Route:
         return Route(number.to_bytes(4, "big"), self._address(number).host)
 
-    def meet(self) -> None:
-        """Every other member greets the node, joins its lot, and begins to speak."""
+    def connect(self) -> None:
+        """Let every scripted member send a hello, join the lot and start its periodic messages."""
         others = [number for number in range(self.size) if number != self._own]
         for number in others:
-            self._say(number, self._hello(number, answer=True), self._address(number))
+            self._deliver(number, self._hello(number, answer=True), self._address(number))
             replica, moment = self._replica(number), from_ms(self._now.wall_ms)
             bodies = (Join(self._names[number], False), Setting(level_key(replica), LEVEL, None))
             events = (Event(replica, seq, moment, body) for seq, body in enumerate(bodies, 1))
             run = Run(replica, 1, tuple(codec.pack_event(event) for event in events))
-            self._say(number, Delta((run,)), None)
+            self._deliver(number, Delta((run,)), None)
             self._after(self._dice.random() * 250, self._beats(number))
         settings = self.node.settings
-        self._again(settings.sync_ms, lambda: self._pull(self._dice.choice(others)))
-        self._again(10_000, lambda: self._greet(self._dice.choice(others)))
+        self._repeat(settings.sync_ms, lambda: self._pull(self._dice.choice(others)))
+        self._repeat(10_000, lambda: self._send_hello(self._dice.choice(others)))
 
-    def _again(self, every_ms: int, act: Callable[[], None]) -> None:
+    def _repeat(self, every_ms: int, act: Callable[[], None]) -> None:
         def run() -> None:
             act()
             self._after(every_ms * self._dice.uniform(0.8, 1.2), run)
@@ -215,8 +215,9 @@ class Crowd:
         self._after(every_ms * self._dice.random(), run)
 
     def _beats(self, number: int) -> Callable[[], None]:
-        """What this member says four times a second, as far as the node hears it. It leaves as many
-        heartbeats out as the node does."""
+        """The member's heartbeat timer, which fires four times a second. The member thins its
+        heartbeats as much as the real node does.
+        """
         beat = self._dice.randrange(1, 1_000)
 
         def run() -> None:
@@ -228,9 +229,9 @@ class Crowd:
             wall_ms = self._now.wall_ms
             said = Heartbeat(beat, 2, wall_ms, 0, False, (), (), (), False, every, watchers)
             if beat % every == 0:
-                self._say(number, said, None)
+                self._deliver(number, said, None)
             elif self._names[self._own] in watchers:
-                self._say(number, said, self._route(number))
+                self._deliver(number, said, self._route(number))
             self._after(250 * self._dice.uniform(0.9, 1.1), run)
 
         return run
@@ -244,17 +245,17 @@ class Crowd:
             answer, self.node.lot, PORT, PORT + 1, wall_ms, context, False, "0", True, known, LEVEL
         )
 
-    def _greet(self, number: int) -> None:
-        self._say(number, self._hello(number, answer=False), self._route(number))
+    def _send_hello(self, number: int) -> None:
+        self._deliver(number, self._hello(number, answer=False), self._route(number))
 
     def _pull(self, number: int) -> None:
         shared, lot = self.node._shared, self.node.lot
         assert lot is not None
         pull = Pull(1, lot, shared.context_wire(), None, shared.replica.shown_root())
-        self._say(number, pull, self._route(number))
+        self._deliver(number, pull, self._route(number))
 
     def _answer(self, sent: Send) -> None:
-        """The member that was asked holds what the node holds."""
+        """Reply as a member that holds the same state as the node."""
         if not isinstance(sent.to, Address):
             return
         asked = next((n for n in range(self.size) if self._address(n) == sent.to), None)
@@ -268,31 +269,31 @@ class Crowd:
             held = (message.context, message.durable, message.root)
             answer = PullReply(message.nonce, message.lot, (), False, False, *held)
         if answer is not None:
-            self._after(1, lambda: self._say(asked, answer, sent.to))
+            self._after(1, lambda: self._deliver(asked, answer, sent.to))
 
-    # --- what it cost ------------------------------------------------------------------------
+    # --- measurement -------------------------------------------------------------------------
 
-    def idle(self, idle_ms: int, sent_us: float, heard_us: float) -> list[Figure]:
-        """What the node does from here on."""
+    def idle(self, idle_ms: int, sent_us: float, received_us: float) -> list[Figure]:
+        """Run the idle node for this long and return its costs."""
         alive = len(self.node._shared.peers_in_lot())
         if alive != self.size - 1 or not self.node.is_synced():
             raise BenchError(f"{alive} members of {self.size - 1} are alive")
         self.cpu_s, idle_s = 0.0, idle_ms / 1000
-        self.heard = self.sent = self.heard_bytes = self.sent_bytes = 0
+        self.heard = self.sent = self.received_bytes = self.sent_bytes = 0
         self.run(idle_ms)
-        # As many links to this node as from it. Only the thread of libzmq works for their upkeep.
+        # There are as many inbound as outbound links. Keepalives cost only libzmq's thread.
         links_s = 2 * min(self.size - 1, IDLE_LINKS_MAX) * idle_s
-        self.heard_bytes += round(links_s * UPKEEP_BYTES)
-        self.sent_bytes += round(links_s * UPKEEP_BYTES)
-        upkeep_s = 2 * links_s * UPKEEP_FRAMES * sent_us / 1e6
-        sockets_s = (self.heard * heard_us + self.sent * sent_us) / 1e6 + upkeep_s
+        self.received_bytes += round(links_s * KEEPALIVE_BYTES)
+        self.sent_bytes += round(links_s * KEEPALIVE_BYTES)
+        upkeep_s = 2 * links_s * KEEPALIVE_FRAMES * sent_us / 1e6
+        sockets_s = (self.heard * received_us + self.sent * sent_us) / 1e6 + upkeep_s
         verbs, sockets = self.cpu_s / idle_s * 100, sockets_s / idle_s * 100
         name = f"among {self.size} members"
-        note = f"verbs {verbs:.2f} %; {self.heard / idle_s:.0f} frames heard a second"
-        is_asked = self.size == max(SIZES)
-        cpu_must = CPU_MUST if is_asked else None
-        traffic_must = TRAFFIC_MUST if is_asked else None
-        traffic = (self.heard_bytes / idle_s, self.sent_bytes / idle_s)
+        note = f"node {verbs:.2f} %; {self.heard / idle_s:.0f} frames received/s"
+        has_target = self.size == max(SIZES)
+        cpu_must = CPU_MUST if has_target else None
+        traffic_must = TRAFFIC_MUST if has_target else None
+        traffic = (self.received_bytes / idle_s, self.sent_bytes / idle_s)
         return [
             Figure(
                 "crowd",
@@ -310,8 +311,7 @@ class Crowd:
 
 
 def _socket_us() -> tuple[float, float]:
-    """Processor time for a small frame that is published, and for one that is heard, when each
-    comes alone."""
+    """The processor time to publish one small frame and to receive one, without batching."""
     spawn = get_context("spawn")
     ours, theirs = spawn.Pipe()
     process = spawn.Process(target=_publish, args=(theirs,))
@@ -342,7 +342,7 @@ def _publish(pipe: Connection) -> None:
         transport = _transport(lambda _: None)
         pipe.send(transport.bind("127.0.0.1", None))
         frame = _heartbeat()
-        while not pipe.poll():  # Until the other end has heard one.
+        while not pipe.poll():  # Until the subscriber has received a frame.
             transport.publish(frame)
             await asyncio.sleep(0.05)
         pipe.recv()
@@ -350,7 +350,7 @@ def _publish(pipe: Connection) -> None:
         for _ in range(FRAMES):
             transport.publish(frame)
             await asyncio.sleep(FRAME_EVERY_S)
-        # The loop works once for all subscribers; the thread of libzmq works for each.
+        # The loop works once per frame, and libzmq's thread once per subscriber.
         pipe.send((time.process_time() - all_s) - (time.thread_time() - loop_s))
         pipe.recv()
         transport.close()
@@ -380,7 +380,7 @@ async def _hear(pipe: Connection) -> tuple[float, float]:
     pipe.send("end")
     transport.close()
     if heard < FRAMES:
-        raise BenchError(f"{heard} of {FRAMES} frames were heard")
+        raise BenchError(f"{heard} of {FRAMES} frames were received")
     return sent_s / FRAMES * 1e6, took_s / heard * 1e6
 
 

@@ -1,8 +1,8 @@
 """Convergence: how long after its acknowledgement an entry on A is readable on B and C.
 
-B and C hold one outstanding ``wait --for inside>=N`` each, asked before the write, so that nothing
-polls while the clock runs. One process, hence one monotonic clock, writes and hears all three; the
-later of B and C counts, and an answer that came before the acknowledgement counts as 0.
+B and C each have one ``wait --for inside>=N`` pending before the write, so nothing polls during the
+measurement. One process talks to all three nodes and times them with one monotonic clock. The later
+of B and C counts, and a reply that precedes the acknowledgement counts as 0.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from tests.bench.processes import Lot, Node
 WRITES: Final = 250
 WRITES_QUICK: Final = 40
 GAP_S: Final = (0.020, 0.700)
-"""Uniform, as the peer was measured: against any interval, not in step with one."""
+"""The range of the random gap between writes, so that they are in step with no timer."""
 
 IDLE_S: Final = 20.0
 IDLE_QUICK_S: Final = 5.0
@@ -30,7 +30,7 @@ NAMES: Final = ("ann", "bob", "cid")
 
 
 def measure(runs: int, *, quick: bool) -> list[Figure]:
-    """p50 and p99 of every run, and the idle CPU of every daemon before it."""
+    """Measure p50 and p99 in every run, and the idle CPU of every daemon before it."""
     delays: list[float] = []
     half: list[float] = []
     most: list[float] = []
@@ -51,13 +51,12 @@ def measure(runs: int, *, quick: bool) -> list[Figure]:
     note = f"{len(delays)} writes a run at random gaps of 20-700 ms; an early answer counts as 0"
     return [
         Figure("latency", "acknowledged on A -> readable on B and C, p50", "ms", tuple(half),
-               "144 (fastest setting 1.8)", 2, note=note),
+               must=2, note=note),
         Figure("latency", "acknowledged on A -> readable on B and C, p99", "ms", tuple(most),
-               "300 (fastest setting 3.9)", 10),
-        Figure("latency", "asked on A -> acknowledged (on disk), p50", "ms", tuple(acknowledged),
-               "0.1-0.15 (memory)"),
+               must=10),
+        Figure("latency", "sent to A -> acknowledged (on disk), p50", "ms", tuple(acknowledged)),
         Figure("latency", "idle CPU of a daemon", "% of a core", tuple(idle),
-               "0.3 (fastest setting 14-27)", 1),
+               must=1),
         Figure("latency", "idle CPU of a daemon, with mDNS", "% of a core", tuple(with_mdns)),
     ]  # fmt: skip
 
@@ -74,7 +73,7 @@ def _idle_percent(nodes: list[Node], idle_s: float) -> list[float]:
 
 
 def _delays(nodes: list[Node], writes: int, *, seed: int) -> tuple[list[float], list[float]]:
-    """Milliseconds of each write: acknowledged -> readable, asked -> acknowledged."""
+    """Milliseconds of each write: acknowledged -> readable, submitted -> acknowledged."""
     dice = Random(seed)
     writer, *readers = (node.connect() for node in nodes)
     delays = []
@@ -88,7 +87,7 @@ def _delays(nodes: list[Node], writes: int, *, seed: int) -> tuple[list[float], 
         asked_ns = time.monotonic_ns()
         ask(writer, "track", {"plate": plate, "gate": gate, "request": request})
         acknowledged_ns = time.monotonic_ns()
-        # Read one after the other: the later arrival is seen exactly, whichever it is.
+        # Read in sequence, which times the later reply exactly, whichever it is.
         readable_ns = max(
             end_wait(reader, id_, WAIT_S) for reader, id_ in zip(readers, waits, strict=True)
         )
@@ -98,6 +97,6 @@ def _delays(nodes: list[Node], writes: int, *, seed: int) -> tuple[list[float], 
 
 
 def _settled(readers: list[ControlClient]) -> None:
-    """Return when the daemons have taken the waits: a later request has been answered."""
+    """Return when the daemons have registered the waits, as a reply to a later request proves."""
     for reader in readers:
         ask(reader, "version")

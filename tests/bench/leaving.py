@@ -1,7 +1,7 @@
-"""Leave: how long a node takes to hand its gates over, and whether anybody was turned away.
+"""Leave: how long a node takes to hand its gates over, and whether any request is refused.
 
-While it leaves, cars arrive at all gates, asked of the nodes that stay. What the leaving node
-itself answers is counted apart: it says that it is leaving.
+While it leaves, cars arrive at all gates through the remaining nodes. The replies of the leaving
+node are counted separately, because it reports that it is leaving.
 """
 
 from __future__ import annotations
@@ -19,15 +19,15 @@ from tests.bench.site import FLAGS, NAMES, Site
 from tests.bench.traffic import Traffic, under_way
 
 LEAVES: Final = 3
-"""Of one lot: each node once."""
+"""Leaves per lot: each node once."""
 
 LEAVE_S: Final = 15.0
 RAMP_S: Final = 0.2
-"""Of arrivals before, and after."""
+"""How long cars arrive before and after the leave."""
 
 
 def measure(runs: int, *, quick: bool) -> list[Figure]:
-    """A quick run has one leave."""
+    """Measure graceful leaves. A quick run has one."""
     drained: list[float] = []
     ended: list[float] = []
     longest: list[float] = []
@@ -58,14 +58,14 @@ def measure(runs: int, *, quick: bool) -> list[Figure]:
                     longest.append(max(each.enters_s) * 1000)
                 by_leaver += at_leaver.refused
     return [
-        Figure("leave", "`leave` until its gates are served by others, as all show", "ms",
+        Figure("leave", "`leave` until its gates are served by others, in all views", "ms",
                tuple(drained), must=1_000),
         Figure("leave", "`leave` until the process has ended", "ms", tuple(ended)),
-        Figure("leave", "requests refused meanwhile by those that stay", "requests",
+        Figure("leave", "requests refused meanwhile by the remaining nodes", "requests",
                (float(refused.total()),), must=0,
                note=f"of {arrivals} arrivals at all gates: {dict(refused) or 'all admitted'}; "
                f"the leaving node itself answered {dict(by_leaver)}"),
-        Figure("leave", "longest `enter` meanwhile, asked of those that stay", "ms",
+        Figure("leave", "longest `enter` meanwhile, at the remaining nodes", "ms",
                tuple(longest)),
     ]  # fmt: skip
 

@@ -1,9 +1,8 @@
-"""``parkingd-ctl import`` of a list, as a person types it, beside the same list in one SQLite.
+"""``parkingd-ctl import`` of a CSV file, compared with loading the same file into SQLite.
 
-The list is a table with plate, gate and time. Processor time is that of every process which the
-import needs: the command and three nodes. The peer is one program that reads the same file with
-Python's module csv, and inserts its rows into one database with a key, as many in a commit as
-`import` puts into a request.
+The file has plate, gate and time. Processor time covers the command and all three nodes. The
+baseline is one program that reads the file with Python's csv module and inserts the rows into a
+table with a primary key. It commits as many rows at a time as `import` puts into a request.
 """
 
 from __future__ import annotations
@@ -44,7 +43,7 @@ with open(sys.argv[1], newline="") as file:
 
 
 def measure(runs: int, *, quick: bool) -> list[Figure]:
-    """Processor time of both, and what of it is whose."""
+    """Measure the processor time of both, and its breakdown by process."""
     count = CARS_QUICK if quick else CARS
     parts: dict[str, list[float]] = {"the command": [], "the node": [], "each other node": []}
     alone: list[float] = []
@@ -81,7 +80,7 @@ def measure(runs: int, *, quick: bool) -> list[Figure]:
 
 
 def _write(path: Path, seed: int, count: int) -> None:
-    """A list of cars that came in during the last hours, one each 100 ms."""
+    """Write a list of cars that entered during the last hours, one every 100 ms."""
     first_s = time.time() - count / 10
     with path.open("w") as file:
         file.write("plate,gate,time\n")

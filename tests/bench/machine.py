@@ -1,4 +1,4 @@
-"""The machine and the software that the figures belong to."""
+"""Describes the machine and the software on which the benchmark runs."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ FSYNCS: Final = 50
 
 
 def describe(directory: Path | None) -> dict[str, Any]:
-    """Everything that a figure may depend on. ``directory``: where the data will be."""
+    """The properties that a figure may depend on. ``directory`` will hold the data."""
     where = str(directory or tempfile.gettempdir())
     return {
         "cpu": _cpu_model(),
@@ -41,12 +41,12 @@ def describe(directory: Path | None) -> dict[str, Any]:
 
 
 def load() -> float:
-    """Processes that want to run, over the last minute. Above the cores the figures are worse."""
+    """The one-minute load average. A load above the number of cores worsens the figures."""
     return round(os.getloadavg()[0], 2)
 
 
 def text(machine: dict[str, Any]) -> str:
-    """For people."""
+    """The description as readable text."""
     width = max(map(len, machine))
     return "\n".join(f"{key.ljust(width)}  {value}" for key, value in machine.items())
 
@@ -69,7 +69,7 @@ def _file_system(where: str) -> str:
 
 
 def _fsync_ms(where: str) -> float:
-    """Median of an appended page and its fsync, milliseconds."""
+    """The median time to append a page and fsync it, in milliseconds."""
     with tempfile.TemporaryFile(dir=where, buffering=0) as file:
         took = []
         for _ in range(FSYNCS):

@@ -1,9 +1,8 @@
-"""Daemons as real processes: started, asked, looked at from outside and ended.
+"""Starts, queries, inspects and stops real daemon processes.
 
-A lot lives in a temporary directory of its own: one HOME (one cookie), one runtime directory, one
-data directory a node, all on the disk of that directory. Nodes are bound to loopback, or each to
-the address of a machine of its own, and find each other through the runtime directory; multicast
-DNS is off unless asked for.
+Each lot has its own temporary directory with one HOME (hence one cookie), one runtime directory and
+one data directory per node. Nodes bind to loopback, or each to the address of its own machine, and
+discover each other through the runtime directory. Multicast DNS is off by default.
 """
 
 from __future__ import annotations
@@ -38,13 +37,13 @@ TICK_S: Final = 1 / os.sysconf("SC_CLK_TCK")
 
 
 def processor_s(pid: int) -> float:
-    """Processor time of all threads that this process has now, seconds; exact to the nanosecond."""
+    """The processor time of the process's current threads, in seconds with nanosecond precision."""
     threads = Path(f"/proc/{pid}/task").iterdir()
     return sum(int((it / "schedstat").read_text().split()[0]) for it in threads) / 1e9
 
 
 def ctl_command() -> str:
-    """The command of the version that is measured. Raises Unavailable where it is missing."""
+    """The parkingd-ctl of the version under test. Raises Unavailable if it is missing."""
     beside = Path(sys.executable).with_name("parkingd-ctl")
     command = str(beside) if beside.exists() else shutil.which("parkingd-ctl")
     if command is None:
@@ -64,11 +63,11 @@ class Node:
 
     @property
     def pid(self) -> int:
-        """Of the daemon itself."""
+        """The process id of the daemon."""
         return self.process.pid
 
     def connect(self, wait_s: float = START_S) -> ControlClient:
-        """A new connection; closed with the node."""
+        """Open a connection, which is closed when the node stops."""
         until_s = time.monotonic() + wait_s
         while True:
             client = ControlClient.connect(self.socket, START_S)
@@ -82,7 +81,7 @@ class Node:
             time.sleep(POLL_S)
 
     def cpu_s(self) -> tuple[float, float]:
-        """CPU time in the program and in the kernel since the start, seconds."""
+        """User and system CPU time since the start, in seconds."""
         fields = Path(f"/proc/{self.pid}/stat").read_text().rpartition(")")[2].split()
         return int(fields[11]) * TICK_S, int(fields[12]) * TICK_S
 
@@ -91,7 +90,7 @@ class Node:
         return self._status_bytes("VmRSS")
 
     def peak_rss_bytes(self) -> int:
-        """The most that was ever resident."""
+        """Peak resident memory."""
         return self._status_bytes("VmHWM")
 
     def _status_bytes(self, key: str) -> int:
@@ -101,21 +100,21 @@ class Node:
         raise BenchError(f"no {key} of {self.name}")
 
     def wall_s_of(self, event: str) -> float:
-        """When the log first named this event. Raises BenchError if it has not."""
+        """When this event was first logged. Raises BenchError if it never was."""
         for entry in self._entries():
             if entry.get("event") == event:
                 return datetime.fromisoformat(entry["ts"]).timestamp()
-        raise BenchError(f"the log of {self.name} does not name {event}")
+        raise BenchError(f"the log of {self.name} has no event {event}")
 
     def value_of(self, event: str, key: str) -> str:
-        """What the log first said with this event. Raises BenchError if it has not."""
+        """A value of this event's first log line. Raises BenchError if there is none."""
         for entry in self._entries():
             if entry.get("event") == event:
                 return str(entry[key])
-        raise BenchError(f"the log of {self.name} does not name {event}")
+        raise BenchError(f"the log of {self.name} has no event {event}")
 
     def events(self) -> Counter[str]:
-        """How often the log has named each event."""
+        """How often each event was logged."""
         return Counter(str(entry.get("event")) for entry in self._entries())
 
     def _entries(self) -> Iterator[dict[str, Any]]:
@@ -129,7 +128,7 @@ class Node:
 
     @contextmanager
     def frozen(self) -> Iterator[None]:
-        """SIGSTOP, and SIGCONT whatever happens meanwhile."""
+        """Freeze the process with SIGSTOP, and always resume it with SIGCONT."""
         self.process.send_signal(signal.SIGSTOP)
         try:
             yield
@@ -137,7 +136,7 @@ class Node:
             self.process.send_signal(signal.SIGCONT)
 
     def stop(self, number: int = signal.SIGTERM) -> None:
-        """End it, the hard way when it takes too long."""
+        """Stop the daemon, and kill it if that takes too long."""
         for client in self._clients:
             client.close()
         self._clients.clear()
@@ -154,15 +153,15 @@ class Node:
 
 
 class Lot:
-    """The daemons of one run; leaving it ends them and removes everything they wrote."""
+    """The daemons of one run. Leaving the context stops them and removes their files."""
 
     directory: Path | None = None
-    """Where lots put their temporary directories; None: the system's folder for that."""
+    """The parent of the lots' temporary directories; None for the system default."""
     profile: Path | None = None
-    """Where profiles of the daemons' loops go; None: they are not profiled."""
+    """The directory for profiles of the daemons' loops; None disables profiling."""
 
     def __init__(self, *flags: str) -> None:
-        """``flags``: for every daemon of this lot."""
+        """``flags`` are passed to every daemon of this lot."""
         self.flags = flags
         self.home = Path(tempfile.mkdtemp(prefix="pkb", dir=self.directory))
         self.nodes: dict[str, Node] = {}
@@ -178,23 +177,24 @@ class Lot:
     ) -> None:
         for node in self.nodes.values():
             if node.process.poll() is None:
-                # All at once: one after the other they would wait for each other's hand-over.
+                # Stop all at once. In sequence, each would wait to hand its gates over.
                 node.process.send_signal(signal.SIGTERM)
         for node in self.nodes.values():
             node.stop()
         shutil.rmtree(self.home, ignore_errors=True)
 
     def environment(self) -> dict[str, str]:
-        """Of every process of this lot: nothing of the caller's parkingd gets in."""
+        """The environment of the lot's processes, without the caller's parkingd settings."""
         kept = {k: v for k, v in os.environ.items() if not k.startswith(("PARKINGD_", "XDG_"))}
         return kept | {"HOME": str(self.home), "XDG_RUNTIME_DIR": str(self.home)}
 
     def start(self, name: str, *, mdns: bool = False, machine: Machine | None = None) -> Node:
-        """Start a daemon, for the first time or again; returns at once. ``machine``: not on
-        loopback but there."""
+        """Start or restart a daemon without waiting for it. With ``machine``, it runs there instead
+        of on loopback.
+        """
         host, interpreter = "127.0.0.1", [sys.executable]
         if machine is not None:
-            assert machine.address is not None, "it is not plugged in"
+            assert machine.address is not None, "the machine has no address"
             host, interpreter = machine.address, [*machine.prefix, sys.executable]
         if self.profile is not None:
             out = self.profile / f"{self.home.name}-{name}.prof"
@@ -229,7 +229,7 @@ class Lot:
 
 
 def in_sync(client: ControlClient, members: int, timeout_s: float = 60.0) -> None:
-    """Wait until the node sees so many members, itself included, and misses nothing known."""
+    """Wait until the node is in sync and sees this many members, including itself."""
     conditions = [["members", members, False], ["synced", 1, False]]
     answer = ask(client, "wait", {"conditions": conditions}, timeout_s)
     if not answer["met"]:
@@ -242,7 +242,7 @@ def root_of(client: ControlClient) -> str:
 
 
 def equal_roots(clients: list[ControlClient], timeout_s: float = 30.0) -> float:
-    """Wait until all roots are equal; when that was seen, as `time.time`."""
+    """Wait until all roots are equal. Returns the `time.time` at which they were."""
     until_s = time.monotonic() + timeout_s
     while len({root_of(client) for client in clients}) > 1:
         if time.monotonic() > until_s:

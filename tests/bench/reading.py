@@ -1,4 +1,4 @@
-"""Reads: the whole map through the control socket, and one command as a process of its own."""
+"""Reads: all cars through the control socket, and the run time of one parkingd-ctl command."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ SETTLE_S: Final = 5.0
 
 
 def measure(runs: int, *, quick: bool) -> list[Figure]:
-    """Reads of one lot; ``runs`` does not multiply them."""
+    """Measure reads of one lot. ``runs`` is ignored."""
     count = CARS_QUICK if quick else CARS
     took = []
     with Lot() as lot:
@@ -34,11 +34,11 @@ def measure(runs: int, *, quick: bool) -> list[Figure]:
             del items
     what = f"whole map read, {count:,} cars, over the control socket"
     note = "one request until every row is decoded and shaped as scripts see it"
-    return [Figure("read", what, "ms", tuple(took), "178 (in process)", 250, note=note)]
+    return [Figure("read", what, "ms", tuple(took), must=250, note=note)]
 
 
 def measure_command(runs: int, *, quick: bool) -> list[Figure]:
-    """Whole processes, from fork to exit."""
+    """Measure whole processes, from fork to exit."""
     command = ctl_command()
     took = []
     with Lot() as lot:
@@ -55,7 +55,7 @@ def measure_command(runs: int, *, quick: bool) -> list[Figure]:
             )
             if ended.returncode != 0:
                 raise BenchError(f"parkingd-ctl lot: {ended.stderr.strip()}")
-            if attempt >= 2:  # The first ones read the program from the disk.
+            if attempt >= 2:  # The first attempts warm the page cache.
                 took.append((time.perf_counter() - begun) * 1000)
     return [
         Figure("command", "one-shot `parkingd-ctl lot`, whole process", "ms", tuple(took), must=80)

@@ -1,8 +1,8 @@
-"""Redis as a peer: one server and two replicas, each with its own append-only file.
+"""Redis as a baseline: one primary and two replicas, each with its own append-only file.
 
-The servers listen on loopback only, on ports that were free, and a client speaks to the first one
-through a Unix socket, as clients of parkingd do. Every write is on the disk of its server before it
-is acknowledged (``appendfsync always``), as with parkingd.
+The servers listen on free loopback ports. The client connects to the primary through a Unix socket,
+as clients of parkingd do. Every write is on the server's disk before it is acknowledged
+(``appendfsync always``), as with parkingd.
 """
 
 from __future__ import annotations
@@ -37,12 +37,12 @@ SETTINGS: Final = {
 
 
 def is_installed() -> bool:
-    """Whether there is a Redis to stand beside."""
+    """Whether Redis is installed."""
     return shutil.which(PROGRAM) is not None
 
 
 class Connection:
-    """Commands in Redis's own protocol, several ahead of their answers."""
+    """A connection that pipelines commands in the Redis protocol."""
 
     def __init__(self, path: Path) -> None:
         """Raises OSError when no server listens there."""
@@ -55,11 +55,11 @@ class Connection:
             raise
 
     def send(self, *commands: tuple[bytes, ...]) -> None:
-        """Ask; the answers are read by `answered`."""
+        """Send the commands. `answered` reads the replies."""
         self._socket.sendall(b"".join(map(_packed, commands)))
 
     def answered(self) -> int:
-        """Wait for answers of one line each, and return how many came."""
+        """Wait for one-line replies, and return how many arrived."""
         data = self._socket.recv(READ_BYTES)
         while not data.endswith(b"\r\n"):
             more = self._socket.recv(READ_BYTES)
@@ -71,7 +71,7 @@ class Connection:
         return data.count(b"\r\n")
 
     def info(self) -> str:
-        """What the server says of itself."""
+        """The server's reply to INFO."""
         self.send((b"INFO",))
         data = self._socket.recv(READ_BYTES)
         length, _, text = data.partition(b"\r\n")
@@ -80,17 +80,17 @@ class Connection:
         return text.decode()
 
     def close(self) -> None:
-        """End the connection."""
+        """Close the connection."""
         self._socket.close()
 
 
 class Peer:
-    """Three servers; leaving it ends them. Their files go with the directory they were given."""
+    """Three servers. Leaving the context stops them; the caller removes their directory."""
 
     def __init__(self, directory: Path) -> None:
         self._sockets = [directory / f"redis{number}.sock" for number in range(1 + REPLICAS)]
         self.processes: list[subprocess.Popen[bytes]] = []
-        """The server that is written to, then its replicas."""
+        """The primary, then its replicas."""
         self.connection: Connection | None = None
         port = free_port()
         for path in self._sockets:
@@ -127,7 +127,7 @@ class Peer:
             process.wait()
 
     def connect(self) -> Connection:
-        """A connection to the first server, once both replicas have its data and rest."""
+        """Connect to the primary, once both replicas are in sync and idle."""
         until_s = time.monotonic() + START_S
         for path in reversed(self._sockets):
             while not _is_settled(path, is_replica=path is not self._sockets[0]):
@@ -138,7 +138,7 @@ class Peer:
         return self.connection
 
     def wait_for_replicas(self) -> None:
-        """Return when the replicas have everything that the first server has."""
+        """Wait until the replicas have caught up with the primary."""
         connection = self.connection
         assert connection is not None
         connection.send((b"WAIT", str(REPLICAS).encode(), b"30000"))

@@ -1,14 +1,13 @@
-"""Repair: d entries that C lacks come by anti-entropy over connections that are open all the time.
+"""Repair: the cost of anti-entropy for d entries that C lacks, over established connections.
 
-The push from A to C, and nothing else, is swallowed by a routing rule in a network namespace of
-our own (`ip rule ... blackhole` for the two ports of that one connection), d entries are recorded
-on A, and the next anti-entropy brings them. Counted is the TCP payload on C's request connections,
-both ways, from before the first entry until the roots are equal, less what the same connections
-carry in as long a time with nothing to do. Then the rule goes, TCP repeats what it held back, and
-when that has drained the next d is measured.
+A routing rule in a private network namespace drops only the push from A to C (`ip rule ...
+blackhole` for the two ports of that connection). Then d entries are recorded on A, and the next
+anti-entropy round delivers them. The figure is the TCP payload on C's request connections, both
+ways, from before the first entry until the roots are equal, minus the idle traffic of an equal
+period. The rule is then removed, and the next d is measured once TCP has retransmitted its backlog.
 
-This module runs itself again inside the namespace (`unshare`), which needs root or user
-namespaces; where there is neither the row is not measured.
+This module runs itself again inside the namespace (`unshare`), which needs root or user namespaces.
+Without either, the row is not measured.
 """
 
 from __future__ import annotations
@@ -32,9 +31,10 @@ from tests.bench.sockets import Ports
 CARS: Final = 100_000
 CARS_QUICK: Final = 10_000
 DIFFERENCES: Final = (1, 1, 1, 1, 1, 10, 10, 100, 1_000)
-"""Of each run. Idle traffic comes in exchanges of some 300 bytes, so that a single small repair
-seems to cost that much more or less than it does: the small ones are measured more often."""
-PEER: Final = {1: "72", 10: "-", 100: "-", 1_000: "15,900"}
+"""The values of d in each run. Idle traffic comes in exchanges of about 300 bytes, which makes a
+single small repair noisy, so small repairs are measured more often.
+"""
+SIZES: Final = sorted(set(DIFFERENCES))
 MUST_KB: Final = {1: 1.0, 1_000: 40.0}
 IDLE_S: Final = 15.0
 REPAIR_S: Final = 30.0
@@ -43,7 +43,7 @@ SETTLE_S: Final = 5.0
 
 _SETUP: Final = (
     "ip link set lo up",
-    # The table of own addresses is asked first of all; the blackhole has to come before it.
+    # The local routing table has the highest priority. Lower it, so that the blackhole precedes it.
     "ip rule add pref 100 lookup local",
     "ip rule del pref 0",
     "ip -6 rule add pref 100 lookup local",
@@ -52,7 +52,7 @@ _SETUP: Final = (
 
 
 def measure(runs: int, *, quick: bool) -> list[Figure]:
-    """Runs `main` of this module inside a namespace."""
+    """Run `main` of this module inside a network namespace."""
     enter = ["unshare", "--map-root-user", "--net"]
     try:
         subprocess.run([*enter, "true"], check=True, capture_output=True)
@@ -76,14 +76,14 @@ def _command(words: str) -> None:
     try:
         subprocess.run(words.split(), check=True, capture_output=True, text=True)
     except FileNotFoundError as error:
-        raise BenchError(f"{words.split()[0]} (iproute2) is not here") from error
+        raise BenchError(f"{words.split()[0]} (iproute2) is not installed") from error
     except subprocess.CalledProcessError as error:
         raise BenchError(f"{words}: {error.stderr.strip()}") from error
 
 
 @contextmanager
 def _without_push(sender: Node, receiver: Node, pub_port: int) -> Iterator[None]:
-    """Swallow what the one publishes to the other; afterwards wait until TCP has caught up."""
+    """Drop the sender's publications to the receiver. Afterwards, wait until TCP has caught up."""
     ports = _push(sender, receiver, pub_port)
     rule = f"pref 1 ipproto tcp sport {ports.local} dport {ports.far}"
     _command(f"ip rule add {rule} blackhole")
@@ -99,7 +99,7 @@ def _without_push(sender: Node, receiver: Node, pub_port: int) -> Iterator[None]
 
 
 def _push(sender: Node, receiver: Node, pub_port: int) -> Ports:
-    """The connection of the push. It ends when it was held up for seconds, and is made again."""
+    """The connection of the push. After a stall of some seconds it is closed and reopened."""
     until_s = time.monotonic() + DRAIN_S
     while time.monotonic() < until_s:
         seen = sockets.ends()
@@ -109,7 +109,7 @@ def _push(sender: Node, receiver: Node, pub_port: int) -> Ports:
             if is_push and other is not None and other.pid == receiver.pid:
                 return Ports(local, far)
         time.sleep(POLL_S)
-    raise BenchError(f"{receiver.name} does not hear {sender.name}")
+    raise BenchError(f"{receiver.name} is not subscribed to {sender.name}")
 
 
 class _Meter:
@@ -131,11 +131,11 @@ def _router_ports(node: Node, names: list[str]) -> dict[str, int]:
 
 
 def run_inside(runs: int, *, quick: bool) -> list[Figure]:
-    """The measurement itself; the caller made the namespace."""
+    """Run the measurement. The caller has created the namespace."""
     for words in _SETUP:
         _command(words)
-    kilobytes: dict[int, list[float]] = {d: [] for d in PEER}
-    seconds: dict[int, list[float]] = {d: [] for d in PEER}
+    kilobytes: dict[int, list[float]] = {d: [] for d in SIZES}
+    seconds: dict[int, list[float]] = {d: [] for d in SIZES}
     with Lot() as lot:
         nodes = lot.start_all("ann", "bob", "cid")
         ann, _, cid = nodes
@@ -164,17 +164,17 @@ def run_inside(runs: int, *, quick: bool) -> list[Figure]:
                 kilobytes[d].append(payload / 1000)
                 seconds[d].append(took_s)
                 equal_roots(clients)
-    note = f"request connections of C, both ways; {idle_rate:.0f} B/s idle taken off"
+    note = f"request connections of C, both ways; {idle_rate:.0f} B/s idle subtracted"
     return [
         *(
             Figure("repair", f"repair, d = {d:,} among {inside:,}: payload above idle", "KB",
-                   tuple(kilobytes[d]), PEER[d], MUST_KB.get(d), note=note if d == 1 else "")
-            for d in PEER
+                   tuple(kilobytes[d]), must=MUST_KB.get(d), note=note if d == 1 else "")
+            for d in SIZES
         ),
         *(
             Figure("repair", f"repair, d = {d:,}: first entry until roots are equal", "s",
                    tuple(seconds[d]), note="the next anti-entropy is at most 2 s away" * (d == 1))
-            for d in PEER
+            for d in SIZES
         ),
     ]  # fmt: skip
 
@@ -184,7 +184,7 @@ def _parts(count: int) -> list[int]:
 
 
 def main() -> int:
-    """Print the figures as JSON; for `measure` alone."""
+    """Print the figures as JSON. Only `measure` runs this."""
     from pathlib import Path
 
     runs, quick, directory = sys.argv[1:]

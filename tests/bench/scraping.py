@@ -1,4 +1,4 @@
-"""Scrapes: what a Prometheus server waits for when it reads one of many nodes."""
+"""Scrapes: the latency of `/metrics` at one node of a larger cluster."""
 
 from __future__ import annotations
 
@@ -14,12 +14,12 @@ NAMES: Final = ("n1", "n2", "n3", "n4", "n5", "n6", "n7", "n8")
 SCRAPES: Final = 200
 SCRAPES_QUICK: Final = 20
 PAUSE_S: Final = 0.02
-"""Between scrapes: the node has its own work."""
+"""The pause between scrapes, in which the node does its own work."""
 ANSWER_S: Final = 5.0
 
 
 def measure(runs: int, *, quick: bool) -> list[Figure]:
-    """Scrapes of one node of eight, each over one kept connection; ``runs`` does not multiply."""
+    """Scrape one node of eight over a persistent connection. ``runs`` is ignored."""
     if any(importlib.util.find_spec(each) is None for each in ("h11", "prometheus_client")):
         raise Unavailable("the extra [ops] is not installed")
     took, size = [], 0
@@ -37,7 +37,7 @@ def measure(runs: int, *, quick: bool) -> list[Figure]:
                 raise BenchError(f"/metrics says {answer.status}")
             time.sleep(PAUSE_S)
         connection.close()
-    note = f"from the request to the last byte of {size:,}, over a kept connection"
+    note = f"from the request to the last byte of {size:,}, over a persistent connection"
     return [
         Figure("scrape", "`/metrics` of one node of 8, read", "ms", tuple(took), must=5, note=note)
     ]

@@ -1,6 +1,6 @@
-"""Simulator speed: hours of a five-node cluster for a minute of this processor.
+"""Simulator speed: simulated hours of a five-node cluster per minute of processor time.
 
-Seeds as the simulator draws them, but for the number of nodes; whole runs, checkers included.
+The seeds are the simulator's own, except for the number of nodes. Runs include the checkers.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ MS_PER_HOUR: Final = 3_600_000
 
 
 def measure(runs: int, *, quick: bool) -> list[Figure]:
-    """One figure over all seeds, and the spread over the parts it was measured in."""
+    """Measure one figure over all seeds, and its spread over groups of seeds."""
     try:
         from tests.sim.options import draw
         from tests.sim.run import run
@@ -39,7 +39,7 @@ def measure(runs: int, *, quick: bool) -> list[Figure]:
         cpu_minutes = (time.process_time() - begun) / 60
         speeds.append(virtual_ms / MS_PER_HOUR / cpu_minutes)
     if len(failed) == seeds:
-        raise BenchError("every seed failed: the figure would say nothing")
+        raise BenchError("every seed failed, so the figure would be meaningless")
     note = f"{seeds} seeds in parts of {part}"
     if failed:
         note += f"; seeds that failed at {NODES} nodes: {failed}"

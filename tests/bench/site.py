@@ -1,4 +1,4 @@
-"""A site: three nodes with shared-out gates, of which one after the other is lost."""
+"""A site of three nodes with balanced gates, which lose one node at a time."""
 
 from __future__ import annotations
 
@@ -13,13 +13,13 @@ from tests.bench.processes import Lot, Node, in_sync
 NAMES: Final = ("ann", "bob", "cid")
 
 FLAGS: Final = ("--spaces", "1000000")
-"""No arrival is to be denied because the lot is full."""
+"""Enough spaces that no arrival is denied because the lot is full."""
 
 POLL_S: Final = 0.001
 
 
 class Site:
-    """Three nodes, and two connections to each: for reads, and for arrivals."""
+    """Three nodes with two connections each: one for reads and one for arrivals."""
 
     def __init__(self, lot: Lot, seed: int) -> None:
         self.lot = lot
@@ -29,7 +29,7 @@ class Site:
         self.lanes = {name: node.connect() for name, node in self.nodes.items()}
 
     def shared_out(self, *, evenly: bool = True) -> View:
-        """Start who has ended again, and wait until all agree, and all serve gates if asked to."""
+        """Restart stopped nodes and wait until all agree. With ``evenly``, all must serve gates."""
         for name, node in self.nodes.items():
             if node.process.poll() is not None:
                 self._restart(name)
@@ -44,11 +44,11 @@ class Site:
             in_sync(client, len(NAMES))
 
     def others(self, name: str) -> list[Node]:
-        """All but this one."""
+        """All nodes except this one."""
         return [node for node in self.nodes.values() if node.name != name]
 
     def until_served_without(self, name: str, until_s: float) -> float:
-        """When all others have shown that every gate is served by them, as `time.monotonic`."""
+        """Wait until the other nodes serve every gate. Returns that `time.monotonic`."""
         living = [node.name for node in self.others(name)]
         left = list(living)
         while left:

@@ -1,8 +1,8 @@
-"""TCP payload, counted by the kernel and read with `ss`: no process is asked about itself.
+"""TCP payload as the kernel counts it, read with `ss` and independent of the daemons.
 
-Every connection on loopback has two ends and shows twice; each end counts the payload bytes it has
-received, CURVE's framing included and headers of TCP and IP not. What a node has sent is what the
-far ends have received. Connections that have closed are no longer counted.
+A loopback connection appears twice, once for each end. Each end counts the payload that it has
+received, with CURVE's framing and without TCP and IP headers. The bytes that a node has sent are
+those that the far ends have received. Closed connections are not counted.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ class Ports(NamedTuple):
 
 
 class End(NamedTuple):
-    """What one end of a connection knows."""
+    """The counters of one end of a connection."""
 
     pid: int
     received: int
@@ -40,9 +40,9 @@ Ends = dict[Ports, End]
 
 
 def ends() -> Ends:
-    """Every end of an open TCP connection that a process of ours holds."""
+    """Every end of an open TCP connection that belongs to one of our processes."""
     if shutil.which("ss") is None:
-        raise Unavailable("bytes are counted with `ss` (iproute2), which is not here")
+        raise Unavailable("bytes are counted with `ss` (iproute2), which is not installed")
     listed = subprocess.run(["ss", "-tinpOH"], capture_output=True, text=True, check=False)
     if listed.returncode != 0:
         raise BenchError(f"ss: {listed.stderr.strip()}")
@@ -72,7 +72,7 @@ def received(seen: Ends, node: Node, ports: Iterable[int] | None = None) -> int:
 
 
 def sent(seen: Ends, node: Node, ports: Iterable[int] | None = None) -> int:
-    """Payload bytes of this node that have arrived, on connections to or from these ports."""
+    """Payload bytes from this node that have arrived, on connections to or from these ports."""
     chosen = None if ports is None else set(ports)
     own = {Ports(far, local) for (local, far), end in seen.items() if end.pid == node.pid}
     return sum(

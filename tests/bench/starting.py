@@ -1,7 +1,7 @@
-"""Starts: three nodes with fresh data directories, one after the other or all at once.
+"""Startup: three nodes with empty data directories, started in sequence or all at once.
 
-Judged is what is left when everything has settled: a gate that nobody serves, a gate that two
-serve, more than one lot. What was seen for a moment on the way there is reported, not judged.
+The targets apply to the settled state: no gate without an owner, no gate with two owners, and only
+one lot. Transient anomalies are reported but have no target.
 """
 
 from __future__ import annotations
@@ -20,53 +20,55 @@ NAMES: Final = ("ann", "bob", "cid")
 STAGGERED: Final = 20
 AT_ONCE: Final = 15
 GAPS_S: Final = (0.2, 0.5, 1.5, 5.0)
-"""Between two starts, in turn: while the first looks for a lot, while it founds one, and after, as
-the peer was measured (1.5 and 5 s)."""
+"""The gaps between two starts, used in turn: while the first node searches for a lot, while it
+founds one, and afterwards.
+"""
 
 GAP_QUICK_S: Final = 0.5
 
 SETTLE_S: Final = 25.0
-"""After it, what is wrong is wrong for good."""
+"""An anomaly that remains after this time counts as permanent."""
 
 QUIET_S: Final = 2.0
 QUIET_QUICK_S: Final = 1.0
-"""So long has it to be right without a break, and evenly shared out, before it is left alone: gates
-move to those who came later some seconds after they came."""
+"""How long the state must stay correct and balanced before the run ends. Gates move to later nodes
+some seconds after they join.
+"""
 
 POLL_S: Final = 0.02
 
 
 class Start(NamedTuple):
-    """What became of one cluster."""
+    """The outcome of one cluster start."""
 
     served_s: float
-    """Since the last node was started, until all was right for the first time; `SETTLE_S` when it
-    never was."""
+    """The time from the last node's start until the state was first correct; `SETTLE_S` if never.
+    """
     is_lost: bool
     is_doubled: bool
     has_lots: bool
     """More than one lot."""
     was_doubled: bool
-    """For a moment two nodes took themselves for the owner of a gate, or a gate was contested."""
+    """Two nodes briefly both served a gate, or a gate was contested."""
     founded: int
-    """Lots that were founded, also the lots that later merged."""
+    """The number of lots founded, including those that later merged."""
     deaths: int
-    """Members that were taken for dead, although all lived."""
+    """The number of live members that were declared dead."""
     last: Sequence[View]
 
 
 def measure(runs: int, *, quick: bool) -> list[Figure]:
-    """The number of clusters is given; ``runs`` does not multiply it. A quick run starts two."""
+    """Start a fixed number of clusters, or two in a quick run. ``runs`` is ignored."""
     gaps = [GAP_QUICK_S] if quick else [GAPS_S[index % len(GAPS_S)] for index in range(STAGGERED)]
     staggered = [_start(gap, quick=quick) for gap in gaps]
     at_once = [_start(0.0, quick=quick) for _ in range(1 if quick else AT_ONCE)]
     return [
-        *_figures("one after the other", staggered, "7 of 20"),
-        *_figures("at once", at_once, "2 of 15"),
+        *_figures("one after the other", staggered),
+        *_figures("at once", at_once),
     ]
 
 
-def _figures(how: str, starts: Sequence[Start], peer: str) -> list[Figure]:
+def _figures(how: str, starts: Sequence[Start]) -> list[Figure]:
     name = f"{len(starts)} starts of three nodes {how}"
 
     def count(wrong: Callable[[Start], bool]) -> tuple[float]:
@@ -80,12 +82,12 @@ def _figures(how: str, starts: Sequence[Start], peer: str) -> list[Figure]:
     )
     return [
         Figure("start", f"{name}: a gate was lost", "clusters",
-               count(lambda start: start.is_lost), peer, 0, note=str(broken) if broken else ""),
+               count(lambda start: start.is_lost), must=0, note=str(broken) if broken else ""),
         Figure("start", f"{name}: a gate had two owners", "clusters",
                count(lambda start: start.is_doubled), must=0, note=note),
         Figure("start", f"{name}: more than one lot", "clusters",
                count(lambda start: start.has_lots), must=0),
-        Figure("start", f"{name}: last start until all gates are served, as all show", "s",
+        Figure("start", f"{name}: last start until all gates are served in all views", "s",
                tuple(start.served_s for start in starts)),
     ]  # fmt: skip
 
@@ -112,7 +114,7 @@ def _start(gap_s: float, *, quick: bool) -> Start:
             is_right = is_served(views[0], NAMES) and all(view == views[0] for view in views)
             if is_right and served_s is None:
                 served_s = passed_s
-            # In two polls running: a gate may move between the questions of one.
+            # Require two consecutive polls, because a gate may move during one.
             claimed = _claimed(nodes, views)
             was_doubled |= _has_two(claimed & claimed_before) or _is_contested(views)
             if not (is_right and (quick or is_even(views[0], NAMES))):

@@ -1,8 +1,8 @@
-"""Sustained single entries from one client, with 1, 16 and 128 requests in flight, beside Redis.
+"""Sustained single entries from one client with 1, 16 and 128 requests in flight, against Redis.
 
-Each entry is on the disk of its node before it is acknowledged. Both programs run at the same time
-and are asked in turn, so that a ratio is one of the same minute on the same machine. Processor time
-is what the kernel counts for the whole process, until the other nodes have all entries too.
+Each entry is on its node's disk before it is acknowledged. Both programs run at the same time and
+are measured alternately, so that a ratio compares equal machine conditions. Processor time is the
+kernel's count for the whole process, until the other nodes have all entries too.
 """
 
 from __future__ import annotations
@@ -29,21 +29,21 @@ REGULARS_QUICK: Final = 2_000
 
 MUST_RATE: Final = {1: 0.5, 128: 0.25}
 MUST_CPU_MS: Final = {1: 0.4, 128: 0.08}
-"""At the node that is asked; a third of it at each other node."""
+"""The target at the node that gets the requests. Each other node has a third of it."""
 
 
 class Sample(NamedTuple):
-    """What one stream of entries came to."""
+    """The result of one stream of entries."""
 
     per_s: float
     cpu_ms: float
-    """For each entry at the node that was asked."""
+    """Processor time per entry at the node that got the requests."""
     other_cpu_ms: float
-    """For each entry at each other node."""
+    """Processor time per entry at each other node."""
 
 
 def measure(runs: int, *, quick: bool) -> list[Figure]:
-    """Entries a second, and processor time for each of them, at every depth."""
+    """Measure entries per second and processor time per entry, at every pipeline depth."""
     stream_s = STREAM_QUICK_S if quick else STREAM_S
     ours: dict[int, list[Sample]] = {depth: [] for depth in DEPTHS}
     theirs: dict[int, list[Sample]] = {depth: [] for depth in DEPTHS}
@@ -67,7 +67,7 @@ def measure(runs: int, *, quick: bool) -> list[Figure]:
 
 
 def measure_regulars(runs: int, *, quick: bool) -> list[Figure]:
-    """The deepest stream in a lot with a past: its cars left an hour ago; one plate is erased."""
+    """Measure the deepest pipeline with cars that left an hour ago, and one erased plate."""
     count = REGULARS_QUICK if quick else REGULARS
     samples = []
     for run in range(runs):
@@ -88,7 +88,7 @@ def measure_regulars(runs: int, *, quick: bool) -> list[Figure]:
 
 
 class Entries:
-    """Cars that come in at one node of parkingd."""
+    """Sends entries to one node of parkingd."""
 
     def __init__(self, nodes: list[Node], rows: Iterator[Row]) -> None:
         self._nodes = nodes
@@ -97,7 +97,7 @@ class Entries:
         self._inside = 0
 
     def run(self, depth: int, stream_s: float) -> Sample:
-        """Keep so many requests in flight for so long, or until all cars have come."""
+        """Keep ``depth`` requests in flight for ``stream_s``, or until no car is left."""
         before = [processor_s(node.pid) for node in self._nodes]
         begun_s = time.monotonic()
         for _ in range(depth):
@@ -121,7 +121,7 @@ class Entries:
         return _sample(count, took_s, used)
 
     def _ask(self) -> bool:
-        """False: no car is left."""
+        """Send the next entry. Returns False if no car is left."""
         row = next(self._rows, None)
         if row is None:
             return False
@@ -131,7 +131,7 @@ class Entries:
 
 
 class PeerEntries:
-    """The same cars as keys of Redis."""
+    """Writes the same cars to Redis as keys."""
 
     def __init__(self, peer: redis.Peer, rows: Iterator[Row]) -> None:
         self._peer = peer
@@ -139,7 +139,7 @@ class PeerEntries:
         self._connection = peer.connect()
 
     def run(self, depth: int, stream_s: float) -> Sample:
-        """Keep so many commands in flight for so long."""
+        """Keep ``depth`` commands in flight for ``stream_s``."""
         connection = self._connection
         pids = [process.pid for process in self._peer.processes]
         before = [processor_s(pid) for pid in pids]
@@ -174,7 +174,7 @@ def _sample(count: int, took_s: float, used_s: list[float]) -> Sample:
 
 
 def _figures(depth: int, ours: list[Sample], theirs: list[Sample]) -> list[Figure]:
-    """The rows of one depth: measured, and as ratios to the peer of the same run."""
+    """The rows of one depth: absolute values, and ratios to Redis in the same run."""
     requests = "1 request" if depth == 1 else f"{depth} requests"
     must_ms = MUST_CPU_MS.get(depth)
     kinds = (

@@ -1,8 +1,8 @@
-"""What one car waits for in the mode `strong`: beside `local`, and beside etcd without parkingd.
+"""The latency of one request in strong mode, compared with local mode and with bare etcd.
 
-The three are asked in turn, each after a pause, so that all of them meet the same moments of a
-busy machine. A bare client asks etcd for the smallest transaction in which a majority has to take
-part: nothing that rests on etcd can be quicker.
+The three are measured alternately, each after a pause, so that all see the same machine load. The
+bare client sends etcd the smallest transaction that needs a quorum, which is a lower bound for
+anything built on etcd.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ from tests.bench.strong_site import both_modes
 CARS: Final = 150
 CARS_QUICK: Final = 30
 GAP_S: Final = (0.015, 0.045)
-"""Before each question, so that what the last one has set off is over."""
+"""The pause before each request, so that the work caused by the previous one is finished."""
 
 _KEY: Final = b64encode(b"bench").decode()
 _READ: Final = {"request_range": {"key": _KEY}}
@@ -37,7 +37,7 @@ MUST: Final = {"enter": (5, 20), "where": (3, 15)}
 
 
 def measure(runs: int, *, quick: bool) -> list[Figure]:
-    """p50 and p99 of every run, and how much longer `strong` takes than its transaction."""
+    """Measure p50 and p99 in every run, and the ratio of strong mode to a bare transaction."""
     halves: dict[str, list[float]] = defaultdict(list)
     mosts: dict[str, list[float]] = defaultdict(list)
     for run in range(runs):
@@ -50,57 +50,57 @@ def measure(runs: int, *, quick: bool) -> list[Figure]:
         strong, bare = halves[f"{verb}, strong"], halves[f"{verb}, etcd"]
         ratios = tuple(ours / theirs for ours, theirs in zip(strong, bare, strict=True))
         figures += [
-            Figure("strong", f"`{verb}` in the mode strong, p50", "ms", tuple(strong), must=half),
-            Figure("strong", f"`{verb}` in the mode strong, p99", "ms",
+            Figure("strong", f"`{verb}` in strong mode, p50", "ms", tuple(strong), must=half),
+            Figure("strong", f"`{verb}` in strong mode, p99", "ms",
                    tuple(mosts[f"{verb}, strong"]), must=most),
-            Figure("strong", f"`{verb}` in the mode local, p50", "ms",
+            Figure("strong", f"`{verb}` in local mode, p50", "ms",
                    tuple(halves[f"{verb}, local"])),
-            Figure("strong", f"`{verb}` in the mode local, p99", "ms",
+            Figure("strong", f"`{verb}` in local mode, p99", "ms",
                    tuple(mosts[f"{verb}, local"])),
             Figure("strong", f"the transaction of etcd alone, for `{verb}`, p50", "ms",
                    tuple(bare)),
-            Figure("strong", f"`{verb}` in the mode strong, in such transactions", "", ratios),
+            Figure("strong", f"`{verb}` in strong mode, as a multiple of that", "", ratios),
         ]  # fmt: skip
     return figures
 
 
 def _delays(run: int, count: int) -> dict[str, list[float]]:
-    """Milliseconds of each answer, by what was asked."""
+    """The latencies in milliseconds, by kind of request."""
     dice, rows = Random(run), cars(run)
     found: dict[str, list[float]] = defaultdict(list)
 
-    def clocked(what: str, question: Callable[[], object]) -> None:
+    def timed(what: str, request: Callable[[], object]) -> None:
         time.sleep(dice.uniform(*GAP_S))
         begun_s = time.perf_counter()
-        question()
+        request()
         found[what].append((time.perf_counter() - begun_s) * 1_000)
 
     with both_modes("--spaces", "100000") as (etcd, lots):
-        engine = http.client.HTTPConnection("127.0.0.1", etcd.members[0].port, timeout=10)
+        bare = http.client.HTTPConnection("127.0.0.1", etcd.members[0].port, timeout=10)
         lanes = {mode: _lane(nodes[0]) for mode, nodes in lots.items()}
         for _ in range(count):
             car = next(rows)
-            clocked("enter, etcd", lambda: _transact(engine, _WRITE))
+            timed("enter, etcd", lambda: _transact(bare, _WRITE))
             for mode, (client, gate) in lanes.items():
                 args = arrival(car, gate)
-                clocked(f"enter, {mode}", lambda c=client, a=args: ask(c, "enter", a))  # type: ignore[misc]
-            clocked("where, etcd", lambda: _transact(engine, _READ))
+                timed(f"enter, {mode}", lambda c=client, a=args: ask(c, "enter", a))  # type: ignore[misc]
+            timed("where, etcd", lambda: _transact(bare, _READ))
             for mode, (client, _) in lanes.items():
                 args = {"plate": car[1]}
-                clocked(f"where, {mode}", lambda c=client, a=args: ask(c, "where", a))  # type: ignore[misc]
-        engine.close()
+                timed(f"where, {mode}", lambda c=client, a=args: ask(c, "where", a))  # type: ignore[misc]
+        bare.close()
     return found
 
 
 def _lane(node: Node) -> tuple[Any, int]:
-    """A connection to a node, and a gate that it serves."""
+    """A connection to a node, and a gate that the node serves."""
     client = node.connect()
     return client, owned_by(gates_of(client), node.name)[0]
 
 
-def _transact(engine: http.client.HTTPConnection, operation: dict[str, Any]) -> None:
+def _transact(etcd: http.client.HTTPConnection, operation: dict[str, Any]) -> None:
     body = json.dumps({"success": [operation]})
-    engine.request("POST", "/v3/kv/txn", body, {"Content-Type": "application/json"})
-    answer = engine.getresponse()
+    etcd.request("POST", "/v3/kv/txn", body, {"Content-Type": "application/json"})
+    answer = etcd.getresponse()
     if b'"succeeded":true' not in answer.read():
         raise BenchError(f"etcd has refused a transaction: HTTP status {answer.status}")

@@ -1,4 +1,4 @@
-"""Many cars at once in the mode `strong`, beside `local`: arrivals, throughput, a dead leader."""
+"""Strong mode under load, compared with local mode: bursts, throughput and etcd leader failure."""
 
 from __future__ import annotations
 
@@ -22,24 +22,24 @@ from tests.bench.strong_site import MODES, both_modes
 from tests.bench.traffic import PAUSE_S, REQUEST_S
 
 CLIENTS: Final = 24
-"""Each asks for one car after the other, and the next client asks another node."""
+"""Each client sends one request at a time. The clients are spread over the nodes."""
 ARRIVALS: Final = 600
 SPACES: Final = 100
 THROUGHPUT_S: Final = 5.0
 THROUGHPUT_QUICK_S: Final = 2.0
 BEFORE_S, AFTER_S = 1.0, 6.0
-"""Around the death of the leader."""
+"""How long the load runs before and after the leader's death."""
 CARS_MAX: Final = 100_000
 
 
 class Load(AbstractContextManager["Load"]):
-    """Cars that ask until there is no more car, or this context ends."""
+    """Clients that request entries until no car is left or the context ends."""
 
     def __init__(self, nodes: Sequence[Node], rows: Iterable[Row]) -> None:
         self.answers: list[tuple[float, str]] = []
-        """When a decision came, as `time.monotonic`, and its reason."""
+        """The `time.monotonic` and the reason of each decision."""
         self.refused: Counter[str] = Counter()
-        """Answers without a decision; the request was repeated."""
+        """Replies without a decision, after which the request was retried."""
         self._rows = deque(rows)
         self._stop = Event()
         self._pool = ThreadPoolExecutor(CLIENTS)
@@ -56,7 +56,7 @@ class Load(AbstractContextManager["Load"]):
         self.finish()
 
     def finish(self) -> None:
-        """Wait for the clients. Raises what has gone wrong in one of them."""
+        """Wait for the clients, and raise any exception from one of them."""
         self._pool.shutdown()
         for run in self._runs:
             run.result()
@@ -77,7 +77,7 @@ class Load(AbstractContextManager["Load"]):
 
 
 def _arrivals(runs: int) -> list[Figure]:
-    """600 cars and 100 spaces. Not more than 100 may come in with `strong`, whatever happens."""
+    """600 cars arrive for 100 spaces. Strong mode must never admit more than 100."""
     inside: dict[str, list[float]] = defaultdict(list)
     took_ms: dict[str, list[float]] = defaultdict(list)
 
@@ -120,7 +120,7 @@ def _imports(runs: int, count: int) -> list[Figure]:
 
 
 def measure_load(runs: int, *, quick: bool) -> list[Figure]:
-    """Arrivals, a long list, and how many cars come in a second while there is room."""
+    """Measure a burst, a large import, and admissions per second while there is room."""
     lasts_s = THROUGHPUT_QUICK_S if quick else THROUGHPUT_S
     rates: dict[str, list[float]] = defaultdict(list)
 
@@ -146,7 +146,7 @@ def _in_both(runs: int, work: Callable[[str, list[Node], int], None], *flags: st
 
 
 def measure_leader(runs: int, *, quick: bool) -> list[Figure]:
-    """The longest time without any answer, around the death of etcd's leader."""
+    """Measure the longest gap between replies around the death of etcd's leader."""
     silent_s: dict[str, list[float]] = defaultdict(list)
     refused: Counter[str] = Counter()
     for run in range(runs):
@@ -162,18 +162,18 @@ def measure_leader(runs: int, *, quick: bool) -> list[Figure]:
                     ended_s = time.monotonic()
                 refused += load.refused
                 silent_s[mode].append(_silence(load, killed_s, ended_s))
-    note = "requests that were refused and repeated: " + (str(dict(refused)) if refused else "none")
+    note = "requests that were refused and retried: " + (str(dict(refused)) if refused else "none")
     return [
-        Figure("strongleader", "no answer while etcd chooses a new leader, 24 clients", "s",
+        Figure("strongleader", "no reply while etcd elects a new leader, 24 clients", "s",
                tuple(silent_s["strong"]), must=3, note=note),
-        Figure("strongleader", "the longest time without an answer in the mode local", "s",
+        Figure("strongleader", "longest gap between replies in local mode", "s",
                tuple(silent_s["local"])),
     ]  # fmt: skip
 
 
 def _silence(load: Load, begun_s: float, ended_s: float) -> float:
-    """The longest time between two answers."""
+    """The longest time between two replies."""
     times = [begun_s, *sorted(at for at, _ in load.answers if begun_s < at < ended_s), ended_s]
     if len(times) == 2:
-        raise BenchError("nobody was answered after the leader's death")
+        raise BenchError("no reply arrived after the leader's death")
     return max(later - earlier for earlier, later in pairwise(times))

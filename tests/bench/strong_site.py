@@ -1,4 +1,4 @@
-"""Three members of etcd on loopback, and lots in both admission modes beside them."""
+"""A three-member etcd cluster on loopback, and one lot in each admission mode."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ Lots = dict[str, list[Node]]
 
 @contextmanager
 def both_modes(*flags: str) -> Iterator[tuple[EtcdCluster, Lots]]:
-    """The engine, and a lot in each mode whose gates are shared out; ``flags``: for every node."""
+    """Start etcd and one lot per mode, with balanced gates. ``flags`` go to every node."""
     if shutil.which("etcd") is None:
         raise Unavailable("etcd is not installed")
     with ExitStack() as stack:

@@ -1,4 +1,4 @@
-"""Arrivals and look-ups while something happens: one thread a node, one request after the other."""
+"""Background arrivals and lookups: one thread per node, with one request at a time."""
 
 from __future__ import annotations
 
@@ -17,17 +17,17 @@ from tests.bench.gates import arrival
 from tests.bench.processes import Node
 
 REQUEST_S: Final = 5.0
-"""As `parkingd-ctl` waits unless told otherwise."""
+"""The default timeout of `parkingd-ctl`."""
 
 PAUSE_S: Final = 0.005
-"""Between two requests, so that a few threads do not take the processors from the daemons."""
+"""The pause between two requests, so that the threads do not starve the daemons of CPU."""
 
 
 GONE: Final = (CODE_NO_DAEMON, CODE_DAEMON_STOPPED)
 
 
 class Traffic:
-    """What one node is asked, and how long its answers took."""
+    """The requests to one node, and their latencies."""
 
     def __init__(self, node: Node, gates: Sequence[int], rows: Iterator[Row], seed: int) -> None:
         self.node = node
@@ -35,13 +35,13 @@ class Traffic:
         self.lookups_s: list[float] = []
         self.enters_s: list[float] = []
         self.refused: Counter[str] = Counter()
-        """Answers other than *admitted*, by reason."""
+        """Replies other than *admitted*, by reason."""
         self._client = node.connect()
         self._rows = rows
         self._dice = Random(seed)
 
     def run(self, stop: Event) -> None:
-        """Until told to stop, or nobody is there any more."""
+        """Send requests until ``stop`` is set or the daemon is gone."""
         while not stop.is_set():
             begun = time.monotonic()
             answer = self._client.call("lot", {}, REQUEST_S)
@@ -65,7 +65,7 @@ class Traffic:
 
 @contextmanager
 def under_way(*traffic: Traffic) -> Iterator[None]:
-    """They run meanwhile; what each was asked last is answered before this ends."""
+    """Run the traffic during the context, and wait for the last replies at its end."""
     stop = Event()
     with ThreadPoolExecutor(max_workers=len(traffic)) as pool:
         runs = [pool.submit(each.run, stop) for each in traffic]

@@ -1,4 +1,4 @@
-"""What may travel: strategies for every event, record, request and message within its limits."""
+"""Hypothesis strategies for every valid event, record, request and message."""
 
 from __future__ import annotations
 
@@ -24,12 +24,12 @@ NAME_LETTERS = string.ascii_letters + string.digits
 
 
 def below(limit: int) -> st.SearchStrategy[int]:
-    """0 to ``limit``, inclusive, the ends often."""
+    """Integers from 0 to ``limit`` inclusive, biased towards the bounds."""
     return st.one_of(st.sampled_from((0, 1, limit)), st.integers(0, limit))
 
 
 def upwards(limit: int) -> st.SearchStrategy[int]:
-    """1 to ``limit``, inclusive, the ends often."""
+    """Integers from 1 to ``limit`` inclusive, biased towards the bounds."""
     return st.one_of(st.sampled_from((1, limit)), st.integers(1, limit))
 
 
@@ -100,7 +100,7 @@ later_values: st.SearchStrategy[object] = st.recursive(
     max_leaves=3,
 )
 later_fields = st.just(()) | st.lists(later_values, max_size=3).map(tuple)
-"""What a later version appends to an entry."""
+"""Fields that a later version appends to an entry."""
 requests = st.none() | ids16
 
 bodies: dict[type, st.SearchStrategy[ev.Body]] = {
@@ -178,7 +178,7 @@ UNKNOWN_KINDS = sorted(set(range(1, KIND_MAX + 1)) - {KIND_ENTER, *LAYOUTS})
 
 @st.composite
 def unknown_events(draw: st.DrawFn) -> ev.Event:
-    """Events as a later version may make them."""
+    """Events of kinds that only a later version knows."""
     kind, time = draw(st.sampled_from(UNKNOWN_KINDS)), draw(times)
     packed = msgpack.packb((kind, time, *draw(later_fields)))
     return ev.Event(draw(replicas), draw(seqs), time, ev.Unknown(kind, packed))
@@ -345,7 +345,7 @@ any_message = st.one_of(*messages.values())
 
 @st.composite
 def mutated(draw: st.DrawFn, original: bytes) -> bytes:
-    """The original cut short, or with a few bytes changed, inserted or dropped."""
+    """The original, truncated, or with a few bytes changed, inserted or dropped."""
     damaged = bytearray(original)
     for _ in range(draw(st.integers(1, 3))):
         place = draw(st.integers(0, len(damaged)))
@@ -362,6 +362,6 @@ def mutated(draw: st.DrawFn, original: bytes) -> bytes:
 
 
 def pack_record(record):
-    """One record as the disk keeps it."""
+    """Pack one record as it is stored on disk."""
     (packed,) = pack_rows([record])
     return packed

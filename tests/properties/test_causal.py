@@ -1,4 +1,4 @@
-"""A causal context against its dumb twin, a plain set of dots."""
+"""The causal context, checked against a model: a plain set of dots."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ def assert_normal(context: CausalContext) -> None:
             end = last
     spans = context.intervals
     parts = [(o, upto, tuple(spans.get(o, ()))) for o, upto in sorted(context.vector.items())]
-    assert context.parts() == tuple(parts)  # Also after an earlier look at it.
+    assert context.parts() == tuple(parts)  # Also after an earlier call.
 
 
 @given(dot_lists)
@@ -73,7 +73,7 @@ def test_adding_spans_compacts_to_the_same_set(spans: list[tuple[int, int, int]]
 
 
 @given(st.permutations(list(range(1, 15))))
-def test_filled_holes_leave_no_interval(order: list[int]) -> None:
+def test_filled_gaps_leave_no_interval(order: list[int]) -> None:
     context = context_of([(1, seq) for seq in order])
     assert context.intervals == {}
     assert context.vector == {1: 14}
@@ -101,7 +101,7 @@ def test_join_is_a_lattice(
 
 
 @given(dot_lists, dot_lists)
-def test_missing_is_what_the_other_holds_and_self_lacks(
+def test_missing_returns_the_dots_that_only_the_other_context_holds(
     left: list[tuple[int, int]], right: list[tuple[int, int]]
 ) -> None:
     mine, other = context_of(left), context_of(right)
@@ -116,7 +116,7 @@ def test_missing_is_what_the_other_holds_and_self_lacks(
 
 
 @given(dot_lists)
-def test_gaps_are_the_holes_below_the_highest_seq(held: list[tuple[int, int]]) -> None:
+def test_gaps_are_the_missing_seqs_below_the_highest(held: list[tuple[int, int]]) -> None:
     context = context_of(held)
     for origin in ORIGINS:
         seqs = {seq for replica, seq in held if replica == origin}
@@ -137,7 +137,7 @@ def test_a_copy_does_not_change_with_its_original(
 
 
 @given(dot_lists)
-def test_parts_and_back_is_the_same_context(held: list[tuple[int, int]]) -> None:
+def test_a_context_round_trips_through_its_parts(held: list[tuple[int, int]]) -> None:
     context = context_of(held)
     context.touch(99)
     back = CausalContext.from_parts(context.parts())
@@ -173,6 +173,6 @@ def test_a_touched_replica_is_known_and_adds_no_dot() -> None:
         [(1, 0, ((8, 9), (3, 4)))],
     ],
 )
-def test_parts_that_break_the_form_are_refused(parts: list[Part]) -> None:
+def test_malformed_parts_are_rejected(parts: list[Part]) -> None:
     with pytest.raises(ValueError, match=r"ascend|negative|touch"):
         CausalContext.from_parts(parts)

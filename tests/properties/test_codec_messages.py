@@ -1,4 +1,4 @@
-"""Frames: every message survives the wire, and no bytes at all can do harm."""
+"""Frames: every message round-trips, and arbitrary bytes are rejected safely."""
 
 from __future__ import annotations
 
@@ -59,7 +59,7 @@ def accepted_or_refused(frame: bytes) -> None:
     assert decode_untrusted(again, cluster="default") == decoded
 
 
-def test_every_message_class_has_a_kind_of_its_own_and_a_strategy() -> None:
+def test_every_message_class_has_a_unique_kind_and_a_strategy() -> None:
     assert set(KIND_OF) == set(get_args(msg.Message)) == set(messages)
     assert len(set(KIND_OF.values())) == len(KIND_OF)
 
@@ -67,7 +67,7 @@ def test_every_message_class_has_a_kind_of_its_own_and_a_strategy() -> None:
 @pytest.mark.parametrize("kind", messages, ids=lambda kind: kind.__name__)
 @settings(max_examples=30)
 @given(st.data())
-def test_a_message_comes_back_as_it_was(kind: type, data: st.DataObject) -> None:
+def test_a_message_round_trips(kind: type, data: st.DataObject) -> None:
     message = data.draw(messages[kind])
     cluster, name = data.draw(names), data.draw(names)
     replica, incarnation = data.draw(replicas), data.draw(incarnations)
@@ -106,12 +106,14 @@ anything = st.recursive(
 
 @settings(max_examples=250)
 @given(st.integers(1, 17), st.lists(anything, max_size=9))
-def test_a_body_of_anything_is_refused_or_is_a_message(kind: int, body: list[object]) -> None:
+def test_an_arbitrary_body_is_refused_or_decodes_to_a_message(
+    kind: int, body: list[object]
+) -> None:
     accepted_or_refused(msgpack.packb([1, kind, "default", "gary", 7, 8, body]))
 
 
 @given(any_message)
-def test_every_cut_of_a_frame_is_refused(message: msg.Message) -> None:
+def test_every_truncated_frame_is_refused(message: msg.Message) -> None:
     frame = framed(message)
     for length in {*range(min(len(frame), 40)), len(frame) // 2, len(frame) - 1}:
         assert refusal(frame[:length]) in {"malformed"}
@@ -125,7 +127,7 @@ LATER: dict[type, tuple[object, ...]] = {
     msg.EnterAsk: (None,),
     msg.EnterAnswer: ("",),
 }
-"""The last fields that may be left out, as they came later, with what stands for each then."""
+"""The optional trailing fields that later versions added, with their defaults."""
 
 
 def count(message: msg.Message) -> int:
@@ -152,7 +154,7 @@ def test_a_body_that_is_too_short_is_refused(message: msg.Message) -> None:
 
 
 @given(any_message, st.integers(2, 2**64 - 1) | st.just(0))
-def test_another_wire_version_is_named_before_anything_else_is_read(
+def test_another_wire_version_is_reported_before_anything_else_is_read(
     message: msg.Message, wire: int
 ) -> None:
     envelope = msgpack.unpackb(framed(message, "elsewhere"))
@@ -209,7 +211,7 @@ def test_an_unknown_kind_is_refused_whatever_its_body_is(kind: int) -> None:
         1,
     ],
 )
-def test_an_envelope_out_of_form_is_malformed(envelope: object) -> None:
+def test_an_invalid_envelope_is_malformed(envelope: object) -> None:
     assert refusal(msgpack.packb(envelope)) == "malformed"
 
 
@@ -230,7 +232,7 @@ def test_an_envelope_out_of_form_is_malformed(envelope: object) -> None:
         [[index, 1] for index in range(1, 4_098)],
     ],
 )
-def test_a_context_out_of_form_is_malformed(context: object) -> None:
+def test_an_invalid_context_is_malformed(context: object) -> None:
     assert refusal(msgpack.packb([1, 16, "default", "gary", 7, 8, [1, b"root", context]])) == (
         "malformed"
     )
@@ -244,7 +246,7 @@ def test_a_frame_over_its_limit_is_refused_unread() -> None:
     assert refusal(chunk + bytes(CHUNK_FRAME_BYTES_MAX)) == "oversize"
 
 
-def test_what_does_not_fit_in_a_frame_cannot_be_encoded() -> None:
+def test_an_oversized_message_cannot_be_encoded() -> None:
     noise = b"".join(index.to_bytes(32, "big") for index in range(40_000))
     with pytest.raises(ValueError, match="limit"):
         framed(msg.SnapshotChunk(1, 0, noise))
@@ -252,7 +254,7 @@ def test_what_does_not_fit_in_a_frame_cannot_be_encoded() -> None:
         framed(msg.RootAnswer(1, b"r", tuple((2**63 + i, 2**40, ()) for i in range(4_096))))
 
 
-def test_a_mebibyte_of_records_passes_when_it_deflates_and_not_a_byte_more() -> None:
+def test_compressible_records_are_accepted_up_to_exactly_one_mebibyte() -> None:
     full = msg.SnapshotChunk(1, 0, b"stay" * (CHUNK_BYTES_MAX // 4))
     frame = framed(full)
     assert len(frame) <= CHUNK_FRAME_BYTES_MAX
@@ -263,7 +265,7 @@ def test_a_mebibyte_of_records_passes_when_it_deflates_and_not_a_byte_more() -> 
 
 
 def peak_bytes_while_refusing(frame: bytes) -> int:
-    refusal(frame)  # whatever is built once is built now
+    refusal(frame)  # Warm up the one-time allocations.
     tracemalloc.start()
     try:
         refusal(frame)

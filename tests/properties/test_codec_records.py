@@ -1,4 +1,4 @@
-"""Events, records, remembered requests and contexts: packed, unpacked, and damaged."""
+"""The codec of events, records, remembered requests and contexts: round trips and corrupt input."""
 
 from __future__ import annotations
 
@@ -54,7 +54,7 @@ def test_every_body_has_a_strategy() -> None:
 @pytest.mark.parametrize("kind", bodies, ids=lambda kind: kind.__name__)
 @settings(max_examples=40)
 @given(st.data())
-def test_an_event_comes_back_as_it_was(kind: type, data: st.DataObject) -> None:
+def test_an_event_round_trips(kind: type, data: st.DataObject) -> None:
     event = ev.Event(
         data.draw(replicas), data.draw(seqs), data.draw(times), data.draw(bodies[kind])
     )
@@ -66,7 +66,7 @@ def test_an_event_comes_back_as_it_was(kind: type, data: st.DataObject) -> None:
 
 
 @pytest.mark.parametrize("kind", bodies, ids=lambda kind: kind.__name__)
-def test_what_a_newer_node_appended_to_an_event_is_ignored_or_kept(kind: type) -> None:
+def test_fields_that_a_newer_node_appended_to_an_event_are_ignored_or_kept(kind: type) -> None:
     @settings(max_examples=15)
     @given(bodies[kind])
     def claim(body: ev.Body) -> None:
@@ -180,12 +180,12 @@ def test_an_event_that_is_too_long_is_refused() -> None:
 
 
 @given(records)
-def test_a_record_comes_back_as_it_was(record: Record) -> None:
+def test_a_record_round_trips(record: Record) -> None:
     assert codec.unpack_record_untrusted(pack_record(record)) == record
 
 
 @given(st.lists(records, max_size=6))
-def test_records_come_back_as_they_were_with_the_stays_first(held: list[Record]) -> None:
+def test_records_round_trip_with_the_stays_first(held: list[Record]) -> None:
     order = (STAY_FIELDS, MARK_FIELDS, UNREAD_FIELDS, LISTED_FIELDS)
     stays_first = sorted(held, key=lambda record: order.index(len(record)))
     assert codec.unpack_records_untrusted(codec.pack_records(held)) == stays_first
@@ -210,24 +210,24 @@ def test_more_rows_than_a_chunk_may_hold_are_read_from_the_disk() -> None:
 
 
 @given(st.lists(effects, max_size=6))
-def test_effects_packed_one_by_one_come_back_as_they_were(held: list[RequestEffect]) -> None:
+def test_effects_packed_one_by_one_round_trip(held: list[RequestEffect]) -> None:
     assert codec.unpack_effects_untrusted([codec.pack_request(effect) for effect in held]) == held
 
 
 @given(request_lists)
-def test_remembered_requests_come_back_as_they_were(
+def test_remembered_requests_round_trip(
     held: list[tuple[bytes, RequestEffect]],
 ) -> None:
     assert codec.unpack_requests_untrusted(codec.pack_requests(held)) == held
 
 
 @given(st.lists(events, max_size=5))
-def test_small_events_come_back_with_their_dots(held: list[ev.Event]) -> None:
+def test_metadata_events_round_trip_with_their_dots(held: list[ev.Event]) -> None:
     assert codec.unpack_metadata_untrusted(codec.pack_metadata(held)) == held
 
 
 @given(context_parts)
-def test_a_context_comes_back_as_it_was(
+def test_a_context_round_trips(
     held: list[tuple[int, int, tuple[tuple[int, int], ...]]],
 ) -> None:
     assert codec.unpack_context_untrusted(codec.pack_context(held)) == held
@@ -258,7 +258,7 @@ SOURCES: dict[str, st.SearchStrategy[bytes]] = {
 
 
 def unpacked_or_refused(form: str, packed: bytes) -> None:
-    """What is let in can be packed again; what is not is refused with one exception type."""
+    """Accepted input can be packed again. All other input raises the same exception type."""
     refused = "malformed"
     try:
         UNPACKERS[form](packed)
@@ -277,7 +277,9 @@ def test_arbitrary_bytes_are_refused(form: str, packed: bytes) -> None:
 @pytest.mark.parametrize("form", UNPACKERS)
 @settings(max_examples=150)
 @given(st.data())
-def test_damaged_bytes_are_refused_or_mean_something_else(form: str, data: st.DataObject) -> None:
+def test_damaged_bytes_are_refused_or_decode_to_a_valid_value(
+    form: str, data: st.DataObject
+) -> None:
     unpacked_or_refused(form, data.draw(mutated(data.draw(SOURCES[form]))))
 
 
@@ -322,7 +324,7 @@ def test_a_record_with_a_wrong_field_is_refused(wrong: object, stay: Record, mar
         [[[5], [2**64 - 1], [0], [1], ["A"], [1], [None], [None]], []],
     ],
 )
-def test_columns_out_of_form_are_malformed(groups: list[object]) -> None:
+def test_invalid_columns_are_malformed(groups: list[object]) -> None:
     with pytest.raises(WireError) as caught:
         codec.unpack_records_untrusted(msgpack.packb(groups))
     assert caught.value.reason == "malformed"

@@ -1,4 +1,4 @@
-"""The event log beside a model: a plain dict of everything above the floors."""
+"""The event log, checked against a model: a plain dict of all events above the floors."""
 
 from __future__ import annotations
 
@@ -43,7 +43,7 @@ class Model:
 
 @settings(max_examples=150, deadline=None)
 @given(st.lists(st.one_of(stretches, floors), max_size=12), st.randoms(use_true_random=False))
-def test_it_holds_what_was_added_above_the_floor_in_whatever_order_it_came(
+def test_the_log_holds_the_events_above_the_floor_in_any_insertion_order(
     changes: list[tuple[int, int, int | None]], dice: object
 ) -> None:
     log, model = EventLog(), Model()
@@ -88,7 +88,7 @@ def test_a_span_is_the_longest_prefix_that_fits(first: int, length: int, bytes_m
     assert run == (Run(3, first, tuple(expected)) if expected else None)
 
 
-def test_a_node_that_lacks_what_has_left_the_log_is_behind() -> None:
+def test_a_node_that_lacks_trimmed_events_is_behind() -> None:
     log = EventLog()
     holder, peer = CausalContext(), CausalContext()
     for seq in range(1, SEQ_TOP + 1):

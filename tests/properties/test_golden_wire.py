@@ -1,8 +1,8 @@
-"""Wire version 1 as it was released: what these bytes meant they mean for ever.
+"""Golden bytes of wire version 1, whose meaning must never change.
 
-``tests/golden/wire-1.txt`` holds one line per kind, its label and its bytes in hex. Lines are only
-ever added. A line that no longer decodes to the value below breaks every cluster while it is
-upgraded and every database of an earlier release.
+``tests/golden/wire-1.txt`` holds one line per kind: its label and its bytes in hex. Lines are only
+ever added. If a line no longer decodes to the value below, rolling upgrades and the databases of
+earlier releases break.
 """
 
 from __future__ import annotations
@@ -133,7 +133,7 @@ LATER: dict[str, msg.Message] = {
         last_announced=(OTHER, 12),
     ),
 }
-"""With a field that came later; the lines of `MESSAGES` are without."""
+"""Messages with a field that was added later, which those of `MESSAGES` lack."""
 
 LATER_BODIES: dict[str, ev.Body] = {
     "event/Setting/reason": ev.Setting("almostfull", 85, CAUSE, "fair week", 90),
@@ -146,14 +146,14 @@ LATER_BODIES: dict[str, ev.Body] = {
         "AB12", 2, None, ((REPLICA, 4),), (), ev.MATCHED_EXACT, WALL_MS, None, ev.FLAG_REDATED
     ),
 }
-"""With fields that came later; the lines of `BODIES` are without."""
+"""Events with fields that were added later, which those of `BODIES` lack."""
 
 STAY = (4, REPLICA, TIME, "MÜKR1", 3, CAUSE, ("mü-kr 1", WALL_MS, ev.FLAG_ADMITTED))
 PLAIN_STAY = (5, OTHER, TIME + 9, "AB12", 1, None, None)
 MARK = (6, REPLICA, TIME + 5, "MÜKR1", 2, CAUSE, (CAUSE,), ev.MATCHED_EXACT, WALL_MS)
 UNKNOWN = ev.Unknown(255, bytes.fromhex("93ccffcf01a0c4506c000005a56c61746572"))
 UNREAD = (7, OTHER, *UNKNOWN)
-"""An event of a later version, as it came and as it is kept."""
+"""An event of a later version, as received and as stored."""
 LISTED = (9, OTHER, TIME, "MÜKR1", ev.ACCESS_DENIED, WALL_MS, "staff", "left in May")
 EFFECT = (TIME, 1, "MÜKR1", REPLICA, 4, 3, ev.MATCHED_NONE, None)
 
@@ -161,7 +161,7 @@ EFFECT = (TIME, 1, "MÜKR1", REPLICA, 4, 3, ev.MATCHED_NONE, None)
 def golden_lines() -> dict[str, bytes]:
     lines = [line.split() for line in GOLDEN.read_text("utf-8").splitlines()]
     golden = {label: bytes.fromhex(text) for label, text in lines}
-    assert len(golden) == len(lines), "a label stands twice"
+    assert len(golden) == len(lines), "duplicate label"
     return golden
 
 
@@ -201,7 +201,7 @@ def test_every_kind_has_a_golden_line() -> None:
 
 
 @pytest.mark.parametrize("message", MESSAGES, ids=lambda message: type(message).__name__)
-def test_a_golden_frame_still_means_the_same(message: msg.Message) -> None:
+def test_a_golden_frame_decodes_unchanged(message: msg.Message) -> None:
     decoded = codec.decode_untrusted(
         golden_lines()[f"message/{type(message).__name__}"], cluster="default"
     )
@@ -209,24 +209,24 @@ def test_a_golden_frame_still_means_the_same(message: msg.Message) -> None:
 
 
 @pytest.mark.parametrize("label", LATER)
-def test_a_golden_frame_with_a_field_that_came_later_still_means_the_same(label: str) -> None:
+def test_a_golden_frame_with_a_later_field_decodes_unchanged(label: str) -> None:
     frame = golden_lines()[label]
     assert codec.decode_untrusted(frame, cluster="default").message == LATER[label]
 
 
 @pytest.mark.parametrize("body", BODIES, ids=lambda body: type(body).__name__)
-def test_a_golden_event_still_means_the_same(body: ev.Body) -> None:
+def test_a_golden_event_decodes_unchanged(body: ev.Body) -> None:
     packed = golden_lines()[f"event/{type(body).__name__}"]
     assert codec.unpack_event_untrusted(REPLICA, 8, packed) == ev.Event(REPLICA, 8, TIME, body)
 
 
 @pytest.mark.parametrize("label", LATER_BODIES)
-def test_a_golden_event_with_fields_that_came_later_still_means_the_same(label: str) -> None:
+def test_a_golden_event_with_later_fields_decodes_unchanged(label: str) -> None:
     event = ev.Event(REPLICA, 8, TIME, LATER_BODIES[label])
     assert codec.unpack_event_untrusted(REPLICA, 8, golden_lines()[label]) == event
 
 
-def test_golden_records_still_mean_the_same() -> None:
+def test_golden_records_decode_unchanged() -> None:
     golden = golden_lines()
     assert codec.unpack_record_untrusted(golden["record/stay"]) == STAY
     assert codec.unpack_record_untrusted(golden["record/mark"]) == MARK
@@ -246,7 +246,7 @@ def test_golden_records_still_mean_the_same() -> None:
     ]
 
 
-def test_what_is_written_today_is_what_was_written_then() -> None:
+def test_the_encoder_still_produces_the_golden_bytes() -> None:
     golden = golden_lines()
     assert {label: golden[label] for label in current_lines()} == current_lines()
 

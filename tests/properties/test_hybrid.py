@@ -1,4 +1,4 @@
-"""The hybrid clock never goes back, unless it is far ahead of the time that is believed."""
+"""The hybrid logical clock never goes back, unless it is far ahead of cluster time."""
 
 from __future__ import annotations
 
@@ -34,14 +34,14 @@ def test_a_full_counter_carries_into_the_milliseconds(ms: int) -> None:
 
 
 @given(walls, st.integers(0, 0xFFFF))
-def test_a_time_composes_of_its_parts(ms: int, counter: int) -> None:
+def test_a_time_is_composed_of_milliseconds_and_a_counter(ms: int, counter: int) -> None:
     time = compose(ms, counter)
     assert physical_ms(time) == ms
     assert time & 0xFFFF == counter
 
 
 @given(walls, st.lists(st.integers(0, 2**48 - 1), max_size=20))
-def test_no_time_moves_a_clock_far_ahead_of_the_time_that_is_believed(
+def test_no_timestamp_moves_the_clock_far_ahead_of_cluster_time(
     wall_ms: int, heard_ms: list[int]
 ) -> None:
     clock = HybridClock()
@@ -53,9 +53,9 @@ def test_no_time_moves_a_clock_far_ahead_of_the_time_that_is_believed(
     assert clock.mint(wall_ms) > max(near, default=0)
 
 
-def test_a_clock_that_was_put_right_goes_back() -> None:
+def test_the_clock_goes_back_after_the_wall_clock_is_corrected() -> None:
     clock = HybridClock(compose(3_600_000, 5))
     clock.limit(3_600_001 - AHEAD_MS_MAX)
-    assert clock.last == compose(3_600_000, 5), "a few seconds are no error"
+    assert clock.last == compose(3_600_000, 5), "a few seconds are tolerated"
     clock.limit(1_000)
     assert clock.mint(1_000) == compose(1_000, 1)

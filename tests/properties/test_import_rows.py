@@ -90,8 +90,8 @@ def test_a_list_is_read_alike_wherever_its_blocks_end(header, odd, block_length)
 
 
 def survey(source):
-    """The list after its first pass. A request for gate names after that fails the test: import
-    would discard the replies to the rows in flight while it waits for the names."""
+    """The list after its first pass. A later request for gate names fails the test, because
+    import would discard the replies to the rows in flight while it waits for the names."""
     is_sending = False
 
     def named_gates():
@@ -133,7 +133,7 @@ def test_only_a_line_above_the_limit_is_too_long(more, last):
 
 
 @pytest.mark.parametrize("plate", ["A1", "X" * 64, "Ä" * 64])
-def test_a_batch_has_as_many_rows_as_a_request_can_have(plate):
+def test_a_batch_fills_a_request_up_to_its_limit(plate):
     rows = [(line, plate) for line in range(1_234)]
     *full, _ = batches = list(in_batches(rows))
     assert [row for batch in batches for row in batch] == rows

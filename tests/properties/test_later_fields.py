@@ -1,7 +1,7 @@
-"""A later version appends a field to an array: this version reads the rest as before, and keeps the
-field where it belongs to a car.
+"""Forward compatibility: when a later version appends a field to an array, this version reads the
+other fields as before. It preserves the new field if that belongs to a car.
 
-That rule is how every message, event and record may grow without another wire version.
+This rule lets every message, event and record grow without a new wire version.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ from tests.properties.test_golden_wire import (
 NEW = ["a field", 7]
 
 FULL_MESSAGES = {type(message): message for message in (*MESSAGES, *LATER.values())}
-"""With every field that may be left out: what is appended comes after them."""
+"""Messages with all optional fields, so that an appended field follows them."""
 FULL_BODIES = {type(body): body for body in (*BODIES, *LATER_BODIES.values())}
 
 
@@ -43,7 +43,7 @@ def unpacked(packed: bytes) -> list[Any]:
 
 
 def longer(packed: bytes, *path: int) -> bytes:
-    """The same with a field appended to the array at this path."""
+    """The packed value with a field appended to the array at this path."""
     whole = array = unpacked(packed)
     for place in path:
         array = array[place]
@@ -56,12 +56,12 @@ def decoded(frame: bytes) -> msg.Message:
 
 
 @pytest.mark.parametrize("kind", get_args(msg.Message), ids=lambda kind: kind.__name__)
-def test_a_message_with_one_field_more_is_read(kind: type) -> None:
+def test_a_message_with_an_extra_field_is_read(kind: type) -> None:
     message = FULL_MESSAGES[kind]
     assert decoded(longer(frame_of(message), 6)) == message
 
 
-def test_an_envelope_with_one_field_more_is_read() -> None:
+def test_an_envelope_with_an_extra_field_is_read() -> None:
     message = msg.Goodbye(300)
     assert decoded(longer(frame_of(message))) == message
 
@@ -78,13 +78,13 @@ PARTS: tuple[tuple[type, Sequence[int]], ...] = (
 
 
 @pytest.mark.parametrize(("kind", "path"), PARTS, ids=lambda value: str(value))
-def test_a_part_of_a_message_with_one_field_more_is_read(kind: type, path: Sequence[int]) -> None:
+def test_a_part_of_a_message_with_an_extra_field_is_read(kind: type, path: Sequence[int]) -> None:
     (message,) = (each for each in MESSAGES if type(each) is kind)
     assert decoded(longer(frame_of(message), 6, *path)) == message
 
 
 @pytest.mark.parametrize("kind", get_args(ev.Body), ids=lambda kind: kind.__name__)
-def test_an_event_with_one_field_more_is_read(kind: type) -> None:
+def test_an_event_with_an_extra_field_is_read(kind: type) -> None:
     event = ev.Event(REPLICA, 8, TIME, FULL_BODIES[kind])
     packed = longer(codec.pack_event(event))
     unpacked = codec.unpack_event_untrusted(REPLICA, 8, packed)
@@ -94,14 +94,14 @@ def test_an_event_with_one_field_more_is_read(kind: type) -> None:
     assert unpacked == event
 
 
-def test_what_is_small_with_one_field_more_is_read() -> None:
+def test_lot_metadata_with_an_extra_field_is_read() -> None:
     event = ev.Event(REPLICA, 8, TIME, BODIES[0])
     (packed,) = codec.pack_metadata([event])
     assert codec.unpack_metadata_untrusted([longer(packed)]) == [event]
 
 
 @pytest.mark.parametrize("record", [STAY, PLAIN_STAY, MARK], ids=["stay", "plain stay", "mark"])
-def test_a_record_with_one_field_more_is_read(record: Any) -> None:
+def test_a_record_with_an_extra_field_is_read(record: Any) -> None:
     assert codec.unpack_record_untrusted(longer(pack_record(record))) == record
 
 
@@ -112,12 +112,12 @@ def test_a_later_field_of_a_car_is_kept() -> None:
 
 
 @pytest.mark.parametrize("group", [0, 1], ids=["stays", "marks"])
-def test_records_with_one_column_more_are_read(group: int) -> None:
+def test_records_with_an_extra_column_are_read(group: int) -> None:
     records = [STAY, PLAIN_STAY, MARK]
     assert codec.unpack_records_untrusted(longer(codec.pack_records(records), group)) == records
 
 
-def test_a_remembered_request_with_one_field_more_is_read() -> None:
+def test_a_remembered_request_with_an_extra_field_is_read() -> None:
     assert codec.unpack_effects_untrusted([longer(codec.pack_request(EFFECT))]) == [EFFECT]
     packed = codec.pack_requests([(CAUSE, EFFECT)])
     assert codec.unpack_requests_untrusted(longer(packed)) == [(CAUSE, EFFECT)]

@@ -1,4 +1,4 @@
-"""The tables of layouts: they are complete, and a refusal names the invalid field."""
+"""The layout tables are complete, and a rejection names the invalid field."""
 
 from __future__ import annotations
 

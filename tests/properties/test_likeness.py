@@ -1,4 +1,4 @@
-"""Likeness: against the plain definition, for plates as cameras misread them."""
+"""Plate similarity, checked against its plain definition on typical camera misreadings."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ plates = st.text(LETTERS, min_size=1, max_size=16)
 
 @st.composite
 def misread(draw: st.DrawFn) -> tuple[str, str]:
-    """A plate, and the same after a few slips of a camera; often alike, and often just not."""
+    """A plate and a misreading of it, often just within or just outside the similarity limit."""
     plate = draw(plates)
     read = list(plate)
     for place, letter in enumerate(read):
@@ -49,7 +49,7 @@ def folded(plate: str) -> str:
 
 
 def edits(one: str, other: str) -> int:
-    """The distance of Levenshtein, row by row."""
+    """The Levenshtein distance, computed row by row."""
     row = list(range(len(other) + 1))
     for i, left in enumerate(one, 1):
         above, row[0] = row[0], i
@@ -69,7 +69,7 @@ def test_two_plates_are_alike_when_their_folded_forms_are_one_edit_apart(
     assert cost == plate_distance(other, one)
     assert (cost == 0) == (one == other)
     if cost is not None:
-        assert (cost >= EDIT_COST) == (apart == 1), "an edit is worse than any look-alikes"
+        assert (cost >= EDIT_COST) == (apart == 1), "an edit costs more than any confusions"
 
 
 @given(st.lists(misread(), min_size=1, max_size=12))
@@ -87,7 +87,7 @@ def test_a_search_finds_exactly_the_pairs_that_are_alike(pairs: list[tuple[str, 
 
 
 @given(st.lists(plates, max_size=5))
-def test_folding_many_is_folding_each(some: list[str]) -> None:
+def test_folding_a_batch_equals_folding_each_plate(some: list[str]) -> None:
     assert fold(some) == [folded(plate) for plate in some]
 
 
@@ -106,14 +106,14 @@ def test_folding_many_is_folding_each(some: list[str]) -> None:
         ("A", "X1", None),
     ],
 )
-def test_look_alikes_come_before_a_character_that_differs(
+def test_confusable_characters_rank_before_a_different_character(
     one: str, other: str, cost: int | None
 ) -> None:
     assert plate_distance(one, other) == cost
 
 
 @given(misread())
-def test_every_plate_that_is_alike_is_near(pair: tuple[str, str]) -> None:
+def test_near_finds_every_similar_plate(pair: tuple[str, str]) -> None:
     plate, read = pair
     if edits(folded(plate), folded(read)) <= 1:
         assert near(folded(read), [(plate, folded(plate))]) == [plate]

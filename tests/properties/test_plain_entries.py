@@ -1,4 +1,4 @@
-"""Many entries at once: the same as one by one, whatever stands among them and was known before."""
+"""The batch fast paths for entries give the same result as processing them one by one."""
 
 from __future__ import annotations
 
@@ -60,7 +60,7 @@ def one_by_one(packed: list[bytes]) -> list[Event] | None:
 
 @settings(max_examples=200, deadline=None)
 @given(st.lists(packed_plain, min_size=1, max_size=12))
-def test_plain_entries_are_read_at_once_as_they_are_one_by_one(packed: list[bytes]) -> None:
+def test_batch_decoding_of_plain_entries_equals_single_decoding(packed: list[bytes]) -> None:
     entries = codec.unpack_entries_untrusted(ORIGIN, 1, packed)
     assert entries is not None
     assert list(entries) == one_by_one(packed)
@@ -70,7 +70,7 @@ def test_plain_entries_are_read_at_once_as_they_are_one_by_one(packed: list[byte
 
 @pytest.mark.parametrize("flags", [0, 2, 8, True, None])
 @pytest.mark.parametrize("covers", [(), (0, 1), 0])
-def test_entries_that_are_all_alike_are_checked_too(flags, covers):
+def test_a_batch_of_uniform_entries_is_validated_too(flags, covers):
     packed = [msgpack.packb((KIND_ENTER, 1, "A1", 1, None, covers, None, None, flags))] * 4
     entries = codec.unpack_entries_untrusted(ORIGIN, 1, packed)
     if covers == () and flags in (0, 2):
@@ -85,7 +85,7 @@ def test_entries_that_are_all_alike_are_checked_too(flags, covers):
     packed_any | st.binary(max_size=60) | packed_plain.map(lambda whole: whole[:-1]),
     st.lists(packed_plain, max_size=3),
 )
-def test_other_and_malformed_events_among_them_are_left_to_be_read_alone(
+def test_other_and_malformed_events_fall_back_to_single_decoding(
     before: list[bytes], other: bytes, after: list[bytes]
 ) -> None:
     packed = [*before, other, *after]
@@ -119,7 +119,7 @@ entered = st.builds(
 erased = entered.map(lambda body: body._replace(plate=erased_key(body.plate)))
 
 
-def replica_that_knows(events: list[Event]) -> Replica:
+def replica_with(events: list[Event]) -> Replica:
     replica = Replica(
         NodeSettings(name="x", cluster="y", port=1, pub_port=2), StoredState(1, 1, True)
     )
@@ -133,7 +133,7 @@ def replica_that_knows(events: list[Event]) -> Replica:
     st.lists(st.tuples(st.integers(1, 60), known), max_size=8),
     st.lists(st.tuples(st.integers(1, 60), entered), min_size=8, max_size=20),
 )
-def test_a_run_of_entries_is_applied_at_once_as_event_by_event(
+def test_applying_a_run_of_entries_equals_applying_each_event(
     before: list[tuple[int, Enter | Exit]], run: list[tuple[int, Enter]]
 ) -> None:
     held = [Event(OTHER, n, from_ms(time), body) for n, (time, body) in enumerate(before, 1)]
@@ -141,7 +141,7 @@ def test_a_run_of_entries_is_applied_at_once_as_event_by_event(
         codec.pack_event(Event(ORIGIN, n, from_ms(time), body))
         for n, (time, body) in enumerate(run, 1)
     ]
-    at_once, one_by_one = replica_that_knows(held), replica_that_knows(held)
+    at_once, one_by_one = replica_with(held), replica_with(held)
     fresh = at_once.apply_run(Run(ORIGIN, 1, tuple(packed)))
     alone = [one_by_one.apply_run(Run(ORIGIN, n, (each,))) for n, each in enumerate(packed, 1)]
     assert list(fresh) == [event for events in alone for event in events]
@@ -156,8 +156,8 @@ def test_a_run_of_entries_is_applied_at_once_as_event_by_event(
 
 @settings(max_examples=100, deadline=None)
 @given(st.lists(st.tuples(st.integers(1, 99_000), entered | erased), min_size=4, max_size=8))
-def test_the_journal_tells_of_plain_entries_as_of_their_events(run):
-    replica = replica_that_knows([])
+def test_plain_entries_produce_the_same_journal_lines_as_their_events(run):
+    replica = replica_with([])
     at_once, one_by_one = (Journal(replica, "x", 7, lambda _: 1_000) for _ in range(2))
     packed = [codec.pack_event(Event(ORIGIN, 1, from_ms(time), body)) for time, body in run]
     entries = replica.apply_run(Run(ORIGIN, 1, tuple(packed)))
@@ -182,9 +182,10 @@ rows = st.lists(
 )
 
 
-def told(box: Box) -> tuple[list[tuple[object, ...]], int]:
-    """The lines of the journal, and by how many cars the number inside has changed with them. Which
-    of the lines corrects that number depends on what was recorded together."""
+def journal_of(box: Box) -> tuple[list[tuple[object, ...]], int]:
+    """The journal's lines and their total change of the number of cars inside. Which line carries a
+    correction of that number depends on the batching.
+    """
     lines = [
         (it.type, it.plate, it.gate, it.request, [each for each in it.detail if each[0] != MORE])
         for it in box.told
@@ -194,7 +195,7 @@ def told(box: Box) -> tuple[list[tuple[object, ...]], int]:
 
 @settings(max_examples=30, deadline=None)
 @given(rows)
-def test_a_list_is_recorded_at_once_as_row_by_row(
+def test_importing_a_batch_equals_importing_row_by_row(
     drawn: list[tuple[str, int, int | None, int, int | None]],
 ) -> None:
     boxes = []
@@ -222,5 +223,5 @@ def test_a_list_is_recorded_at_once_as_row_by_row(
         )
     (at_once, *results), (row_by_row, *others) = boxes
     assert results == others
-    assert told(at_once) == told(row_by_row)
+    assert journal_of(at_once) == journal_of(row_by_row)
     assert at_once.node.state.root() == row_by_row.node.state.root()

@@ -1,4 +1,4 @@
-"""Plates: one key for the many ways to write one, and no surprise for any text."""
+"""Plate normalisation: all spellings of a plate have one key, and any text is handled safely."""
 
 from __future__ import annotations
 
@@ -74,7 +74,7 @@ def test_case_and_separators_make_no_difference(plate: str, data: st.DataObject)
         ("ab 12\u02d0", "AB12"),
     ],
 )
-def test_what_people_write_becomes_the_key(written: str, plate: str) -> None:
+def test_written_plates_are_normalised_to_their_keys(written: str, plate: str) -> None:
     assert normalise_plate(written) == plate
 
 
@@ -93,7 +93,7 @@ def test_what_people_write_becomes_the_key(written: str, plate: str) -> None:
         "😀",
     ],
 )
-def test_what_is_no_plate_is_refused(written: str) -> None:
+def test_an_invalid_plate_is_refused(written: str) -> None:
     assert normalise_plate(written) is None
 
 
@@ -103,7 +103,7 @@ def test_vowel_signs_keep_plates_apart() -> None:
     )
 
 
-def test_a_text_of_many_letters_has_a_key_of_its_own() -> None:
+def test_a_long_plate_has_a_distinct_key() -> None:
     bangkok, phuket = "1กก 1234 กรุงเทพมหานคร", "1กก 1234 กรุงเทพมหานครภูเก็ต"
     keys = {normalise_plate(text) for text in (bangkok, bangkok.replace(" ", "-"), phuket)}
     assert len(keys) == 2
@@ -111,7 +111,7 @@ def test_a_text_of_many_letters_has_a_key_of_its_own() -> None:
 
 
 @given(tricky)
-def test_a_key_of_version_010_is_found_under_the_key_of_today(text: str) -> None:
+def test_a_key_of_version_010_is_found_under_the_current_key(text: str) -> None:
     first = legacy_key(text)
     if first is not None:
         assert is_key(first)
@@ -125,14 +125,14 @@ def test_a_region_is_a_part_of_the_key() -> None:
     assert (without_region("AB12"), region_of("AB12")) == ("AB12", "")
 
 
-def test_cars_without_a_readable_plate_have_keys_of_their_own() -> None:
+def test_cars_without_a_readable_plate_have_distinct_keys() -> None:
     keys = {unreadable_key(bytes([number])) for number in range(100)}
     assert len(keys) == 100
     assert all(normalise_plate(key) == key for key in keys)
 
 
 def test_every_single_character_is_a_letter_or_digit_or_refused() -> None:
-    """Of those that Unicode does not describe, which are nine tenths, one in a hundred is tried."""
+    """Unassigned code points, nine tenths of all, are sampled at one in a hundred."""
     for code in range(sys.maxunicode + 1):
         if unicodedata.category(chr(code)) in ("Cn", "Co") and code % 100:
             continue
@@ -145,7 +145,7 @@ def test_a_key_of_ascii_is_its_own_normal_form() -> None:
         assert is_key(text) == (normalise_plate(text) == text)
 
 
-def test_a_key_with_letters_we_do_not_know_passes_and_invisible_ones_do_not() -> None:
+def test_a_key_may_have_unknown_letters_but_no_invisible_characters() -> None:
     assert is_key("A\U00032345")
     for text in ("A\u202e", "Ä\n", "Ä ", "\ud800", "Ä\u0301\u0327"):
         assert not is_key(text)

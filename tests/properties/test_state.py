@@ -1,9 +1,8 @@
-"""The replicated state against its dumb twin: a function of the set of events, and nothing else.
+"""The CRDT, checked against a model that is a pure function of the set of events.
 
-A drawn script lets two to four sites act on one to three plates and hear of single events, of
-snapshots and of vectors in between, so that what they mint lists exactly what they saw. Whatever
-the order in which somebody else then applies those events, the view must be that of the naive
-reference below.
+In a random script, two to four sites act on one to three plates and exchange single events,
+snapshots and vectors in between, so each minted event covers exactly what its site saw. In whatever
+order another replica applies those events, its view must equal that of the naive reference below.
 """
 
 from __future__ import annotations
@@ -53,7 +52,7 @@ def covers(event: Event) -> tuple[Dot, ...]:
 
 
 def reference(events: list[Event]) -> dict[str, set[Dot]]:
-    """The cars inside, from the definition: no order, no early set, no marks dropped."""
+    """The cars inside by definition, without ordering, an early set or garbage collection."""
     covered = {each for event in events for each in covers(event)}
     exits = [event for event in events if isinstance(event.body, Exit)]
     closed = {
@@ -97,7 +96,7 @@ def view(state: LotState) -> dict[str, set[Dot]]:
 
 
 def assert_shows(state: LotState, events: list[Event]) -> None:
-    """The view is the reference's, and every counter is what a full scan would give."""
+    """Assert that the view equals the reference, and that every counter equals a full scan."""
     expected = reference(events)
     stays = state.stays
     assert view(state) == expected
@@ -116,14 +115,14 @@ def assert_shows(state: LotState, events: list[Event]) -> None:
 
 
 class World(NamedTuple):
-    """What a script has made."""
+    """The result of a script."""
 
     sites: list[Site]
     events: list[Event]
 
 
 Act = tuple[str, int, str, int]
-"""(what, who, plate, a number whose meaning depends on what)."""
+"""(action, site, plate, a number whose meaning depends on the action)."""
 
 acts = st.lists(
     st.tuples(
@@ -146,7 +145,7 @@ def play(
     count: int = 3,
     between: Callable[[list[Site]], None] = lambda _: None,
 ) -> World:
-    """Carry the script out; ``between`` is called after each act."""
+    """Execute the script. ``between`` is called after each action."""
     members = sites(count, skew)
     events = list(members[0].log.values())
     for what, who, plate, number in script:
@@ -155,7 +154,7 @@ def play(
         if what == "enter":
             cause = CAUSES[number % len(CAUSES)]
             if cause is None or site.state.stays.request_effect(cause) is None:
-                site.enter(plate, cause)  # A node carries out no request that it remembers.
+                site.enter(plate, cause)  # A node never executes a remembered request again.
         elif what == "exit":
             site.exit(plate)
         elif what == "remove" and site.state.stays.stays_of(plate):
@@ -193,26 +192,28 @@ def test_the_view_is_a_function_of_the_set_of_events(
 
 
 @given(acts, skews)
-def test_a_part_of_the_events_shows_what_that_part_says(script: list[Act], skew: list[int]) -> None:
+def test_a_subset_of_the_events_shows_the_view_of_that_subset(
+    script: list[Act], skew: list[int]
+) -> None:
     world = play(script, skew)
     for part in (world.events[::2], world.events[1::2], world.events[3:], world.events[:-2]):
         state = LotState()
         for event in reversed(part):
             state.apply(event)
         assert_shows(state, part)
-        state.stays.early.clear()  # What is early is a matter of the missing, not of the view.
+        state.stays.early.clear()  # Early removals concern missing events, not the view.
         assert_shows(state, part)
 
 
 @given(acts, skews)
 def test_collection_at_any_point_changes_no_view(script: list[Act], skew: list[int]) -> None:
-    def hear_and_collect(members: list[Site]) -> None:
+    def sync_and_collect(members: list[Site]) -> None:
         for site in members:
             site.hear(*members)
             site.collect()
             assert_shows(site.state, list(site.log.values()))
 
-    world = play(script, skew, between=hear_and_collect)
+    world = play(script, skew, between=sync_and_collect)
     for site in world.sites:
         site.take(*world.events)
         assert_shows(site.state, world.events)
@@ -224,7 +225,7 @@ def test_collection_at_any_point_changes_no_view(script: list[Act], skew: list[i
         stays = site.state.stays
         marks = [mark for plate in stays.plates() for mark in stays.marks_of(plate)]
         assert all(hidden_by(stays, mark) for mark in marks), (
-            "all have seen all: nothing is waited for"
+            "all sites have all events, so nothing is pending"
         )
         assert site.state.stays.stay_count <= sum(
             1 for event in world.events if made(event) is not None
@@ -267,10 +268,10 @@ def test_a_snapshot_joined_into_any_state_is_the_union_of_their_events(
 
 
 @given(acts, skews, st.data())
-def test_snapshots_amid_everything_leave_every_view_true(
+def test_snapshots_interleaved_with_events_and_collection_keep_every_view_correct(
     script: list[Act], skew: list[int], data: st.DataObject
 ) -> None:
-    """Frozen at one time, joined at another, with events and collection in between."""
+    """A snapshot is taken at one time and joined later, with events and collection in between."""
     in_flight: list[tuple[int, Site, object]] = []
     moves = data.draw(st.lists(st.tuples(st.integers(0, 2), st.integers(0, 2)), max_size=10))
 
@@ -298,7 +299,7 @@ def test_snapshots_amid_everything_leave_every_view_true(
 
 
 def replayed(site: Site) -> Site:
-    """A site of the same id that holds the same events, by way of a snapshot of it."""
+    """A site with the same id and events, restored from a snapshot."""
     twin = Site(site.id, site.clock)
     twin.thaw(site.freeze())
     twin.log = dict(site.log)
@@ -347,14 +348,14 @@ def test_with_any_budget_repeated_replies_bring_a_peer_to_the_holders_context(
                 assert peer.add(run.origin, run.first + place), "sent though the peer has it"
                 size += len(event) + EVENT_OVERHEAD_BYTES
         assert size <= budget
-        assert more == (peer != wanted), "`more` says whether anything is left"
+        assert more == (peer != wanted), "`more` is set exactly if events remain"
         if not more:
             break
         assert runs, "no progress"
     assert peer == wanted
 
 
-def test_a_peer_that_lacks_what_has_left_the_log_is_behind_and_gets_the_rest() -> None:
+def test_a_peer_that_lacks_trimmed_events_is_behind_and_gets_the_rest() -> None:
     log, holder = EventLog(), CausalContext({1: 5, 2: 5})
     for origin in (1, 2):
         for seq in range(1, 6):
@@ -379,8 +380,8 @@ def test_a_busy_origin_does_not_starve_the_others() -> None:
     assert {run.origin for run in runs} == {1, 2}
 
 
-def test_a_holder_without_the_event_in_its_log_says_that_the_peer_is_behind() -> None:
-    """It knows the event from a snapshot with holes: nothing that it can send will bring it."""
+def test_a_holder_without_the_event_in_its_log_reports_the_peer_as_behind() -> None:
+    """The holder has the event only from a snapshot with gaps, so its log cannot supply it."""
     log, holder = EventLog(), CausalContext({1: 3})
     log.raise_floor(1, 3)
     holder.add(1, 5)

@@ -1,8 +1,8 @@
-"""Events that a site does not know at first show, after its upgrade, what they say.
+"""Events of an unknown kind take effect once the site is upgraded.
 
-Some events of a drawn script have a kind that the older sites do not know. These sites hear of all
-events in any order, and take snapshots of each other and of a site that knows every kind. After
-their upgrade the view must be that of the naive reference of `test_state`.
+Some events of a random script have a kind that the older sites do not know. Those sites receive all
+events in any order, and join snapshots of each other and of a site that knows every kind. After
+their upgrade, the view must equal that of the naive reference in `test_state`.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from tests.unit.sites import Clock, Site, dot
 
 
 def unread(event: Event) -> Event:
-    """The event as a site sees it that does not know its kind."""
+    """The event as seen by a site that does not know its kind."""
     return event._replace(body=Unknown(13, b"its bytes"))
 
 

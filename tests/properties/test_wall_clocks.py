@@ -1,4 +1,4 @@
-"""Which wall clock is believed: what most clocks say, else the one that was right before."""
+"""Clock selection: the majority of wall clocks wins, or else the clock that was correct before."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ def choose(own: Clock, *others: Clock, agreed_ms: int | None = None) -> tuple[in
 
 
 @given(st.lists(st.tuples(near, running), min_size=1, max_size=9), running, st.booleans())
-def test_a_clock_near_the_others_is_believed(
+def test_a_clock_near_the_others_is_trusted(
     others: list[tuple[int, int]], own_running_ms: int, is_distrusted: bool
 ) -> None:
     clocks = [Clock(RIGHT_MS + off, ms, is_distrusted) for off, ms in others]
@@ -30,7 +30,7 @@ def test_a_clock_near_the_others_is_believed(
 
 
 @given(far, running, st.lists(st.tuples(near, running), min_size=2, max_size=9))
-def test_a_clock_far_off_a_majority_is_not_believed(
+def test_a_clock_far_from_the_majority_is_not_trusted(
     off_ms: int, longest_ms: int, others: list[tuple[int, int]]
 ) -> None:
     clocks = [Clock(RIGHT_MS + near_ms, ms) for near_ms, ms in others]
@@ -40,7 +40,7 @@ def test_a_clock_far_off_a_majority_is_not_believed(
 
 
 @given(far, running, running)
-def test_of_two_clocks_the_one_that_has_not_changed_is_believed_by_both(
+def test_two_nodes_both_trust_the_clock_that_has_not_jumped(
     off_ms: int, wrong_ms: int, right_ms: int
 ) -> None:
     right, wrong = Clock(RIGHT_MS, right_ms), Clock(RIGHT_MS + off_ms, wrong_ms)
@@ -49,24 +49,24 @@ def test_of_two_clocks_the_one_that_has_not_changed_is_believed_by_both(
 
 
 @given(far)
-def test_of_two_clocks_that_never_agreed_that_of_the_older_node_is_believed(off_ms: int) -> None:
+def test_the_older_node_wins_when_two_clocks_never_agreed(off_ms: int) -> None:
     old, new = Clock(RIGHT_MS, HOUR_MS), Clock(RIGHT_MS + off_ms, 10_000)
     assert choose(old, new) == choose(new, old) == (RIGHT_MS, False)
 
 
-def test_of_nodes_that_started_together_the_earlier_clock_is_believed() -> None:
+def test_the_earlier_clock_wins_when_nodes_started_together() -> None:
     """One clock that runs ahead must not pull the only other one along."""
     early, late = Clock(RIGHT_MS, 60_000), Clock(RIGHT_MS + HOUR_MS, 62_000)
     assert choose(early, late) == choose(late, early) == (RIGHT_MS, False)
 
 
-def test_a_clock_that_its_own_node_doubts_counts_only_where_another_one_agrees() -> None:
+def test_a_clock_that_its_own_node_doubts_counts_only_if_another_agrees() -> None:
     own, doubted = Clock(RIGHT_MS, 1_000), Clock(RIGHT_MS + HOUR_MS, HOUR_MS, is_distrusted=True)
     assert choose(own, doubted) == (RIGHT_MS, False)
     assert choose(own, doubted, doubted) == (RIGHT_MS + HOUR_MS, True)
 
 
-def test_clocks_from_before_parkingd_existed_are_not_believed_however_many_agree() -> None:
+def test_clocks_from_before_parkingd_existed_are_not_trusted_even_if_many_agree() -> None:
     boot = Clock(-NOW_MS, HOUR_MS)
     assert choose(Clock(RIGHT_MS, 1_000), boot, boot) == (RIGHT_MS, False)
-    assert choose(boot, boot) == (-NOW_MS, True), "nothing else is there to believe"
+    assert choose(boot, boot) == (-NOW_MS, True), "there is no other clock"

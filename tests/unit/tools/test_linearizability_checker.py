@@ -1,4 +1,4 @@
-"""The judge of histories in `tests/strong`: it knows good ones, and bad ones by their first lie."""
+"""The linearizability checker of `tests/strong` accepts valid histories and rejects others."""
 
 from __future__ import annotations
 
@@ -20,12 +20,12 @@ A_IN = Told("enter", "A", "admitted", 1, 4)
         [A_IN, Told("exit", "A", None, 5, 0), Told("enter", "B", "full", 8, 9)],
     ],
 )
-def test_a_history_with_an_order_is_right(history: list[Told]) -> None:
+def test_a_linearizable_history_is_accepted(history: list[Told]) -> None:
     assert first_wrong(history, 1) is None
 
 
 @pytest.mark.parametrize(
-    "lie",
+    "wrong_reply",
     [
         Told("enter", "B", "admitted", 2, 9),  # Two cars in one space.
         Told("where", "A", False, 5, 6),  # Stale.
@@ -34,18 +34,18 @@ def test_a_history_with_an_order_is_right(history: list[Told]) -> None:
         Told("enter", "A", "full", 5, 6),
     ],
 )
-def test_a_history_without_an_order_is_wrong(lie: Told) -> None:
-    assert first_wrong([A_IN, lie], 1) == lie
+def test_a_history_that_is_not_linearizable_is_rejected(wrong_reply: Told) -> None:
+    assert first_wrong([A_IN, wrong_reply], 1) == wrong_reply
 
 
-def test_reads_may_not_go_back() -> None:
+def test_reads_must_be_monotonic() -> None:
     first, second = Told("where", "A", True, 2, 3), Told("where", "A", False, 4, 5)
     history = [A_IN._replace(told=9), first, second]
     assert first_wrong(history, 1) == second
 
 
 @pytest.mark.parametrize("seed", range(5))
-def test_answers_of_one_moment_each_are_right_and_one_that_is_changed_is_not(seed: int) -> None:
+def test_a_generated_history_is_accepted_until_one_reply_is_changed(seed: int) -> None:
     """Eight clients at once."""
     dice = random.Random(seed)
     inside: frozenset[str] = frozenset()
@@ -59,12 +59,12 @@ def test_answers_of_one_moment_each_are_right_and_one_that_is_changed_is_not(see
         history.append(right)
         inside = after(inside, right, 4) or frozenset()
     assert first_wrong(history, 4) is None
-    lie = Told("count", "", 5, 4_100, 4_101)
-    assert first_wrong([*history, lie], 4) == lie
+    wrong_reply = Told("count", "", 5, 4_100, 4_101)
+    assert first_wrong([*history, wrong_reply], 4) == wrong_reply
 
 
 def answers(plate: str) -> list[tuple[str, str, object]]:
-    """Everything that a client might be told."""
+    """Every possible reply about this plate."""
     return [
         *(("enter", plate, answer) for answer in ("admitted", "full", "already_inside")),
         *(("exit", plate, answer) for answer in ("exact", "none")),

@@ -1,4 +1,4 @@
-"""The judge of the seeded runs on real daemons: what it finds, and what it leaves in doubt."""
+"""The checker of the seeded runs on real daemons: what it reports and what it leaves undecided."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ def found(told: History, **readings: Reading) -> list[tuple[str, str | None]]:
     return [(finding.promise, finding.plate) for finding in judge(told, readings)]
 
 
-def test_a_record_that_tells_what_happened_has_no_finding() -> None:
+def test_a_state_that_matches_the_history_has_no_finding() -> None:
     told = history(
         act(1, "IN", True, "anna"), act(2, "OUT", True, "bert"), act(6, "OUT", False, "anna")
     )
@@ -45,18 +45,18 @@ def test_a_record_that_tells_what_happened_has_no_finding() -> None:
         (act(5, "CAR", True, "anna"), ("CAR", "GHOST"), ("P3", "GHOST")),
     ],
 )
-def test_a_record_that_tells_another_story_is_found(
+def test_a_state_that_contradicts_the_history_is_reported(
     last: Act, shown: tuple[str, ...], finding: tuple[str, str]
 ) -> None:
     assert found(history(last), anna=reading(*shown)) == [finding]
 
 
-def test_what_nobody_acknowledged_may_be_on_record_or_not() -> None:
+def test_an_unacknowledged_event_may_or_may_not_be_recorded() -> None:
     told = history(act(5, "CAR", True))
     assert found(told, anna=reading("CAR")) == found(told, anna=reading()) == []
 
 
-def test_a_car_that_turned_round_after_an_admission_may_be_inside_twice_until_it_leaves() -> None:
+def test_an_admitted_car_that_turned_back_may_be_inside_twice_until_it_leaves() -> None:
     turned, came = act(5, "CAR", False), act(9, "CAR", True, "anna")
     assert found(history(turned, came), anna=reading("CAR", "CAR")) == []
     left, back = act(12, "CAR", False, "anna"), act(16, "CAR", True, "anna")
@@ -64,7 +64,7 @@ def test_a_car_that_turned_round_after_an_admission_may_be_inside_twice_until_it
     assert found(told, anna=reading("CAR", "CAR")) == [("P4", "CAR")]
 
 
-def test_only_what_was_recorded_after_the_copy_is_lost_with_a_disk_that_was_set_back() -> None:
+def test_a_disk_rollback_excuses_only_events_recorded_after_the_copy() -> None:
     set_back = [SetBack("anna", 10, 20)]
     assert is_certain(act(5, "CAR", True, "anna"), set_back)
     assert not is_certain(act(15, "CAR", True, "anna"), set_back)
@@ -73,14 +73,14 @@ def test_only_what_was_recorded_after_the_copy_is_lost_with_a_disk_that_was_set_
     assert is_certain(act(25, "CAR", True, "anna"), set_back)
 
 
-def test_nodes_that_show_different_things_are_found() -> None:
+def test_divergent_nodes_are_reported() -> None:
     told = history()
     closed = {**GATE, "state": "orphan", "claims": []}
     assert found(told, anna=reading(spaces=100), bert=reading(spaces=90)) == [("P1", None)]
     assert found(told, anna=reading(gate=closed)) == [("P5", None)]
 
 
-def test_a_request_that_is_refused_for_good_is_found() -> None:
+def test_a_permanently_refused_request_is_reported() -> None:
     told = history()
     told.refused("CAR", "exit at gate 1, asked at anna: request_reused")
     assert isinstance(told.refusals[0], Line)

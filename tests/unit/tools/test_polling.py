@@ -1,4 +1,4 @@
-"""The function by which all other tests wait."""
+"""The polling helper with which all other tests wait."""
 
 from __future__ import annotations
 
