@@ -1,4 +1,4 @@
-"""Makes the parts that a configuration asks for: discovery sources, node settings, start banner."""
+"""Builds the discovery sources, the node settings and the start banner from a configuration."""
 
 from __future__ import annotations
 
@@ -31,13 +31,13 @@ COMPARED_KEYS = (*FOUNDING_KEYS, *Thresholds._fields)
 
 
 STRONG_MARK = "/strong"
-"""No name of a cluster has a slash."""
+"""A cluster name cannot contain a slash, so the suffix is unambiguous."""
 STRONG_PAGE = "docs/howto-strong.md"
 
 
 @dataclass(frozen=True, slots=True)
 class Started:
-    """What the start banner shows."""
+    """The content of the start banner."""
 
     name: str
     cluster: str
@@ -51,14 +51,14 @@ class Started:
     spaces: str
     discovery: tuple[str, ...]
     page: str | None
-    """The address of the page for browsers; None: there is none."""
+    """The URL of the web page; None if it is disabled."""
     api: str | None
-    """Where the HTTP API begins; None: there is none."""
+    """The base URL of the HTTP API; None if it is disabled."""
 
 
 @dataclass(frozen=True, slots=True)
 class Endpoint:
-    """Where this daemon listens, and under which identity."""
+    """The listening addresses and the identity of this daemon."""
 
     addresses: tuple[str, ...]
     port: int
@@ -69,7 +69,7 @@ class Endpoint:
 
 
 def node_settings(config: Config, port: int, pub_port: int) -> NodeSettings:
-    """The settings that the node gets."""
+    """The part of the configuration that the node needs."""
     return NodeSettings(
         name=config.name,
         cluster=config.cluster,
@@ -87,13 +87,13 @@ def node_settings(config: Config, port: int, pub_port: int) -> NodeSettings:
 
 
 def chosen_founding_keys(config: Config) -> frozenset[str]:
-    """The founding values that the operator gave: a lot that differs is worth a warning."""
+    """The lot settings that the operator configured. The node warns if the lot differs."""
     given = (key for key in COMPARED_KEYS if config.origins.get(key, "default") != "default")
     return frozenset(given)
 
 
 def find_cookie(config: Config) -> Cookie:
-    """The cookie, after that of an invitation was kept. Raises ConfigError."""
+    """Save the invitation's cookie, if any, and load the cookie. Raises ConfigError."""
     text, file, home, data_dir = config.cookie, config.cookie_file, config.home, config.data_dir
     if config.join is not None:
         is_late = time.time() > config.join.until_s
@@ -103,7 +103,7 @@ def find_cookie(config: Config) -> Cookie:
 
 
 def etcd_access(config: Config) -> EtcdAccess | None:
-    """Where a majority is asked, and with which password; None: nowhere. Raises ConfigError."""
+    """The etcd endpoints and credentials; None unless the mode is `strong`. Raises ConfigError."""
     if config.admission != STRONG:
         return None
     password, file = "", config.etcd_password_file
@@ -125,18 +125,18 @@ def etcd_access(config: Config) -> EtcdAccess | None:
 
 
 def spoken_cluster(cluster: str, admission: str) -> str:
-    """The name of the car park as nodes tell it to each other. No node of another admission mode
-    takes part, whatever its version: it would record cars without a majority."""
+    """The cluster name on the wire. It includes the admission mode, so that a node in another mode
+    cannot join, whatever its version: such a node would record cars without a quorum."""
     return f"{cluster}{STRONG_MARK}" if admission == STRONG else cluster
 
 
 def is_other_admission(own: str, other: str) -> bool:
-    """Whether these two, as nodes tell them, are the same car park in different admission modes."""
+    """Whether two cluster names from the wire differ only in their admission mode."""
     return own != other and own.removesuffix(STRONG_MARK) == other.removesuffix(STRONG_MARK)
 
 
 def refuse_other_record(config: Config, admission: str | None) -> None:
-    """ConfigError if the record on the disk was founded in another admission mode."""
+    """Raise ConfigError if the stored lot was founded in another admission mode."""
     if admission is None or (admission == STRONG) == (config.admission == STRONG):
         return
     raise ConfigError(
@@ -154,8 +154,8 @@ def source_names(config: Config) -> tuple[str, ...]:
 
 
 def is_patient(config: Config) -> bool:
-    """Whether the operator has said where other nodes are: then it is worth while to wait for
-    them."""
+    """Whether the operator has configured seed nodes. If so, the node waits longer for them before
+    it founds a lot."""
     return bool(config.peers) or config.srv is not None
 
 
@@ -167,10 +167,10 @@ def make_sources(
     is_alone: Callable[[], bool],
     needs_discovery: Callable[[], bool],
 ) -> Iterator[Source]:
-    """The sources, not started. What mDNS and SRV need is imported only if they are used.
+    """Create the discovery sources. The mDNS and SRV libraries are imported only if they are used.
 
-    ``network``: how this machine is connected now. ``is_alone``: whether no member is alive.
-    ``needs_discovery``: whether it is worth while to search for other nodes.
+    ``network`` returns the current network configuration, ``is_alone`` whether no other member is
+    alive, and ``is_anybody_missing`` whether the node should search for other nodes.
     """
     here = config.host if config.host is not None else LOOPBACK
     fingerprint = own.keys.fingerprint
@@ -208,7 +208,7 @@ def describe_start(
     ops: Address | None,
     api: Address | None,
 ) -> Started:
-    """The start banner's content. ``size``: spaces and gates of the lot that is on the disk."""
+    """Build the start banner. ``size`` holds the spaces and gates of the stored lot, if any."""
     spaces, gates = (config.spaces, config.gates) if size is None else size
     origin = "if this node founds the lot" if size is None else "by the record on the disk"
     scheme = "http" if config.api_cert is None else "https"
@@ -230,7 +230,7 @@ def describe_start(
 
 
 def logged_start(config: Config, own: Endpoint) -> dict[str, object]:
-    """What the log says of the same."""
+    """The fields of the ``started`` log event."""
     return {
         "name": config.name,
         "cluster": config.cluster,
@@ -243,7 +243,7 @@ def logged_start(config: Config, own: Endpoint) -> dict[str, object]:
 
 
 def _reachable(address: Address, own: Endpoint) -> Address:
-    """An address that can be typed elsewhere: nobody can dial `all interfaces`."""
+    """Replace a wildcard address with one that other machines can connect to."""
     if address.host not in ("0.0.0.0", "::"):
         return address
     hosts = [host for host in own.addresses if ":" not in host or address.host == "::"]

@@ -1,13 +1,12 @@
-"""The daemon: one loop that carries facts and messages to the node and executes its effects.
+"""The daemon: an event loop that feeds facts and messages to the node and executes its effects.
 
-How it works. Whatever arrives (a frame, a request, a commit, a timer) becomes one verb of the
-node; the effects of all that came in one turn of the loop are taken together and executed in
-their order: to the disk, to the network, to clients, to the log. Requests of clients, commits,
-answers of the engine and the timer do not wait for the next turn, as a turn costs as much as a
-small request. The daemon decides nothing about parking; it owns sockets, the store, discovery and
-the way in and out.
+Each input (a frame, a request, a commit, a timer) becomes one call of the node. The effects of all
+inputs of one loop iteration are taken together and executed in order: disk, network, clients, log.
+Client requests, commits, etcd responses and the timer do not wait for the next iteration, because
+an iteration costs as much as a small request. The daemon makes no parking decisions; it owns the
+sockets, the store, discovery, startup and shutdown.
 
-The module `ending` says what ends the daemon, and `execution` how an effect becomes an act.
+`ending` handles shutdown, and `execution` executes the effects.
 """
 
 from __future__ import annotations
@@ -84,14 +83,14 @@ if TYPE_CHECKING:
     from parkingd.adapters.ops.service import OpsService
 
 COLLECTOR_THRESHOLDS: Final = (50_000, 20, 100)
-"""There are hardly any cycles to find, so the collector may look a hundred times less often."""
+"""The daemon makes few reference cycles, so the garbage collector can run 100 times less often."""
 
-MACHINE_LOOK_S: Final = 2.0
-"""How often the daemon looks at its addresses, network adapters, descriptors and lock file: it
-takes a millisecond."""
+MACHINE_CHECK_S: Final = 2.0
+"""The interval at which the daemon checks its addresses, network adapters, descriptors and lock
+file. A check takes a millisecond."""
 FOUND_WAIT_S: Final = 0.4
-"""The time for hellos after the first discovery round, before the daemon says which nodes it has
-found."""
+"""The time allowed for hellos after the first discovery round, before the daemon reports the nodes
+that it has found."""
 
 _log = logging.getLogger("parkingd")
 
@@ -106,8 +105,8 @@ def run_daemon(
     announce_found: AnnounceFound = lambda _: None,
     show: Show | None = None,
 ) -> int:
-    """Run a daemon until it has left; returns the exit status. ``show`` is told what the journal
-    notes. Raises LocalError when the daemon can never start with this configuration."""
+    """Run a daemon until it has left, and return the exit status. ``show`` receives the new journal
+    lines. Raises LocalError if the daemon can never start with this configuration."""
     gc.set_threshold(*COLLECTOR_THRESHOLDS)
     return asyncio.run(
         run_when_possible(config, lambda: Daemon(config, announce, announce_found, show).run())
@@ -115,7 +114,7 @@ def run_daemon(
 
 
 class Daemon:
-    """One daemon, from taking the lock of its name until releasing it."""
+    """One daemon, from acquiring the lock on its name until releasing it."""
 
     def __init__(
         self,
@@ -129,17 +128,17 @@ class Daemon:
         self._announce = announce
         self._announce_found = announce_found
         self._search = Search(self._observe)
-        self._pump_planned = False
+        self._is_pump_scheduled = False
         self._tracks: list[tuple[int, Track, int]] = []
-        """The latest requests of this turn of the control socket: the node takes them together."""
-        self._gathering: asyncio.TimerHandle | None = None
-        """Takes the effects of events that other nodes have recorded."""
+        """Consecutive `Track` requests from the control socket, to be submitted as one batch."""
+        self._batch_timer: asyncio.TimerHandle | None = None
+        """The timer that ends the batching of events from other nodes."""
         self._timer: asyncio.TimerHandle | None = None
         self._timer_due_ms = 0
         self._manager = ServiceManager.from_environment(os.environ)
         self._ops: OpsService | None = None
         self._api: ApiService | None = None
-        self._engine: Etcd | None = None
+        self._etcd: Etcd | None = None
         self._cluster = spoken_cluster(config.cluster, config.admission)
         self._ticked_ms = 0
         self._started_s = time.time()
@@ -147,7 +146,7 @@ class Daemon:
     # --- start and stop ------------------------------------------------------------------
 
     async def run(self) -> int:
-        """Start, serve, leave."""
+        """Start the daemon, and serve until it shuts down."""
         self._loop = asyncio.get_running_loop()
         self._ending = Ending(self._loop, self._leave)
         try:
@@ -155,33 +154,33 @@ class Daemon:
         except Exception:
             if self._ending.is_serving or not self._ending.has_come:
                 raise
-            await self._ending.wait()  # After a signal nobody wants another attempt to start.
+            await self._ending.wait()  # After a signal, a failed start is not retried.
         return 0
 
     async def _run(self) -> None:
         config = self._config
         if config.ops is not None or config.api is not None:
             require_extra("--api" if config.ops is None else "--ops")
-        async with contextlib.AsyncExitStack() as undo:
-            undo.callback(self._manager.close)
-            undo.enter_context(self._ending.watching_threads())
+        async with contextlib.AsyncExitStack() as cleanup:
+            cleanup.callback(self._manager.close)
+            cleanup.enter_context(self._ending.watching_threads())
             self._lock = ControlLock.acquire(config.control_path)
-            undo.callback(self._lock.release)
+            cleanup.callback(self._lock.release)
             self._cookie = find_cookie(config)
             deriving = self._loop.run_in_executor(
                 None, derive_keys, self._cookie.text, config.cluster
             )
-            stored = self._open_store(undo)
+            stored = self._open_store(cleanup)
             keys = await deriving
-            self._open_transport(keys, undo)
+            self._open_transport(keys, cleanup)
             self._make_node(stored)
-            # The dicts of the record stay for as long as the daemon runs. The collector would walk
-            # them at every full round: 0.2 s at 600,000 cars.
+            # The dicts of the state live as long as the daemon. The garbage collector would
+            # traverse them in every full collection: 0.2 s at 600,000 cars.
             gc.freeze()
-            self._open_control(stored, undo)
-            self._open_ops(undo)
-            self._open_api(undo)
-            self._open_engine(undo)
+            self._open_control(stored, cleanup)
+            self._open_ops(cleanup)
+            self._open_api(cleanup)
+            self._open_etcd(cleanup)
             self._executor = EffectExecutor(
                 store=self._store,
                 transport=self._transport,
@@ -189,47 +188,47 @@ class Daemon:
                 journal=self._journal,
                 manager=self._manager,
                 ops=self._ops,
-                engine=self._engine,
+                etcd=self._etcd,
                 encode=self._encode,
                 show=self._show,
             )
             self._ending.is_serving = True
-            self._say_hello(keys)
+            self._announce_start(keys)
             self._manager.ready(f"listening on TCP ports {self._port} and {self._pub_port}")
             await self._serve(keys)
 
     async def _serve(self, keys: KeyPair) -> None:
-        """Look for other nodes and do what comes, until the end; then stop what has tasks."""
-        searching = {
+        """Run discovery and serve until shutdown; then stop the background tasks."""
+        tasks = {
             self._loop.create_task(self._discover(keys), name="discover"),
-            self._loop.create_task(self._follow_machine(), name="machine"),
+            self._loop.create_task(self._monitor_machine(), name="machine"),
         }
-        for task in searching:
+        for task in tasks:
             task.add_done_callback(self._ending.task_ended)
         try:
-            self._plan_pump()
+            self._schedule_pump()
             await self._ending.wait()
             self._manager.stopping()
         finally:
-            for task in searching:
+            for task in tasks:
                 task.cancel()
-            await asyncio.wait(searching, timeout=1.0)
+            await asyncio.wait(tasks, timeout=1.0)
             await self._search.stop()
             if self._timer is not None:
                 self._timer.cancel()
 
-    def _open_store(self, undo: contextlib.AsyncExitStack) -> StoredState:
+    def _open_store(self, cleanup: contextlib.AsyncExitStack) -> StoredState:
         config = self._config
         data_dir: DataDir | None = None
         if config.data_dir is not None:
             data_dir = DataDir.open(config.data_dir, cluster=config.cluster, name=config.name)
-            undo.callback(data_dir.close)
-        self._store = CurrentStore(self._loop, data_dir, self._on_awaited)
+            cleanup.callback(data_dir.close)
+        self._store = CurrentStore(self._loop, data_dir, self._on_io_result)
         stored = self._store.open()
-        undo.callback(self._store.close)
+        cleanup.callback(self._store.close)
         return stored
 
-    def _open_transport(self, keys: KeyPair, undo: contextlib.AsyncExitStack) -> None:
+    def _open_transport(self, keys: KeyPair, cleanup: contextlib.AsyncExitStack) -> None:
         """Bind the sockets for other nodes."""
         config = self._config
         self._transport = Transport(
@@ -240,12 +239,12 @@ class Daemon:
             on_link=self._on_link,
             on_refused=self._count_refusal,
         )
-        undo.callback(self._transport.close)
+        cleanup.callback(self._transport.close)
         self._port, self._pub_port = self._transport.bind(config.host, config.port)
         self._network = own_network(config.host)
 
-    def _open_control(self, stored: StoredState, undo: contextlib.AsyncExitStack) -> None:
-        """Open the control socket, and the journal that is read there."""
+    def _open_control(self, stored: StoredState, cleanup: contextlib.AsyncExitStack) -> None:
+        """Open the control socket and the journal reader that serves it."""
         self._control = ControlServer(
             self._loop,
             self._config.control_path,
@@ -254,7 +253,7 @@ class Daemon:
             on_taken=self._on_taken,
             node=self._config.name,
         )
-        undo.callback(self._control.close)
+        cleanup.callback(self._control.close)
         self._journal = JournalReader(
             self._loop,
             lambda: self._store.store,
@@ -262,22 +261,22 @@ class Daemon:
             stored.journal,
             stored.journal_seq,
         )
-        undo.callback(self._journal.close)
+        cleanup.callback(self._journal.close)
         self._direct = DaemonVerbs(
             self._loop, self._control, self._journal, self._store, self._invite, self._search
         )
 
-    def _open_engine(self, undo: contextlib.AsyncExitStack) -> None:
-        """Make the client of etcd if a majority has to agree."""
+    def _open_etcd(self, cleanup: contextlib.AsyncExitStack) -> None:
+        """Create the etcd client if the admission mode is `strong`."""
         access = etcd_access(self._config)
         if access is None:
             return
         from parkingd.adapters.etcd.client import Etcd
 
-        self._engine = Etcd(access, self._config.cluster, self._on_awaited, self._ending.task_ended)
-        undo.push_async_callback(self._engine.close)
+        self._etcd = Etcd(access, self._config.cluster, self._on_io_result, self._ending.task_ended)
+        cleanup.push_async_callback(self._etcd.close)
 
-    def _open_ops(self, undo: contextlib.AsyncExitStack) -> None:
+    def _open_ops(self, cleanup: contextlib.AsyncExitStack) -> None:
         """Open the ops port if one is configured. Its packages are imported only then."""
         if self._config.ops is None:
             return
@@ -292,11 +291,11 @@ class Daemon:
             daemon=self._view,
             ended=self._ending.task_ended,
         )
-        undo.push_async_callback(self._ops.stop)
+        cleanup.push_async_callback(self._ops.stop)
         self._ops.start(self._loop)
         _log.info("ops_listening", extra={"values": {"address": str(self._ops.address)}})
 
-    def _open_api(self, undo: contextlib.AsyncExitStack) -> None:
+    def _open_api(self, cleanup: contextlib.AsyncExitStack) -> None:
         """Open the port of the HTTP API if one is configured."""
         config = self._config
         if config.api is None or config.api_tokens is None:
@@ -321,7 +320,7 @@ class Daemon:
             self._ending.task_ended,
             config.cameras,
         )
-        undo.push_async_callback(self._api.stop)
+        cleanup.push_async_callback(self._api.stop)
         self._api.start(self._loop)
         values = {"address": str(self._api.address), "tls": tls is not None}
         _log.info("api_listening", extra={"values": values})
@@ -357,7 +356,7 @@ class Daemon:
                 "set the file aside and start again: the other nodes have its record",
             ) from error
 
-    def _say_hello(self, keys: KeyPair) -> None:
+    def _announce_start(self, keys: KeyPair) -> None:
         own, cookie = self._endpoint(keys), self._cookie
         started = describe_start(
             self._config,
@@ -394,13 +393,13 @@ class Daemon:
         await asyncio.sleep(FOUND_WAIT_S)
         self._announce_found([f"{m.name} at {m.address}" for m in self._node.members])
 
-    async def _follow_machine(self) -> None:
-        """Notice when this machine gets, loses or changes an address or a network adapter, when
-        the descriptors for connections run out, and when the lock file is gone."""
+    async def _monitor_machine(self) -> None:
+        """Report changes of this machine's addresses and network adapters, report a shortage of
+        descriptors, and restore the lock file if it was removed."""
         is_scarce = False
         while True:
-            await asyncio.sleep(MACHINE_LOOK_S)
-            with contextlib.suppress(ConfigError, OSError):  # Perhaps the next time.
+            await asyncio.sleep(MACHINE_CHECK_S)
+            with contextlib.suppress(ConfigError, OSError):  # Retried at the next check.
                 self._lock.keep_fresh()
             if are_descriptors_scarce() != is_scarce:
                 is_scarce = not is_scarce
@@ -414,11 +413,11 @@ class Daemon:
 
     @property
     def _advertised(self) -> str:
-        """The own address that people are shown."""
+        """This node's address, for display."""
         return str(Address(self._network.addresses[0], self._port))
 
     def _invite(self, valid_s: int) -> Invitation:
-        """What another machine has to know to become a member."""
+        """Create an invitation with which another machine can join."""
         return Invitation(
             self._config.cluster,
             tuple(Address(host, self._port) for host in self._network.addresses[:ADDRESSES_MAX]),
@@ -432,7 +431,7 @@ class Daemon:
     def _leave(self) -> None:
         self._on_command(OWN_HANDLE, Leave(), 10_000)
 
-    # --- what arrives --------------------------------------------------------------------
+    # --- inputs --------------------------------------------------------------------------
 
     def _on_message(self, link: Address | Route | None, frame: bytes) -> None:
         try:
@@ -447,11 +446,11 @@ class Daemon:
         if self._node.is_idle:
             return
         if not (isinstance(decoded.message, Delta) and self._node.can_defer_effects):
-            self._plan_pump()
+            self._schedule_pump()
         elif is_batched(decoded.message):
-            self._pump_gathered()
-        elif self._gathering is None:
-            self._gathering = self._loop.call_later(PATIENCE_S, self._pump_gathered)
+            self._flush_batch()
+        elif self._batch_timer is None:
+            self._batch_timer = self._loop.call_later(PATIENCE_S, self._flush_batch)
 
     def _refuse(self, link: Address | Route | None, error: WireError) -> None:
         self._count_refusal(error.reason, link.host if isinstance(link, Route) else link)
@@ -464,7 +463,7 @@ class Daemon:
         if is_other_admission(self._cluster, error.detail):
             failure = LinkFailure.OTHER_ADMISSION
         if isinstance(link, Route):
-            # The peer cannot read our answer either, and learns from this that we are foreign.
+            # The peer cannot decode this reply either, and so detects the same mismatch.
             self._transport.answer(link, self._encode(Refused(error.reason, error.detail)))
         elif link is not None:
             self._observe(ConnectionFailed(link, failure))
@@ -473,26 +472,26 @@ class Daemon:
         if state.failure is not None:
             self._observe(ConnectionFailed(address, state.failure))
 
-    def _count_refusal(self, reason: str, who: str | Address | None) -> None:
+    def _count_refusal(self, reason: str, peer: str | Address | None) -> None:
         counters = self._node.counters
         key = f"refused_{reason}"
         counters[key] = counters.get(key, 0) + 1
-        values = {"reason": reason} if who is None else {"reason": reason, "from": str(who)}
+        values = {"reason": reason} if peer is None else {"reason": reason, "from": str(peer)}
         _log.info("refused", extra={"values": values, "limit_key": key})
 
     def _observe(self, fact: Fact) -> None:
         self._node.observe(fact, read_now())
-        self._plan_pump()
+        self._schedule_pump()
 
-    def _on_awaited(self, fact: Fact) -> None:
-        """The disk or the engine has answered, and clients may wait for that."""
+    def _on_io_result(self, fact: Fact) -> None:
+        """Handle a result from the disk or etcd at once: clients may be waiting for it."""
         self._node.observe(fact, read_now())
         self._pump()
 
     def _on_command(self, handle: int, command: Command, deadline_ms: int) -> None:
         now = read_now()
         self._submit(handle, command, now.mono_ms + deadline_ms, now)
-        self._plan_pump()
+        self._schedule_pump()
 
     def _on_request(self, handle: int, command: Command, until_ms: int) -> None:
         if type(command) is Track:
@@ -502,7 +501,7 @@ class Daemon:
         now = read_now()
         if now.mono_ms < until_ms:
             self._submit(handle, command, until_ms, now)
-        else:  # The process has stood still since it read the request.
+        else:  # The process has stalled since it read the request.
             self._control.reply(handle, TOO_LATE)
 
     def _on_taken(self) -> None:
@@ -519,16 +518,16 @@ class Daemon:
                 self._fail_requests([handle for handle, _, _ in tracks], head, error)
 
     def _add_counters(self) -> None:
-        """Add the counters of the sockets to those of the node, so that the status shows both."""
+        """Add the socket counters to the node's counters, so that the status shows both."""
         counters = self._node.counters
         for key, count in self._transport.counters.snapshot().items():
-            if not key.startswith("refused_"):  # Refusals were counted when they came.
+            if not key.startswith("refused_"):  # `_count_refusal` has counted those.
                 counters[key] = count
         for key, count in self._control.counters.items():
             counters[f"control_{key}"] = count
 
     def _submit(self, handle: int, command: Command, until_ms: int, now: Now) -> None:
-        """Ask the node. The caller sees to it that the effects are taken soon."""
+        """Submit a command to the node. The caller must take the effects soon."""
         if isinstance(command, ReadStatus):
             self._add_counters()
         elif isinstance(command, Leave):
@@ -540,8 +539,8 @@ class Daemon:
             self._fail_requests([handle], head, error)
 
     def _fail_requests(self, handles: list[int], head: int, error: Exception) -> None:
-        """The node has raised an exception while it served these requests; ``head`` was its
-        `applied_seq` before.
+        """Handle an exception that the node raised while it served these requests. ``head`` is its
+        `applied_seq` before the requests.
 
         If the node had begun to apply an event, its state in memory may be half changed and must
         not be replicated. Only then does the daemon end; its next start loads the state from disk.
@@ -554,23 +553,23 @@ class Daemon:
 
     # --- effects -------------------------------------------------------------------------
 
-    def _plan_pump(self) -> None:
-        if not self._pump_planned:
-            self._pump_planned = True
+    def _schedule_pump(self) -> None:
+        if not self._is_pump_scheduled:
+            self._is_pump_scheduled = True
             self._loop.call_soon(self._pump)
 
     def _pump(self) -> None:
-        """Execute what has been asked for since the last time, in order, and set the timer."""
-        self._pump_planned = False
-        if self._gathering is not None:
-            self._gathering.cancel()
-            self._gathering = None
+        """Execute the node's pending effects in order, and set the timer."""
+        self._is_pump_scheduled = False
+        if self._batch_timer is not None:
+            self._batch_timer.cancel()
+            self._batch_timer = None
         if self._ending.has_come or not self._ending.is_serving:
-            return  # A start that failed has clients, too, until its sockets are closed.
+            return  # Even a failed start accepts clients until its sockets are closed.
         effects = self._node.take_effects()
         end = effects.end
         if end is None and effects.persist:
-            # Before the store is woken: its thread would have to wait for the interpreter's lock.
+            # Done before the store is woken, so that its thread need not wait for the GIL.
             self._set_timer()
         self._executor.execute(effects)
         if self._store.is_patient and self._node.is_disk_awaited:
@@ -578,10 +577,10 @@ class Daemon:
         if end is not None:
             self._ending.finish(None if end.error is None else ConfigError(end.error, end.hint))
         elif not effects.persist:
-            self._set_timer()  # After the answers, for which clients wait.
+            self._set_timer()  # Done after the replies, because clients wait for those.
 
-    def _pump_gathered(self) -> None:
-        """Other nodes' events have gathered for long enough: write them down."""
+    def _flush_batch(self) -> None:
+        """Commit the batched events of other nodes."""
         self._pump()
         self._store.flush()
 
@@ -598,7 +597,7 @@ class Daemon:
         due_ms = self._node.next_deadline()
         if self._timer is not None:
             if self._timer_due_ms <= due_ms:
-                return  # Early is fine. Made anew at every turn it would never fire in a busy loop.
+                return  # Early is harmless. A timer reset every time would starve in a busy loop.
             self._timer.cancel()
         self._timer_due_ms = due_ms
         delay_s = max(0, due_ms - read_now().mono_ms) / 1000

@@ -1,11 +1,11 @@
-"""What ends a daemon: a signal, its own node, or a bug.
+"""Daemon shutdown, caused by a signal, by the node or by a bug.
 
-The first signal asks the node to leave, and a second signal ends the daemon at once. Before any
-other node can know of this one, there is nothing to leave, and the first signal ends the daemon.
+The first signal starts a graceful leave, and a second signal stops the daemon at once. Until the
+daemon is serving, no other node knows of it, so the first signal stops it at once.
 
-An exception that leaves a callback, a task or a thread is a bug. It stops the loop and ends the
-process with a crash report, because a daemon that works in part is worse than one that restarts.
-An exception while one request is served does not get here: see `adapters.request_errors`.
+An uncaught exception in a callback, a task or a thread is a bug. The daemon is fail-stop: it exits
+with a crash report, because a partly working daemon is worse than one that restarts. An exception
+while one request is served does not get here: see `adapters.request_errors`.
 """
 
 from __future__ import annotations
@@ -22,16 +22,16 @@ _log = logging.getLogger("parkingd")
 
 
 class Ending:
-    """The end of one daemon, awaited by its loop; listens for signals from the start."""
+    """The shutdown state of one daemon. The constructor installs the signal handlers."""
 
     def __init__(self, loop: asyncio.AbstractEventLoop, leave: Callable[[], None]) -> None:
-        """``leave``: ask the node to leave; called at most once, and not before `is_serving`."""
+        """``leave`` starts a graceful leave; called at most once, and only if `is_serving`."""
         self._loop = loop
         self._leave = leave
         self._ended: asyncio.Future[None] = loop.create_future()
         self._is_signalled = False
         self.is_serving = False
-        """Other nodes may know of this node by now, so that it has to leave before it ends."""
+        """Other nodes may know of this node, so it must leave the cluster before it exits."""
         loop.set_exception_handler(self._callback_failed)
         for number in (signal.SIGTERM, signal.SIGINT):
             loop.add_signal_handler(number, self._signalled)
@@ -40,15 +40,15 @@ class Ending:
 
     @property
     def has_come(self) -> bool:
-        """Whether the daemon is ending, so that nothing new may begin."""
+        """Whether the daemon is shutting down, so that no new work may start."""
         return self._ended.done()
 
     async def wait(self) -> None:
-        """Wait until the daemon has to end. Raises the error that ends it, if there is one."""
+        """Wait for shutdown. Raises the error that caused it, if any."""
         await self._ended
 
     def finish(self, error: BaseException | None) -> None:
-        """End now; only the first call counts. ``error``: what `wait` is to raise."""
+        """Shut down now; only the first call has an effect. `wait` raises ``error``, if given."""
         if not self._ended.done():
             if error is None:
                 self._ended.set_result(None)
@@ -56,13 +56,13 @@ class Ending:
                 self._ended.set_exception(error)
 
     def task_ended(self, task: asyncio.Task[None]) -> None:
-        """To be called when this task is done. A task that has failed ends the daemon."""
+        """A done callback for tasks: a failed task shuts the daemon down."""
         if not task.cancelled() and (error := task.exception()) is not None:
             self.finish(error)
 
     @contextlib.contextmanager
     def watching_threads(self) -> Iterator[None]:
-        """Meanwhile a thread that fails ends the daemon."""
+        """Within this context, an uncaught exception in a thread shuts the daemon down."""
         before = threading.excepthook
         threading.excepthook = self._thread_failed
         try:
@@ -82,8 +82,8 @@ class Ending:
         self._leave()
 
     def _hung_up(self) -> None:
-        """The terminal is gone. The kernel and the shell both send this signal, so a second one
-        does not mean that the daemon has to end at once."""
+        """Handle SIGHUP. The kernel and the shell both send it when the terminal closes, so a
+        second SIGHUP does not force an immediate exit."""
         if not self._is_signalled:
             self._signalled()
 
@@ -92,6 +92,6 @@ class Ending:
         self.finish(error or AssertionError(str(context.get("message"))))
 
     def _thread_failed(self, failure: threading.ExceptHookArgs) -> None:
-        """Called in a thread that an exception has ended."""
-        with contextlib.suppress(RuntimeError):  # The loop has ended before.
+        """Called in a thread that died of an uncaught exception."""
+        with contextlib.suppress(RuntimeError):  # The loop is already closed.
             self._loop.call_soon_threadsafe(self.finish, failure.exc_value)

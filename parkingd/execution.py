@@ -1,4 +1,4 @@
-"""Effects become acts, in their order: to the disk, to the network, to clients, to the log."""
+"""Executes the node's effects in order: disk, network, clients, log."""
 
 from __future__ import annotations
 
@@ -30,9 +30,9 @@ if TYPE_CHECKING:
     from parkingd.adapters.ops.service import OpsService
 
 OWN_HANDLE: Final = -1
-"""Handle of the `Leave` that a signal submits: nobody waits for its reply."""
+"""The handle of the `Leave` that a signal submits. Its reply is discarded."""
 MANAGER_HANDLE: Final = -2
-"""Handle of the status that the service manager is told."""
+"""The handle of the status request whose result goes to the service manager."""
 
 Show = Callable[[Sequence[Occurrence]], None]
 
@@ -40,7 +40,7 @@ _log = logging.getLogger("parkingd")
 
 
 class EffectExecutor:
-    """The adapters that a node's effects concern."""
+    """Dispatches each effect to its adapter."""
 
     def __init__(
         self,
@@ -51,24 +51,24 @@ class EffectExecutor:
         journal: JournalReader,
         manager: ServiceManager,
         ops: OpsService | None,
-        engine: Etcd | None,
+        etcd: Etcd | None,
         encode: Callable[[Message], bytes],
         show: Show | None,
     ) -> None:
-        """``encode``: makes a frame of a message, in the name of the present node. ``show``: is
-        told what the journal notes."""
+        """``encode`` turns a message into a frame with this node as the sender. ``show`` receives
+        the new journal lines."""
         self._store = store
         self._transport = transport
         self._control = control
         self._journal = journal
         self._manager = manager
         self._ops = ops
-        self._engine = engine
+        self._etcd = etcd
         self._encode = encode
         self._show = show
 
     def execute(self, effects: Effects) -> None:
-        """Execute all effects but the end of the node."""
+        """Execute all effects except ``end``, which the daemon handles."""
         if self._ops is not None:
             self._ops.tally.count_effects(effects)
         for batch in effects.persist:
@@ -94,13 +94,13 @@ class EffectExecutor:
                     assert_never(outgoing)
         if effects.replies:
             self.reply(effects.replies)
-        self._tell(effects)
+        self._report(effects)
         if effects.consult is not None:
-            assert self._engine is not None, "only a node in the mode `strong` asks a majority"
-            self._engine.ask(effects.consult)
+            assert self._etcd is not None, "only a node in the mode `strong` consults etcd"
+            self._etcd.ask(effects.consult)
 
-    def _tell(self, effects: Effects) -> None:
-        """Tell what has happened: to the log, to the readers of the journal, to a person."""
+    def _report(self, effects: Effects) -> None:
+        """Send notices to the log, and new journal lines to journal readers and ``show``."""
         for notice in effects.notices:
             _log.log(notice.level.value, notice.event, extra={"values": dict(notice.values)})
         self._journal.told(effects.occurrences)
@@ -117,10 +117,10 @@ class EffectExecutor:
             self._journal.forget(batch.journal_before)
 
     def reply(self, replies: Sequence[Reply]) -> None:
-        """Pass each reply to the part that asked. The control socket has the handles above 0."""
-        of_clients = [reply for reply in replies if reply.handle > 0]
-        self._control.reply_all(of_clients)
-        for reply in replies if len(of_clients) < len(replies) else ():
+        """Route each reply to its requester. Positive handles belong to the control socket."""
+        client_replies = [reply for reply in replies if reply.handle > 0]
+        self._control.reply_all(client_replies)
+        for reply in replies if len(client_replies) < len(replies) else ():
             if reply.handle == MANAGER_HANDLE:
                 assert isinstance(reply.outcome, Status)
                 self._manager.status(status_line(reply.outcome))

@@ -1,14 +1,13 @@
-"""Start a daemon as soon as the machine lets it.
+"""Daemon startup, with retries after transient errors.
 
-After a power cut everything starts at once: the disk is full of logs, or not mounted yet, or is
-being repaired and read-only; the address has not come by DHCP; other programs have taken all
-descriptors. These troubles pass without a change of the configuration, so the daemon waits. It says
-what it waits for in the log, to the service manager and to clients of its control socket. A daemon
-that had to begin again while it ran, and could not, waits in the same way.
+After a power failure everything starts at once: the disk may be full of logs, not yet mounted, or
+read-only during a repair; DHCP may not have assigned the address; other programs may hold all
+descriptors. These errors are transient, so the daemon waits and retries. It reports the reason to
+the log, to the service manager and to clients of its control socket.
 
-The error of the operating system below our own error tells whether a trouble may pass, whichever
-part of the daemon met it. Every other error ends the command, with exit status 2: trying again does
-not help.
+The operating system error in the exception's cause chain decides whether a failure is transient,
+whichever part of the daemon raised it. Any other error is permanent and ends the command with exit
+status 2.
 """
 
 from __future__ import annotations
@@ -56,11 +55,11 @@ PASSING: Final = frozenset(
         errno.ENXIO,
     )
 )
-"""Errors of the operating system that may pass."""
+"""Operating system errors that are transient."""
 
 PASSING_AT_BOOT: Final = PASSING | {errno.EADDRNOTAVAIL}
-"""Errors that may pass under a service manager, which may start the daemon before the machine has
-its address. A person who types the address of another machine is told at once."""
+"""Errors that are transient under a service manager, which may start the daemon before the machine
+has its address. On the command line, a wrong address fails at once."""
 
 PASSING_SQLITE: Final = frozenset(
     (
@@ -79,38 +78,38 @@ _log = logging.getLogger("parkingd")
 
 
 async def run_when_possible(config: Config, run: Callable[[], Awaitable[int]]) -> int:
-    """The result of ``run``, which is called again while it fails for a reason that may pass."""
+    """Return the result of ``run``, retrying while it fails with a transient error."""
     take_descriptors()
-    passing = PASSING_AT_BOOT if SOCKET_VARIABLE in os.environ else PASSING
-    told = ""
+    transient = PASSING_AT_BOOT if SOCKET_VARIABLE in os.environ else PASSING
+    logged_reason = ""
     while True:
         try:
             return await run()
         except (LocalError, OSError, sqlite3.Error, zmq.ZMQError) as error:
-            if not may_pass(error, passing):
+            if not may_pass(error, transient):
                 raise
             reason, hint = str(error), getattr(error, "hint", "")
-        if reason != told:
-            told = reason
+        if reason != logged_reason:
+            logged_reason = reason
             _log.warning("waiting", extra={"values": {"reason": reason, "hint": hint}})
-        if await _is_stopped_meanwhile(config, reason, hint):
+        if await _wait_for_retry(config, reason, hint):
             return 0
 
 
-def may_pass(error: BaseException | None, passing: frozenset[int] = PASSING) -> bool:
-    """Whether the machine refused something that it may allow later."""
+def may_pass(error: BaseException | None, transient: frozenset[int] = PASSING) -> bool:
+    """Whether this error was caused by a system condition that may clear by itself."""
     while error is not None:
         if isinstance(error, sqlite3.Error):
             return getattr(error, "sqlite_errorcode", 0) & 0xFF in PASSING_SQLITE
         number = getattr(error, "errno", None)  # An OSError, or an error of libzmq.
         if number is not None:
-            return number in passing or _is_below_missing_mount(getattr(error, "filename", None))
+            return number in transient or _is_below_missing_mount(getattr(error, "filename", None))
         error = error.__cause__
     return False
 
 
 def _is_below_missing_mount(filename: object) -> bool:
-    """Whether this path belongs on a file system of ``/etc/fstab`` that is not mounted."""
+    """Whether this path is on a file system that is listed in ``/etc/fstab`` but not mounted."""
     if not isinstance(filename, str | Path):
         return False
     try:
@@ -122,14 +121,14 @@ def _is_below_missing_mount(filename: object) -> bool:
     return any(str(each) in mounts and not each.is_mount() for each in (path, *path.parents))
 
 
-async def _is_stopped_meanwhile(config: Config, reason: str, hint: str) -> bool:
-    """Wait until the next attempt; True if a signal has ended the daemon."""
+async def _wait_for_retry(config: Config, reason: str, hint: str) -> bool:
+    """Wait until the next attempt. Return True if a signal has stopped the daemon."""
     loop = asyncio.get_running_loop()
     ending = Ending(loop, leave=lambda: None)
     manager = ServiceManager.from_environment(os.environ)
     manager.waiting(f"waiting: {reason}", for_s=10 * RETRY_S)
     manager.tick(read_now().mono_ms)
-    with contextlib.closing(manager), _answering(loop, config, reason, hint):
+    with contextlib.closing(manager), _refusing_requests(loop, config, reason, hint):
         try:
             await asyncio.wait_for(ending.wait(), RETRY_S)
         except TimeoutError:
@@ -138,16 +137,16 @@ async def _is_stopped_meanwhile(config: Config, reason: str, hint: str) -> bool:
 
 
 @contextlib.contextmanager
-def _answering(
+def _refusing_requests(
     loop: asyncio.AbstractEventLoop, config: Config, reason: str, hint: str
 ) -> Iterator[None]:
-    """Meanwhile tell clients of the control socket why the daemon waits, unless the socket cannot
-    be made either."""
+    """Within this context, reply to every control request with the reason for the wait. Does
+    nothing if the control socket cannot be opened."""
     failure = Failure(ErrorCode.NOT_READY, f"this node waits: {reason}", hint)
-    with contextlib.ExitStack() as undo:
+    with contextlib.ExitStack() as cleanup:
         with contextlib.suppress(LocalError, OSError):
             lock = ControlLock.acquire(config.control_path)
-            undo.callback(lock.release)
+            cleanup.callback(lock.release)
             server = ControlServer(
                 loop,
                 config.control_path,
@@ -155,6 +154,6 @@ def _answering(
                 lambda handle, _verb: server.reply(handle, failure),
                 node=config.name,
             )
-            undo.callback(server.close)
+            cleanup.callback(server.close)
             server.start_polling()
         yield

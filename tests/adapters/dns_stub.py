@@ -1,8 +1,8 @@
-"""A small name server on loopback that says what no real one does.
+"""A stub name server on loopback that can misbehave.
 
-UDP and TCP on one port, each in a thread. For every name and kind of record a `Reply` says what
-comes back: bytes, silence, or a broken connection. What was asked is in `asked`. A name that
-nobody told it about does not exist. Like any server, it cuts off what is too long for UDP.
+It serves UDP and TCP on one port, each in a thread. For every name and record type, a `Reply`
+determines the response: bytes, silence or a connection reset. Queries are recorded in `asked`.
+Unconfigured names do not exist. Like a real server, it truncates responses too long for UDP.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ BIND_TRIES_MAX = 20
 TTL_S = 5
 
 Reply = Callable[[dns.message.Message, str], bytes | None]
-"""The query, and ``udp`` or ``tcp``, to what goes back; None: nothing, ever."""
+"""Maps a query and its protocol (``udp`` or ``tcp``) to the response; None for no response."""
 
 
 class Asked(NamedTuple):
@@ -40,14 +40,14 @@ class Asked(NamedTuple):
 
 
 class ResetConnection(Exception):
-    """Raised by a reply: break the connection off."""
+    """Raised by a reply to reset the connection."""
 
 
 class DnsStub:
     """Runs from `start` to `close`, or as a context."""
 
     def __init__(self, host: str = "127.0.0.1", port: int = 0) -> None:
-        """``port`` 0: any that is free for both."""
+        """``port`` 0 selects a port that is free for both UDP and TCP."""
         self.host = host
         self.asked: list[Asked] = []
         self._replies: dict[tuple[str, str], Reply] = {}
@@ -78,7 +78,7 @@ class DnsStub:
         self.close()
 
     def close(self) -> None:
-        """Answer nobody any more."""
+        """Stop both servers."""
         for server in (self._udp, self._tcp):
             server.shutdown()
             server.server_close()
@@ -86,7 +86,7 @@ class DnsStub:
             thread.join(10)
 
     def says(self, name: str, kind: str, reply: Reply) -> None:
-        """What is said from now on when somebody asks for this."""
+        """Set the reply to this query."""
         self._replies[name.lower(), kind] = reply
 
     def knows(self, name: str, kind: str, *records: str) -> None:
@@ -94,11 +94,11 @@ class DnsStub:
         self.says(name, kind, records_of((name, kind, *records)))
 
     def count(self, name: str, kind: str) -> int:
-        """How often this was asked."""
+        """The number of times that this query has arrived."""
         return sum((each.name, each.kind) == (name, kind) for each in list(self.asked))
 
     def reply(self, wire: bytes, by: str) -> bytes | None:
-        """In a server's thread."""
+        """Build the response to a query. Called in a server thread."""
         query = dns.message.from_wire(wire)
         (question,) = query.question
         name = question.name.to_text(omit_final_dot=True)
@@ -107,7 +107,7 @@ class DnsStub:
         return self._replies.get((name.lower(), kind), self._unknown)(query, by)
 
     def _unknown(self, query: dns.message.Message, by: str) -> bytes | None:
-        """No such name; or no such record, if there are others of that name."""
+        """NXDOMAIN, or an empty response if the name has records of other types."""
         name = query.question[0].name.to_text(omit_final_dot=True).lower()
         exists = any(known == name for known, _ in self._replies)
         return code("NOERROR" if exists else "NXDOMAIN")(query, by)
@@ -143,28 +143,28 @@ def code(name: str) -> Reply:
 
 
 def raw(data: bytes, udp: Reply | None = None) -> Reply:
-    """These bytes, whatever was asked; by UDP what ``udp`` says, if given."""
+    """Reply with these bytes to any query; over UDP, use ``udp`` instead if it is given."""
     return lambda query, by: udp(query, by) if udp is not None and by == "udp" else data
 
 
 def silence(_: dns.message.Message, __: str) -> None:
-    """Nothing."""
+    """Send no response."""
 
 
-def cut_off(query: dns.message.Message, _: str) -> bytes:
-    """Nothing but that it is too long."""
+def truncated(query: dns.message.Message, _: str) -> bytes:
+    """Reply with only the truncation flag."""
     response = dns.message.make_response(query)
     response.flags |= dns.flags.TC
     return response.to_wire()
 
 
 def by_tcp(reply: Reply) -> Reply:
-    """By UDP only that it is too long; by TCP this."""
-    return lambda query, by: cut_off(query, by) if by == "udp" else reply(query, by)
+    """Reply with the truncation flag over UDP, and with this reply over TCP."""
+    return lambda query, by: truncated(query, by) if by == "udp" else reply(query, by)
 
 
 def reset(_: dns.message.Message, __: str) -> bytes:
-    """The connection breaks off."""
+    """Reset the connection."""
     raise ResetConnection
 
 
@@ -180,7 +180,7 @@ def with_id(change: int, reply: Reply) -> Reply:
 
 
 def to_another_question(name: str, reply: Reply) -> Reply:
-    """The right id, and the answer to something else."""
+    """Reply with the right id but for a different question."""
 
     def wrong(query: dns.message.Message, by: str) -> bytes | None:
         other = dns.message.make_query(name, query.question[0].rdtype)
@@ -195,7 +195,7 @@ def _rrset(name: str, kind: str, *records: str) -> dns.rrset.RRset:
 
 
 def _cut(query: dns.message.Message, wire: bytes, by: str) -> bytes:
-    return cut_off(query, by) if by == "udp" and len(wire) > UDP_BYTES_MAX else wire
+    return truncated(query, by) if by == "udp" and len(wire) > UDP_BYTES_MAX else wire
 
 
 # --- servers -------------------------------------------------------------------------------------
@@ -217,7 +217,7 @@ class _TcpHandler(socketserver.BaseRequestHandler):
         with stream.makefile("rb") as reader:
             prefix = reader.read(2)
             if len(prefix) < 2:
-                return  # The other side had no patience left, and has hung up.
+                return  # The client has timed out and disconnected.
             (length,) = struct.unpack("!H", prefix)
             try:
                 answer = self.server.stub.reply(reader.read(length), "tcp")
@@ -225,7 +225,7 @@ class _TcpHandler(socketserver.BaseRequestHandler):
                 stream.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
                 return
             if answer is None:
-                reader.read(1)  # Until the other side has had enough.
+                reader.read(1)  # Wait until the client disconnects.
             else:
                 stream.sendall(struct.pack("!H", len(answer)) + answer)
 
@@ -255,4 +255,4 @@ class _Tcp(socketserver.ThreadingTCPServer):
             raise
 
     def shutdown_request(self, request: Any) -> None:
-        request.close()  # Without a FIN of its own, so that `reset` is a reset.
+        request.close()  # Close without sending FIN, so that `reset` causes a real reset.

@@ -1,6 +1,6 @@
-"""What etcd's JSON gateway does with the requests of the adapter, as a dict behind an HTTP server.
+"""A fake of etcd's JSON gateway for the adapter's requests: a dict behind an HTTP server.
 
-`tests/strong` puts the same questions to a real etcd.
+`tests/strong` sends the same requests to a real etcd.
 """
 
 from __future__ import annotations
@@ -14,15 +14,15 @@ from typing import Any
 
 
 class EtcdFake:
-    """One member. ``trouble`` is what it does instead of answering."""
+    """One etcd member. ``fault``, if set, replaces its normal response."""
 
     def __init__(self) -> None:
         self.data: dict[bytes, bytes] = {}
         self.bodies: list[dict[str, Any]] = []
-        self.trouble: tuple[int, bytes] | float | None = None
+        self.fault: tuple[int, bytes] | float | None = None
         """A status with a body, or seconds of silence."""
         self.token: str | None = None
-        """None: everybody may ask."""
+        """None: no authentication is required."""
         fake = self
 
         class Handler(BaseHTTPRequestHandler):
@@ -53,10 +53,10 @@ class EtcdFake:
 
     def answer(self, path: str, body: dict[str, Any], token: str | None) -> tuple[int, bytes]:
         self.bodies.append(body)
-        if isinstance(self.trouble, float):
-            time.sleep(self.trouble)
-        elif self.trouble is not None:
-            return self.trouble
+        if isinstance(self.fault, float):
+            time.sleep(self.fault)
+        elif self.fault is not None:
+            return self.fault
         if path == "/v3/auth/authenticate":
             return 200, json.dumps({"token": self.token}).encode()
         if token != self.token:

@@ -1,4 +1,4 @@
-"""Transports that write down what they hear, for the tests of the transport."""
+"""Transports that record everything they receive, for the transport tests."""
 
 from __future__ import annotations
 
@@ -20,15 +20,15 @@ OTHER_KEYS = key_pair(bytes(range(32, 64)))
 
 
 class Station:
-    """One transport on loopback, and everything it was told."""
+    """One transport on loopback, with a record of its callbacks."""
 
     def __init__(self, keys: KeyPair = KEYS, *, echo: bool = False) -> None:
         self.messages: list[tuple[Address | Route | None, bytes]] = []
         self.links: list[tuple[Address, LinkState]] = []
         self.refused: list[str] = []
         self.refused_of: list[str | None] = []
-        """Of whom each of these came, where that is known."""
-        self.on_message: Callable[[Address | Route | None, bytes], None] = self._write_down
+        """The peer of each refusal, if known."""
+        self.on_message: Callable[[Address | Route | None, bytes], None] = self._record
         self._echo = echo
         self.transport = Transport(
             asyncio.get_running_loop(),
@@ -63,14 +63,14 @@ class Station:
         self.refused.append(reason)
         self.refused_of.append(who)
 
-    def _write_down(self, link: Address | Route | None, frame: bytes) -> None:
+    def _record(self, link: Address | Route | None, frame: bytes) -> None:
         self.messages.append((link, frame))
         if self._echo and isinstance(link, Route):
             assert self.transport.answer(link, b"answer to " + frame)
 
 
 class Scene:
-    """Stations of one test; an exception in any callback fails it."""
+    """The stations of one test. An exception in any callback fails the test."""
 
     def __init__(self) -> None:
         self.stations: list[Station] = []
@@ -101,21 +101,21 @@ def play(act: Callable[[Scene], Awaitable[None]]) -> None:
 
 
 async def subscribed(publisher: Station, *listeners: Station) -> None:
-    """Publish until all listeners hear it: a subscription takes a moment to arrive."""
+    """Publish until every listener receives a frame: a subscription takes effect with a delay."""
     for listener in listeners:
         listener.transport.subscribe("127.0.0.1", publisher.pub_port)
 
-    def is_heard() -> bool:
+    def is_received() -> bool:
         if all(b"are you there" in listener.frames() for listener in listeners):
             return True
         publisher.transport.publish(b"are you there")
         return False
 
-    await until_async(is_heard, "every listener has subscribed", pause_s_max=0.01)
+    await until_async(is_received, "every listener has subscribed", pause_s_max=0.01)
 
 
 async def served(node: Station, client: Station, text: bytes = b"honest") -> None:
-    """A request of the client is answered by a node that echoes."""
+    """Check that an echoing node answers a request from the client."""
     client.transport.send(node.address, text)
     await until_async(
         lambda: (node.address, b"answer to " + text) in client.messages, "honest answer"
@@ -123,8 +123,8 @@ async def served(node: Station, client: Station, text: bytes = b"honest") -> Non
 
 
 def unused_address() -> Address:
-    """Loopback, a port where nobody listens, nor on the next. Below the range from which the
-    kernel takes the ports of outgoing connections, so that it stays unused for a while."""
+    """A loopback address whose port and next port are both unused. The port is below the kernel's
+    ephemeral range, so it stays unused for a while."""
     while True:
         port = random.randrange(20_000, 32_000)
         try:

@@ -1,4 +1,4 @@
-"""Questions about the agreed log as transactions of etcd, and every way not to get an answer."""
+"""The agreed log as etcd transactions, and the ways in which a request can fail."""
 
 from __future__ import annotations
 
@@ -28,9 +28,9 @@ def fake() -> Iterator[EtcdFake]:
 
 
 def ask(
-    *questions: Consult, fakes: tuple[EtcdFake, ...], is_tls: bool = False, **more: str
+    *requests: Consult, fakes: tuple[EtcdFake, ...], is_tls: bool = False, **more: str
 ) -> list[Consulted | ConsultFailed]:
-    """The answers, one question after the other, of one client."""
+    """Send the requests in order through one client, and return the results."""
 
     async def run() -> list[Consulted | ConsultFailed]:
         facts: list[Consulted | ConsultFailed] = []
@@ -42,8 +42,8 @@ def ask(
 
         addresses = tuple(EtcdAddress("127.0.0.1", each.port, is_tls) for each in fakes)
         client = Etcd(EtcdAccess(addresses=addresses, **more), "garage", facts.append, ended)
-        for count, question in enumerate(questions, 1):
-            client.ask(question)
+        for count, request in enumerate(requests, 1):
+            client.ask(request)
             await until_async(lambda count=count: len(facts) >= count or failures, timeout_s=5)
         await client.close()
         assert not failures, failures
@@ -81,7 +81,7 @@ def test_a_run_is_appended_once_and_read_by_every_node_that_lacks_it(fake: EtcdF
     ], "a node that holds a part of a run gets the whole run"
 
 
-def test_a_wish_is_told_to_the_node_that_appends_the_next_run(fake: EtcdFake) -> None:
+def test_a_request_for_the_next_turn_reaches_the_node_that_appends(fake: EtcdFake) -> None:
     end = f"{FIRST.head} {LOT}"
     facts = ask(
         found(1),
@@ -93,8 +93,8 @@ def test_a_wish_is_told_to_the_node_that_appends_the_next_run(fake: EtcdFake) ->
     assert [fact.wish for fact in facts if isinstance(fact, Consulted)] == ["", "", "", "larry 0"]
 
 
-def test_every_question_needs_a_majority(fake: EtcdFake) -> None:
-    """A member of etcd that is cut off answers a transaction that does nothing in one branch."""
+def test_every_transaction_needs_a_quorum(fake: EtcdFake) -> None:
+    """A partitioned etcd member would answer a transaction with an empty branch."""
     ask(found(), Consult(2, "x", 2, None, ""), Consult(3, None, 0, None, ""), fakes=(fake,))
     for body in fake.bodies:
         for branch in (body["success"], body["failure"]):
@@ -102,15 +102,15 @@ def test_every_question_needs_a_majority(fake: EtcdFake) -> None:
             assert not any(each.get("request_range", {}).get("serializable") for each in branch)
 
 
-def test_an_empty_engine_says_that_it_has_no_log(fake: EtcdFake) -> None:
+def test_an_empty_etcd_reports_that_it_has_no_log(fake: EtcdFake) -> None:
     assert ask(Consult(1, f"{FIRST.head} {LOT}", 2, None, ""), fakes=(fake,)) == [
         Consulted(1, False)
     ]
 
 
-def test_the_next_address_is_asked_after_one_that_is_silent(fake: EtcdFake) -> None:
+def test_the_client_fails_over_after_a_timeout(fake: EtcdFake) -> None:
     frozen = EtcdFake()
-    frozen.trouble = 0.8
+    frozen.fault = 0.8
     first, second, third = ask(found(1), found(2), found(3), fakes=(frozen, fake))
     assert isinstance(first, ConsultFailed)
     assert first.reason.endswith(f"{frozen.port}: no answer in time")
@@ -120,7 +120,7 @@ def test_the_next_address_is_asked_after_one_that_is_silent(fake: EtcdFake) -> N
 
 
 @pytest.mark.parametrize(
-    ("trouble", "reason"),
+    ("fault", "reason"),
     [
         ((503, b'{"error": "etcdserver: no leader", "code": 14}'), "no leader"),
         ((200, b"<html>"), "no answer of etcd: no JSON object but '<html>'"),
@@ -130,42 +130,42 @@ def test_the_next_address_is_asked_after_one_that_is_silent(fake: EtcdFake) -> N
         ((404, b"{}"), "HTTP status 404"),
     ],
 )
-def test_what_is_no_answer_says_why(
-    fake: EtcdFake, trouble: tuple[int, bytes], reason: str
+def test_an_invalid_response_is_reported_with_its_reason(
+    fake: EtcdFake, fault: tuple[int, bytes], reason: str
 ) -> None:
-    fake.trouble = trouble
+    fake.fault = fault
     (fact,) = ask(found(), fakes=(fake,))
     assert isinstance(fact, ConsultFailed)
     assert reason in fact.reason
     assert not fact.is_full
 
 
-def test_an_engine_without_a_certificate_is_asked_for_none(fake: EtcdFake) -> None:
+def test_https_to_a_plain_text_etcd_suggests_http(fake: EtcdFake) -> None:
     (fact,) = ask(found(), fakes=(fake,), is_tls=True)
     assert isinstance(fact, ConsultFailed)
     assert fact.reason.endswith("it has no certificate: write http:// in --etcd")
 
 
-def test_an_engine_that_is_always_slow_is_waited_for(fake: EtcdFake) -> None:
-    fake.trouble = etcd.ANSWER_S * 1.4
+def test_the_timeout_grows_when_etcd_is_always_slow(fake: EtcdFake) -> None:
+    fake.fault = etcd.ANSWER_S * 1.4
     facts = ask(*map(found, range(1, etcd.LATE_MAX + 3)), fakes=(fake,))
     assert [isinstance(fact, Consulted) for fact in facts] == [*[False] * etcd.LATE_MAX, True, True]
 
 
-def test_an_engine_that_does_not_run_is_named_in_few_words(fake: EtcdFake) -> None:
+def test_a_refused_connection_is_reported_briefly(fake: EtcdFake) -> None:
     fake.close()
     (fact,) = ask(found(), fakes=(fake,))
     assert fact == ConsultFailed(1, f"http://127.0.0.1:{fake.port}: Connection refused")
 
 
-def test_a_run_for_which_there_is_no_space_is_refused(fake: EtcdFake) -> None:
-    fake.trouble = 429, b'{"error": "etcdserver: mvcc: database space exceeded", "code": 8}'
+def test_a_run_is_refused_when_etcd_is_out_of_space(fake: EtcdFake) -> None:
+    fake.fault = 429, b'{"error": "etcdserver: mvcc: database space exceeded", "code": 8}'
     (fact,) = ask(found(), fakes=(fake,))
     assert isinstance(fact, ConsultFailed)
     assert fact.is_full
 
 
-def test_a_user_signs_in_again_when_the_token_is_too_old(fake: EtcdFake) -> None:
+def test_the_client_authenticates_again_when_its_token_has_expired(fake: EtcdFake) -> None:
     fake.token = "first"
     assert ask(found(), fakes=(fake,), user="larry", password="secret") == [Consulted(1, True)]
     assert fake.bodies[0] == {"name": "larry", "password": "secret"}

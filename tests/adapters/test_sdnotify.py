@@ -1,4 +1,4 @@
-"""What a service manager hears, on a real datagram socket."""
+"""The sd_notify messages of the daemon, on a real datagram socket."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from parkingd.adapters.system.sdnotify import STATUS_EVERY_MS, ServiceManager, s
 from parkingd.protocol.api.outcomes import Lot, Status
 
 USEC = 2_000_000
-"""So a sign of life is due every second."""
+"""With this timeout, a watchdog ping is due every second."""
 
 
 class Listener:
@@ -27,8 +27,8 @@ class Listener:
         self._socket.setblocking(False)
         self._socket.bind("\0" + address[1:] if address.startswith("@") else address)
 
-    def heard(self) -> list[str]:
-        """Every datagram that has come since the last time."""
+    def received(self) -> list[str]:
+        """The datagrams that have arrived since the last call."""
         found = []
         while True:
             try:
@@ -58,45 +58,45 @@ def one_listener(tmp_path: Path) -> Iterator[Listener]:
     listener.close()
 
 
-def test_a_start_and_an_end_are_told_with_one_datagram_each(listener: Listener) -> None:
+def test_ready_and_stopping_are_sent_as_one_datagram_each(listener: Listener) -> None:
     manager = listener.manager()
     manager.ready("listening on TCP ports 7744 and 7745")
-    assert listener.heard() == ["READY=1\nSTATUS=listening on TCP ports 7744 and 7745"]
+    assert listener.received() == ["READY=1\nSTATUS=listening on TCP ports 7744 and 7745"]
     manager.stopping()
     manager.stopping()
-    assert listener.heard() == ["STOPPING=1\nSTATUS=leaving"]
+    assert listener.received() == ["STOPPING=1\nSTATUS=leaving"]
     manager.close()
 
 
-def test_the_sign_of_life_is_given_at_half_of_the_time_and_only_by_the_tick(
+def test_the_watchdog_ping_is_sent_at_half_the_timeout_and_only_by_tick(
     one_listener: Listener,
 ) -> None:
     manager = one_listener.manager(WATCHDOG_USEC=str(USEC), WATCHDOG_PID=str(os.getpid()))
     manager.ready("")
-    one_listener.heard()
+    one_listener.received()
     beats = {}
     for now_ms in range(10_000, 13_001, 250):
         manager.tick(now_ms)
-        beats[now_ms] = one_listener.heard().count("WATCHDOG=1")
+        beats[now_ms] = one_listener.received().count("WATCHDOG=1")
     assert [now_ms for now_ms, count in beats.items() if count] == [10_000, 11_000, 12_000, 13_000]
     manager.stopping()
-    one_listener.heard()
+    one_listener.received()
     manager.tick(14_000)
-    assert one_listener.heard() == ["WATCHDOG=1"]  # Leaving takes seconds too.
+    assert one_listener.received() == ["WATCHDOG=1"]  # Leaving takes seconds too.
     manager.close()
 
 
 @pytest.mark.parametrize("pid", ["1", "999999999"])
-def test_nobody_waits_for_a_sign_of_life_of_another_process(
+def test_no_ping_is_sent_when_the_watchdog_is_for_another_process(
     pid: str, one_listener: Listener
 ) -> None:
     manager = one_listener.manager(WATCHDOG_USEC=str(USEC), WATCHDOG_PID=pid)
     manager.tick(0)
-    assert one_listener.heard() == []
+    assert one_listener.received() == []
     manager.close()
 
 
-def test_a_status_is_sent_when_it_has_changed_and_not_after_the_end_has_begun(
+def test_the_status_is_sent_when_it_changes_and_not_after_stopping(
     one_listener: Listener,
 ) -> None:
     manager = one_listener.manager()
@@ -106,16 +106,16 @@ def test_a_status_is_sent_when_it_has_changed_and_not_after_the_end_has_begun(
     manager.status("members: 1 alive")
     manager.status("members: 1 alive")
     manager.status("members: 2 alive")
-    assert one_listener.heard() == ["STATUS=members: 1 alive", "STATUS=members: 2 alive"]
+    assert one_listener.received() == ["STATUS=members: 1 alive", "STATUS=members: 2 alive"]
     manager.stopping()
-    one_listener.heard()
+    one_listener.received()
     manager.status("members: 3 alive")
-    assert one_listener.heard() == []
+    assert one_listener.received() == []
     assert not manager.tick(5_000 + 10 * STATUS_EVERY_MS)
     manager.close()
 
 
-def test_what_could_not_be_said_is_said_at_the_next_tick_and_warned_of_once(
+def test_a_failed_send_is_retried_at_the_next_tick_and_logged_once(
     tmp_path: Path, caplog: pytest.LogCaptureFixture
 ) -> None:
     path = str(tmp_path / "notify")
@@ -128,7 +128,7 @@ def test_what_could_not_be_said_is_said_at_the_next_tick_and_warned_of_once(
     ]
     listener = Listener(path)
     manager.tick(200)
-    assert listener.heard() == ["WATCHDOG=1"]
+    assert listener.received() == ["WATCHDOG=1"]
     listener.close()
     manager.close()
 
@@ -139,14 +139,14 @@ def test_a_service_manager_that_does_not_read_never_blocks_the_loop(
     manager = one_listener.manager()
     for number in range(20_000):
         manager.status(f"members: {number} alive")
-    heard = one_listener.heard()
-    assert 0 < len(heard) < 20_000
+    received = one_listener.received()
+    assert 0 < len(received) < 20_000
     manager.status("members: 3 alive")
-    assert one_listener.heard() == ["STATUS=members: 3 alive"]
+    assert one_listener.received() == ["STATUS=members: 3 alive"]
     manager.close()
 
 
-def test_without_a_service_manager_nothing_is_asked_for(caplog: pytest.LogCaptureFixture) -> None:
+def test_no_status_is_requested_without_a_service_manager(caplog: pytest.LogCaptureFixture) -> None:
     manager = ServiceManager.from_environment({"WATCHDOG_USEC": str(USEC)})
     manager.ready("listening")
     assert not manager.tick(0)
@@ -164,7 +164,7 @@ def test_without_a_service_manager_nothing_is_asked_for(caplog: pytest.LogCaptur
         ({"NOTIFY_SOCKET": "/x", "WATCHDOG_USEC": "0"}, "WATCHDOG_USEC=0 is not a number of"),
     ],
 )
-def test_a_variable_that_makes_no_sense_is_named_in_the_log(
+def test_an_invalid_variable_is_logged(
     environ: dict[str, str], said: str, caplog: pytest.LogCaptureFixture
 ) -> None:
     ServiceManager.from_environment(environ).close()
@@ -207,7 +207,7 @@ def test_the_status_line_names_members_gates_and_cars() -> None:
     assert status_line(status()) == line
 
 
-def test_the_status_line_tells_what_is_wrong() -> None:
+def test_the_status_line_shows_problems() -> None:
     members = (("alive", 1), ("suspect", 1), ("dead", 2), ("left", 0))
     line = status_line(
         status(ready=False, members=members, gates_owned=(), lot=None, warnings=("a", "b"))

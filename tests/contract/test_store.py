@@ -1,4 +1,4 @@
-"""What a node may rely on from its disk, on the real one and on the simulator's."""
+"""The storage contract, checked against both the SQLite store and the simulator's disk."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ A, B = 7, REPLICA_MAX - 1
 
 
 class Bench(ABC):
-    """One disk and the node that comes and goes on it."""
+    """One disk, and a node that starts and stops on it."""
 
     @abstractmethod
     def start(self, wall_ms: int = WALL_MS) -> StoredState: ...
@@ -37,7 +37,7 @@ class Bench(ABC):
 
     @abstractmethod
     def commit(self) -> list[Fact]:
-        """Wait until all complete transactions are committed; the facts heard meanwhile."""
+        """Wait until all complete transactions are committed, and return the facts reported."""
 
     @abstractmethod
     def crash(self) -> None: ...
@@ -76,7 +76,7 @@ class SqliteBench(Bench):
         return heard
 
     def crash(self) -> None:
-        """What a loss of power leaves: the files as they are now, whatever happens after."""
+        """Simulate a power failure: keep the files as they are now, and discard later writes."""
         self.commit()
         names = ["parkingd.db", "parkingd.db-wal"]
         left = {name: (self.path / name).read_bytes() for name in names}
@@ -127,7 +127,7 @@ def bench(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[Bench]:
 
 
 def events(state: StoredState) -> list[tuple[int, int, bytes]]:
-    """What the log holds, however it is cut into runs."""
+    """The events of the log, regardless of how they are split into runs."""
     return [
         (run.origin, seq, event)
         for run in state.runs
@@ -136,7 +136,7 @@ def events(state: StoredState) -> list[tuple[int, int, bytes]]:
 
 
 def content(state: StoredState) -> tuple[object, ...]:
-    """Everything that is the node's."""
+    """All stored data that belongs to the node."""
     return (events(state), state.records, state.requests, state.meta, state.pending)
 
 
@@ -228,7 +228,7 @@ def test_a_crash_between_the_parts_of_a_transaction_leaves_nothing_of_it(bench: 
     assert bench.start().records == ((A, 1, b"before"),)
 
 
-def test_stopping_between_the_parts_of_a_transaction_leaves_nothing_and_says_so(
+def test_stopping_between_the_parts_of_a_transaction_saves_none_and_reports_it(
     bench: Bench,
 ) -> None:
     bench.start()
@@ -258,7 +258,7 @@ def test_a_batch_before_an_open_transaction_does_not_wait_for_its_end(bench: Ben
     assert bench.commit() == [Persisted(token=1, own_seq=0)]
 
 
-def test_wipe_forgets_all_but_meta_and_comes_before_the_rest_of_its_batch(bench: Bench) -> None:
+def test_wipe_deletes_all_but_meta_and_precedes_the_rest_of_its_batch(bench: Bench) -> None:
     bench.start()
     for token in (1, 2):
         bench.submit(
@@ -284,7 +284,9 @@ def test_wipe_forgets_all_but_meta_and_comes_before_the_rest_of_its_batch(bench:
     )
 
 
-def test_a_floor_drops_whole_runs_of_its_origin_and_spares_the_one_across_it(bench: Bench) -> None:
+def test_a_floor_drops_whole_runs_of_its_origin_and_keeps_the_run_that_spans_it(
+    bench: Bench,
+) -> None:
     bench.start()
     bench.submit(Persist(runs=(run(A, 1, 3), run(A, 4, 6), run(A, 7, 9), run(B, 1, 9)), token=1))
     bench.commit()
@@ -305,7 +307,7 @@ def test_a_floor_applies_to_the_runs_of_its_own_batch(bench: Bench) -> None:
     assert [seq for _, seq, _ in events(bench.start())] == [4, 5, 6]
 
 
-def test_the_last_word_on_a_key_counts_within_and_across_batches(bench: Bench) -> None:
+def test_the_last_write_to_a_key_wins_within_and_across_batches(bench: Bench) -> None:
     bench.start()
     key = b"k" * 16
     bench.submit(Persist(records=((A, 1, b"x"), (A, 2, b"x")), requests=((key, b"x"),), token=1))
@@ -358,7 +360,9 @@ def random_batch(rng: random.Random, token: int, heads: dict[int, int]) -> Persi
 
 
 @pytest.mark.parametrize("seed", range(8))
-def test_both_disks_keep_the_same_of_any_sequence_of_batches(seed: int, tmp_path: Path) -> None:
+def test_both_stores_hold_the_same_data_after_any_sequence_of_batches(
+    seed: int, tmp_path: Path
+) -> None:
     rng = random.Random(seed)
     real, fake = SqliteBench(tmp_path / "n"), FakeBench()
     both: tuple[Bench, Bench] = (real, fake)
@@ -386,7 +390,9 @@ def test_both_disks_keep_the_same_of_any_sequence_of_batches(seed: int, tmp_path
     real.close()
 
 
-def test_an_entry_and_its_exit_are_kept_alike_alone_and_among_other_batches(tmp_path: Path) -> None:
+def test_an_entry_and_its_exit_are_stored_the_same_alone_and_among_other_batches(
+    tmp_path: Path,
+) -> None:
     key = b"k" * 16
     entry = Persist(runs=(run(B, 1, 1),), records=((B, 1, b"stay"), (A, 1, b"other")))
     exit_ = Persist(
@@ -438,7 +444,7 @@ def test_a_torn_crash_of_the_fake_leaves_whole_transactions_in_order() -> None:
     assert outcomes == {(), (1,), (1, 2, 3)}
 
 
-def test_a_lost_disk_of_the_fake_is_another_replica() -> None:
+def test_a_lost_fake_disk_starts_a_new_replica() -> None:
     rng = random.Random(3)
     disk = FakeDisk(rng)
     before = disk.load(WALL_MS)
@@ -451,7 +457,7 @@ def test_a_lost_disk_of_the_fake_is_another_replica() -> None:
 
 
 @pytest.mark.parametrize("noticed", [False, True])
-def test_an_older_disk_of_the_fake_takes_a_new_id_only_if_that_is_noticed(noticed: bool) -> None:
+def test_a_restored_fake_disk_takes_a_new_id_only_if_the_restore_is_detected(noticed: bool) -> None:
     disk = FakeDisk(random.Random(4))
     before = disk.load(WALL_MS)
     disk.submit(Persist(records=((A, 1, b"x"),), token=1))
@@ -465,7 +471,7 @@ def test_an_older_disk_of_the_fake_takes_a_new_id_only_if_that_is_noticed(notice
     assert (after.replica != before.replica) is noticed
 
 
-def test_a_full_disk_of_the_fake_keeps_the_queue_and_says_so_once() -> None:
+def test_a_full_fake_disk_keeps_the_queue_and_reports_the_failure_once() -> None:
     disk = FakeDisk(random.Random(5))
     disk.load(WALL_MS)
     disk.fail("full")
@@ -480,7 +486,7 @@ def test_a_full_disk_of_the_fake_keeps_the_queue_and_says_so_once() -> None:
     assert len(disk.load(WALL_MS).records) == 2
 
 
-def test_the_numbers_of_the_journal_go_on_whatever_happens(bench: Bench) -> None:
+def test_journal_line_numbers_continue_whatever_happens(bench: Bench) -> None:
     assert bench.start().journal_seq == 0
     lines = tuple(Occurrence(seq, WALL_MS, "entered") for seq in (1, 2, 3))
     bench.submit(Persist(journal=lines[:1], token=1))

@@ -1,4 +1,4 @@
-"""What ends a daemon: real signals to this process, and tasks, callbacks and threads that fail."""
+"""Daemon shutdown: real signals to this process, and failing tasks, callbacks and threads."""
 
 from __future__ import annotations
 
@@ -27,9 +27,9 @@ def signals_as_before() -> Iterator[None]:
 def ended_by(
     happening: Callable[[Ending], Awaitable[None]], *, is_serving: bool = True
 ) -> tuple[bool, int]:
-    """Whether the daemon has ended after this, and how often its node was asked to leave.
+    """Run the action. Return whether the daemon has shut down, and the number of leave requests.
 
-    Raises what ended it."""
+    Raises the error that caused the shutdown."""
     asked: list[None] = []
 
     async def run() -> bool:
@@ -45,7 +45,7 @@ def ended_by(
 
 
 async def sent(*numbers: signal.Signals) -> None:
-    """These signals, each heard before the next."""
+    """Send these signals, and let the loop handle each before the next."""
     for number in numbers:
         os.kill(os.getpid(), number)
         await asyncio.sleep(0.01)  # The loop reads them from a pipe.
@@ -56,20 +56,20 @@ def test_the_first_signal_asks_the_node_to_leave(number: signal.Signals) -> None
     assert ended_by(lambda _: sent(number)) == (False, 1)
 
 
-def test_a_second_one_ends_it_at_once() -> None:
+def test_a_second_signal_stops_the_daemon_at_once() -> None:
     assert ended_by(lambda _: sent(signal.SIGTERM, signal.SIGTERM)) == (True, 1)
     assert ended_by(lambda _: sent(signal.SIGHUP, signal.SIGINT)) == (True, 1)
 
 
-def test_a_terminal_that_is_gone_twice_is_no_haste() -> None:
+def test_a_second_sighup_does_not_force_an_immediate_exit() -> None:
     assert ended_by(lambda _: sent(signal.SIGHUP, signal.SIGHUP)) == (False, 1)
 
 
-def test_before_anybody_knows_of_the_node_one_signal_is_enough() -> None:
+def test_one_signal_stops_a_daemon_that_is_not_yet_serving() -> None:
     assert ended_by(lambda _: sent(signal.SIGTERM), is_serving=False) == (True, 0)
 
 
-def test_under_nohup_the_terminal_is_nothing_to_it() -> None:
+def test_sighup_is_ignored_under_nohup() -> None:
     signal.signal(signal.SIGHUP, signal.SIG_IGN)
     assert ended_by(lambda _: sent(signal.SIGHUP)) == (False, 0)
 
@@ -101,14 +101,14 @@ async def a_thread_fails(_: Ending) -> None:
 
 
 @pytest.mark.parametrize("happening", [a_task_fails, a_callback_fails, a_thread_fails])
-def test_what_fails_ends_it_with_its_error(
+def test_an_uncaught_exception_stops_the_daemon_with_that_error(
     happening: Callable[[Ending], Awaitable[None]],
 ) -> None:
     with pytest.raises(LookupError, match="a bug"):
         ended_by(happening)
 
 
-def test_a_task_that_was_cancelled_is_no_failure() -> None:
+def test_a_cancelled_task_is_not_a_failure() -> None:
     async def cancelled(ending: Ending) -> None:
         task = asyncio.get_running_loop().create_task(asyncio.sleep(60))
         task.add_done_callback(ending.task_ended)

@@ -1,4 +1,4 @@
-"""What a start waits for, and what ends it at once."""
+"""Startup errors: transient ones are retried, and permanent ones end the start."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from parkingd.starting import PASSING_AT_BOOT, may_pass
 
 
 def caused_by(cause: BaseException) -> LocalError:
-    """As an adapter raises it."""
+    """Wrap an error as an adapter does."""
     try:
         raise ConfigError("cannot start") from cause
     except ConfigError as error:
@@ -29,18 +29,18 @@ def caused_by(cause: BaseException) -> LocalError:
     "number",
     [errno.ENOSPC, errno.EDQUOT, errno.EROFS, errno.EIO, errno.EMFILE],
 )
-def test_what_the_machine_may_allow_later_is_waited_for(number: int) -> None:
+def test_system_errors_that_may_clear_are_transient(number: int) -> None:
     assert may_pass(caused_by(OSError(number, os.strerror(number))))
     assert may_pass(zmq.ZMQError(number))
 
 
-def test_an_address_that_is_not_there_is_waited_for_under_a_service_manager_only() -> None:
+def test_a_missing_address_is_transient_only_under_a_service_manager() -> None:
     error = caused_by(OSError(errno.EADDRNOTAVAIL, "no such address"))
     assert may_pass(error, PASSING_AT_BOOT)
     assert not may_pass(error)
 
 
-def test_a_full_database_is_waited_for(tmp_path: Path) -> None:
+def test_a_full_database_is_transient(tmp_path: Path) -> None:
     connection = sqlite3.connect(tmp_path / "small.db")
     connection.execute("PRAGMA max_page_count = 1")
     with pytest.raises(sqlite3.OperationalError, match="full") as full:
@@ -60,11 +60,11 @@ def test_a_full_database_is_waited_for(tmp_path: Path) -> None:
         AssertionError("a bug"),
     ],
 )
-def test_what_needs_a_person_ends_the_start(error: Exception) -> None:
+def test_errors_that_need_an_operator_are_permanent(error: Exception) -> None:
     assert not may_pass(error)
 
 
-def test_a_directory_whose_disk_is_not_mounted_yet_is_waited_for(
+def test_a_directory_on_an_unmounted_disk_is_transient(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     table = tmp_path / "fstab"
@@ -76,7 +76,7 @@ def test_a_directory_whose_disk_is_not_mounted_yet_is_waited_for(
     assert not may_pass(caused_by(elsewhere))
 
 
-def test_the_daemon_takes_the_descriptors_that_the_system_allows() -> None:
+def test_the_daemon_raises_its_descriptor_limit_as_far_as_allowed() -> None:
     code = (
         "import resource; from parkingd.adapters.system.descriptors import take_descriptors;"
         "resource.setrlimit(resource.RLIMIT_NOFILE, (64, 200)); take_descriptors();"

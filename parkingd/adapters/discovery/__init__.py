@@ -1,1 +1,1 @@
-"""Where addresses of other nodes come from. Untrusted: it yields addresses only."""
+"""Peer discovery. Its sources are untrusted and yield only candidate addresses."""

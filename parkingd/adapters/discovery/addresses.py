@@ -1,10 +1,10 @@
-"""Which addresses this machine can be dialled at, and which names and addresses are possible.
+"""The advertised addresses of this machine, and the validation of names and addresses.
 
-How it works. The kernel is asked for the source address it would use towards an address reserved
-for documentation: a UDP `connect` sends no packet and needs no third party. On Linux every other
-interface that is up is added, because a lane computer may have one network towards the other
-lanes and another towards the world, or no default route at all. Virtual bridges of container
-engines are left out: other machines cannot reach their addresses.
+The primary address is the source address that the kernel would use to reach an address reserved for
+documentation: a UDP `connect` sends no packet and needs no third party. On Linux, every other
+interface that is up is added, because a lane computer may have one network for the other lanes and
+another for the internet, or no default route at all. The virtual bridges of container runtimes are
+excluded, because other machines cannot reach their addresses.
 
 A link-local address is used only by a machine that has no other address. Two computers on a switch
 without a DHCP server have nothing else.
@@ -30,10 +30,10 @@ from parkingd.protocol.limits import NAME_LENGTH_MAX
 LOOPBACK: Final = "127.0.0.1"
 
 ADDRESSES_MAX: Final = 16
-"""Addresses announced by one node: all of them fit into one mDNS packet, and Linux lets one socket
-join 20 multicast groups."""
+"""The maximum number of addresses that a node announces. They all fit into one mDNS packet, and
+Linux lets one socket join 20 multicast groups."""
 
-_FAR_AWAY: Final = (
+_ROUTE_TARGETS: Final = (
     (socket.AF_INET, "198.51.100.1"),
     (socket.AF_INET6, "2001:db8::1"),
 )
@@ -61,18 +61,18 @@ _UNUSABLE_FLAGS: Final = 0x01 | 0x08 | 0x20 | 0x40
 
 
 class OwnNetwork(NamedTuple):
-    """How this machine is connected. Two values that differ mean that sockets are to be renewed."""
+    """The network configuration of this machine. When it changes, sockets must be reopened."""
 
     addresses: tuple[str, ...]
-    """What to tell to others, the most useful first; never empty."""
+    """The addresses to advertise, the most useful first; never empty."""
     interfaces: tuple[tuple[int, str], ...]
-    """Number and name of each adapter. An adapter that was unplugged comes back with another
-    number."""
+    """The index and name of each adapter. An adapter that is unplugged and plugged in again gets a
+    new index."""
 
 
 def own_network(host: str | None, known: OwnNetwork | None = None) -> OwnNetwork:
-    """How this machine is connected now. ``host``: as for `advertised_addresses`. ``known``: the
-    answer while the machine has no descriptor left for another look. Without it, that is an
+    """Read the current network configuration. For ``host`` see `advertised_addresses`. If reading
+    fails, as it does when no descriptor is left, return ``known``; without ``known``, raise
     OSError."""
     try:
         interfaces = tuple(each for each in socket.if_nameindex() if not _is_virtual(each[1]))
@@ -84,14 +84,14 @@ def own_network(host: str | None, known: OwnNetwork | None = None) -> OwnNetwork
 
 
 def advertised_addresses(host: str | None) -> tuple[str, ...]:
-    """The addresses to tell to others: ``host`` if one was chosen, else every usable one.
+    """The addresses to advertise: ``host`` if it is configured, otherwise every usable address.
 
-    ``0.0.0.0`` and ``::`` mean all interfaces, as if nothing had been chosen.
+    ``0.0.0.0`` and ``::`` mean all interfaces, the same as None.
     """
     if host is not None and not ipaddress.ip_address(host).is_unspecified:
         return (host,)
     found: dict[str, None] = {}
-    for family, target in _FAR_AWAY:
+    for family, target in _ROUTE_TARGETS:
         source = _source_towards(family, target)
         if source is not None:
             found[source] = None
@@ -103,22 +103,22 @@ def advertised_addresses(host: str | None) -> tuple[str, ...]:
 
 
 def nearest_first(hosts: Iterable[str], own: Iterable[str]) -> list[str]:
-    """Addresses of another machine, first those that have most in common with an own address.
+    """Sort a peer's addresses by the longest prefix shared with a local address.
 
     A machine with ten networks announces ten addresses, and only one of them may be reachable.
     """
     numbers = [ipaddress.ip_address(host) for host in own]
 
     def distance(host: str) -> int:
-        there = ipaddress.ip_address(host)
-        near = (int(there) ^ int(here) for here in numbers if here.version == there.version)
-        return min((each.bit_length() for each in near), default=there.max_prefixlen)
+        remote = ipaddress.ip_address(host)
+        near = (int(remote) ^ int(local) for local in numbers if local.version == remote.version)
+        return min((each.bit_length() for each in near), default=remote.max_prefixlen)
 
     return sorted(hosts, key=distance)
 
 
 def dialable(host: str) -> bool:
-    """Whether ``host`` is an IP address that one machine, and no group of them, can answer at."""
+    """Whether ``host`` is a unicast IP address."""
     try:
         address = ipaddress.ip_address(host)
     except ValueError:
@@ -127,8 +127,8 @@ def dialable(host: str) -> bool:
 
 
 def with_zone_name(host: str) -> str:
-    """A link-local address whose zone is the name of an interface, not its number: as libzmq names
-    the host of a peer. Any other address stays as it is."""
+    """Replace the numeric zone of a link-local address with the interface name, which is how libzmq
+    reports a peer's host. Other addresses are returned unchanged."""
     address, _, zone = host.partition("%")
     if not zone.isdecimal():
         return host
@@ -139,7 +139,7 @@ def with_zone_name(host: str) -> str:
 
 
 def is_ip_address(host: str) -> bool:
-    """Whether ``host`` is an IP address and not a name that has to be looked up."""
+    """Whether ``host`` is an IP address rather than a host name."""
     try:
         ipaddress.ip_address(host)
     except ValueError:
@@ -148,12 +148,12 @@ def is_ip_address(host: str) -> bool:
 
 
 def valid_name(name: str) -> bool:
-    """Whether a node or a cluster may be called so: 1-63 of A-Z a-z 0-9 . _ - the first no mark."""
+    """Whether this is a valid node or cluster name: 1-63 of A-Za-z0-9._-, alphanumeric first."""
     return _NAME.fullmatch(name) is not None
 
 
 def is_loopback(host: str) -> bool:
-    """Whether ``host``, an IP address, never leaves this machine."""
+    """Whether ``host`` is a loopback IP address."""
     return ipaddress.ip_address(host).is_loopback
 
 
@@ -162,7 +162,7 @@ def _is_virtual(interface: str) -> bool:
 
 
 def _source_towards(family: socket.AddressFamily, target: str) -> str | None:
-    """The own address the kernel would use; None when it knows no way there."""
+    """The source address that the kernel would use for ``target``; None if it has no route."""
     try:
         with socket.socket(family, socket.SOCK_DGRAM) as probe:
             probe.connect((target, _PORT_DISCARD))

@@ -1,7 +1,7 @@
-"""What one daemon says about itself by multicast DNS, as the fields of a text record.
+"""The mDNS announcement of one daemon, and its encoding as a TXT record.
 
-The instance name holds the incarnation, so that it is new at every start and no daemon has to ask
-whether the name is free (RFC 6763 sections 4.1 and 6).
+The instance name contains the incarnation, so it is new at every start and the daemon need not
+probe for name conflicts (RFC 6763 sections 4.1 and 6).
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ _BASE36: Final = "0123456789abcdefghijklmnopqrstuvwxyz"
 
 @dataclass(frozen=True, slots=True)
 class Announcement:
-    """What one daemon says about itself to its network."""
+    """The identity and ports that one daemon announces on its network."""
 
     cluster: str
     name: str
@@ -39,7 +39,7 @@ class Announcement:
         return self.name.replace(".", "-")[: INSTANCE_BYTES_MAX - len(tail)] + tail
 
     def text(self) -> dict[str, str]:
-        """The fields of the text record."""
+        """The fields of the TXT record."""
         return {
             "cluster": self.cluster,
             "name": self.name,
@@ -52,7 +52,7 @@ class Announcement:
 
     @classmethod
     def from_text_untrusted(cls, fields: dict[bytes, bytes | None]) -> Announcement | None:
-        """None when a field is missing or is not what it should be."""
+        """Parse a TXT record. Return None if a field is missing or invalid."""
         try:
             text = {
                 key.decode("ascii"): (value or b"").decode("ascii") for key, value in fields.items()
@@ -60,10 +60,10 @@ class Announcement:
             announcement = cls(
                 cluster=text["cluster"],
                 name=text["name"],
-                replica=_whole_untrusted(text["replica"], 16, REPLICA_MAX),
-                incarnation=_whole_untrusted(text["incarnation"], 10, 2**53),
-                port=_whole_untrusted(text["port"], 10, 65_535),
-                pub_port=_whole_untrusted(text["pub_port"], 10, 65_535),
+                replica=_integer_untrusted(text["replica"], 16, REPLICA_MAX),
+                incarnation=_integer_untrusted(text["incarnation"], 10, 2**53),
+                port=_integer_untrusted(text["port"], 10, 65_535),
+                pub_port=_integer_untrusted(text["pub_port"], 10, 65_535),
                 fingerprint=text["cookie"],
             )
         except (ValueError, KeyError):
@@ -88,9 +88,9 @@ def _base36(number: int) -> str:
     return digits
 
 
-def _whole_untrusted(text: str, base: int, largest: int) -> int:
-    """The whole number that these few plain digits stand for. Raises ValueError for any other
-    text."""
+def _integer_untrusted(text: str, base: int, largest: int) -> int:
+    """Parse an unsigned integer of at most 20 digits, up to ``largest``. Raises ValueError for any
+    other text."""
     if not text.isalnum() or len(text) > 20:
         raise ValueError(text)
     number = int(text, base)

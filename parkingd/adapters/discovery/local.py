@@ -1,14 +1,14 @@
-"""Daemons of one machine find each other through a folder: no multicast, no port, no wait.
+"""File-based discovery of daemons on the same machine. It needs no multicast and no port.
 
-How it works. Each daemon writes ``<runtime-dir>/<cluster>/<name>.addr``, a small JSON object, by
-writing a temporary file and renaming it, and reads what the others wrote: four times a second
-while it is young, and every two seconds later. A file is read again only when its inode, size or
-time of change differ. A file whose process is gone is ignored and removed. A daemon writes its own
-file again when another program has removed it, as cleaners of temporary folders do.
+Each daemon atomically writes a small JSON object to ``<runtime-dir>/<cluster>/<name>.addr`` and
+scans the files of the others: four times a second after its start, and every two seconds later. A
+file is reread only when its inode, size or modification time has changed. A file whose process is
+gone is ignored and removed. A daemon rewrites its own file if another program, such as a cleaner of
+temporary files, has removed it.
 
 Invariants: files are untrusted (bounded in size and number, regular files only, every field
-checked); nothing here raises for a folder that cannot be used, ``problem`` says what is wrong
-and the next round tries again; what is withdrawn was proposed before.
+validated). An unusable folder raises no exception: ``problem`` describes the error, and the next
+round retries. Only an address that was proposed is withdrawn.
 
 Source: docs/protocol-membership.md#discovery.
 """
@@ -33,23 +33,23 @@ from parkingd.protocol.wire.messages import Address
 
 _log = logging.getLogger(__name__)
 
-YOUNG_S: Final = 10.0
-"""For this long after the start, other daemons of this machine are likely to be starting too."""
-YOUNG_INTERVAL_S: Final = 0.25
+STARTUP_S: Final = 10.0
+"""The period after the start in which other local daemons are likely to be starting too."""
+STARTUP_INTERVAL_S: Final = 0.25
 INTERVAL_S: Final = 2.0
-"""A daemon that starts later finds the file of this daemon at once, and greets it."""
+"""A slow scan suffices: a daemon that starts later reads this daemon's file and sends a hello."""
 
 SUFFIX: Final = ".addr"
 FILE_BYTES_MAX: Final = 4_096
 FINGERPRINT_LENGTH_MAX: Final = 128
 
 _Stamp = tuple[int, int, int]
-"""Inode, size, time of the last change. When one of them differs, the file has another content."""
+"""Inode, size and modification time. A change in any of them means that the file has changed."""
 
 
 @dataclass(frozen=True, slots=True)
 class AddressFile:
-    """What one daemon says about itself."""
+    """The identity and ports that one daemon publishes."""
 
     name: str
     host: str
@@ -67,7 +67,7 @@ class AddressFile:
 
     @classmethod
     def decode_untrusted(cls, data: bytes) -> AddressFile | None:
-        """None when these bytes are not an address file."""
+        """Parse an address file. Return None if it is invalid."""
         try:
             fields: object = json.loads(data)
         except (ValueError, RecursionError):
@@ -93,15 +93,15 @@ class AddressFile:
 
 
 @dataclass(frozen=True, slots=True)
-class _Known:
+class _CachedFile:
     stamp: _Stamp
-    said: AddressFile | None
-    """None: not an address file; remembered so that it is not read every round."""
+    content: AddressFile | None
+    """None if the file is invalid. This result is cached, so the file is not reread each round."""
     candidate: Candidate | None
 
 
 class LocalSource:
-    """Writes the own address file and proposes the addresses in those of others."""
+    """Publishes this daemon's address file and proposes the addresses in the other files."""
 
     name: Final = "local"
 
@@ -112,18 +112,18 @@ class LocalSource:
         self._own = own
         self._own_path = folder / f"{own.name}{SUFFIX}"
         self._own_stamp: _Stamp | None = None
-        self._known: dict[str, _Known] = {}
-        self._found: Callable[[Candidate], None] = _nobody_listens
+        self._known: dict[str, _CachedFile] = {}
+        self._found: Callable[[Candidate], None] = _discard
         self._task: asyncio.Task[None] | None = None
 
     async def start(self, found: Callable[[Candidate], None]) -> None:
-        """Publish, scan once, and go on scanning in the background."""
+        """Publish the address file, scan once, and keep scanning in the background."""
         self._found = found
         self._round()
         self._task = asyncio.get_running_loop().create_task(self._keep_scanning(), name="local")
 
     async def stop(self) -> None:
-        """Stop scanning and withdraw the own file."""
+        """Stop scanning and remove this daemon's address file."""
         if self._task is not None:
             self._task.cancel()
             await asyncio.wait({self._task}, timeout=1.0)
@@ -135,9 +135,9 @@ class LocalSource:
 
     async def _keep_scanning(self) -> None:
         loop = asyncio.get_running_loop()
-        young_until_s = loop.time() + YOUNG_S
+        fast_until_s = loop.time() + STARTUP_S
         while True:
-            await asyncio.sleep(YOUNG_INTERVAL_S if loop.time() < young_until_s else INTERVAL_S)
+            await asyncio.sleep(STARTUP_INTERVAL_S if loop.time() < fast_until_s else INTERVAL_S)
             self._round()
 
     def _round(self) -> None:
@@ -156,7 +156,7 @@ class LocalSource:
             self.problem = None
 
     def _publish(self) -> None:
-        """Write the own file unless it is there as it was written."""
+        """Write this daemon's address file, unless it is present and unchanged."""
         with contextlib.suppress(FileNotFoundError):
             if self._own_stamp == _stamp(self._own_path.lstat()):
                 return
@@ -179,46 +179,48 @@ class LocalSource:
                     continue
                 if len(present) >= CANDIDATES_MAX:
                     break
-                with contextlib.suppress(FileNotFoundError):  # left between listing and looking
-                    self._look_at(entry)
+                with contextlib.suppress(
+                    FileNotFoundError
+                ):  # The file was removed after the listing.
+                    self._check_file(entry)
                     present.add(entry.name)
         for file_name in self._known.keys() - present:
             self._forget(file_name)
 
-    def _look_at(self, entry: os.DirEntry[str]) -> None:
+    def _check_file(self, entry: os.DirEntry[str]) -> None:
         status = entry.stat(follow_symlinks=False)
         if not stat.S_ISREG(status.st_mode):
             return
         known = self._known.get(entry.name)
         if known is None or known.stamp != _stamp(status):
             known = self._read(entry, _stamp(status))
-        if known.said is not None and not _process_lives(known.said.pid):
-            with contextlib.suppress(OSError):  # not ours to remove: then it is only ignored
+        if known.content is not None and not _process_exists(known.content.pid):
+            with contextlib.suppress(OSError):  # A file that cannot be removed is ignored.
                 os.unlink(entry.path)
             self._forget(entry.name)
 
-    def _read(self, entry: os.DirEntry[str], stamp: _Stamp) -> _Known:
-        """Read a file that is new or has changed, and say what it proposes."""
+    def _read(self, entry: os.DirEntry[str], stamp: _Stamp) -> _CachedFile:
+        """Read a new or changed file, and report the resulting change of candidates."""
         try:
             descriptor = os.open(entry.path, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK)
             with open(descriptor, "rb") as file:
-                said = AddressFile.decode_untrusted(file.read(FILE_BYTES_MAX))
+                content = AddressFile.decode_untrusted(file.read(FILE_BYTES_MAX))
         except PermissionError:
-            said = None
-        if said is not None and said.name + SUFFIX != entry.name:
-            said = None
+            content = None
+        if content is not None and content.name + SUFFIX != entry.name:
+            content = None
         candidate: Candidate | None = None
-        if said is not None and _process_lives(said.pid):
+        if content is not None and _process_exists(content.pid):
             candidate = Candidate(
-                address=Address(said.host, said.port),
+                address=Address(content.host, content.port),
                 source=self.name,
-                name=said.name,
+                name=content.name,
                 mismatch=None
-                if said.fingerprint == self._own.fingerprint
+                if content.fingerprint == self._own.fingerprint
                 else LinkFailure.OTHER_COOKIE,
             )
         before = self._known.get(entry.name)
-        known = _Known(stamp, said, candidate)
+        known = _CachedFile(stamp, content, candidate)
         self._known[entry.name] = known
         if (
             before is not None
@@ -245,15 +247,15 @@ def _stamp(status: os.stat_result) -> _Stamp:
     return (status.st_ino, status.st_size, status.st_mtime_ns)
 
 
-def _process_lives(pid: int) -> bool:
+def _process_exists(pid: int) -> bool:
     try:
         os.kill(pid, 0)
     except ProcessLookupError:
         return False
     except PermissionError:
-        return True  # The process lives, and belongs to another user.
+        return True  # The process exists and belongs to another user.
     return True
 
 
-def _nobody_listens(_: Candidate) -> None:
-    """Takes what is found before the start."""
+def _discard(_: Candidate) -> None:
+    """The callback before the start: it discards the result."""

@@ -1,7 +1,7 @@
-"""One question to a name server, in a thread of its own.
+"""Runs one blocking DNS lookup in a thread of its own.
 
-A name server may hang far longer than a daemon may take to stop. So the thread is a daemon thread,
-and an answer that comes after the end of the loop is dropped.
+A lookup may hang far longer than a shutdown may take. So the thread is a daemon thread, and a
+result that arrives after the loop has closed is dropped.
 """
 
 from __future__ import annotations
@@ -15,25 +15,25 @@ from typing import TypeVar
 T = TypeVar("T")
 
 
-def look_up_in_thread(ask: Callable[[], T], name: str) -> asyncio.Future[T]:
-    """What ``ask`` returns, or the OSError or UnicodeError that it raises. ``name``: of the
-    thread."""
+def look_up_in_thread(query: Callable[[], T], name: str) -> asyncio.Future[T]:
+    """Return a future for the result of ``query``, or for the OSError or UnicodeError that it
+    raises. ``name`` is the name of the thread."""
     loop = asyncio.get_running_loop()
-    answer: asyncio.Future[T] = loop.create_future()
+    future: asyncio.Future[T] = loop.create_future()
 
-    def settle(act: Callable[[], None]) -> None:
-        if not answer.done():
-            act()
+    def settle(complete: Callable[[], None]) -> None:
+        if not future.done():
+            complete()
 
     def run() -> None:
         try:
-            act = partial(answer.set_result, ask())
+            complete = partial(future.set_result, query())
         except (OSError, UnicodeError) as error:
-            act = partial(answer.set_exception, error)
+            complete = partial(future.set_exception, error)
         try:
-            loop.call_soon_threadsafe(settle, act)
+            loop.call_soon_threadsafe(settle, complete)
         except RuntimeError:
             return  # The daemon has stopped meanwhile.
 
     threading.Thread(target=run, name=name, daemon=True).start()
-    return answer
+    return future

@@ -1,17 +1,17 @@
-"""Daemons of one network find each other by multicast DNS (RFC 6762, RFC 6763).
+"""Discovery on the local network by multicast DNS and DNS-SD (RFC 6762, RFC 6763).
 
-How it works. The source announces this daemon and asks which others there are. It asks again every
-few seconds while a member is missing, because a switch may start later than the computers, and
-rarely for ever. When the own addresses or network adapters change, the source opens new sockets,
-announces the new addresses and asks again.
+The source announces this daemon and queries for others. It repeats the query every few seconds
+while a member is missing, because a switch may boot later than the computers, and at long intervals
+otherwise. When the local addresses or network adapters change, the source opens new sockets,
+announces the new addresses and queries again.
 
-All questions and answers go by multicast: several daemons of one machine share port 5353, and a
-unicast answer would reach one of them at random.
+All queries and responses are multicast: the daemons of one machine share port 5353, and a unicast
+response would reach one of them at random.
 
-Invariants: announcements are untrusted. A bounded number of them is remembered, every text field
-is checked before use, and addresses that no machine can have are dropped. A node of another cluster
-or cookie is proposed as such and named in the log once. Where multicast does not work, the daemon
-runs on: ``problem`` says why, and the source tries again.
+Invariants: announcements are untrusted. Only a bounded number is kept, every TXT field is validated
+before use, and non-unicast addresses are dropped. A node with a different cluster or cookie is
+proposed as a mismatch and logged once. If multicast does not work, the daemon keeps running:
+``problem`` gives the reason, and the source retries.
 
 This is the only module that imports zeroconf; it is imported only when mDNS is on.
 """
@@ -43,26 +43,26 @@ from parkingd.protocol.wire.messages import Address
 SERVICE_TYPE: Final = "_parkingd._tcp.local."
 
 FIRST_ROUND_S: Final = 0.6
-"""Answers to the first question come within 0.3 s. If it was lost, the second follows after 1 s."""
+"""Responses to the first query arrive within 0.3 s. If it is lost, the second follows after 1 s."""
 LOOK_S: Final = 1.0
-"""How often the source looks whether the own network has changed, or a question is due."""
+"""How often the source checks whether the local network has changed or a query is due."""
 MISSING_ROUND_S: Final = 15.0
-"""While a member is missing, the source asks in rounds of this length. A round has four questions,
-after 0, 1, 5 and 14 s, so a node that can be reached again is found within 9 s. Half: twice the
-questions. Double: it may take 16 s."""
+"""The length of a query round while a member is missing. A round has four queries, after 0, 1, 5
+and 14 s, so a node that becomes reachable is found within 9 s. Half the length would double the
+queries; twice the length could take 16 s to find the node."""
 ROUND_S: Final = 300.0
-"""The same when no member is missing. Two groups of nodes that never met, and whose announcements
-were lost, find each other after this long."""
+"""The length of a query round when no member is missing. Two groups of nodes that have never been
+in contact, and whose announcements were lost, find each other after this time."""
 READY_WAIT_S: Final = 1.0
 STOP_WAIT_S: Final = 1.0
 RESOLVE_WAIT_MS: Final = 3_000
 RESOLVING_MAX: Final = 16
-"""Announcements without their records that are asked about at one time."""
+"""The maximum number of concurrent queries for the missing records of announcements."""
 SILENCE_WAIT_S: Final = 5.0
-"""A daemon that has not heard its own announcement for this long takes multicast for blocked."""
+"""If a daemon does not receive its own announcement within this time, it reports mDNS blocked."""
 ADDRESSES_PER_SERVICE_MAX: Final = 4
-NAMED_MAX: Final = 64
-"""Foreign clusters named in the log; more of them are an attack, not a car park."""
+LOGGED_MAX: Final = 64
+"""The maximum number of other clusters that are logged. More than this indicates an attack."""
 
 _log = logging.getLogger("parkingd.discovery.mdns")
 
@@ -78,39 +78,39 @@ class MdnsSource:
         network: Callable[[], OwnNetwork],
         needs_discovery: Callable[[], bool] = lambda: False,
     ) -> None:
-        """``network``: the addresses and adapters of this machine now."""
+        """``network`` returns the current addresses and adapters of this machine."""
         self.problem: str | None = None
         self.malformed = 0
-        """Announcements that were dropped because of what they said."""
+        """The number of announcements that were dropped as invalid."""
         self.ignored = 0
-        """Announcements beyond the number that is remembered."""
+        """The number of announcements that were dropped because too many are tracked."""
         self._own = own
         self._network = network
         self._is_anybody_missing = needs_discovery
-        self._used = network()
+        self._bound_network = network()
         """The network for which the sockets were opened."""
         self._services: dict[str, tuple[Candidate, ...]] = {}
-        """Instance name -> what was proposed because of it; empty: being asked about."""
-        self._named: set[tuple[str, LinkFailure]] = set()
-        self._found: Callable[[Candidate], None] = _nobody_listens
+        """The candidates of each instance name; empty while the instance is being resolved."""
+        self._logged: set[tuple[str, LinkFailure]] = set()
+        self._found: Callable[[Candidate], None] = _discard
         self._zeroconf: AsyncZeroconf | None = None
         self._browser: AsyncServiceBrowser | None = None
         self._round_began_s = 0.0
         self._watching: asyncio.Task[None] | None = None
         self._tasks: set[asyncio.Task[None]] = set()
-        """What goes on over the present sockets."""
+        """The tasks that use the current sockets."""
         self._resolving = asyncio.Semaphore(RESOLVING_MAX)
-        self._own_heard = asyncio.Event()
+        self._own_received = asyncio.Event()
 
     @property
     def tracked(self) -> int:
-        """Announcements remembered now, at most `limits.CANDIDATES_MAX`."""
+        """The number of tracked announcements, at most `limits.CANDIDATES_MAX`."""
         return len(self._services)
 
     # --- start, change, stop -------------------------------------------------------------
 
     async def start(self, found: Callable[[Candidate], None]) -> None:
-        """Ask which daemons there are, wait 0.6 s for answers, and announce this one meanwhile."""
+        """Query for other daemons, announce this one, and wait 0.6 s for responses."""
         self._found = found
         self._watching = asyncio.get_running_loop().create_task(self._watch(), name="mdns watch")
         await self._open()
@@ -118,8 +118,8 @@ class MdnsSource:
             await asyncio.sleep(FIRST_ROUND_S)
 
     async def stop(self) -> None:
-        """Say goodbye and close, within 1 s."""
-        self._found = _nobody_listens
+        """Send the mDNS goodbye and close the sockets, within 1 s."""
+        self._found = _discard
         watching, self._watching = self._watching, None
         if watching is not None:
             watching.cancel()
@@ -127,7 +127,7 @@ class MdnsSource:
         await self._close()
 
     async def _watch(self) -> None:
-        """Open new sockets when the network has changed, and ask again when it is time."""
+        """Reopen the sockets when the network has changed, and query again when a round is due."""
         loop = asyncio.get_running_loop()
         while True:
             await asyncio.sleep(LOOK_S)
@@ -135,20 +135,20 @@ class MdnsSource:
             is_urgent = zeroconf is None or self._is_anybody_missing()
             round_s = MISSING_ROUND_S if is_urgent else ROUND_S
             is_due = loop.time() - self._round_began_s >= round_s
-            if self._network() != self._used or (zeroconf is None and is_due):
+            if self._network() != self._bound_network or (zeroconf is None and is_due):
                 await self._close()
                 for name in list(self._services):
                     self._replace(name, None)
                 await self._open()
             elif zeroconf is not None and is_due:
-                await self._ask(zeroconf)
+                await self._query(zeroconf)
 
     async def _open(self) -> None:
-        """Open sockets on the own networks; ``problem`` says why that failed."""
+        """Open sockets on the local networks. On failure, set ``problem``."""
         self._round_began_s = asyncio.get_running_loop().time()
-        self._used = self._network()
-        self._own_heard.clear()
-        interfaces = mdns_interfaces(self._used.addresses)
+        self._bound_network = self._network()
+        self._own_received.clear()
+        interfaces = mdns_interfaces(self._bound_network.addresses)
         try:
             zeroconf = AsyncZeroconf(interfaces=list(interfaces))
             self._zeroconf = zeroconf
@@ -160,11 +160,11 @@ class MdnsSource:
         if self._zeroconf is not zeroconf:
             return  # The source was stopped meanwhile.
         self.problem = None
-        await self._ask(zeroconf)
+        await self._query(zeroconf)
         self._spawn(self._announce(zeroconf, interfaces), "mdns announce")
 
-    async def _ask(self, zeroconf: AsyncZeroconf) -> None:
-        """Begin a round of questions: each new browser asks four times."""
+    async def _query(self, zeroconf: AsyncZeroconf) -> None:
+        """Start a query round: each new browser sends four queries."""
         self._round_began_s = asyncio.get_running_loop().time()
         browser, self._browser = self._browser, None
         if browser is not None:
@@ -200,7 +200,7 @@ class MdnsSource:
             _log.warning(event, extra={"values": {"reason": reason}})
         self.problem = what + reason
 
-    # --- the own announcement ------------------------------------------------------------
+    # --- this node's announcement---------------------------------------------------------
 
     async def _announce(self, zeroconf: AsyncZeroconf, interfaces: Sequence[str]) -> None:
         own = self._own
@@ -210,10 +210,10 @@ class MdnsSource:
             port=own.port,
             properties=own.text(),
             server=f"{own.instance}.local.",
-            parsed_addresses=[host.partition("%")[0] for host in self._used.addresses],
+            parsed_addresses=[host.partition("%")[0] for host in self._bound_network.addresses],
         )
         try:
-            # The name is new by construction: no need to ask for 1.2 s whether it is taken.
+            # The name is unique by construction, so the 1.2 s of conflict probing are skipped.
             announced = await zeroconf.async_register_service(service, cooperating_responders=True)
             await announced
         except (OSError, Error) as error:
@@ -221,8 +221,8 @@ class MdnsSource:
             return
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(SILENCE_WAIT_S):
-                await self._own_heard.wait()
-        if not self._own_heard.is_set():
+                await self._own_received.wait()
+        if not self._own_received.is_set():
             where = ", ".join(interfaces)
             what = f"nothing sent by multicast comes back on {where}: is UDP port 5353 blocked?"
             self._fail("mdns_blocked", "", what)
@@ -236,7 +236,7 @@ class MdnsSource:
         name: str,
         state_change: ServiceStateChange,
     ) -> None:
-        """Called by the browser, in the loop. Added and Updated are one: both bring records."""
+        """The browser's callback, run in the event loop. Added and Updated are handled alike."""
         if state_change is ServiceStateChange.Removed:
             self._replace(name, None)
             return
@@ -251,62 +251,62 @@ class MdnsSource:
             self.malformed += 1
             return
         if service.load_from_cache(zeroconf):
-            self._take(service)
+            self._on_resolved(service)
         elif name not in self._services:
             self._services[name] = ()
             self._spawn(self._resolve(zeroconf, service), "mdns resolve")
 
     async def _resolve(self, zeroconf: Zeroconf, service: AsyncServiceInfo) -> None:
-        """Ask for the records that did not come with the announcement."""
+        """Query for the records that did not arrive with the announcement."""
         try:
             async with self._resolving:
-                answered = await service.async_request(zeroconf, RESOLVE_WAIT_MS)
+                is_resolved = await service.async_request(zeroconf, RESOLVE_WAIT_MS)
         except (OSError, Error) as error:
-            answered = False
+            is_resolved = False
             _log.debug("mdns_resolve_failed", extra={"values": {"reason": _reason(error)}})
         if self._services.get(service.name) != ():
-            return  # The service was withdrawn, or its records came by themselves.
-        if answered:
-            self._take(service)
+            return  # The service was withdrawn, or its records arrived unsolicited.
+        if is_resolved:
+            self._on_resolved(service)
         else:
             del self._services[service.name]
 
-    def _take(self, service: AsyncServiceInfo) -> None:
-        """An announcement with all its records."""
-        said = Announcement.from_text_untrusted(service.properties)
-        if said is None or service.port != said.port:
+    def _on_resolved(self, service: AsyncServiceInfo) -> None:
+        """Process an announcement whose records are complete."""
+        peer = Announcement.from_text_untrusted(service.properties)
+        if peer is None or service.port != peer.port:
             self.malformed += 1
             _log.debug("mdns_malformed", extra={"values": {"instance": service.name[:64]}})
             self._replace(service.name, None)
             return
-        if (said.replica, said.incarnation) == (self._own.replica, self._own.incarnation):
-            self._own_heard.set()
+        if (peer.replica, peer.incarnation) == (self._own.replica, self._own.incarnation):
+            self._own_received.set()
             self._replace(service.name, None)
             return
         mismatch: LinkFailure | None = None
-        if said.cluster != self._own.cluster:
+        if peer.cluster != self._own.cluster:
             mismatch = LinkFailure.OTHER_CLUSTER
-        elif said.fingerprint != self._own.fingerprint:
+        elif peer.fingerprint != self._own.fingerprint:
             mismatch = LinkFailure.OTHER_COOKIE
         hosts = filter(self._is_worth_dialling, service.parsed_scoped_addresses())
-        nearest = nearest_first(map(with_zone_name, hosts), self._used.addresses)
+        nearest = nearest_first(map(with_zone_name, hosts), self._bound_network.addresses)
         self._replace(
             service.name,
             tuple(
-                Candidate(Address(host, said.port), self.name, said.name, mismatch)
+                Candidate(Address(host, peer.port), self.name, peer.name, mismatch)
                 for host in nearest[:ADDRESSES_PER_SERVICE_MAX]
             ),
         )
         if mismatch is not None:
-            self._name_once(said, mismatch)
+            self._log_mismatch(peer, mismatch)
 
     def _is_worth_dialling(self, host: str) -> bool:
         """A loopback address is of use only to a daemon that has no other address itself."""
-        is_on_loopback = all(map(is_loopback, self._used.addresses))
+        is_on_loopback = all(map(is_loopback, self._bound_network.addresses))
         return dialable(host) and (is_on_loopback or not is_loopback(host))
 
     def _replace(self, service_name: str, candidates: tuple[Candidate, ...] | None) -> None:
-        """Propose what an instance says now, withdraw what only it said before."""
+        """Propose an instance's new candidates, and withdraw old ones that no instance has."""
         before = self._services.pop(service_name, ())
         if candidates:
             self._services[service_name] = candidates
@@ -320,14 +320,14 @@ class MdnsSource:
             if new not in before:
                 self._found(new)
 
-    def _name_once(self, said: Announcement, mismatch: LinkFailure) -> None:
-        key = (said.cluster, mismatch)
-        if key in self._named or len(self._named) >= NAMED_MAX:
+    def _log_mismatch(self, peer: Announcement, mismatch: LinkFailure) -> None:
+        key = (peer.cluster, mismatch)
+        if key in self._logged or len(self._logged) >= LOGGED_MAX:
             return
-        self._named.add(key)
+        self._logged.add(key)
         _log.info(
             f"mdns_{mismatch.value}",
-            extra={"values": {"cluster": said.cluster, "peer": said.name}},
+            extra={"values": {"cluster": peer.cluster, "peer": peer.name}},
         )
 
     def _spawn(self, work: Coroutine[object, object, None], name: str) -> None:
@@ -337,7 +337,7 @@ class MdnsSource:
 
 
 def mdns_interfaces(addresses: Sequence[str]) -> tuple[str, ...]:
-    """The own addresses on whose networks to speak, loopback only if there is no other."""
+    """The local addresses on which to run mDNS; loopback only if there is no other."""
     return tuple(host for host in addresses if not is_loopback(host)) or (LOOPBACK,)
 
 
@@ -346,5 +346,5 @@ def _reason(error: BaseException) -> str:
     return strerror or str(error) or type(error).__name__
 
 
-def _nobody_listens(_: Candidate) -> None:
-    """Takes what is found before the start and after the stop."""
+def _discard(_: Candidate) -> None:
+    """The callback before the start and after the stop: it discards the result."""

@@ -1,4 +1,4 @@
-"""What all sources propose, together: an address is gone when the last of them has withdrawn it."""
+"""The union of the candidates of all sources. An address is gone when no source proposes it."""
 
 from __future__ import annotations
 
@@ -14,8 +14,8 @@ class Proposals:
         self._candidates: dict[tuple[Address, str], Candidate] = {}
 
     def heard(self, candidate: Candidate) -> Candidate:
-        """What to tell the node. If one source withdraws an address that another source still
-        proposes, this is the candidate of the other source."""
+        """Record a candidate or its withdrawal, and return what to report to the node. If another
+        source still proposes a withdrawn address, that is the other source's candidate."""
         key = (candidate.address, candidate.source)
         if not candidate.gone:
             self._candidates[key] = candidate
@@ -23,7 +23,3 @@ class Proposals:
         self._candidates.pop(key, None)
         others = (each for (at, _), each in self._candidates.items() if at == candidate.address)
         return next(others, candidate)
-
-    def all(self) -> list[Candidate]:
-        """Everything that is proposed now: what a new node has to be told."""
-        return list(self._candidates.values())

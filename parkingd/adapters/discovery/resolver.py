@@ -1,19 +1,18 @@
-"""Asks name servers for the SRV records of a service and for the addresses behind them.
+"""A DNS client that resolves the SRV records of a service and the addresses of their targets.
 
-How it works. `look_up` asks once, over UDP and over TCP where an answer was cut off, and returns
-what came back: the targets in their order, each with its addresses or with what went wrong. It
-blocks, and is made for a thread of its own, where it runs a small event loop: a name server may
-send 64 KiB that take dnspython eight seconds to take apart (3,000 records with names of 126
-labels), and the daemon's loop has heartbeats to send meanwhile. Every look-up reads resolv.conf
-anew, because networks come and go.
+`look_up` queries once, over UDP, and over TCP if the response is truncated. It returns the targets
+in order, each with its addresses or its error. It blocks, and is meant for a thread of its own,
+where it runs a small event loop: a name server may send 64 KiB that take dnspython eight seconds to
+parse (3,000 records with names of 126 labels), and the daemon's loop must send heartbeats
+meanwhile. Every lookup rereads resolv.conf, because the network may have changed.
 
-A service may be named in short, with one label behind it, such as ``_gossip._tcp.parkingd``. Such a
-name is asked for below each search domain of resolv.conf first: a pod of Kubernetes finds its
-namespace and the domain of its cluster there.
+A service may have a short name, with a single domain label, such as ``_gossip._tcp.parkingd``. Such
+a name is tried in each search domain of resolv.conf first, which is where a Kubernetes pod finds
+its namespace and its cluster domain.
 
-Invariants: a name server can say whatever it likes, or nothing: the answer is a value, never an
-exception. Waiting is bounded by the monotonic clock, because dnspython looks at the wall clock.
-No name server is asked about more targets than are used, nor about many at a time.
+Invariants: whatever a name server sends or fails to send, the result is a value and never an
+exception. Timeouts use the monotonic clock, because dnspython uses the wall clock. Only the targets
+that are used are resolved, and only a few at a time.
 
 This is the only module that imports dnspython; it is imported only when SRV records are used.
 
@@ -41,48 +40,48 @@ from parkingd.protocol.limits import CANDIDATES_MAX
 from parkingd.protocol.wire.messages import Address
 
 LIFETIME_S: Final = 3.0
-"""The time for one question, over all servers and both transports. Less: a busy server counts as
-silent. More: a daemon whose name server is dead founds its lot that much later."""
+"""The timeout of one query, over all servers and both transports. With less, a busy server counts
+as down. With more, a daemon whose name server is down founds its lot that much later."""
 ATTEMPT_S: Final = 1.0
-"""The time for one server. Three servers are asked within `LIFETIME_S`, so that an answer comes
-even if the first server is dead."""
+"""The timeout for one server. Three servers are tried within `LIFETIME_S`, so a query succeeds even
+if the first server is down."""
 SLACK_S: Final = 1.0
-"""dnspython looks at its lifetime only between attempts."""
+"""Added to the outer timeout, because dnspython checks its lifetime only between attempts."""
 ROUND_S: Final = 5.0
-"""The time for the SRV records and all addresses behind them."""
+"""The timeout for the SRV records and the addresses of all their targets."""
 ASKING_MAX: Final = 16
-"""Targets looked up at a time: 256 of them take 0.35 s where the server is near."""
+"""The number of targets resolved concurrently. 256 targets take 0.35 s with a nearby server."""
 SEARCH_DOMAINS_MAX: Final = 6
-"""Kubernetes writes three, and those of the machine follow."""
+"""Kubernetes lists three search domains, followed by those of the host."""
 TEXT_LENGTH_MAX: Final = 300
-"""The greatest length of one sentence about what happened. A name of 255 bytes may need four
-letters for each byte."""
+"""The maximum length of an error description. A name of 255 bytes may need four characters per byte
+when it is escaped."""
 
 RESOLV_CONF: Final = Path("/etc/resolv.conf")
 
 _ABSENT: Final = ("nxdomain", "empty")
-"""The name server has answered, and knows no such service there."""
+"""The states that mean that the name server responded and has no such service."""
 _ADDRESS_KINDS: Final = (dns.rdatatype.A, dns.rdatatype.AAAA)
 
 
 @dataclass(frozen=True, slots=True)
 class Trouble:
-    """A question that brought nothing usable."""
+    """A query that returned nothing usable."""
 
     question: str
     state: str
-    """One word for `discover`."""
+    """The state that `discover` shows."""
     detail: str
 
 
 @dataclass(frozen=True, slots=True)
 class Target:
-    """Where a service is said to listen."""
+    """The target of one SRV record."""
 
     host: str
     port: int
     found: tuple[str, ...] | Trouble
-    """Its IP addresses, at least one, untrusted; or why there are none."""
+    """The target's IP addresses (at least one, untrusted), or the reason why there are none."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -92,9 +91,9 @@ class Answer:
     targets: tuple[Target, ...]
     """The targets by priority, then by name; at most `limits.CANDIDATES_MAX`."""
     named: int
-    """Different targets in the answer, used or not."""
+    """The number of distinct targets in the response, including unused ones."""
     servers: str
-    """The name servers that were asked."""
+    """The name servers that were queried."""
 
 
 _Found: TypeAlias = tuple[str, ...] | Trouble
@@ -103,10 +102,10 @@ _Found: TypeAlias = tuple[str, ...] | Trouble
 def look_up(
     service: str, server: Address | None, resolv_conf: Path = RESOLV_CONF
 ) -> Answer | Trouble:
-    """Ask for the SRV records of ``service`` and for the addresses of their targets.
+    """Resolve the SRV records of ``service`` and the addresses of their targets.
 
-    ``server``: the name server; None: those of ``resolv_conf``. Blocks for `ROUND_S` at most, and
-    beyond that only while an answer that has arrived is taken apart.
+    ``server`` is the name server; None means those of ``resolv_conf``. Blocks for at most
+    `ROUND_S`, plus the time to parse a response that has already arrived.
     """
     return asyncio.run(_look_up(service, server, resolv_conf))
 
@@ -115,11 +114,11 @@ async def _look_up(service: str, server: Address | None, resolv_conf: Path) -> A
     loop = asyncio.get_running_loop()
     deadline_s = loop.time() + ROUND_S
     try:
-        asking = _Asking(server, resolv_conf)
+        client = _DnsClient(server, resolv_conf)
     except (dns.exception.DNSException, OSError, ValueError) as error:
-        what = f"no name server to ask: {error}; --dns can name one"
-        return Trouble(service, "no_resolver", _short(what))
-    answer = await asking.service(dns.name.from_text(service))
+        detail = f"no name server to ask: {error}; --dns can name one"
+        return Trouble(service, "no_resolver", _truncated(detail))
+    answer = await client.service(dns.name.from_text(service))
     if isinstance(answer, Trouble):
         return answer
     ordered = sorted(answer, key=lambda it: (it.priority, _text(it.target.canonicalize()), it.port))
@@ -127,13 +126,13 @@ async def _look_up(service: str, server: Address | None, resolv_conf: Path) -> A
     used = wanted[:CANDIDATES_MAX]
     known = _additional(answer)
     hosts = {host for host, port in used if port and host != dns.name.root and host not in known}
-    known |= await asking.addresses(hosts, deadline_s - loop.time())
+    known |= await client.addresses(hosts, deadline_s - loop.time())
     targets = (Target(_text(host), port, _found(host, port, known)) for host, port in used)
-    return Answer(tuple(targets), len(wanted), asking.servers)
+    return Answer(tuple(targets), len(wanted), client.servers)
 
 
 def _additional(answer: dns.resolver.Answer) -> dict[dns.name.Name, _Found]:
-    """The addresses that came along, whatever they belong to."""
+    """All addresses in the additional section of the response, by host."""
     found: dict[dns.name.Name, tuple[str, ...]] = {}
     for records in answer.response.additional:
         if records.rdtype in _ADDRESS_KINDS:
@@ -151,37 +150,37 @@ def _found(host: dns.name.Name, port: int, known: Mapping[dns.name.Name, _Found]
     return known[host]
 
 
-class _Asking:
-    """The name servers, and how to ask them."""
+class _DnsClient:
+    """Sends queries to the configured name servers."""
 
     def __init__(self, server: Address | None, resolv_conf: Path) -> None:
-        """Raises DNSException, OSError or ValueError if there is no name server to ask."""
+        """Raises DNSException, OSError or ValueError if there is no name server."""
         if server is None:
             self._resolver = dns.asyncresolver.Resolver(str(resolv_conf))
         else:
             self._resolver = dns.asyncresolver.Resolver(configure=False)
             self._resolver.nameservers = [server.host]
             self._resolver.port = server.port
-        self._resolver.timeout = ATTEMPT_S  # Whatever resolv.conf says.
+        self._resolver.timeout = ATTEMPT_S  # Overrides resolv.conf.
         addresses = (Address(str(n), self._resolver.port) for n in self._resolver.nameservers)
-        self.servers = _short(", ".join(map(str, addresses)))
+        self.servers = _truncated(", ".join(map(str, addresses)))
 
     async def service(self, name: dns.name.Name) -> dns.resolver.Answer | Trouble:
-        """Ask for the SRV records of a full name, or of a short one below the search domains."""
+        """Query the SRV records of a full name, or of a short name in each search domain."""
         first: Trouble | None = None
-        for full in (*self._completions(name), name):
-            answer = await self.ask(full, dns.rdatatype.SRV)
+        for full in (*self._expansions(name), name):
+            answer = await self.query(full, dns.rdatatype.SRV)
             if not isinstance(answer, Trouble):
                 return answer
-            # What failed below the first domain says most: the others are not where it should be.
+            # Report the first failure: the service is expected in the first search domain.
             first = first or replace(answer, question=_text(name))
             if answer.state not in _ABSENT:
                 break
         assert first is not None
         return first
 
-    def _completions(self, name: dns.name.Name) -> list[dns.name.Name]:
-        """The full names that a short one may stand for; none for a full one."""
+    def _expansions(self, name: dns.name.Name) -> list[dns.name.Name]:
+        """The expansions of a short name in the search domains; none for a full name."""
         labels = [label for label in name.labels if label and not label.startswith(b"_")]
         if len(labels) > 1:
             return []
@@ -192,55 +191,55 @@ class _Asking:
                 found.append(relative.concatenate(domain))
         return found
 
-    async def ask(
+    async def query(
         self, name: dns.name.Name, kind: dns.rdatatype.RdataType
     ) -> dns.resolver.Answer | Trouble:
-        """Ask for the records of one kind of a full name."""
-        silence = f"no answer within {LIFETIME_S:.0f} s"
+        """Query the records of one type for a full name."""
+        timed_out = f"no answer within {LIFETIME_S:.0f} s"
         try:
             async with asyncio.timeout(LIFETIME_S + SLACK_S):
                 return await self._resolver.resolve(name, kind, search=False, lifetime=LIFETIME_S)
-        except TimeoutError:  # The wall clock was put back meanwhile.
-            return self._trouble(name, "timeout", silence)
+        except TimeoutError:  # The wall clock was set back during the query.
+            return self._failure(name, "timeout", timed_out)
         except dns.resolver.NXDOMAIN:
-            what = f"there is no such name as {_text(name)}"
-            return self._trouble(name, "nxdomain", what)
+            detail = f"there is no such name as {_text(name)}"
+            return self._failure(name, "nxdomain", detail)
         except dns.resolver.NoAnswer:
-            what = f"the name has no {dns.rdatatype.to_text(kind)} record"
-            return self._trouble(name, "empty", what)
+            detail = f"the name has no {dns.rdatatype.to_text(kind)} record"
+            return self._failure(name, "empty", detail)
         except dns.exception.Timeout as error:
-            _, said = _last_said(error.kwargs.get("errors", ()))
-            return self._trouble(name, "timeout", f"{silence}; {said}" if said else silence)
+            _, detail = _last_error(error.kwargs.get("errors", ()))
+            return self._failure(name, "timeout", f"{timed_out}; {detail}" if detail else timed_out)
         except dns.resolver.NoNameservers as error:
-            return self._trouble(name, *_last_said(error.kwargs["errors"]))
+            return self._failure(name, *_last_error(error.kwargs["errors"]))
         except dns.exception.DNSException as error:
-            return self._trouble(name, "malformed", str(error))
+            return self._failure(name, "malformed", str(error))
 
-    def _trouble(self, name: dns.name.Name, state: str, what: str) -> Trouble:
-        return Trouble(_text(name), state, _short(f"asked {self.servers}: {what}"))
+    def _failure(self, name: dns.name.Name, state: str, detail: str) -> Trouble:
+        return Trouble(_text(name), state, _truncated(f"asked {self.servers}: {detail}"))
 
     async def addresses(
         self, hosts: Collection[dns.name.Name], within_s: float
     ) -> dict[dns.name.Name, _Found]:
-        """IPv4 and IPv6 addresses of each host, in no fixed order, so that each gets its turn."""
+        """Resolve the IPv4 and IPv6 addresses of the hosts, in random order to avoid starvation."""
         limit = asyncio.Semaphore(ASKING_MAX)
         order = random.sample(list(hosts), len(hosts))
-        asked = {host: asyncio.create_task(self._addresses(host, limit)) for host in order}
-        if asked:
-            await asyncio.wait(asked.values(), timeout=within_s)
+        tasks = {host: asyncio.create_task(self._addresses(host, limit)) for host in order}
+        if tasks:
+            await asyncio.wait(tasks.values(), timeout=within_s)
         found: dict[dns.name.Name, _Found] = {}
-        for host, task in asked.items():
+        for host, task in tasks.items():
             if task.done():
                 found[host] = task.result()
             else:
                 task.cancel()
-                found[host] = self._trouble(host, "timeout", f"no answer within {ROUND_S:.0f} s")
+                found[host] = self._failure(host, "timeout", f"no answer within {ROUND_S:.0f} s")
         return found
 
     async def _addresses(self, host: dns.name.Name, limit: asyncio.Semaphore) -> _Found:
         async with limit:
-            answers = await asyncio.gather(*(self.ask(host, kind) for kind in _ADDRESS_KINDS))
-        troubles = [answer for answer in answers if isinstance(answer, Trouble)]
+            answers = await asyncio.gather(*(self.query(host, kind) for kind in _ADDRESS_KINDS))
+        failures = [answer for answer in answers if isinstance(answer, Trouble)]
         found = [
             record.address
             for answer in answers
@@ -249,41 +248,40 @@ class _Asking:
         ]
         if found:
             return tuple(found)
-        if all(trouble.state == "empty" for trouble in troubles):
-            return self._trouble(host, "empty", "the name has neither an A nor an AAAA record")
-        return next(trouble for trouble in troubles if trouble.state != "empty")
+        if all(failure.state == "empty" for failure in failures):
+            return self._failure(host, "empty", "the name has neither an A nor an AAAA record")
+        return next(failure for failure in failures if failure.state != "empty")
 
 
-def _last_said(errors: Iterable[dns.resolver.ErrorTuple]) -> tuple[str, str]:
-    """State and sentence: what the last server that did not keep silent said instead."""
-    state, said = "unreachable", ""
+def _last_error(errors: Iterable[dns.resolver.ErrorTuple]) -> tuple[str, str]:
+    """The state and the description of the last error that was not a timeout."""
+    state, detail = "unreachable", ""
     for _, by_tcp, _, error, _ in errors:
         over = " over TCP" if by_tcp else ""
         match error:
             case str(code):
-                state, said = code.lower(), f"the server says {code}"
+                state, detail = code.lower(), f"the server says {code}"
             case dns.exception.Timeout():
                 pass
             case OSError():
-                state, said = (
+                state, detail = (
                     "unreachable",
                     f"{error.strerror or str(error) or type(error).__name__}{over}",
                 )
             case dns.message.Truncated():
-                said = "the answer is too long for UDP, and over TCP there is none"
+                detail = "the answer is too long for UDP, and over TCP there is none"
             case _:
-                what = str(error) or type(error).__name__
-                state, said = "malformed", f"what came back{over} is no answer: {what}"
-    return state, said
+                detail = str(error) or type(error).__name__
+                state, detail = "malformed", f"what came back{over} is no answer: {detail}"
+    return state, detail
 
 
 def _text(name: dns.name.Name) -> str:
-    """The name as people write it: without the last dot, and with unprintable characters
-    escaped."""
+    """The name for display: without the final dot, and with unprintable characters escaped."""
     return name.to_text(omit_final_dot=True)
 
 
-def _short(text: str) -> str:
-    """The text on one line, cut off where it is too long."""
+def _truncated(text: str) -> str:
+    """The text on one line, truncated to `TEXT_LENGTH_MAX`."""
     line = " ".join(text.split())
     return line if len(line) <= TEXT_LENGTH_MAX else f"{line[: TEXT_LENGTH_MAX - 3]}..."

@@ -1,4 +1,4 @@
-"""All sources of one daemon: started together, heard together, stopped together."""
+"""Runs all discovery sources of one daemon and merges their results."""
 
 from __future__ import annotations
 
@@ -12,40 +12,40 @@ from parkingd.protocol.facts import Candidate, DiscoveryReady, Fact, Finding
 from parkingd.protocol.wire.messages import Address
 
 JOINED_MAX: Final = 64
-"""Each address that was named while the daemon ran has a task of its own."""
+"""The maximum number of addresses added at run time. Each has a task of its own."""
 
 
 class Source(Protocol):
-    """Where candidate addresses come from."""
+    """A source of candidate addresses."""
 
     async def start(self, found: Callable[[Finding], None]) -> None:
-        """Propose what is known now, and go on in the background; bounded at 6 s."""
+        """Propose the initial candidates within 6 s, and continue in the background."""
 
     async def stop(self) -> None:
-        """Say goodbye; bounded at 1 s."""
+        """Stop the source, within 1 s."""
 
 
 class Search:
-    """What the sources of this daemon have found. A new node of the daemon is told all of it
-    again."""
+    """The discovery sources of one daemon, and the candidates that they have found since its
+    start."""
 
     def __init__(self, on_fact: Callable[[Fact], None]) -> None:
-        """``on_fact``: what to tell the node."""
+        """``on_fact`` passes a fact to the node."""
         self._on_fact = on_fact
         self._proposals = Proposals()
         self._sources: list[Source] = []
         self._joined: dict[Address, asyncio.Task[None]] = {}
-        """The addresses that were named while the daemon ran."""
+        """The addresses that were added at run time."""
         self._ready: DiscoveryReady | None = None
 
     @property
     def is_ready(self) -> bool:
-        """Whether every source has proposed what it knew at the start."""
+        """Whether every source has finished its first round."""
         return self._ready is not None
 
     async def start(self, sources: Iterable[Source], *, has_peers: bool) -> None:
-        """Start the sources, and wait until all have proposed what they know.
-        ``has_peers``: see `DiscoveryReady`."""
+        """Start the sources, and wait until all have finished their first round. For ``patient``
+        see `DiscoveryReady`."""
         first = list(sources)
         self._sources += first
         await asyncio.gather(*(source.start(self._found) for source in first))
@@ -53,8 +53,8 @@ class Search:
         self._on_fact(self._ready)
 
     def look_at(self, address: Address) -> bool:
-        """Look for a node at this address too, from now on until the daemon ends. False if there
-        are too many such addresses."""
+        """Add a peer address, which is used until the daemon stops. Return False if too many
+        addresses have been added."""
         if address in self._joined:
             return True
         if len(self._joined) >= JOINED_MAX:
@@ -70,11 +70,6 @@ class Search:
             await asyncio.wait(self._joined.values(), timeout=FIRST_ROUND_S)
         if self._sources:
             await asyncio.gather(*(source.stop() for source in self._sources))
-
-    def known(self) -> list[Fact]:
-        """What a new node has to be told."""
-        ready = [self._ready] if self._ready is not None else []
-        return [*self._proposals.all(), *ready]
 
     def _found(self, finding: Finding) -> None:
         if isinstance(finding, Candidate):

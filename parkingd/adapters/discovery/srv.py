@@ -1,16 +1,15 @@
-"""Nodes that a name server knows: ``--srv NAME``, the SRV records of a service.
+"""Discovery by DNS SRV records: ``--srv NAME``.
 
-How it works. The name is asked for at the start, every 2 s while no member is alive, and every
-10 s after that, each time a little sooner or later, because daemons that start together should not
-ask together. Every address behind every target is proposed. If two addresses lead to one node, this
-shows when they are greeted. There is one look-up at a time, and the loop waits for it only for a
-bounded time.
+The name is resolved at the start, every 2 s while no other member is alive, and every 10 s
+otherwise. The intervals have jitter, so that daemons that start together do not query together.
+Every address of every target is proposed; the hello exchange reveals whether two addresses belong
+to one node. One lookup runs at a time, and the source waits for it with a timeout.
 
-Invariants: a failed, empty or useless answer withdraws nothing; an address is withdrawn when
-several good answers in a row did not contain it, and not while the addresses of its target cannot
-be looked up; an answer is untrusted (bounded in targets and addresses, and only what can be
-dialled is proposed); nothing here raises for what a name server says: what failed is reported as
-`LookUp`, at every failure anew, and goes when it has been answered.
+Invariants: a failed, empty or unusable response withdraws nothing. An address is withdrawn after
+several consecutive successful responses without it, but not while its target cannot be resolved.
+Responses are untrusted: targets and addresses are bounded, and only unicast addresses are proposed.
+No response raises an exception: every failure is reported as a `LookUp`, which is cleared when the
+query succeeds.
 
 Source: RFC 2782.
 """
@@ -32,20 +31,20 @@ from parkingd.protocol.limits import CANDIDATES_MAX
 from parkingd.protocol.wire.messages import Address
 
 ALONE_INTERVAL_S: Final = 2.0
-"""Half: twice the queries of every node that starts. Double: other nodes are found that much
-later."""
+"""Half the interval would double the queries of every starting node. Twice the interval would delay
+discovery accordingly."""
 INTERVAL_S: Final = 10.0
-"""Members tell each other where the others are. These queries find a node that no member knows."""
+"""Members gossip each other's addresses, so these queries only find nodes that no member knows."""
 JITTER: Final = 0.2
-"""The part of an interval by which it may be shorter or longer."""
+"""The fraction by which an interval varies at random, in either direction."""
 ROUND_WAIT_S: Final = ROUND_S + 1.0
-"""Only a look-up with a very long answer lasts longer than this: taking it apart needs time."""
+"""A lookup takes longer than this only while it parses a very long response."""
 WITHDRAW_AFTER: Final = 6
-"""Good answers in a row without an address: name servers may answer with some of them in turn."""
+"""Consecutive responses without an address before it is withdrawn: servers may rotate subsets."""
 ADDRESSES_PER_TARGET_MAX: Final = 8
 
-Ask = Callable[[], Answer | Trouble]
-"""One look-up; blocks."""
+Query = Callable[[], Answer | Trouble]
+"""One blocking lookup."""
 
 _log = logging.getLogger("parkingd.discovery.srv")
 
@@ -53,38 +52,38 @@ _log = logging.getLogger("parkingd.discovery.srv")
 @dataclass(slots=True)
 class _Proposal:
     target: tuple[str, int]
-    """The host and port that led to this address last."""
+    """The target that most recently resolved to this address."""
     candidate: Candidate
     absences: int = 0
-    """Good answers since one contained this address."""
+    """The number of successful responses since one contained this address."""
 
 
 class SrvSource:
-    """Asks for the records of one service, again and again, and proposes what they lead to."""
+    """Polls the SRV records of one service and proposes the addresses of their targets."""
 
     name: Final = "srv"
 
-    def __init__(self, service: str, ask: Ask, is_alone: Callable[[], bool]) -> None:
-        """``is_alone``: whether no member is alive, so that the next answer is waited for."""
+    def __init__(self, service: str, query: Query, is_alone: Callable[[], bool]) -> None:
+        """``is_alone`` returns whether no other member is alive, which shortens the interval."""
         self._service = service
-        self._ask = ask
+        self._query = query
         self._is_alone = is_alone
         self._proposals: dict[Address, _Proposal] = {}
         self._failures: dict[str, LookUp] = {}
         self._state = ""
-        self._found: Callable[[Finding], None] = _nobody_listens
+        self._found: Callable[[Finding], None] = _discard
         self._pending: asyncio.Future[Answer | Trouble] | None = None
         self._task: asyncio.Task[None] | None = None
 
     async def start(self, found: Callable[[Finding], None]) -> None:
-        """Ask once, 6 s at most, and go on in the background."""
+        """Resolve once, within 6 s, and keep polling in the background."""
         self._found = found
         await self._round()
-        self._task = asyncio.get_running_loop().create_task(self._keep_asking(), name="srv")
+        self._task = asyncio.get_running_loop().create_task(self._poll(), name="srv")
 
     async def stop(self) -> None:
-        """Stop asking; a look-up under way is left to its thread."""
-        self._found = _nobody_listens
+        """Stop polling. A running lookup is abandoned to its thread."""
+        self._found = _discard
         if self._pending is not None:
             self._pending.cancel()
         if self._task is not None:
@@ -92,7 +91,7 @@ class SrvSource:
             await asyncio.wait({self._task}, timeout=1.0)
             self._task = None
 
-    async def _keep_asking(self) -> None:
+    async def _poll(self) -> None:
         loop = asyncio.get_running_loop()
         while True:
             due_s = loop.time() + about(INTERVAL_S)
@@ -103,64 +102,66 @@ class SrvSource:
             await self._round()
 
     async def _round(self) -> None:
-        """Ask, unless that is being done already, and wait for the answer."""
+        """Start a lookup, unless one is running, and wait for its result."""
         if self._pending is None:
-            self._pending = look_up_in_thread(self._ask, "srv look-up")
-            self._pending.add_done_callback(self._answered)
+            self._pending = look_up_in_thread(self._query, "srv look-up")
+            self._pending.add_done_callback(self._on_lookup_done)
         await asyncio.wait({self._pending}, timeout=ROUND_WAIT_S)
         if self._pending is not None:
             late = f"no answer within {ROUND_WAIT_S:.0f} s, still waiting"
             self._failed(Trouble(self._service, "timeout", late))
 
-    def _answered(self, future: asyncio.Future[Answer | Trouble]) -> None:
+    def _on_lookup_done(self, future: asyncio.Future[Answer | Trouble]) -> None:
         self._pending = None
         if future.cancelled():
             return
         match future.result():
-            case Trouble() as trouble:
-                self._failed(trouble)
+            case Trouble() as failure:
+                self._failed(failure)
             case Answer() as answer:
-                self._heard(answer)
+                self._on_response(answer)
 
-    def _failed(self, trouble: Trouble, others: Sequence[Trouble] = ()) -> None:
-        """No answer, or none of use: everything that was proposed stays."""
-        self._show([trouble, *others])
-        if self._note(trouble.state):
-            values = {"service": self._service, "state": trouble.state, "reason": trouble.detail}
-            _log.warning("srv_failed", extra={"values": values, "limit_key": trouble.state})
+    def _failed(self, failure: Trouble, others: Sequence[Trouble] = ()) -> None:
+        """Report a failed or unusable lookup. All candidates remain."""
+        self._report_failures([failure, *others])
+        if self._update_state(failure.state):
+            values = {"service": self._service, "state": failure.state, "reason": failure.detail}
+            _log.warning("srv_failed", extra={"values": values, "limit_key": failure.state})
 
-    def _heard(self, answer: Answer) -> None:
-        """What the name server says: troubles are shown, addresses proposed and withdrawn."""
+    def _on_response(self, answer: Answer) -> None:
+        """Process a response: report its failures, and propose and withdraw addresses."""
         proposals: dict[Address, _Proposal] = {}
-        troubles: list[Trouble] = []
+        errors: list[Trouble] = []
         for target in answer.targets:
             match self._usable(target):
-                case Trouble() as trouble:
-                    troubles.append(trouble)
+                case Trouble() as failure:
+                    errors.append(failure)
                 case candidates:
                     where = (target.host, target.port)
                     for candidate in candidates:
                         proposals.setdefault(candidate.address, _Proposal(where, candidate))
         if not proposals:
             what = f"asked {answer.servers}: of {answer.named} targets none can be dialled"
-            self._failed(Trouble(self._service, "unusable", what), troubles)
+            self._failed(Trouble(self._service, "unusable", what), errors)
             return
         if answer.named > len(answer.targets):
             what = f"{answer.named} targets, of which {len(answer.targets)} are used"
-            troubles.insert(0, Trouble(self._service, "too_many", what))
-        self._show(troubles)
-        if self._note("answered"):
+            errors.insert(0, Trouble(self._service, "too_many", what))
+        self._report_failures(errors)
+        if self._update_state("answered"):
             values = {"service": self._service, "addresses": len(proposals)}
             _log.info("srv_answered", extra={"values": values, "limit_key": "answered"})
-        unknown = {(t.host, t.port) for t in answer.targets if isinstance(t.found, Trouble)}
-        self._withdraw(proposals, unknown)
+        unresolved = {(t.host, t.port) for t in answer.targets if isinstance(t.found, Trouble)}
+        self._withdraw(proposals, unresolved)
         self._propose(proposals)
 
-    def _withdraw(self, proposals: dict[Address, _Proposal], unknown: set[tuple[str, int]]) -> None:
-        """Withdraw addresses that `WITHDRAW_AFTER` good answers in a row did not contain.
-        ``unknown``: targets whose addresses could not be looked up this time."""
+    def _withdraw(
+        self, proposals: dict[Address, _Proposal], unresolved: set[tuple[str, int]]
+    ) -> None:
+        """Withdraw addresses that `WITHDRAW_AFTER` consecutive responses did not contain.
+        ``unresolved``: targets whose addresses could not be looked up this time."""
         for address, known in list(self._proposals.items()):
-            if address in proposals or known.target in unknown:
+            if address in proposals or known.target in unresolved:
                 continue
             known.absences += 1
             if known.absences >= WITHDRAW_AFTER:
@@ -177,7 +178,7 @@ class SrvSource:
                 self._found(proposal.candidate)
 
     def _usable(self, target: Target) -> list[Candidate] | Trouble:
-        """The candidates behind one target, or the reason why there are none."""
+        """The candidates of one target, or the reason why there are none."""
         if isinstance(target.found, Trouble):
             return target.found
         where = f"{target.host}:{target.port}"
@@ -191,11 +192,11 @@ class SrvSource:
             for host in hosts[:ADDRESSES_PER_TARGET_MAX]
         ]
 
-    def _show(self, troubles: Sequence[Trouble]) -> None:
-        """Report what failed now, and take back what failed before."""
+    def _report_failures(self, errors: Sequence[Trouble]) -> None:
+        """Report the current failures, and clear those that no longer occur."""
         failures = {
-            trouble.question: LookUp(self.name, trouble.question, trouble.state, trouble.detail)
-            for trouble in troubles
+            failure.question: LookUp(self.name, failure.question, failure.state, failure.detail)
+            for failure in errors
         }
         for question, before in self._failures.items():
             if question not in failures:
@@ -204,8 +205,8 @@ class SrvSource:
         for failure in failures.values():
             self._found(failure)
 
-    def _note(self, state: str) -> bool:
-        """Whether this is new, and worth a line in the log."""
+    def _update_state(self, state: str) -> bool:
+        """Record the state, and return whether it has changed and should be logged."""
         is_new, self._state = state != self._state, state
         return is_new
 
@@ -215,5 +216,5 @@ def about(interval_s: float) -> float:
     return interval_s * random.uniform(1 - JITTER, 1 + JITTER)
 
 
-def _nobody_listens(_: Finding) -> None:
-    """Takes what is found before the start and after the stop."""
+def _discard(_: Finding) -> None:
+    """The callback before the start and after the stop: it discards the result."""

@@ -1,13 +1,12 @@
-"""Peers that the operator has named: ``--peer host:port``.
+"""Discovery from a static list of seed nodes: ``--peer host:port``.
 
-How it works. Every peer is looked up at the start and every 5 s after it, and each address that
-comes back is proposed. There is one look-up per peer at a time, and the loop waits for it only for
-a bounded time.
+Every peer is resolved at the start and then every 5 s, and each resulting address is proposed. One
+lookup per peer runs at a time, and the source waits for it with a timeout.
 
-Invariants: a failed or empty answer withdraws nothing; an address is withdrawn only when a minute
-of good answers did not contain it (a name that answers with some of its addresses in turn must
-not make them flap); nothing here raises for a name that cannot be resolved: that is reported as a
-`LookUp`, for `discover`, and logged when it is new.
+Invariants: a failed or empty response withdraws nothing. An address is withdrawn only after a
+minute of successful responses without it, so a name that rotates through subsets of its addresses
+does not make them flap. An unresolvable name raises no exception: it is reported as a `LookUp`, for
+`discover`, and logged when its state changes.
 
 Source: docs/protocol-membership.md#discovery.
 """
@@ -28,10 +27,10 @@ from parkingd.protocol.facts import Candidate, Finding, LookUp
 from parkingd.protocol.wire.messages import Address
 
 INTERVAL_S: Final = 5.0
-"""Half: twice the queries. Double: a peer whose address changed is found that much later."""
+"""Half the interval would double the queries; twice would notice a changed address later."""
 FIRST_ROUND_S: Final = 2.0
 WITHDRAW_AFTER: Final = 12
-"""Good answers in a row without an address: one minute."""
+"""Consecutive successful responses without an address before it is withdrawn: one minute."""
 ADDRESSES_PER_PEER_MAX: Final = 32
 
 _UNKNOWN: Final = (socket.EAI_NONAME, socket.EAI_NODATA)
@@ -40,22 +39,22 @@ _UNKNOWN: Final = (socket.EAI_NONAME, socket.EAI_NODATA)
 _log = logging.getLogger(__name__)
 
 Lookup = Callable[[str, int], list[str]]
-"""Host and port to IP addresses; blocks; raises OSError or UnicodeError."""
+"""Resolves a host and port to IP addresses. Blocks; raises OSError or UnicodeError."""
 
 
 @dataclass(slots=True)
 class _Peer:
-    asked: Address
-    """The peer as the operator wrote it: the host may be a name."""
+    address: Address
+    """The peer as configured: the host may be a name."""
     absences: dict[Address, int] = field(default_factory=dict)
-    """Proposed address -> good answers since one contained this address."""
+    """For each proposed address, the successful responses since one contained it."""
     pending: asyncio.Future[list[str]] | None = None
     failure: LookUp | None = None
-    """Why the last question brought no address."""
+    """The failure of the last lookup, if it returned no usable address."""
 
 
 def system_lookup(host: str, port: int) -> list[str]:
-    """What the system's resolver says, link-local addresses with their zone."""
+    """Resolve a host with the system resolver. Link-local addresses include their zone."""
     hosts: dict[str, None] = {}
     for _, _, _, _, where in socket.getaddrinfo(host, port, type=socket.SOCK_STREAM):
         found = str(where[0])
@@ -65,26 +64,26 @@ def system_lookup(host: str, port: int) -> list[str]:
 
 
 class StaticSource:
-    """Looks named peers up, again and again, and proposes their addresses."""
+    """Resolves the configured peers periodically and proposes their addresses."""
 
     name: Final = "static"
 
     def __init__(self, peers: Sequence[Address], lookup: Lookup = system_lookup) -> None:
-        """``peers`` as configured: host a name or an IP address, port 1-65535."""
+        """Each of ``peers`` has a host name or an IP address, and a port from 1 to 65535."""
         self._peers = [_Peer(peer) for peer in dict.fromkeys(peers)]
         self._lookup = lookup
-        self._found: Callable[[Finding], None] = _nobody_listens
+        self._found: Callable[[Finding], None] = _discard
         self._task: asyncio.Task[None] | None = None
 
     async def start(self, found: Callable[[Finding], None]) -> None:
-        """Look every peer up once, 2 s at most, and go on in the background."""
+        """Resolve every peer once, within 2 s, and keep polling in the background."""
         self._found = found
         await self._round(FIRST_ROUND_S)
-        self._task = asyncio.get_running_loop().create_task(self._keep_looking(), name="static")
+        self._task = asyncio.get_running_loop().create_task(self._poll(), name="static")
 
     async def stop(self) -> None:
-        """Stop looking; a look-up under way is left to its thread."""
-        self._found = _nobody_listens
+        """Stop polling. A running lookup is abandoned to its thread."""
+        self._found = _discard
         for peer in self._peers:
             if peer.pending is not None:
                 peer.pending.cancel()
@@ -93,19 +92,19 @@ class StaticSource:
             await asyncio.wait({self._task}, timeout=1.0)
             self._task = None
 
-    async def _keep_looking(self) -> None:
+    async def _poll(self) -> None:
         while True:
             await asyncio.sleep(INTERVAL_S)
             await self._round(INTERVAL_S)
 
     async def _round(self, wait_s: float) -> None:
-        """Ask for every peer that is not being asked for already, and wait for the answers."""
+        """Start a lookup for every peer that has none running, and wait for the results."""
         waiting: set[asyncio.Future[list[str]]] = set()
         for peer in self._peers:
-            if is_ip_address(peer.asked.host):
-                self._heard(peer, [peer.asked.host])
+            if is_ip_address(peer.address.host):
+                self._on_response(peer, [peer.address.host])
             elif peer.pending is None:
-                waiting.add(self._ask(peer))
+                waiting.add(self._resolve(peer))
         if not waiting:
             return
         _, unanswered = await asyncio.wait(waiting, timeout=wait_s)
@@ -113,20 +112,20 @@ class StaticSource:
             if peer.pending in unanswered:
                 self._failed(peer, "timeout", f"no answer from the resolver within {wait_s:.0f} s")
 
-    def _ask(self, peer: _Peer) -> asyncio.Future[list[str]]:
-        look_up = partial(self._lookup, peer.asked.host, peer.asked.port)
-        answer = look_up_in_thread(look_up, f"lookup {peer.asked.host}")
-        peer.pending = answer
-        answer.add_done_callback(lambda _: self._answered(peer, answer))
-        return answer
+    def _resolve(self, peer: _Peer) -> asyncio.Future[list[str]]:
+        look_up = partial(self._lookup, peer.address.host, peer.address.port)
+        future = look_up_in_thread(look_up, f"lookup {peer.address.host}")
+        peer.pending = future
+        future.add_done_callback(lambda _: self._on_lookup_done(peer, future))
+        return future
 
-    def _answered(self, peer: _Peer, answer: asyncio.Future[list[str]]) -> None:
+    def _on_lookup_done(self, peer: _Peer, future: asyncio.Future[list[str]]) -> None:
         peer.pending = None
-        if answer.cancelled():
+        if future.cancelled():
             return
-        match answer.exception():
+        match future.exception():
             case None:
-                self._heard(peer, answer.result())
+                self._on_response(peer, future.result())
             case error:
                 reason = getattr(error, "strerror", None) or str(error)
                 is_unknown = getattr(error, "errno", None) in _UNKNOWN
@@ -134,23 +133,23 @@ class StaticSource:
                 self._failed(peer, state, f"the resolver of this system says: {reason}")
 
     def _failed(self, peer: _Peer, state: str, detail: str) -> None:
-        """No address, or none of use: everything that was proposed stays."""
-        before, peer.failure = peer.failure, LookUp(self.name, str(peer.asked), state, detail)
+        """Report a failed or unusable lookup. All candidates remain."""
+        before, peer.failure = peer.failure, LookUp(self.name, str(peer.address), state, detail)
         self._found(peer.failure)
         if before is None or before.state != state:
-            values = {"peer": str(peer.asked), "state": state, "reason": detail}
+            values = {"peer": str(peer.address), "state": state, "reason": detail}
             _log.warning("peer_failed", extra={"values": values})
 
-    def _heard(self, peer: _Peer, hosts: Sequence[str]) -> None:
-        """A good answer: propose what is new, withdraw what has long been missing."""
-        addresses = [Address(host, peer.asked.port) for host in hosts if dialable(host)]
+    def _on_response(self, peer: _Peer, hosts: Sequence[str]) -> None:
+        """Process a response: propose new addresses, and withdraw those long absent."""
+        addresses = [Address(host, peer.address.port) for host in hosts if dialable(host)]
         if not addresses:
             shown = ", ".join(hosts[:ADDRESSES_PER_PEER_MAX]) or "no address"
             self._failed(peer, "unusable", f"it leads to {shown}, where nobody can be")
             return
         if peer.failure is not None:
             self._found(replace(peer.failure, gone=True))
-            _log.info("peer_answered", extra={"values": {"peer": str(peer.asked)}})
+            _log.info("peer_answered", extra={"values": {"peer": str(peer.address)}})
             peer.failure = None
         for address in list(peer.absences):
             peer.absences[address] += 1
@@ -166,5 +165,5 @@ class StaticSource:
                 self._found(Candidate(address, self.name))
 
 
-def _nobody_listens(_: Finding) -> None:
-    """Takes what is found before the start and after the stop."""
+def _discard(_: Finding) -> None:
+    """The callback before the start and after the stop: it discards the result."""

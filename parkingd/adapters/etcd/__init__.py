@@ -1,1 +1,1 @@
-"""The engine in which a majority agrees, for a lot in the mode `strong`: etcd."""
+"""The etcd client, which provides consensus for a lot in the admission mode `strong`."""

@@ -1,4 +1,4 @@
-"""Where the engine of the mode `strong` is, and what it wants to see."""
+"""The endpoints and credentials of etcd, for the admission mode `strong`."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from pathlib import Path
 
 @dataclass(frozen=True, slots=True, order=True)
 class EtcdAddress:
-    """Where one member of the engine answers clients."""
+    """The client endpoint of one etcd member."""
 
     host: str
     port: int
@@ -16,7 +16,7 @@ class EtcdAddress:
 
     @property
     def authority(self) -> str:
-        """Host and port as they stand in a URL."""
+        """The host and port in URL syntax."""
         return f"[{self.host}]:{self.port}" if ":" in self.host else f"{self.host}:{self.port}"
 
     def __str__(self) -> str:
@@ -25,14 +25,14 @@ class EtcdAddress:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class EtcdAccess:
-    """Everything that a client of the engine needs."""
+    """The connection settings of an etcd client."""
 
     addresses: tuple[EtcdAddress, ...]
     ca: Path | None = None
-    """Certificates of those who may have signed that of the engine; None: the system's."""
+    """The CA certificates that verify etcd's certificate; None for the system's trust store."""
     cert: Path | None = None
-    """The own certificate, if the engine wants to see one."""
+    """The client certificate, if etcd requires one."""
     cert_key: Path | None = None
-    """None: the key is in the file of the certificate."""
+    """The private key; None if it is in the certificate file."""
     user: str | None = None
     password: str = field(default="", repr=False)

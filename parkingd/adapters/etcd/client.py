@@ -1,13 +1,13 @@
-"""etcd as the engine: the only module that knows its keys and its transactions.
+"""The agreed log in etcd, appended by compare-and-swap. Only this module knows the etcd keys.
 
-How it works. Under `/parkingd/<cluster>/` the key `head` holds what the log ends with, and
-`log/<position of the last event>` holds a run. `turn` holds the last wish to be next. A question is
-one transaction: it compares the value of `head`, and then either appends, or reads what is new.
-Values are compared and never revisions. So an engine that was restored from a backup, or belongs to
-another car park, cannot match by accident.
+Under `/parkingd/<cluster>/`, the key `head` identifies the end of the log, `log/<position of the
+last event>` holds a run of events, and `turn` holds the latest request to append next. Each
+`Consult` is one transaction: it compares the value of `head`, and then either appends or reads the
+new runs. It compares values and never revisions, so an etcd that was restored from a backup, or
+that belongs to another car park, cannot match by accident.
 
-Invariant: both branches of every transaction hold a range or a put that needs a majority. A member
-that is cut off answers a transaction that only compares.
+Invariant: both branches of every transaction contain a range or a put that needs a quorum. A
+partitioned member would answer a transaction that only compares.
 """
 
 from __future__ import annotations
@@ -29,22 +29,22 @@ from parkingd.protocol.facts import Consulted, ConsultFailed, LogRun
 from parkingd.protocol.replica.saved_values import framed, unframed
 
 ANSWER_S: Final = 0.5
-"""Half: a busy disk of the engine looks like a majority that is gone. Double: it takes longer until
-another member is asked."""
+"""The request timeout. With half, a busy etcd disk looks like a lost quorum. With twice as much,
+failover to another member takes longer."""
 SLOW_ANSWER_S: Final = 1.4
-"""So long is waited for an engine that is slow and not gone: a little less than the node waits."""
+"""The timeout once etcd may be slow rather than down: a little less than the node's timeout."""
 LATE_MAX: Final = 4
-"""After so many questions in a row without an answer in time the engine may be slow. Half: it takes
-longer until a new leader is asked. Double: clients are refused before a slow engine is heard."""
-PARTS: Final = 5
-"""In so many parts that time is waited for: see `Patience`."""
+"""The number of timeouts before the longer timeout is used. With half, reaching a new leader takes
+longer. With twice as many, clients are refused before a slow etcd gets to respond."""
+TIMEOUT_STEPS: Final = 5
+"""The number of steps into which a timeout is divided: see `SteppedTimeout`."""
 RUNS_MAX: Final = 64
-"""Runs in one answer: at most 4 MB."""
+"""The maximum number of runs in one response: at most 4 MB."""
 KEPT_EVENTS: Final = 100_000
-"""So many of the last events stay in etcd, some 40 MB. A node that lacks more gets them from
-another node."""
+"""The number of recent events retained in etcd, about 40 MB. A node that is further behind catches
+up from another node."""
 TRIM_EVERY: Final = 1_000
-"""After so many events the older ones are deleted."""
+"""The number of events between two deletions of old runs."""
 
 FORMAT: Final = b"1"
 
@@ -52,11 +52,11 @@ _FULL: Final = 8
 """The gRPC code for "no space left"."""
 _UNAUTHENTICATED: Final = 16
 _NO_TLS: Final = ("WRONG_VERSION_NUMBER", "RECORD_LAYER_FAILURE")
-"""What OpenSSL says of an answer in plain text, by its version."""
+"""The errors that different OpenSSL versions report for a plain-text response."""
 
 
 class Refused(OSError):
-    """etcd has answered, and has not carried the request out."""
+    """etcd has responded with an error."""
 
     def __init__(self, code: int, reason: str) -> None:
         super().__init__(reason)
@@ -73,30 +73,30 @@ class Etcd:
         observe: Callable[[Consulted | ConsultFailed], None],
         ended: Callable[[asyncio.Task[None]], None],
     ) -> None:
-        """``ended`` is told of each task that is done. Raises ConfigError."""
+        """``ended`` is the done callback of every task. Raises ConfigError."""
         tls = tls_context(access)
         self._access = access
         self._gateways = [Gateway(address, tls) for address in access.addresses]
-        """The address that is asked comes first."""
+        """The first endpoint is the current one."""
         self._prefix = f"/parkingd/{cluster}/"
         self._observe = observe
         self._ended = ended
-        self._late = 0
-        """How many questions in a row had no quick answer."""
+        self._timeouts = 0
+        """The number of timeouts since the last fast response."""
         self._token: str | None = None
         self._tasks: set[asyncio.Task[None]] = set()
         self._lock = asyncio.Lock()
-        """One request at a time: each address has one connection."""
+        """Serializes requests, because each endpoint has one connection."""
 
-    def ask(self, question: Consult) -> None:
-        """A fact with the number of this question follows."""
-        task = asyncio.get_running_loop().create_task(self._ask(question), name="etcd")
+    def ask(self, request: Consult) -> None:
+        """Start a request. Its result is reported as a fact with the same number."""
+        task = asyncio.get_running_loop().create_task(self._run_request(request), name="etcd")
         self._tasks.add(task)
         task.add_done_callback(self._tasks.discard)
         task.add_done_callback(self._ended)
 
     async def close(self) -> None:
-        """Give up what is under way."""
+        """Cancel the requests in flight and close the connections."""
         for task in self._tasks:
             task.cancel()
         if self._tasks:
@@ -104,80 +104,75 @@ class Etcd:
         for gateway in self._gateways:
             gateway.close()
 
-    async def _ask(self, question: Consult) -> None:
+    async def _run_request(self, request: Consult) -> None:
         async with self._lock:
-            fact = await self._answer(question)
-        self._observe(fact)  # The node may ask the next question within this call.
-        run = question.run
-        if (
-            run is not None
-            and isinstance(fact, Consulted)
-            and fact.is_agreed
-            and _ends_stretch(run)
-        ):
+            fact = await self._transact(request)
+        self._observe(fact)  # The node may send its next request within this call.
+        run = request.run
+        if run is not None and isinstance(fact, Consulted) and fact.is_agreed and _is_trim_due(run):
             async with self._lock:
                 await self._trim(run.last - KEPT_EVENTS)
 
-    async def _answer(self, question: Consult) -> Consulted | ConsultFailed:
-        """What the first address says; if it does not answer, the next one is the first then."""
+    async def _transact(self, request: Consult) -> Consulted | ConsultFailed:
+        """Send the transaction to the current endpoint. On failure, fail over to the next one."""
         gateway = self._gateways[0]
         begun_s = asyncio.get_running_loop().time()
         try:
-            with Patience(SLOW_ANSWER_S if self._late >= LATE_MAX else ANSWER_S):
-                answer = await self._post(gateway, "/v3/kv/txn", self._transaction(question))
+            with SteppedTimeout(SLOW_ANSWER_S if self._timeouts >= LATE_MAX else ANSWER_S):
+                response = await self._post(gateway, "/v3/kv/txn", self._transaction(request))
             if asyncio.get_running_loop().time() - begun_s < ANSWER_S / 2:
-                self._late = 0
-            return _fact_of(question, answer)
+                self._timeouts = 0
+            return _fact_of(request, response)
         except Refused as error:
-            is_full = error.code == _FULL and question.run is not None
+            is_full = error.code == _FULL and request.run is not None
             if not is_full:
-                self._turn()
-            return ConsultFailed(question.number, f"{gateway.address}: {error}", is_full)
+                self._fail_over()
+            return ConsultFailed(request.number, f"{gateway.address}: {error}", is_full)
         except (OSError, TimeoutError, ValueError, LookupError, TypeError) as error:
-            self._turn()
-            self._late += isinstance(error, TimeoutError)
-            return ConsultFailed(question.number, f"{gateway.address}: {_reason(error)}")
+            self._fail_over()
+            self._timeouts += isinstance(error, TimeoutError)
+            return ConsultFailed(request.number, f"{gateway.address}: {_reason(error)}")
 
-    def _turn(self) -> None:
-        """Ask the next address from now on."""
+    def _fail_over(self) -> None:
+        """Make the next endpoint the current one."""
         self._gateways.append(self._gateways.pop(0))
 
     async def _trim(self, upto: int) -> None:
-        """Delete the runs up to this position. If that fails, a later run does it."""
+        """Delete the runs up to this position. If that fails, the next trim deletes them."""
         body = {"key": self._run_key(0), "range_end": self._run_key(upto + 1)}
-        with contextlib.suppress(OSError, TimeoutError), Patience(ANSWER_S):
+        with contextlib.suppress(OSError, TimeoutError), SteppedTimeout(ANSWER_S):
             await self._post(self._gateways[0], "/v3/kv/deleterange", body)
 
     # --- requests ------------------------------------------------------------------------
 
     async def _post(self, gateway: Gateway, path: str, body: dict[str, Any]) -> dict[str, Any]:
-        """Ask as the configured user. OSError, or `Refused`."""
+        """Send a request as the configured user. Raises OSError or `Refused`."""
         if self._access.user is not None and self._token is None:
-            await self._sign_in(gateway)
-        status, answer = await gateway.post(path, body, self._token)
-        if status != 200 and self._token is not None and answer.get("code") == _UNAUTHENTICATED:
-            await self._sign_in(gateway)  # The token is too old: nothing was carried out.
-            status, answer = await gateway.post(path, body, self._token)
-        return _accepted(status, answer)
+            await self._authenticate(gateway)
+        status, response = await gateway.post(path, body, self._token)
+        if status != 200 and self._token is not None and response.get("code") == _UNAUTHENTICATED:
+            await self._authenticate(gateway)  # The token expired, so the request had no effect.
+            status, response = await gateway.post(path, body, self._token)
+        return _accepted(status, response)
 
-    async def _sign_in(self, gateway: Gateway) -> None:
+    async def _authenticate(self, gateway: Gateway) -> None:
         self._token = None
         body = {"name": self._access.user, "password": self._access.password}
-        answer = _accepted(*await gateway.post("/v3/auth/authenticate", body, None))
-        self._token = str(answer["token"])
+        response = _accepted(*await gateway.post("/v3/auth/authenticate", body, None))
+        self._token = str(response["token"])
 
-    def _transaction(self, question: Consult) -> dict[str, Any]:
+    def _transaction(self, request: Consult) -> dict[str, Any]:
         head, turn = _text(f"{self._prefix}head"), _text(f"{self._prefix}turn")
-        run = question.run
+        run = request.run
         compare: dict[str, Any] = {"key": head, "result": "EQUAL"}
-        if question.end == "":
+        if request.end == "":
             compare |= {"target": "CREATE", "create_revision": "0"}  # There is no such key.
         else:
-            # No log ends with "?": a node that asks this wants to hear what is there.
-            compare |= {"target": "VALUE", "value": _text(question.end or "?")}
+            # No log ends with "?", so the comparison fails and the transaction reads the log.
+            compare |= {"target": "VALUE", "value": _text(request.end or "?")}
         read_head = {"request_range": {"key": head}}
-        news = {
-            "key": self._run_key(question.position + 1),
+        new_runs = {
+            "key": self._run_key(request.position + 1),
             "range_end": _text(f"{self._prefix}log0"),
             "limit": str(RUNS_MAX),
             "sort_target": "KEY",
@@ -188,42 +183,42 @@ class Etcd:
             value = _bytes(pack_run(run))
             success = [
                 {"request_range": {"key": turn}},
-                {"request_put": {"key": head, "value": _text(question.new_end)}},
+                {"request_put": {"key": head, "value": _text(request.new_end)}},
                 {"request_put": {"key": self._run_key(run.last), "value": value}},
             ]
-        failure: list[dict[str, Any]] = [read_head, {"request_range": news}]
-        if question.wish:
-            failure.append({"request_put": {"key": turn, "value": _text(question.wish)}})
+        failure: list[dict[str, Any]] = [read_head, {"request_range": new_runs}]
+        if request.wish:
+            failure.append({"request_put": {"key": turn, "value": _text(request.wish)}})
         return {"compare": [compare], "success": success, "failure": failure}
 
     def _run_key(self, last: int) -> str:
         return _text(f"{self._prefix}log/{last:016}")
 
 
-class Patience:
-    """Work within this context ends with TimeoutError if it takes too long.
+class SteppedTimeout:
+    """A timeout context that raises TimeoutError, and tolerates a stalled event loop.
 
-    The time is waited for in parts. So a loop that was busy for longer than that still finds the
-    answer that has come meanwhile.
+    The timeout elapses in several steps. So an event loop that was stalled for longer than the
+    timeout still processes a response that has arrived in the meantime.
     """
 
     def __init__(self, seconds: float) -> None:
-        self._part_s = seconds / PARTS
+        self._step_s = seconds / TIMEOUT_STEPS
 
     def __enter__(self) -> None:
         task = asyncio.current_task()
         assert task is not None
         self._task = task
-        self._parts = PARTS
-        self._plan()
+        self._steps_left = TIMEOUT_STEPS
+        self._schedule()
 
-    def _plan(self) -> None:
-        self._timer = self._task.get_loop().call_later(self._part_s, self._look)
+    def _schedule(self) -> None:
+        self._timer = self._task.get_loop().call_later(self._step_s, self._step)
 
-    def _look(self) -> None:
-        self._parts -= 1
-        if self._parts:
-            self._plan()
+    def _step(self) -> None:
+        self._steps_left -= 1
+        if self._steps_left:
+            self._schedule()
         else:
             self._task.cancel()
 
@@ -234,27 +229,27 @@ class Patience:
         trace: TracebackType | None,
     ) -> None:
         self._timer.cancel()
-        is_over = not self._parts
-        if is_over and self._task.uncancel() == 0 and kind is asyncio.CancelledError:
+        is_expired = not self._steps_left
+        if is_expired and self._task.uncancel() == 0 and kind is asyncio.CancelledError:
             raise TimeoutError from error
 
 
-def _ends_stretch(run: LogRun) -> bool:
-    """Whether it is time to delete old runs."""
+def _is_trim_due(run: LogRun) -> bool:
+    """Whether this run crosses a multiple of `TRIM_EVERY` and there are old runs to delete."""
     is_due = run.last // TRIM_EVERY > (run.first - 1) // TRIM_EVERY
     return is_due and run.last > KEPT_EVENTS
 
 
-def _accepted(status: int, answer: dict[str, Any]) -> dict[str, Any]:
+def _accepted(status: int, response: dict[str, Any]) -> dict[str, Any]:
     if status != 200:
-        code = answer.get("code")
-        reason = answer.get("message") or answer.get("error") or f"HTTP status {status}"
+        code = response.get("code")
+        reason = response.get("message") or response.get("error") or f"HTTP status {status}"
         raise Refused(code if isinstance(code, int) else 0, str(reason))
-    return answer
+    return response
 
 
 def _reason(error: Exception) -> str:
-    """Why there is no answer, for people."""
+    """Describe a failed request for people."""
     if isinstance(error, TimeoutError):
         return "no answer in time"
     if isinstance(error, ConnectionError) and error.errno is not None:
@@ -263,20 +258,20 @@ def _reason(error: Exception) -> str:
         return "it has no certificate: write http:// in --etcd"
     if not isinstance(error, OSError):
         return f"no answer of etcd: {error!r}"
-    # This is how asyncio begins when a name has several addresses, such as localhost.
-    is_nowhere = str(error).startswith("Multiple exceptions")
-    return "no connection to any address of that name" if is_nowhere else str(error)
+    # asyncio's message starts like this when a name, such as localhost, has several addresses.
+    all_failed = str(error).startswith("Multiple exceptions")
+    return "no connection to any address of that name" if all_failed else str(error)
 
 
-def _fact_of(question: Consult, answer: dict[str, Any]) -> Consulted:
-    """What etcd has said. ValueError, LookupError or TypeError if this is no answer of etcd."""
-    responses = answer["responses"]
-    if answer.get("succeeded", False):
-        wish = _value_of(responses[0]) if question.run is not None else ""
-        return Consulted(question.number, True, wish=wish)
-    end, news = _value_of(responses[0]), responses[1]["response_range"].get("kvs", ())
-    runs = tuple(unpack_run(b64decode(each["value"])) for each in news)
-    return Consulted(question.number, False, end, runs)
+def _fact_of(request: Consult, response: dict[str, Any]) -> Consulted:
+    """Parse etcd's response. Raises ValueError, LookupError or TypeError if it is malformed."""
+    responses = response["responses"]
+    if response.get("succeeded", False):
+        wish = _value_of(responses[0]) if request.run is not None else ""
+        return Consulted(request.number, True, wish=wish)
+    end, new_runs = _value_of(responses[0]), responses[1]["response_range"].get("kvs", ())
+    runs = tuple(unpack_run(b64decode(each["value"])) for each in new_runs)
+    return Consulted(request.number, False, end, runs)
 
 
 def _value_of(response: dict[str, Any]) -> str:
@@ -286,14 +281,14 @@ def _value_of(response: dict[str, Any]) -> str:
 
 
 def pack_run(run: LogRun) -> bytes:
-    """A run as the value of a key."""
+    """Encode a run as an etcd value."""
     return framed(
         (FORMAT, *(t.encode() for t in (run.after, run.head, str(run.first))), *run.events)
     )
 
 
 def unpack_run(value: bytes) -> LogRun:
-    """The inverse of `pack_run`. ValueError if no node has written this."""
+    """The inverse of `pack_run`. Raises ValueError for an unknown format or a damaged value."""
     mark, after, head, first, *events = unframed(value)
     if mark != FORMAT or not events:
         raise ValueError("a run in etcd was written by a later version of parkingd, or is damaged")
@@ -301,8 +296,8 @@ def unpack_run(value: bytes) -> LogRun:
 
 
 def tls_context(access: EtcdAccess) -> ssl.SSLContext | None:
-    """What is shown to the engine, and expected of it. ConfigError if that cannot be read. None: no
-    address wants it."""
+    """The TLS context for etcd; None if no endpoint uses TLS. Raises ConfigError if a certificate
+    or key cannot be read."""
     if not any(each.is_tls for each in access.addresses):
         return None
     try:

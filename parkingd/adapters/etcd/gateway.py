@@ -1,6 +1,6 @@
-"""JSON over one kept connection to an HTTP server, as etcd's gateway speaks it.
+"""A minimal HTTP client for etcd's JSON gateway, with one keep-alive connection.
 
-Every failure is an `OSError`: nobody knows then whether the request was carried out.
+Every failure is an `OSError`, and leaves it unknown whether the request took effect.
 """
 
 from __future__ import annotations
@@ -12,12 +12,12 @@ from typing import Any, Final
 
 from parkingd.adapters.etcd.access import EtcdAddress
 
-ANSWER_BYTES_MAX: Final = 32 * 1024 * 1024
-"""Four times the longest answer: 64 runs of the longest import."""
+RESPONSE_BYTES_MAX: Final = 32 * 1024 * 1024
+"""Four times the largest response, which is 64 runs of the largest import."""
 
 
 class Gateway:
-    """A connection to one address; it is opened when it is needed."""
+    """A connection to one endpoint, opened on demand."""
 
     def __init__(self, address: EtcdAddress, tls: ssl.SSLContext | None) -> None:
         self.address = address
@@ -27,7 +27,7 @@ class Gateway:
     async def post(
         self, path: str, body: dict[str, Any], authorization: str | None
     ) -> tuple[int, dict[str, Any]]:
-        """The status and the answer. OSError if there is none."""
+        """Return the HTTP status and the JSON body. Raises OSError without a valid response."""
         try:
             if self._streams is None:
                 self._streams = await asyncio.open_connection(
@@ -36,16 +36,16 @@ class Gateway:
             reader, writer = self._streams
             writer.write(self._request(path, json.dumps(body).encode(), authorization))
             await writer.drain()
-            status, data, is_kept = await _read_answer(reader)
-            answer = _object(data)
+            status, data, keep_alive = await _read_response(reader)
+            response = _object(data)
         except BaseException as error:
             self.close()
             if isinstance(error, EOFError | ValueError | asyncio.LimitOverrunError):
                 raise OSError(f"no answer of etcd: {error}") from error
             raise
-        if not is_kept:
+        if not keep_alive:
             self.close()
-        return status, answer
+        return status, response
 
     def _request(self, path: str, data: bytes, authorization: str | None) -> bytes:
         lines = [
@@ -59,26 +59,26 @@ class Gateway:
         return "\r\n".join([*lines, "", ""]).encode("latin-1") + data
 
     def close(self) -> None:
-        """End the connection; the next request opens another."""
+        """Close the connection; the next request opens a new one."""
         if self._streams is not None:
             self._streams[1].transport.abort()
             self._streams = None
 
 
 def _object(data: bytes) -> dict[str, Any]:
-    """The body as JSON. ValueError, with its beginning, if it is something else: etcd says there
-    that it wants https, for example."""
+    """Parse the body as a JSON object. Otherwise raise ValueError with the start of the body, which
+    may explain the error: for example, that etcd requires https."""
     try:
-        answer: object = json.loads(data)
+        response: object = json.loads(data)
     except ValueError:
-        answer = None
-    if not isinstance(answer, dict):
+        response = None
+    if not isinstance(response, dict):
         raise ValueError(f"no JSON object but {data[:80].decode('latin-1').strip()!r}")
-    return answer
+    return response
 
 
-async def _read_answer(reader: asyncio.StreamReader) -> tuple[int, bytes, bool]:
-    """Status, body, and whether the connection can be used again."""
+async def _read_response(reader: asyncio.StreamReader) -> tuple[int, bytes, bool]:
+    """Read a response: its status, its body, and whether the connection can be reused."""
     version, _, rest = (await _line(reader)).partition(" ")
     if version not in ("HTTP/1.1", "HTTP/1.0"):
         raise ValueError("this is no HTTP server")
@@ -87,23 +87,23 @@ async def _read_answer(reader: asyncio.StreamReader) -> tuple[int, bytes, bool]:
     for line in (await reader.readuntil(b"\r\n\r\n")).decode("latin-1").split("\r\n"):
         key, _, value = line.partition(":")
         headers[key.strip().lower()] = value.strip().lower()
-    is_kept = version == "HTTP/1.1" and headers.get("connection") != "close"
+    keep_alive = version == "HTTP/1.1" and headers.get("connection") != "close"
     if headers.get("transfer-encoding") == "chunked":
-        return status, await _chunks(reader), is_kept
+        return status, await _chunks(reader), keep_alive
     if "content-length" in headers:
-        return status, await reader.readexactly(_size(headers["content-length"], 10)), is_kept
-    return status, await reader.read(ANSWER_BYTES_MAX), False
+        return status, await reader.readexactly(_size(headers["content-length"], 10)), keep_alive
+    return status, await reader.read(RESPONSE_BYTES_MAX), False
 
 
 async def _chunks(reader: asyncio.StreamReader) -> bytes:
     parts: list[bytes] = []
-    left = ANSWER_BYTES_MAX
+    left = RESPONSE_BYTES_MAX
     while size := _size((await _line(reader)).partition(";")[0], 16, left):
         parts.append(await reader.readexactly(size))
         left -= size
         await _line(reader)
     while await _line(reader):
-        pass  # Trailers say nothing that is needed here.
+        pass  # Trailers are ignored.
     return b"".join(parts)
 
 
@@ -114,7 +114,7 @@ async def _line(reader: asyncio.StreamReader) -> str:
     return line.decode("latin-1").rstrip("\r\n")
 
 
-def _size(text: str, base: int, largest: int = ANSWER_BYTES_MAX) -> int:
+def _size(text: str, base: int, largest: int = RESPONSE_BYTES_MAX) -> int:
     size = int(text, base)
     if not 0 <= size <= largest:
         raise ValueError("the answer is too long")

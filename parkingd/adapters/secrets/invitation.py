@@ -1,8 +1,8 @@
-"""What one machine tells another so that both are one car park: an invitation, as one word.
+"""Invitations: the join token with which another machine becomes a member of the cluster.
 
-The word is ``parkingd1.`` and base64url of JSON behind eight digits of its SHA-256: so a word that
-was cut while it was copied is told from a whole one. It holds the cookie in clear. `until_s` is a
-rule for people who use the word and no lock: everybody who has read the word has the cookie.
+A token is ``parkingd1.`` followed by the base64url of a checksum and a JSON object. The checksum,
+eight hex digits of SHA-256, detects a truncated copy. The token contains the cookie in clear text,
+so `until_s` is advisory: anyone who has read the token has the cookie.
 """
 
 from __future__ import annotations
@@ -21,29 +21,29 @@ from parkingd.protocol.wire.messages import Address, host_and_port
 
 MARK: Final = "parkingd1."
 TEXT_BYTES_MAX: Final = 16_384
-"""More than the longest cookie takes."""
+"""Large enough for an invitation with the longest cookie."""
 ADDRESSES_MAX: Final = 8
 
 DEFAULT_CLUSTER: Final = "default"
 DEFAULT_PORT: Final = 7744
 
-_CHECK_DIGITS: Final = 8
-_WORD: Final = re.compile(re.escape(MARK) + r"([A-Za-z0-9_-]+)")
+_CHECKSUM_DIGITS: Final = 8
+_TOKEN: Final = re.compile(re.escape(MARK) + r"([A-Za-z0-9_-]+)")
 
 
 @dataclass(frozen=True, slots=True)
 class Invitation:
-    """What a new machine has to know."""
+    """The information that a new machine needs to join."""
 
     cluster: str
     addresses: tuple[Address, ...]
-    """Where the inviting node listens."""
+    """The addresses of the inviting node."""
     cookie: str = field(repr=False)
     until_s: int
-    """Until when the word is to be used, in seconds since 1970."""
+    """The expiry time, in seconds since the Unix epoch."""
 
     def __str__(self) -> str:
-        """The word that people copy."""
+        """The token that the operator copies."""
         body = {
             "cluster": self.cluster,
             "addresses": [str(address) for address in self.addresses],
@@ -51,20 +51,22 @@ class Invitation:
             "until": self.until_s,
         }
         content = json.dumps(body, separators=(",", ":")).encode()
-        packed = _check(content) + content
+        packed = _checksum(content) + content
         return MARK + base64.urlsafe_b64encode(packed).decode().rstrip("=")
 
 
 def read_invitation(text: str) -> Invitation:
-    """The invitation in this text, which may be the whole line that `parkingd-ctl invite` has
+    """Parse the invitation in this text, which may be the whole line that `parkingd-ctl invite`
     printed. Raises ConfigError."""
-    found = _WORD.search(text)
+    found = _TOKEN.search(text)
     if found is None:
-        raise ConfigError("there is no invitation in what --join was given", _NEXT)
-    word = found[1]
-    packed = base64.urlsafe_b64decode(word + "=" * (-len(word) % 4)) if len(word) % 4 != 1 else b""
-    content = packed[_CHECK_DIGITS:]
-    if packed[:_CHECK_DIGITS] != _check(content):
+        raise ConfigError("there is no invitation in what --join was given", _INVITE_HINT)
+    token = found[1]
+    packed = (
+        base64.urlsafe_b64decode(token + "=" * (-len(token) % 4)) if len(token) % 4 != 1 else b""
+    )
+    content = packed[_CHECKSUM_DIGITS:]
+    if packed[:_CHECKSUM_DIGITS] != _checksum(content):
         raise ConfigError("the invitation is not complete", "copy the whole line once more")
     invitation = _parsed(content)
     if invitation is None:
@@ -73,7 +75,7 @@ def read_invitation(text: str) -> Invitation:
 
 
 def joining_command(name: str, cluster: str, invitation: str) -> str:
-    """What starts a new node of this name on another machine."""
+    """The command line that starts a new node with this name on another machine."""
     words = ["parkingd", "--name", name]
     if cluster != DEFAULT_CLUSTER:
         words += ["--cluster", cluster]
@@ -81,7 +83,7 @@ def joining_command(name: str, cluster: str, invitation: str) -> str:
 
 
 def peer_address(text: str) -> Address:
-    """The address of another node, as people write it. Raises UsageError."""
+    """Parse a peer address of the form HOST or HOST:PORT. Raises UsageError."""
     host, port = host_and_port(text.strip())
     if (
         not host
@@ -95,11 +97,11 @@ def peer_address(text: str) -> Address:
     return Address(host, DEFAULT_PORT if port is None else port)
 
 
-_NEXT: Final = "`parkingd-ctl invite`, on a machine that runs, prints one"
+_INVITE_HINT: Final = "`parkingd-ctl invite`, on a machine that runs, prints one"
 
 
-def _check(content: bytes) -> bytes:
-    return hashlib.sha256(content).hexdigest()[:_CHECK_DIGITS].encode()
+def _checksum(content: bytes) -> bytes:
+    return hashlib.sha256(content).hexdigest()[:_CHECKSUM_DIGITS].encode()
 
 
 def _parsed(content: bytes) -> Invitation | None:

@@ -1,8 +1,8 @@
-"""The cluster's secret: where the cookie comes from, and the key pair it turns into.
+"""The cluster's shared secret: loading the cookie, and deriving the key pair from it.
 
-The cookie is a text that people copy from machine to machine. The key pair is never stored: it is
-derived at every start with scrypt, which takes a tenth of a second and 32 MiB, so that guessing a
-cookie from a fingerprint costs as much for each guess. scrypt: RFC 7914.
+The cookie is a text that operators copy between machines. The key pair is never stored. It is
+derived at every start with scrypt (RFC 7914), which takes 0.1 s and 32 MiB, so that every attempt
+to guess the cookie from a fingerprint costs the same.
 """
 
 from __future__ import annotations
@@ -25,11 +25,11 @@ from parkingd.errors import ConfigError
 
 DEFAULT_FILE: Final = ".parkingd.cookie"
 KEPT_FILE: Final = "cookie"
-"""In the data directory of a node that was invited to another cookie than the machine's own."""
+"""The cookie file in the data directory, used when an invitation's cookie is not the machine's."""
 COOKIE_BYTES_MAX: Final = 4_096
-"""A file larger than this is not a cookie but a mistake."""
+"""A larger file is assumed to be the wrong file."""
 COOKIE_RANDOM_BYTES: Final = 32
-"""Random bytes in a cookie that parkingd makes: as many as the key has."""
+"""The number of random bytes in a generated cookie: the size of the key."""
 
 SCRYPT_N: Final = 2**15
 SCRYPT_R: Final = 8
@@ -37,10 +37,10 @@ SCRYPT_P: Final = 1
 SCRYPT_MEMORY_MAX: Final = 64 * 1024 * 1024
 """hashlib's own limit is a little below the 32 MiB that these parameters need."""
 
-GUESSED_MAX: Final = 16
-"""A cookie with fewer characters is one that a person has made up."""
-LETTERS_MIN: Final = 6
-"""So is a cookie with fewer different characters."""
+STRONG_LENGTH_MIN: Final = 16
+"""A cookie with fewer characters is considered weak."""
+STRONG_DISTINCT_MIN: Final = 6
+"""A cookie with fewer distinct characters is considered weak."""
 
 FROM_TEXT: Final = "PARKINGD_COOKIE"
 NAME_A_COOKIE: Final = f"set {FROM_TEXT} or --cookie-file"
@@ -51,7 +51,7 @@ class Cookie:
     """The secret, and where it came from."""
 
     text: str = field(repr=False)
-    """Without white space at its ends; not empty."""
+    """The cookie, without surrounding whitespace; never empty."""
     origin: str
     """A path, or the name of the variable: safe to show."""
     warnings: tuple[str, ...] = ()
@@ -61,12 +61,12 @@ class Cookie:
 def load_cookie(
     *, text: str | None, file: Path | None, home: Path | None, data_dir: Path | None = None
 ) -> Cookie:
-    """The cookie: ``text`` if given, else from ``file``, else the one that `keep_cookie` has put
-    into the data directory, else from the home directory, where it is made on the first start.
-    ConfigError with what to do when there is none to be had.
+    """Load the cookie from the first available source: ``text``, ``file``, the data directory (see
+    `keep_cookie`), or the home directory, where it is generated at the first start. Raises
+    ConfigError if there is no usable cookie.
 
-    A file that was named may be readable by a group of this process, as Kubernetes mounts a Secret.
-    The file in the home directory was made by parkingd itself, for its owner alone.
+    A configured file may be readable by a group of this process, as a Kubernetes Secret is. The
+    file in the home directory is created by parkingd and must be private to its owner.
     """
     if text is not None:
         return Cookie(_checked(text, FROM_TEXT), FROM_TEXT)
@@ -85,7 +85,7 @@ def load_cookie(
         raise ConfigError("there is no home directory to keep the cookie in", NAME_A_COOKIE)
     default = home / DEFAULT_FILE
     if not os.path.exists(default):
-        _make(default, secrets.token_hex(COOKIE_RANDOM_BYTES))
+        _create(default, secrets.token_hex(COOKIE_RANDOM_BYTES))
     return _read_own(default)
 
 
@@ -98,17 +98,17 @@ def keep_cookie(
     data_dir: Path | None,
     is_late: bool,
 ) -> None:
-    """Keep the cookie of an invitation where `load_cookie` finds it, at this start and the next.
+    """Save the cookie of an invitation where `load_cookie` finds it, now and after a restart.
 
-    The machine's own cookie file is made when it is missing, and never changed: other nodes of this
-    user may need it. Then the cookie goes into the data directory of this node. ``is_late``: the
-    time of the invitation is over, so it may bring nothing new. Raises ConfigError.
+    The machine's cookie file is created if it is missing, but never changed, because other nodes of
+    this user may need it. If it differs, the cookie is saved in this node's data directory. An
+    expired invitation is accepted only if its cookie is already in use. Raises ConfigError.
     """
     default = None if home is None else home / DEFAULT_FILE
     kept = None if data_dir is None else data_dir / KEPT_FILE
     places = [file] if file is not None else [kept, default]
-    there = [place for place in places if place is not None and os.path.lexists(place)]
-    if text is not None or there:
+    existing = [place for place in places if place is not None and os.path.lexists(place)]
+    if text is not None or existing:
         known = load_cookie(text=text, file=file, home=home, data_dir=data_dir)
         if known.text == cookie.strip():
             return
@@ -123,9 +123,9 @@ def keep_cookie(
         )
     _checked(cookie, "the invitation")
     if file is not None:
-        _make(file, cookie)
-    elif default is not None and not there:
-        _make(default, cookie)
+        _create(file, cookie)
+    elif default is not None and not existing:
+        _create(default, cookie)
     elif kept is not None:
         try:
             make_directory(kept.parent)
@@ -135,7 +135,7 @@ def keep_cookie(
                 f"cannot keep the cookie in {kept.parent}: {error.strerror}",
                 "name another folder with --data-dir",
             ) from error
-        _make(kept, cookie)
+        _create(kept, cookie)
     else:
         raise ConfigError(
             f"{default} has another cookie than the invitation, and --ephemeral keeps none",
@@ -144,7 +144,7 @@ def keep_cookie(
 
 
 def _read_own(path: Path) -> Cookie:
-    """The cookie in a file that parkingd has made itself, for its owner alone."""
+    """Read a cookie file that parkingd has created. It must be private to its owner."""
     content, found = _read(path)
     mode = stat.S_IMODE(found.st_mode)
     if mode & (stat.S_IRWXG | stat.S_IRWXO):
@@ -155,8 +155,8 @@ def _read_own(path: Path) -> Cookie:
 
 
 def guess_warnings(cookie: Cookie) -> tuple[str, ...]:
-    """A warning for a cookie that people may have made up; one line."""
-    if len(cookie.text) >= GUESSED_MAX and len(set(cookie.text)) >= LETTERS_MIN:
+    """A one-line warning if the cookie is weak enough to be guessed."""
+    if len(cookie.text) >= STRONG_LENGTH_MIN and len(set(cookie.text)) >= STRONG_DISTINCT_MIN:
         return ()
     return (
         f"the cookie from {cookie.origin} is short enough to be guessed: whoever finds it can join."
@@ -165,9 +165,9 @@ def guess_warnings(cookie: Cookie) -> tuple[str, ...]:
 
 
 def derive_keys(cookie_text: str, cluster: str) -> KeyPair:
-    """The key pair of a cluster. Takes 0.1 s and 32 MiB: call it in a worker thread. The same
-    cookie gives every cluster name keys of its own. ConfigError where OpenSSL refuses scrypt, as it
-    does in FIPS mode."""
+    """Derive a cluster's key pair. Takes 0.1 s and 32 MiB, so call it in a worker thread. The
+    cluster name is the salt, so each cluster has its own keys. Raises ConfigError if OpenSSL
+    refuses scrypt, as it does in FIPS mode."""
     try:
         secret = hashlib.scrypt(
             cookie_text.strip().encode(),
@@ -208,17 +208,16 @@ def is_credential(file: Path) -> bool:
 
 
 def others_bits(found: os.stat_result) -> int:
-    """The permissions of a named cookie file with which another user can read or change the
-    file."""
+    """The permission bits that would let another user read or change a configured cookie file."""
     bits = stat.S_IROTH | stat.S_IWOTH | stat.S_IWGRP
     is_own_group = found.st_gid in (os.getegid(), *os.getgroups())
     return bits if is_own_group else bits | stat.S_IRGRP
 
 
 def _read(file: Path) -> tuple[str, os.stat_result]:
-    """Content and permissions, of the same file."""
+    """Read a file's content and status from the same descriptor."""
     try:
-        # Without O_NONBLOCK a fifo would hold the start up for ever.
+        # Without O_NONBLOCK, a FIFO would block the start forever.
         descriptor = os.open(file, os.O_RDONLY | os.O_CLOEXEC | os.O_NONBLOCK)
         with open(descriptor, "rb") as stream:
             found = os.fstat(descriptor)
@@ -235,9 +234,9 @@ def _read(file: Path) -> tuple[str, os.stat_result]:
         raise ConfigError(f"the cookie {file} is not text", NAME_A_COOKIE) from error
 
 
-def _make(file: Path, cookie: str) -> None:
-    """Make a cookie file. It is complete and on the disk before it gets its name. If another
-    process was faster, the cookie of that process stays."""
+def _create(file: Path, cookie: str) -> None:
+    """Create a cookie file atomically and durably. If another process creates the file first, that
+    process's cookie is kept."""
     folder = file.parent
     try:
         descriptor, draft = tempfile.mkstemp(prefix=f"{DEFAULT_FILE}.", dir=folder)
@@ -256,7 +255,7 @@ def _make(file: Path, cookie: str) -> None:
         finally:
             os.close(folder_descriptor)
     except OSError as error:
-        # The home directory of an image is read-only for ever: no start waits for that.
+        # A container image's home is permanently read-only, so EROFS must not count as transient.
         raise ConfigError(
             f"cannot make a cookie in {folder}: {error.strerror}",
             f"make the directory writable, or {NAME_A_COOKIE}",

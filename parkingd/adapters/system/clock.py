@@ -9,25 +9,25 @@ from typing import Final
 from parkingd.core.time.ids import Now
 
 _CLOCK: Final = getattr(time, "CLOCK_BOOTTIME", time.CLOCK_MONOTONIC)
-"""A clock that goes on while the machine is suspended, if the system has one. A node that was
-suspended has to notice that its gates may belong to another node by now."""
+"""A clock that keeps running while the machine is suspended, if the system has one. A node that was
+suspended must notice that its gates may have been reassigned."""
 
 
 _BOOT_ID: Final = Path("/proc/sys/kernel/random/boot_id")
 
 
 def read_now() -> Now:
-    """Both clocks, in milliseconds."""
+    """Read the monotonic clock and the wall clock, in milliseconds."""
     return tuple.__new__(Now, (boot_ms(), wall_ms()))
 
 
 def boot_ms() -> int:
-    """Milliseconds of a clock that never goes back and that all processes of this machine share."""
+    """The monotonic time in milliseconds. All processes of this machine share this clock."""
     return time.clock_gettime_ns(_CLOCK) // 1_000_000
 
 
 def boot_id() -> str:
-    """Which run of this machine this is; empty if the system does not say."""
+    """The kernel's identifier of the current boot; empty if the system provides none."""
     try:
         return _BOOT_ID.read_text("ascii").strip()
     except (OSError, ValueError):
@@ -35,5 +35,5 @@ def boot_id() -> str:
 
 
 def wall_ms() -> int:
-    """Milliseconds since 1970."""
+    """The wall time in milliseconds since the Unix epoch."""
     return time.time_ns() // 1_000_000

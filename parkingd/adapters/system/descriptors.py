@@ -1,4 +1,4 @@
-"""How many files and connections this process may open, and whether few of them are left."""
+"""The file descriptor limit of this process, and the detection of a shortage."""
 
 from __future__ import annotations
 
@@ -9,19 +9,19 @@ import resource
 from typing import Final
 
 WANTED: Final = 65_536
-"""200 members take 1,000 descriptors. Many systems allow 1,024 at first, and far more to a program
-that asks."""
+"""200 members need 1,000 descriptors. Many systems have a soft limit of 1,024 and a far higher hard
+limit."""
 
 SPARE_MAX: Final = 128
-"""Descriptors that clients have to leave to the disk and to other nodes; at most a quarter of all.
-Half: a node cannot link to more than a dozen members at once. Double: fewer clients are served."""
+"""Descriptors reserved for storage and peers; at most a quarter of the limit. With half, a node
+could link to only a dozen members at once. With twice as many, fewer clients are served."""
 
 EXHAUSTED: Final = frozenset((errno.EMFILE, errno.ENFILE))
 """The process, or the whole machine, has no descriptor left."""
 
 
 def take_descriptors() -> None:
-    """Let this process open as many files and connections as the system allows."""
+    """Raise the soft descriptor limit to `WANTED`, or as far as the system allows."""
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     wanted = WANTED if hard == resource.RLIM_INFINITY else min(hard, WANTED)
     while soft != resource.RLIM_INFINITY and soft < wanted:
@@ -32,7 +32,7 @@ def take_descriptors() -> None:
 
 
 def are_descriptors_scarce() -> bool:
-    """Whether only the spare descriptors are left, or none."""
+    """Whether at most the reserved descriptors are left."""
     try:
         lowest_free = os.open(os.devnull, os.O_RDONLY)
     except OSError as error:

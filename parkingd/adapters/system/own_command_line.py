@@ -1,4 +1,4 @@
-"""The command line of this process, as other users of the machine see it with `ps`."""
+"""Hides a secret in this process's command line, which other users can see with `ps`."""
 
 from __future__ import annotations
 
@@ -6,13 +6,13 @@ from pathlib import Path
 from typing import Final
 
 _ARG_START: Final = 45
-"""Place of ``arg_start`` behind the name of the program in /proc/self/stat; ``arg_end`` follows."""
+"""The index of ``arg_start`` after the program name in /proc/self/stat; ``arg_end`` follows."""
 
 
 def hide_argument(secret: str) -> None:
-    """Write asterisks over ``secret`` in the command line that the kernel shows of this process.
+    """Overwrite ``secret`` with asterisks in the command line that the kernel reports.
 
-    Where that is not possible, nothing changes. Until this call everybody can read the argument.
+    This is best effort. Until this call, any user can read the argument.
     """
     try:
         numbers = Path("/proc/self/stat").read_text(encoding="utf-8").rpartition(")")[2].split()

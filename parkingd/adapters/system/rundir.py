@@ -1,16 +1,15 @@
-"""The runtime directory: where a daemon puts its control socket and how others find it.
+"""The runtime directory, which holds the control sockets and lock files of running daemons.
 
-``<runtime-dir>/<cluster>/<name>.ctl`` is the socket, ``<name>.lock`` beside it the lock file. The
-daemon holds an exclusive flock on the lock file for as long as it lives: binding an ipc path
-silently steals it from the process that is bound there. So the lock, and never the socket file,
-says whether a daemon lives. A crash leaves both files and no lock, which reads as "no daemon here".
-No daemon removes the lock file: two daemons would otherwise hold locks on two files of one name.
-When another program has removed it, as a cleaner of temporary folders or a logout does, the daemon
-makes it anew.
+``<runtime-dir>/<cluster>/<name>.ctl`` is the socket, and ``<name>.lock`` is its lock file. The
+daemon holds an exclusive flock on the lock file while it runs, because binding an ipc path silently
+takes the path from the process that is bound to it. So only the lock, and never the socket file,
+shows whether a daemon runs. A crash leaves both files but releases the lock. A daemon never removes
+the lock file, because two daemons could then lock two files of the same name. If another program
+removes it, such as a cleaner of temporary files or a logout, the daemon creates it again.
 
-Invariants: nothing is created or trusted in a directory, or behind a symbolic link, of another
-user; a name never leads out of its cluster's directory. parkingd-ctl imports this module: it uses
-the standard library only, and of that only what starts in a few milliseconds.
+Invariants: nothing is created or trusted in another user's directory or behind another user's
+symbolic link, and a name cannot escape its cluster's directory. parkingd-ctl imports this module,
+so it uses only those parts of the standard library that import in a few milliseconds.
 """
 
 from __future__ import annotations
@@ -33,7 +32,7 @@ SOCKET_SUFFIX: Final = ".ctl"
 LOCK_SUFFIX: Final = ".lock"
 
 SOCKET_PATH_BYTES_MAX: Final = 100
-"""sun_path has 104 bytes on macOS and 108 on Linux, the closing zero included."""
+"""sun_path has 104 bytes on macOS and 108 on Linux, the terminating NUL included."""
 
 LOCK_ATTEMPTS: Final = 25
 LOCK_ATTEMPT_WAIT_S: Final = 0.01
@@ -41,8 +40,8 @@ LOCK_ATTEMPT_WAIT_S: Final = 0.01
 lock for microseconds; a daemon holds its lock for days."""
 
 ENDED_WAIT_S: Final = 5.0
-ENDED_LOOK_S: Final = 0.02
-"""For how long, and how often, a program looks whether the process of a node has ended."""
+ENDED_POLL_S: Final = 0.02
+"""The timeout and the polling interval of `await_end`."""
 
 SYSTEM_DIR: Final = Path("/run/parkingd")
 
@@ -50,13 +49,13 @@ _NAME: Final = re.compile(r"[A-Za-z0-9][A-Za-z0-9._-]*")
 
 
 class Daemon(NamedTuple):
-    """A running daemon, as its lock says."""
+    """A running daemon, as identified by its lock file."""
 
     cluster: str
     name: str
     socket: Path
     pid: int | None
-    """None when the lock file does not say."""
+    """None if the lock file contains no process id."""
 
 
 def default_runtime_dir(environ: Mapping[str, str]) -> Path:
@@ -68,7 +67,7 @@ def default_runtime_dir(environ: Mapping[str, str]) -> Path:
 
 
 def search_dirs(environ: Mapping[str, str]) -> list[Path]:
-    """Where daemons of this user, and then the system's, put their sockets, without duplicates.
+    """The runtime directories to search: this user's, then the system's, without duplicates.
 
     Does not need ``XDG_RUNTIME_DIR``: ssh, cron and sudo do not set it. A directory in the
     temporary folder counts only if it is this user's own.
@@ -101,11 +100,11 @@ def _is_foreign(directory: Path) -> bool:
 
 
 def ensure_runtime_dir(path: Path) -> None:
-    """Make a cluster's directory and the runtime directory above it, both with mode 0700, or check
-    those that are there.
+    """Create a cluster's directory and the runtime directory above it, both with mode 0700, or
+    check them if they exist.
 
-    Raises ConfigError for a symbolic link, another owner, or a directory in which every user
-    may write, and remove the files of other users.
+    Raises ConfigError for a symbolic link, a directory of another user, or a world-writable
+    directory without the sticky bit.
     """
     try:
         path.parent.parent.mkdir(parents=True, exist_ok=True)
@@ -123,10 +122,10 @@ def ensure_runtime_dir(path: Path) -> None:
 
 
 def _check_parent(path: Path) -> None:
-    """Refuse a runtime directory of another user: its owner could put another one below it.
+    """Refuse another user's runtime directory: its owner could replace the directories in it.
 
-    Version 0.1.0 left the mode to the umask. A directory of this user that is open to all
-    users is closed here.
+    Version 0.1.0 left the mode to the umask, so a world-writable directory of this user is changed
+    to mode 0700.
     """
     trusted = (0, os.geteuid())
     found = path.stat()
@@ -159,9 +158,9 @@ def _check_directory(path: Path) -> None:
 
 
 def control_socket_path(runtime_dir: Path, cluster: str, name: str) -> Path:
-    """Where the daemon of this name listens.
+    """The control socket path of the daemon with this name.
 
-    Raises ConfigError for a cluster or node name that is none, and over 100 bytes.
+    Raises ConfigError for an invalid cluster or node name, or a path of more than 100 bytes.
     """
     check_name("cluster", cluster)
     check_name("node", name)
@@ -177,7 +176,7 @@ def control_socket_path(runtime_dir: Path, cluster: str, name: str) -> Path:
 
 
 def check_name(what: str, text: str) -> None:
-    """Raises ConfigError for what is not a ``what`` name and could lead out of a directory."""
+    """Raise ConfigError unless ``text`` is a valid name. This also prevents path traversal."""
     if len(text) > NAME_LENGTH_MAX or _NAME.fullmatch(text) is None:
         raise ConfigError(
             f"{text!r} is not a {what} name",
@@ -191,7 +190,7 @@ def lock_path(socket: Path) -> Path:
 
 
 class ControlLock:
-    """The right to be the daemon of one name: held from before binding until after closing."""
+    """The exclusive lock on a daemon's name, held from before binding until after closing."""
 
     def __init__(self, path: Path, fd: int) -> None:
         self.path = path
@@ -199,9 +198,9 @@ class ControlLock:
 
     @classmethod
     def acquire(cls, socket: Path) -> ControlLock:
-        """Take the lock beside this socket path; makes its directory (0700) where missing.
+        """Acquire the lock of this socket path, creating its directory (0700) if it is missing.
 
-        Raises ConfigError when a living daemon holds it or the file cannot be used.
+        Raises ConfigError when a running daemon holds it or the file cannot be used.
         """
         ensure_runtime_dir(socket.parent)
         path = lock_path(socket)
@@ -213,7 +212,7 @@ class ControlLock:
                 f"cannot open the lock file {path}: {error.strerror}",
                 "name another directory with --runtime-dir",
             ) from error
-        if not _take(fd):
+        if not _try_lock(fd):
             pid = _read_pid(fd)
             os.close(fd)
             raise ConfigError(
@@ -233,8 +232,8 @@ class ControlLock:
         return cls(path, fd)
 
     def keep_fresh(self) -> None:
-        """Renew the file's time, so that cleaners of temporary folders leave it alone; make the
-        file and its directory anew when another program has removed them.
+        """Update the file's modification time, so that cleaners of temporary files leave it alone.
+        Recreate the file and its directory if another program has removed them.
 
         Raises OSError or ConfigError when that is not possible now.
         """
@@ -248,13 +247,13 @@ class ControlLock:
         self._fd = renewed._fd
 
     def release(self) -> None:
-        """Let another daemon have the name. The file stays. Calling it again does nothing."""
+        """Release the lock and leave the file in place. Idempotent."""
         if self._fd >= 0:
             os.close(self._fd)
             self._fd = -1
 
 
-def _take(fd: int) -> bool:
+def _try_lock(fd: int) -> bool:
     for attempt in range(LOCK_ATTEMPTS):
         if attempt:
             time.sleep(LOCK_ATTEMPT_WAIT_S)
@@ -280,9 +279,9 @@ def _read_pid(fd: int) -> int | None:
 
 
 def lock_holder(socket: Path) -> Daemon | None:
-    """The living daemon behind a control socket's path; None when no process holds its lock.
+    """The running daemon of a control socket path; None if no process holds its lock.
 
-    Raises PermissionError when this user may not look.
+    Raises PermissionError if this user may not read the lock file.
     """
     try:
         fd = os.open(lock_path(socket), os.O_RDONLY | os.O_CLOEXEC | os.O_NOFOLLOW)
@@ -301,20 +300,20 @@ def lock_holder(socket: Path) -> Daemon | None:
 
 
 def await_end(socket: Path, wait_s: float = ENDED_WAIT_S) -> bool:
-    """Wait until no process is behind this control socket: a daemon answers that it has left before
-    its files are free. False: one still is."""
+    """Wait until the daemon of this control socket has released its lock, which happens after its
+    reply to `leave`. Return False on timeout."""
     until_s = time.monotonic() + wait_s
     while lock_holder(socket) is not None:
         if time.monotonic() >= until_s:
             return False
-        time.sleep(ENDED_LOOK_S)
+        time.sleep(ENDED_POLL_S)
     return True
 
 
 def find_daemons(runtime_dirs: Iterable[Path], cluster: str | None) -> list[Daemon]:
-    """The daemons that live in these directories, of one cluster or of all, by cluster and name.
+    """The running daemons in these directories, of one cluster or all, sorted by cluster and name.
 
-    What cannot be read is left out: a daemon of another user is not there for this one.
+    Unreadable entries, such as the daemons of other users, are skipped.
     """
     found: dict[Path, Daemon] = {}
     for socket in _sockets(runtime_dirs, cluster):
@@ -328,18 +327,18 @@ def find_daemons(runtime_dirs: Iterable[Path], cluster: str | None) -> list[Daem
 
 
 def hidden_lock(runtime_dirs: Iterable[Path], cluster: str | None, name: str | None) -> Path | None:
-    """A lock file that this user is not permitted to read, of this name or of any, if there is
-    one."""
+    """Find a lock file that this user may not read, for the node ``name`` or for any node. Return
+    None if there is none."""
     for socket in _sockets(runtime_dirs, cluster):
         path = lock_path(socket)
-        is_meant = name is None or socket.name == name + SOCKET_SUFFIX
-        if is_meant and not os.access(path, os.R_OK):
+        matches = name is None or socket.name == name + SOCKET_SUFFIX
+        if matches and not os.access(path, os.R_OK):
             return path
     return None
 
 
 def hidden_directory(runtime_dirs: Iterable[Path]) -> Path | None:
-    """A directory in which daemons may live that this user is not permitted to see, if any."""
+    """Find a runtime or cluster directory that this user may not list, if any."""
     for runtime_dir in runtime_dirs:
         for directory in (runtime_dir, *(runtime_dir / name for name in _entries(runtime_dir))):
             try:

@@ -1,10 +1,10 @@
-"""Tells a service manager that the daemon is ready, how it is, that it lives, and that it leaves.
+"""The sd_notify protocol: reports readiness, status, liveness and shutdown to systemd.
 
-How it works. systemd names a datagram socket in ``NOTIFY_SOCKET`` and takes lines ``KEY=value``
-from it. Each call here is one datagram. With ``WATCHDOG_USEC`` systemd also wants a sign of life
-within that time. The daemon sends one after half of the time, and only from its own loop, so that a
-daemon whose loop hangs is restarted. A message that cannot be sent now is sent at the next tick. It
-causes one warning in the log, because the service manager ends a daemon that it does not hear.
+systemd names a datagram socket in ``NOTIFY_SOCKET`` and reads ``KEY=value`` lines from it. Each
+call here sends one datagram. With ``WATCHDOG_USEC``, systemd also expects a watchdog ping within
+that time. The daemon sends one after half of the time, and only from its event loop, so that a
+daemon whose loop hangs is restarted. A ping or status that cannot be sent is retried at a later
+tick. The first failure is logged, because systemd kills a daemon whose pings do not arrive.
 
 Without ``NOTIFY_SOCKET`` nothing is sent.
 
@@ -27,7 +27,7 @@ WATCHDOG_VARIABLE: Final = "WATCHDOG_USEC"
 WATCHDOG_PID_VARIABLE: Final = "WATCHDOG_PID"
 
 STATUS_EVERY_MS: Final = 2_000
-"""How often the status line is looked at; it is sent when it has changed."""
+"""How often the status line is computed. It is sent only if it has changed."""
 
 _log = logging.getLogger("parkingd")
 
@@ -36,15 +36,15 @@ class ServiceManager:
     """The service manager that has started the daemon. If there is none, all calls do nothing."""
 
     def __init__(self, address: str | None, watchdog_ms: int | None) -> None:
-        """``address``: the socket of the service manager; None: there is none. ``watchdog_ms``: how
-        long the service manager waits for a sign of life; None: for ever."""
+        """``address`` is the notification socket; None without a service manager. ``watchdog_ms``
+        is the watchdog timeout; None if the watchdog is disabled."""
         self._address = address
-        self._beat_every_ms = None if watchdog_ms is None else max(1, watchdog_ms // 2)
-        self._next_beat_ms = 0
+        self._ping_every_ms = None if watchdog_ms is None else max(1, watchdog_ms // 2)
+        self._next_ping_ms = 0
         self._next_status_ms = 0
         self._status = ""
         self._is_stopping = False
-        self._has_complained = False
+        self._has_warned = False
         self._socket: socket.socket | None = None
         if address is not None:
             self._socket = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM | socket.SOCK_CLOEXEC)
@@ -52,60 +52,60 @@ class ServiceManager:
 
     @classmethod
     def from_environment(cls, environ: Mapping[str, str]) -> ServiceManager:
-        """The service manager that the variables name. A variable that makes no sense is named in
-        the log and ignored."""
+        """Read the notification settings from the environment. An invalid variable is logged and
+        ignored."""
         named = environ.get(SOCKET_VARIABLE, "")
         if not named:
             return cls(None, None)
         if not named.startswith(("/", "@")) or len(named) == 1:
-            _complain(f"{SOCKET_VARIABLE}={named} is no socket of this machine")
+            _warn(f"{SOCKET_VARIABLE}={named} is no socket of this machine")
             return cls(None, None)
         # An abstract socket's name begins with a zero byte, which no variable can hold.
         address = "\0" + named[1:] if named.startswith("@") else named
         return cls(address, _watchdog_ms(environ))
 
     def ready(self, status: str) -> None:
-        """The daemon has started and takes requests."""
+        """Report that the daemon has started and accepts requests."""
         self._status = status
         self._send(f"READY=1\nSTATUS={status}")
 
     def waiting(self, status: str, *, for_s: float) -> None:
-        """The daemon has not started yet, and will call this again within ``for_s``. The service
-        manager extends its time limit for the start accordingly."""
+        """Report that the daemon is still starting, and extend the start timeout by ``for_s``. The
+        daemon must report again within that time."""
         self._send(f"EXTEND_TIMEOUT_USEC={for_s * 1e6:.0f}\nSTATUS={status}")
 
     def tick(self, now_ms: int) -> bool:
-        """Send the sign of life when it is due. The loop calls this at least every few hundred
+        """Send the watchdog ping if it is due. The loop calls this at least every few hundred
         milliseconds.
 
-        Returns whether it is time for a new `status`. ``now_ms``: monotonic.
+        Returns whether a new `status` is due. ``now_ms`` is monotonic time.
         """
         if self._socket is None:
             return False
         if (
-            self._beat_every_ms is not None
-            and now_ms >= self._next_beat_ms
+            self._ping_every_ms is not None
+            and now_ms >= self._next_ping_ms
             and self._send("WATCHDOG=1")
         ):
-            self._next_beat_ms = now_ms + self._beat_every_ms
+            self._next_ping_ms = now_ms + self._ping_every_ms
         if self._is_stopping or now_ms < self._next_status_ms:
             return False
         self._next_status_ms = now_ms + STATUS_EVERY_MS
         return True
 
     def status(self, line: str) -> None:
-        """How the daemon is, on one line."""
+        """Report the daemon's one-line status, if it has changed."""
         if line != self._status and not self._is_stopping and self._send(f"STATUS={line}"):
             self._status = line
 
     def stopping(self) -> None:
-        """The daemon has begun to leave. A second call does nothing."""
+        """Report that the daemon is shutting down. Idempotent."""
         if not self._is_stopping:
             self._is_stopping = True
             self._send("STOPPING=1\nSTATUS=leaving")
 
     def close(self) -> None:
-        """Close the socket: the service manager is told nothing more."""
+        """Close the socket. Later calls send nothing."""
         if self._socket is not None:
             self._socket.close()
             self._socket = None
@@ -116,9 +116,9 @@ class ServiceManager:
         try:
             self._socket.sendto(lines.encode(), self._address)
         except OSError as error:
-            if not self._has_complained:
-                self._has_complained = True
-                _complain(f"cannot tell the service manager: {error.strerror}")
+            if not self._has_warned:
+                self._has_warned = True
+                _warn(f"cannot tell the service manager: {error.strerror}")
             return False
         return True
 
@@ -141,18 +141,18 @@ def status_line(status: Status) -> str:
 
 
 def _watchdog_ms(environ: Mapping[str, str]) -> int | None:
-    """The longest time between two signs of life, in milliseconds; None when none is expected."""
+    """The watchdog timeout in milliseconds; None if the watchdog is disabled for this process."""
     text = environ.get(WATCHDOG_VARIABLE, "")
     if not text:
         return None
     if not text.isdecimal() or int(text) == 0:
-        _complain(f"{WATCHDOG_VARIABLE}={text} is not a number of microseconds")
+        _warn(f"{WATCHDOG_VARIABLE}={text} is not a number of microseconds")
         return None
     pid = environ.get(WATCHDOG_PID_VARIABLE, "")
     if pid and pid != str(os.getpid()):
-        return None  # Another process of the service is watched.
+        return None  # The watchdog is for another process of the service.
     return max(1, int(text) // 1000)
 
 
-def _complain(what: str) -> None:
+def _warn(what: str) -> None:
     _log.warning("service_manager", extra={"values": {"warning": what}})

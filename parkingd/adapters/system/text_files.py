@@ -1,10 +1,10 @@
-"""Text files as people's programs save them.
+"""Decodes text files in the encodings and line endings that common programs produce.
 
-Windows' own editor and PowerShell save UTF-16, spreadsheets put a byte order mark before UTF-8. A
-mark says how its file is encoded. A file without one is UTF-8, or UTF-16 if every other byte of its
-first letters is zero. Old programs end lines with a carriage return alone.
+Windows Notepad and PowerShell save UTF-16, and spreadsheets save UTF-8 with a byte order mark. The
+mark determines the encoding. A file without one is UTF-8, or UTF-16 if every other byte of its
+first characters is zero. Old programs end lines with a carriage return alone.
 
-A file of variables that Windows has saved leaves a carriage return at the end of each value.
+An environment file that was saved on Windows leaves a carriage return at the end of each value.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from typing import Final
 
 _MARKS: Final = (
     (codecs.BOM_UTF8, "utf-8-sig"),
-    (codecs.BOM_UTF32_LE, "utf-32"),  # Before that of UTF-16, which it begins with.
+    (codecs.BOM_UTF32_LE, "utf-32"),  # Must precede the UTF-16 mark, which is its prefix.
     (codecs.BOM_UTF32_BE, "utf-32"),
     (codecs.BOM_UTF16_LE, "utf-16"),
     (codecs.BOM_UTF16_BE, "utf-16"),
@@ -23,7 +23,7 @@ _MARKS: Final = (
 
 
 def encoding_of(beginning: bytes) -> str:
-    """The encoding of a file that begins like this; decoding by it removes the mark."""
+    """Detect the encoding from a file's first bytes. The returned codec strips the mark."""
     marked = next((name for mark, name in _MARKS if beginning.startswith(mark)), None)
     if marked is not None:
         return marked
@@ -37,14 +37,14 @@ def encoding_of(beginning: bytes) -> str:
 
 
 def decoded(data: bytes) -> str:
-    """The text of a whole file, with line feeds at the ends of lines. Raises UnicodeDecodeError."""
+    """Decode a whole file and normalize its line endings. Raises UnicodeDecodeError."""
     text = data.decode(encoding_of(data))
     return text.replace("\r\n", "\n").replace("\r", "\n")
 
 
 def trimmed(environ: Mapping[str, str]) -> dict[str, str]:
-    """The variables. The values of parkingd's variables lose the spaces and ends of lines around
-    them."""
+    """A copy of the environment in which the values of ``PARKINGD_*`` variables are stripped of
+    surrounding whitespace."""
     return {
         name: value.strip() if name.startswith("PARKINGD_") else value
         for name, value in environ.items()

@@ -1,2 +1,2 @@
-"""The gossip transport over ZeroMQ; `transport.Transport` is its face. Only here is zmq imported
-for the network (the control socket has its own pair of modules)."""
+"""The gossip transport over ZeroMQ. Its entry point is `transport.Transport`. No other package uses
+zmq for network traffic; the control socket has its own modules."""

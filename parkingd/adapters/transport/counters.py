@@ -1,4 +1,4 @@
-"""Counts messages that passed and messages that were refused, since the start."""
+"""Counters of the messages sent, received, refused and dropped since the start."""
 
 from __future__ import annotations
 
@@ -8,31 +8,31 @@ from dataclasses import dataclass, field
 
 @dataclass(slots=True)
 class Counters:
-    """Messages and bytes are those of this program, before encryption."""
+    """Messages and bytes are counted at the application level, without encryption overhead."""
 
     messages_in: int = 0
     messages_out: int = 0
     bytes_in: int = 0
     bytes_out: int = 0
     refused: Counter[str] = field(default_factory=Counter)
-    """Refused from others: strangers and malformed messages, by reason (`monitor.refusal_reason`,
+    """Unauthenticated peers and malformed messages, by reason (`monitor.refusal_reason`,
     ``multipart``)."""
     dropped: Counter[str] = field(default_factory=Counter)
-    """Own messages that could not be sent, by reason (``full``, ``gone``, ``expired``,
+    """Outgoing messages that could not be sent, by reason (``full``, ``gone``, ``expired``,
     ``waiting``, ``links``, ``address``)."""
 
     def heard(self, size: int) -> None:
-        """A message of this many bytes came in."""
+        """Count a received message of ``size`` bytes."""
         self.messages_in += 1
         self.bytes_in += size
 
     def told(self, size: int) -> None:
-        """A message of this many bytes was handed to libzmq."""
+        """Count a message of ``size`` bytes that was handed to libzmq."""
         self.messages_out += 1
         self.bytes_out += size
 
     def snapshot(self) -> dict[str, int]:
-        """Everything under flat names: ``refused_auth``, ``dropped_full``."""
+        """All counters under flat names, such as ``refused_auth`` and ``dropped_full``."""
         return {
             "messages_in": self.messages_in,
             "messages_out": self.messages_out,

@@ -1,8 +1,8 @@
 """The CURVE key pair that every node of a cluster shares.
 
-All nodes hold the same pair: as a server a node proves it, as a client it proves it too, and the
-ZAP handler (`zap`) lets in no other client key. The public key is as good as secret, because only
-holders of the cookie can compute it; what may be shown is its fingerprint.
+A node authenticates with the same pair as a server and as a client, and the ZAP handler (`zap`)
+accepts no other client key. The public key is effectively a secret, because only holders of the
+cookie can compute it. Only its fingerprint may be shown.
 """
 
 from __future__ import annotations
@@ -27,14 +27,14 @@ class KeyPair:
     secret: bytes = field(repr=False)
     """32 raw bytes."""
     public_z85: bytes = field(repr=False)
-    """40 characters, as libzmq takes it."""
+    """40 characters of Z85, the form that libzmq expects."""
     secret_z85: bytes = field(repr=False)
     fingerprint: str
     """16 hex digits of a hash of the public key: safe to show, compare and publish."""
 
 
 def key_pair(secret: bytes) -> KeyPair:
-    """The pair whose secret key is these 32 bytes. ConfigError when libzmq has no CURVE."""
+    """Derive the pair from a 32-byte secret key. Raises ConfigError if libzmq lacks CURVE."""
     assert len(secret) == SECRET_BYTES
     if not zmq.has("curve"):
         raise ConfigError(

@@ -1,12 +1,12 @@
-"""Links to peers' ROUTERs, made when there is something to send.
+"""A pool of outgoing links to the ROUTER sockets of peers, opened on demand.
 
-A link is one DEALER socket and one TCP connection. When the connection fails or breaks the link
-is closed and reported, and the next message makes a new one: there is no retry to bound, and
-nothing that was meant for one process can reach another that listens there later. Answers that
-have come but not been read when the connection ends are lost with it.
+A link is one DEALER socket with one TCP connection. When the connection fails or breaks, the link
+is closed and reported, and the next message opens a new one. So there are no retries to bound, and
+a message for one process never reaches another that later listens at the same address. Replies that
+have arrived but are unread when the connection ends are lost.
 
-The first frames wait for the handshake, `WAITING_FRAMES_MAX` of them for `WAITING_S` at most.
-When there are more than `IDLE_LINKS_MAX` links, those that were idle longest are closed.
+Up to `WAITING_FRAMES_MAX` frames wait for the handshake, each for at most `WAITING_S`. When there
+are more than `IDLE_LINKS_MAX` links, the least recently used idle links are closed.
 """
 
 from __future__ import annotations
@@ -34,24 +34,24 @@ from parkingd.protocol.limits import CANDIDATES_MAX
 from parkingd.protocol.wire.messages import Address
 
 IDLE_LINKS_MAX: Final = 16
-"""An idle link takes four descriptors, and both its ends ask each second whether the other is
-there: 90 B/s each way. Half: among ten members every second exchange opens a link, which takes some
-milliseconds. Double: among many members the links cost more than the heartbeats."""
+"""An idle link holds four descriptors, and its ZMTP heartbeats cost 90 B/s each way. With half the
+limit, every second exchange among ten members opens a link, which takes a few milliseconds. With
+twice the limit, the links of a large cluster cost more than its heartbeats."""
 
 CLOSED_AT_ONCE_MAX: Final = 4
-"""Idle links closed with one message. After a start there is a link to every member, and closing
-200 of them would hold up the loop."""
+"""The number of idle links closed per message sent. After a start there is a link to every member,
+and closing 200 of them at once would stall the event loop."""
 
 IDLE_S: Final = 5.0
-"""A link that was not used for this long is idle. No request waits so long for its answer."""
+"""A link is idle when it has been unused for this time, which exceeds every request timeout."""
 
 LINKS_MAX: Final = CANDIDATES_MAX
-"""All links, busy and idle. Discovery may propose addresses where no node is; each of them costs a
-link for at most 3 s."""
+"""The limit on all links, busy or idle. Discovery may propose addresses where no node runs; each of
+them occupies a link for at most 3 s."""
 
 WAITING_FRAMES_MAX: Final = 4
 WAITING_S: Final = 1.0
-"""A frame that waited longer would be stale: the node has asked another member by then."""
+"""A frame that waited longer would be stale: by then the node has retried with another member."""
 
 
 class Dealers:
@@ -77,7 +77,7 @@ class Dealers:
         self._links: OrderedDict[Address, _Link] = OrderedDict()
 
     def send(self, address: Address, frame: bytes) -> bool:
-        """Send, or keep until the link is up; False when the frame is lost already."""
+        """Send a frame, or queue it until the link is up. Return False if it was dropped."""
         link = self._links.get(address)
         if link is None:
             self._close_idle(IDLE_LINKS_MAX - 1)
@@ -98,7 +98,7 @@ class Dealers:
             link.close(linger_ms=0)
 
     def close(self, linger_ms: int) -> None:
-        """Close all links, giving what was sent this long to leave."""
+        """Close all links, allowing ``linger_ms`` for queued frames to be sent."""
         while self._links:
             self._links.popitem()[1].close(linger_ms)
 
@@ -106,12 +106,12 @@ class Dealers:
         return len(self._links)
 
     def _open(self, address: Address) -> _Link | None:
-        """A new link; None if there are no descriptors for it."""
+        """Open a link. Return None if no descriptors are left."""
 
-        def hear(frame: bytes) -> None:
+        def deliver(frame: bytes) -> None:
             self._on_frame(address, frame)
 
-        def step(event: LinkEvent) -> None:
+        def report(event: LinkEvent) -> None:
             if event is not LinkEvent.UP:
                 self.disconnect(address)
             self._on_event(address, event)
@@ -123,7 +123,7 @@ class Dealers:
         try:
             socket = new_dealer(self._context, self._keys)
             return _Link(
-                self._loop, self._context, socket, address, self._counters, refuse, hear, step
+                self._loop, self._context, socket, address, self._counters, refuse, deliver, report
             )
         except zmq.ZMQError as error:
             if error.errno not in EXHAUSTED:
@@ -133,11 +133,11 @@ class Dealers:
                 socket.close()
             return None
 
-    def _close_idle(self, most: int) -> None:
-        """Close links that nobody has used for a while, if there are more than ``most``."""
-        for _ in range(min(CLOSED_AT_ONCE_MAX, len(self._links) - most)):
+    def _close_idle(self, limit: int) -> None:
+        """Close idle links if there are more than ``limit`` links."""
+        for _ in range(min(CLOSED_AT_ONCE_MAX, len(self._links) - limit)):
             address, oldest = next(iter(self._links.items()))
-            if self._loop.time() - oldest.used <= IDLE_S:
+            if self._loop.time() - oldest.last_used_s <= IDLE_S:
                 return
             self.disconnect(address)
 
@@ -148,14 +148,14 @@ class _Link:
     __slots__ = (
         "_connection",
         "_counters",
+        "_deliver",
         "_drain",
-        "_hear",
         "_loop",
         "_monitor",
         "_refuse",
-        "_step",
+        "_report",
         "_waiting",
-        "used",
+        "last_used_s",
     )
 
     def __init__(
@@ -166,29 +166,29 @@ class _Link:
         address: Address,
         counters: Counters,
         refuse: Callable[[str], None],
-        hear: Callable[[bytes], None],
-        step: Callable[[LinkEvent], None],
+        deliver: Callable[[bytes], None],
+        report: Callable[[LinkEvent], None],
     ) -> None:
-        self.used = loop.time()
+        self.last_used_s = loop.time()
         self._loop = loop
         self._counters = counters
         self._refuse = refuse
-        self._hear = hear
-        self._step = step
+        self._deliver = deliver
+        self._report = report
         self._connection = Connection()
         self._waiting: deque[tuple[float, bytes]] = deque()
-        self._monitor = Monitor(loop, context, socket, LINK_EVENTS, self._event)
-        self._drain = Drain(loop, socket, 1, self._take)
+        self._monitor = Monitor(loop, context, socket, LINK_EVENTS, self._on_monitor_event)
+        self._drain = Drain(loop, socket, 1, self._on_frames)
         socket.connect(endpoint_of(address))
 
     def send(self, frame: bytes) -> bool:
-        self.used = self._loop.time()
+        self.last_used_s = self._loop.time()
         if self._connection.up:
             return self._send_now(frame)
         if len(self._waiting) >= WAITING_FRAMES_MAX:
             self._counters.dropped["waiting"] += 1
             return False
-        self._waiting.append((self.used + WAITING_S, frame))
+        self._waiting.append((self.last_used_s + WAITING_S, frame))
         return True
 
     def close(self, linger_ms: int) -> None:
@@ -203,8 +203,8 @@ class _Link:
         try:
             socket.send(frame, zmq.NOBLOCK)
         except zmq.Again:
-            # libzmq looks at what its threads report only now and then, and right after the
-            # handshake it may not know of the connection yet. Asking for EVENTS makes it look.
+            # libzmq processes the commands of its I/O threads only periodically, so just after the
+            # handshake it may not know of the connection. Reading EVENTS makes it process them.
             if not integer_option(socket, zmq.EVENTS) & zmq.POLLOUT:
                 self._counters.dropped["full"] += 1
                 self._drain.sent()
@@ -214,7 +214,7 @@ class _Link:
         self._drain.sent()
         return True
 
-    def _event(self, code: int, value: int, _: Address | None) -> None:
+    def _on_monitor_event(self, code: int, value: int, _: Address | None) -> None:
         event = self._connection.event(code, value)
         if event is LinkEvent.UP:
             now = self._loop.time()
@@ -225,13 +225,13 @@ class _Link:
                 else:
                     self._send_now(frame)
         if event is not None:
-            self._step(event)
+            self._report(event)
 
-    def _take(self, frames: list[zmq.Frame]) -> None:
+    def _on_frames(self, frames: list[zmq.Frame]) -> None:
         if len(frames) > 1:
             self._refuse("multipart")
             return
-        self.used = self._loop.time()
+        self.last_used_s = self._loop.time()
         frame = frames[0].bytes
         self._counters.heard(len(frame))
-        self._hear(frame)
+        self._deliver(frame)

@@ -1,13 +1,12 @@
-"""Reads one plain ZeroMQ socket from an asyncio loop until there is nothing left.
+"""Drains one plain ZeroMQ socket from an asyncio loop.
 
-The descriptor of a ZeroMQ socket is edge-triggered: it tells once that *something* happened, and
-any call on the socket may take that news away. Two rules follow. Read until EAGAIN or EVENTS says
-that nothing is left, or ask to be called again; and look at EVENTS after every send. If a rule is
-broken, the socket falls silent for ever. `zmq.asyncio` does the same at two and a half times the
-cost.
+The descriptor of a ZeroMQ socket is edge-triggered: it signals once that *something* happened, and
+any call on the socket may consume that signal. Two rules follow. Read until EAGAIN or EVENTS shows
+that nothing is left, or schedule another read; and check EVENTS after every send. If either rule is
+broken, the socket is never read again. `zmq.asyncio` does the same at 2.5 times the cost.
 
-One turn takes at most `MESSAGES_PER_TURN` messages or `TURN_S`, so that a flood on one socket
-leaves the others, and the clock, their turn.
+One turn is limited to `MESSAGES_PER_TURN` messages and `TURN_S`, so that a flood on one socket does
+not starve the other sockets or the timers.
 """
 
 from __future__ import annotations
@@ -24,14 +23,14 @@ MESSAGES_PER_TURN: Final = 256
 TURN_S: Final = 0.005
 
 _POLLIN: Final = int(zmq.POLLIN)
-"""A plain number: `&` with a flag of an enum takes as long as to ask the socket."""
+"""A plain int, because `&` with an enum flag takes as long as querying the socket."""
 
 
 class Drain:
-    """Owns a socket: reads it, and is the way to close it.
+    """Owns a socket: reads it and closes it.
 
-    ``take`` gets the frames of one message: at most ``frames_max``, or ``frames_max + 1`` when
-    there were more (further frames are thrown away unread). What ``take`` raises is a bug and goes
+    ``on_frames`` receives the frames of one message: at most ``frames_max``, or ``frames_max + 1``
+    if there were more (the rest are discarded). An exception from ``on_frames`` is a bug and goes
     to the loop's exception handler.
     """
 
@@ -40,8 +39,8 @@ class Drain:
         "_fd",
         "_frames_max",
         "_loop",
+        "_on_frames",
         "_scheduled",
-        "_take",
         "closed",
         "socket",
     )
@@ -51,13 +50,13 @@ class Drain:
         loop: asyncio.AbstractEventLoop,
         socket: Socket,
         frames_max: int,
-        take: Callable[[list[zmq.Frame]], None],
+        on_frames: Callable[[list[zmq.Frame]], None],
     ) -> None:
         self.socket = socket
         self.closed = False
         self._loop = loop
         self._frames_max = frames_max
-        self._take = take
+        self._on_frames = on_frames
         self._draining = False
         self._scheduled = False
         self._fd = integer_option(socket, zmq.FD)
@@ -65,21 +64,21 @@ class Drain:
         self.sent()
 
     def sent(self) -> None:
-        """Call after every send, connect or bind on the socket: the call may have taken the news
-        away."""
+        """Call this after every send, connect or bind on the socket, because those calls may
+        consume the edge-triggered signal."""
         if not (self._draining or self._scheduled or self.closed):
             self._scheduled = True
-            self._loop.call_soon(self._look)
+            self._loop.call_soon(self._poll)
 
     def close(self, linger_ms: int = 0) -> None:
-        """Close the socket, at once and for good. Closing twice does nothing."""
+        """Close the socket permanently. Idempotent."""
         if not self.closed:
             self.closed = True
             self._loop.remove_reader(self._fd)
             self.socket.close(linger_ms)
 
     def _read(self) -> None:
-        receive, take, frames_max = self.socket.recv, self._take, self._frames_max
+        receive, on_frames, frames_max = self.socket.recv, self._on_frames, self._frames_max
         time, until = self._loop.time, self._loop.time() + TURN_S
         self._draining = True
         try:
@@ -93,8 +92,8 @@ class Drain:
                     frame = receive(zmq.NOBLOCK, copy=False)
                     if len(frames) <= frames_max:
                         frames.append(frame)
-                take(frames)
-                if not self._has_more():  # EAGAIN is an exception, and takes twice as long.
+                on_frames(frames)
+                if not self._has_more():  # Catching EAGAIN would take twice as long.
                     return
                 if time() > until:
                     break
@@ -102,7 +101,7 @@ class Drain:
             self._draining = False
         self.sent()
 
-    def _look(self) -> None:
+    def _poll(self) -> None:
         self._scheduled = False
         if self._has_more():
             self._read()

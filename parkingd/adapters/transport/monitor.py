@@ -1,22 +1,21 @@
-"""What libzmq's socket monitors say about connections, and what that means.
+"""Interprets the connection events of libzmq's socket monitors.
 
-The events of one outgoing connection come in a fixed order. What they mean was tried out, against
-4.3.5, for every kind of peer:
+The events of an outgoing connection arrive in a fixed order. Their meaning was determined by
+experiment with libzmq 4.3.5, for every kind of peer:
 
-    CLOSED                                   no process took the connection (refused, or timed out)
+    CLOSED                                   the connection was refused or timed out
     CONNECT_RETRIED alone                    there was no descriptor for the connection
-    CONNECTED, HANDSHAKE_SUCCEEDED           a node of ours
-    CONNECTED, HANDSHAKE_FAILED_AUTH         knows our public key, but its doorkeeper says no
-    CONNECTED, HANDSHAKE_FAILED_PROTOCOL     ZeroMQ, but not encrypted as ours is
+    CONNECTED, HANDSHAKE_SUCCEEDED           a node of this cluster
+    CONNECTED, HANDSHAKE_FAILED_AUTH         knows our public key, but its ZAP handler refuses us
+    CONNECTED, HANDSHAKE_FAILED_PROTOCOL     ZeroMQ, but without CURVE
     CONNECTED, FAILED_NO_DETAIL with EAGAIN  accepted, then silent
     CONNECTED, FAILED_NO_DETAIL otherwise    hung up: another cookie, or not ZeroMQ, or just dead
     CONNECTED, DISCONNECTED                  something else listens there
-    ... SUCCEEDED ..., DISCONNECTED          was there, is gone
+    ... SUCCEEDED ..., DISCONNECTED          an established connection has ended
 
-CONNECTED alone proves nothing: the kernel accepts for a process that is stopped. After
-FAILED_PROTOCOL and FAILED_AUTH libzmq never tries again by itself; after FAILED_NO_DETAIL it tries
-for ever without backing off. So `dealers` and `subscriptions` decide about new
-attempts, and not libzmq.
+CONNECTED alone proves nothing: the kernel accepts connections for a stopped process. After
+FAILED_PROTOCOL and FAILED_AUTH libzmq never reconnects; after FAILED_NO_DETAIL it reconnects
+forever without backoff. So `dealers` and `subscriptions` control the retries instead of libzmq.
 """
 
 from __future__ import annotations
@@ -51,9 +50,9 @@ LISTENER_EVENTS: Final = int(
     | zmq.EVENT_HANDSHAKE_FAILED_PROTOCOL
     | zmq.EVENT_HANDSHAKE_FAILED_AUTH
 )
-"""Not ACCEPT_FAILED: without descriptors libzmq reports it faster than the loop can read."""
+"""Excludes ACCEPT_FAILED: out of descriptors, libzmq reports it faster than the loop can read."""
 PROTOCOL_ERROR_CRYPTOGRAPHIC: Final = 0x11000001
-"""ZMQ_PROTOCOL_ERROR_ZMTP_CRYPTOGRAPHIC: the keys do not fit."""
+"""ZMQ_PROTOCOL_ERROR_ZMTP_CRYPTOGRAPHIC: the keys do not match."""
 PROTOCOL_ERROR_MECHANISM: Final = 0x11000002
 """ZMQ_PROTOCOL_ERROR_ZMTP_MECHANISM_MISMATCH: not CURVE."""
 
@@ -62,23 +61,23 @@ _numbers = itertools.count()
 
 
 class LinkState(Enum):
-    """What became of a link to a peer's ROUTER."""
+    """The state of a link to a peer's ROUTER."""
 
     CONNECTED = "connected"
-    """The handshake succeeded: a node with our cookie."""
+    """The handshake succeeded, so the peer has this cluster's cookie."""
     DISCONNECTED = "disconnected"
     """The link is gone, for a reason that is not known yet."""
     REFUSED = "refused"
-    """The machine answers that no process listens: the only evidence of a dead process."""
+    """The connection was refused. This is the only direct evidence of a dead process."""
     TIMEOUT = "timeout"
-    """No answer in time, or no way there."""
+    """The connection timed out, or the host is unreachable."""
     OTHER_COOKIE = "other_cookie"
     PROTOCOL_VERSION = "protocol_version"
-    """A process listens there that does not speak our protocol."""
+    """The listening process does not speak this protocol."""
 
     @property
     def failure(self) -> LinkFailure | None:
-        """The same in the words of the node; None where nothing failed for good."""
+        """The corresponding failure for the node; None if this state is not a definite failure."""
         match self:
             case LinkState.CONNECTED | LinkState.DISCONNECTED:
                 return None
@@ -87,7 +86,7 @@ class LinkState(Enum):
 
 
 class LinkEvent(Enum):
-    """One step of an outgoing connection."""
+    """A state transition of an outgoing connection."""
 
     UP = auto()
     DOWN = auto()
@@ -99,43 +98,43 @@ class LinkEvent(Enum):
 
 
 class Connection:
-    """Follows the events of one endpoint through as many connections as libzmq makes."""
+    """The state machine of one endpoint, across all of libzmq's reconnections."""
 
-    __slots__ = ("_connected", "_judged", "up")
+    __slots__ = ("_connected", "_handshake_ended", "up")
 
     def __init__(self) -> None:
         self.up = False
         self._connected = False
-        self._judged = False
+        self._handshake_ended = False
 
     def event(self, code: int, value: int) -> LinkEvent | None:
-        """The step that this event completes, if any."""
+        """Process a monitor event, and return the transition that it completes, if any."""
         if code == zmq.EVENT_CONNECTED:
-            self.up, self._connected, self._judged = False, True, False
+            self.up, self._connected, self._handshake_ended = False, True, False
             return None
         if code in (zmq.EVENT_CLOSED, zmq.EVENT_CONNECT_RETRIED):
             return None if self._connected else LinkEvent.UNREACHED
         if code == zmq.EVENT_DISCONNECTED:
             if not self._connected:
-                return None  # the end of a connection that was let go before
-            was_up, judged = self.up, self._judged
-            self.up, self._connected, self._judged = False, False, False
+                return None  # The end of a connection that was abandoned earlier.
+            was_up, handshake_ended = self.up, self._handshake_ended
+            self.up, self._connected, self._handshake_ended = False, False, False
             if was_up:
                 return LinkEvent.DOWN
-            return None if judged else LinkEvent.STRANGE
-        step = _judge_handshake(code, value)
-        self._judged = True
-        self.up = step is LinkEvent.UP
-        return step
+            return None if handshake_ended else LinkEvent.STRANGE
+        transition = _classify_handshake(code, value)
+        self._handshake_ended = True
+        self.up = transition is LinkEvent.UP
+        return transition
 
 
 def refusal_reason(code: int, value: int) -> str:
-    """Why a listening socket turned a client away, as one word for the counters.
+    """The counter label for a client that a listening socket has refused.
 
-    ``auth``: another cookie. ``plain``: not encrypted. ``silent``: said nothing in time.
-    ``handshake``: broke the rules. ``unfinished``: hung up, as port scans and probes do.
+    ``auth``: wrong cookie. ``plain``: not encrypted. ``silent``: handshake timeout. ``handshake``:
+    protocol violation. ``unfinished``: disconnected, as port scans and probes do.
     """
-    match _judge_handshake(code, value):
+    match _classify_handshake(code, value):
         case LinkEvent.UNAUTHORISED:
             return "auth"
         case LinkEvent.SILENT:
@@ -146,7 +145,7 @@ def refusal_reason(code: int, value: int) -> str:
             return "plain" if value == PROTOCOL_ERROR_MECHANISM else "handshake"
 
 
-def _judge_handshake(code: int, value: int) -> LinkEvent:
+def _classify_handshake(code: int, value: int) -> LinkEvent:
     if code == zmq.EVENT_HANDSHAKE_SUCCEEDED:
         return LinkEvent.UP
     if code == zmq.EVENT_HANDSHAKE_FAILED_AUTH:
@@ -159,8 +158,8 @@ def _judge_handshake(code: int, value: int) -> LinkEvent:
 
 
 class Monitor:
-    """Listens to one socket's events. Make it before the socket binds or connects, and close it
-    before the socket: the thread behind the socket must never find it full or half gone."""
+    """Receives the events of one socket. Create it before the socket binds or connects, and close
+    it before the socket: the I/O thread must never find the monitor full or half closed."""
 
     def __init__(
         self,
@@ -170,22 +169,22 @@ class Monitor:
         events: int,
         on_event: Callable[[int, int, Address | None], None],
     ) -> None:
-        """``on_event`` gets event code, value, and the address the event is about."""
+        """``on_event`` receives the code, the value and the address of each event."""
         self._watched = watched
         self._on_event = on_event
         endpoint = f"inproc://monitor-{next(_numbers)}"
         watched.monitor(endpoint, events)
         pair = new_inproc(context, zmq.PAIR)
         pair.connect(endpoint)
-        self._drain = Drain(loop, pair, 2, self._take)
+        self._drain = Drain(loop, pair, 2, self._on_frames)
 
     def close(self) -> None:
-        """No event is delivered after this, also none that has already happened."""
+        """Stop the delivery of events, including those that are already queued."""
         if not self._drain.closed:
             self._watched.disable_monitor()
             self._drain.close()
 
-    def _take(self, frames: list[zmq.Frame]) -> None:
+    def _on_frames(self, frames: list[zmq.Frame]) -> None:
         event, endpoint = (frame.bytes for frame in frames)
         code, value = _EVENT.unpack(event)
         self._on_event(code, value, _address_of(endpoint.decode()))

@@ -1,10 +1,10 @@
-"""Opens one TCP connection to an address, to learn what a failed link cannot tell.
+"""A TCP probe that diagnoses a failed link.
 
-libzmq reports a refused connection and one that timed out with the same event, and a listener
-that hangs up looks the same whatever it is. Both matter: only a refusal is evidence that a process
-has died (docs/protocol-membership.md#membership), and only a peer that speaks CURVE can be said to
-have another cookie.
-So we connect once, send the greeting of ZMTP 3.1 and read theirs. ZMTP: RFC 37, section 2.
+libzmq reports a refused connection and a timeout with the same event, and it does not distinguish
+between listeners that disconnect. Both distinctions matter: only a refusal is evidence that a
+process has died (docs/protocol-membership.md#membership), and only a peer that speaks CURVE can be
+reported as having a different cookie. The probe connects once and exchanges ZMTP 3.1 greetings
+(ZeroMQ RFC 37, section 2).
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from typing import Final
 
 from parkingd.protocol.wire.messages import Address
 
-ANSWER_TIMEOUT_S: Final = 1.0
+TIMEOUT_S: Final = 1.0
 
 SIGNATURE: Final = b"\xff" + bytes(7) + b"\x01\x7f"
 MECHANISM: Final = b"CURVE".ljust(20, b"\0")
@@ -26,20 +26,20 @@ MECHANISM_AT: Final = 12
 
 
 class Answer(Enum):
-    """What there is at an address."""
+    """What a probe found at an address."""
 
     NOBODY = auto()
-    """The machine says that no process listens."""
+    """The connection was refused: no process listens."""
     UNREACHABLE = auto()
-    """No connection, for any other reason."""
+    """The connection failed for any other reason."""
     CURVE = auto()
-    """A ZeroMQ peer that asks for CURVE keys."""
+    """A ZeroMQ peer that requires CURVE."""
     OTHER = auto()
-    """A listener that is no such peer: it hangs up, is silent, or speaks another protocol."""
+    """Any other listener: it disconnects, stays silent or speaks another protocol."""
 
 
 async def ask(loop: asyncio.AbstractEventLoop, address: Address) -> Answer:
-    """Connect and read the greeting; done within two seconds."""
+    """Connect and read the peer's greeting. Takes at most two seconds."""
     family = socket.AF_INET6 if ":" in address.host else socket.AF_INET
     try:
         connection = socket.socket(family, socket.SOCK_STREAM)
@@ -48,14 +48,14 @@ async def ask(loop: asyncio.AbstractEventLoop, address: Address) -> Answer:
     with connection:
         connection.setblocking(False)
         try:
-            async with asyncio.timeout(ANSWER_TIMEOUT_S):
+            async with asyncio.timeout(TIMEOUT_S):
                 await loop.sock_connect(connection, (address.host, address.port))
         except ConnectionRefusedError:
             return Answer.NOBODY
         except OSError:
             return Answer.UNREACHABLE
         try:
-            async with asyncio.timeout(ANSWER_TIMEOUT_S):
+            async with asyncio.timeout(TIMEOUT_S):
                 return await _read_greeting(loop, connection)
         except OSError:
             return Answer.OTHER
@@ -70,5 +70,5 @@ async def _read_greeting(loop: asyncio.AbstractEventLoop, connection: socket.soc
             return Answer.OTHER
         greeting += more
     mechanism = greeting[MECHANISM_AT : MECHANISM_AT + len(MECHANISM)]
-    spoken = greeting[0] == SIGNATURE[0] and greeting[9] == SIGNATURE[9]
-    return Answer.CURVE if spoken and mechanism == MECHANISM else Answer.OTHER
+    is_zmtp = greeting[0] == SIGNATURE[0] and greeting[9] == SIGNATURE[9]
+    return Answer.CURVE if is_zmtp and mechanism == MECHANISM else Answer.OTHER

@@ -1,22 +1,22 @@
-"""Every option of every socket, in one place, set before the first bind or connect.
+"""All socket options. They are set before the first bind or connect.
 
-What must hold, and why:
+Invariants and their reasons:
 
-- Nothing waits for an absent peer. A DEALER is IMMEDIATE and never reconnects: it lives for one
-  connection (`dealers`), so that no stale message can reach the next process that listens there.
-- Only the SUB reconnects by itself. A session that reconnects keeps its inbound pipe, and in
-  libzmq 4.3.5 a pipe that was full when the connection broke aborts the *process* (issue 3937):
-  the old pipe's "there is room again" reaches an engine that never stopped. What breaks a
-  connection under a full pipe is a ZMTP heartbeat that is sent and not answered, because the
-  answer is not read. So the SUB sends none, and its pipe is never full: RCVHWM 0. What it may
-  hold is bounded by what its peers publish while the loop stands still, some MB a second at the
-  worst; the loop itself takes all of it and keeps no queue.
-- Sockets that listen keep no session after a broken connection, so ROUTER may have heartbeats
-  and a finite RCVHWM: beyond it the peer's own TCP window fills, and its sends fail there.
-- A broken cable is noticed by the sender (TCP_MAXRT: data unacknowledged for 3 s) and by the
-  receiver (keep-alive after 2 s without a byte; heartbeats every 250 ms mean that it costs
-  nothing while all is well). Otherwise a SUB whose peer gave up would wait for ever, and a cut
-  shorter than the retransmission time-out would resume seconds after it has healed.
+- No message is queued for an absent peer. A DEALER is IMMEDIATE and never reconnects: it lives for
+  one connection (`dealers`), so a stale message cannot reach the next process at that address.
+- Only the SUB reconnects automatically. A session that reconnects keeps its inbound pipe, and in
+  libzmq 4.3.5 a pipe that was full when the connection broke aborts the *process* (libzmq issue
+  3937): the old pipe tries to resume a libzmq engine that never stopped. A connection with a full
+  pipe breaks when a ZMTP heartbeat times out because its reply is not read. So the SUB sends no
+  heartbeats, and its pipe is never full: RCVHWM is 0. Its backlog is bounded by what the peers
+  publish while the event loop is stalled, at worst a few MB per second; the loop itself consumes
+  all of it and keeps no queue.
+- Listening sockets keep no session after a broken connection, so the ROUTER can have heartbeats and
+  a finite RCVHWM. Beyond that limit, TCP backpressure makes the peer's sends fail.
+- A partition is detected by the sender (TCP_MAXRT: data unacknowledged for 3 s) and by the receiver
+  (TCP keepalive after 2 s of silence, which costs nothing while node heartbeats arrive every 250
+  ms). Otherwise a SUB whose peer gave up would wait forever, and after a partition shorter than the
+  retransmission timeout, traffic would resume only seconds after it has healed.
 
 All of this was measured with libzmq 4.3.5.
 """
@@ -44,15 +44,15 @@ SOCKETS_MAX: Final = 4_096
 
 CONNECT_TIMEOUT_MS: Final = 1_000
 HANDSHAKE_TIMEOUT_MS: Final = 2_000
-"""The longest silence in a handshake. Our own ZAP handler answers from the loop, which may be busy
-for a while."""
+"""The longest silence in a handshake. The ZAP handler replies from the event loop, which may be
+busy for a while."""
 
 RECONNECT_MS: Final = 100
-"""libzmq doubles this up to `RECONNECT_MS_MAX`, and adds a random part of the same size."""
+"""libzmq doubles this delay up to `RECONNECT_MS_MAX`, and adds jitter of the same size."""
 RECONNECT_MS_MAX: Final = 1_000
 RECONNECT_NEVER: Final = 24 * 3_600_000
-"""A link is closed long before. With -1, libzmq's own word for "never", libzmq lists the network
-adapters when a connection ends, and aborts the process if there is no descriptor for that."""
+"""A link is closed long before this time. With -1, its own value for "never", libzmq lists the
+network adapters when a connection ends, and aborts the process if no descriptor is left."""
 
 HEARTBEAT_MS: Final = 1_000
 HEARTBEAT_TIMEOUT_MS: Final = 3_000
@@ -63,29 +63,29 @@ KEEPALIVE_INTERVAL_S: Final = 1
 KEEPALIVE_COUNT: Final = 2
 
 PUB_QUEUE_MAX: Final = 2_000
-"""Frames per subscriber; beyond it PUB drops, and the gap is repaired by asking for it."""
+"""Frames queued per subscriber. PUB drops further frames, and anti-entropy repairs the gap."""
 LINK_QUEUE_MAX: Final = 200
-"""Frames per peer on ROUTER and DEALER, each way."""
+"""Frames queued per peer on ROUTER and DEALER, in each direction."""
 
-HOSTS_REMEMBERED_MAX: Final = 1_024
-"""Spellings whose canonical form need not be worked out again for every message."""
+HOSTS_CACHED_MAX: Final = 1_024
+"""The size of the cache of `canonical_host`, which is called for every message."""
 
 CLOSE_LINGER_MS: Final = 200
-"""A clean close waits this long for the last frames: enough for a LAN, short for a person."""
+"""The time that a clean close waits for queued frames: enough for a LAN, and hardly noticeable."""
 
 
 def new_context() -> Context:
-    """A context of its own: the ZAP handler is per context."""
+    """A new context. Each transport needs its own, because a context has one ZAP handler."""
     context: Context = zmq.Context()
     context.set(zmq.MAX_SOCKETS, SOCKETS_MAX)
     return context
 
 
 def new_router(context: Context, keys: KeyPair, cluster: str) -> Socket:
-    """A ROUTER: it takes requests, and sends each answer along the route of its request."""
+    """A ROUTER, which receives requests and sends each reply along the route of its request."""
     socket = _new_socket(context, zmq.ROUTER)
-    _serve_curve(socket, keys, cluster)
-    _beat(socket)
+    _set_curve_server(socket, keys, cluster)
+    _enable_heartbeats(socket)
     socket.setsockopt(zmq.ROUTER_MANDATORY, 1)
     socket.setsockopt(zmq.SNDHWM, LINK_QUEUE_MAX)
     socket.setsockopt(zmq.RCVHWM, LINK_QUEUE_MAX)
@@ -93,17 +93,17 @@ def new_router(context: Context, keys: KeyPair, cluster: str) -> Socket:
 
 
 def new_pub(context: Context, keys: KeyPair, cluster: str) -> Socket:
-    """A PUB: it sends each message to every subscriber, at most once."""
+    """A PUB, which sends each message to every subscriber at most once."""
     socket = _new_socket(context, zmq.PUB)
-    _serve_curve(socket, keys, cluster)
+    _set_curve_server(socket, keys, cluster)
     socket.setsockopt(zmq.SNDHWM, PUB_QUEUE_MAX)
     return socket
 
 
 def new_sub(context: Context, keys: KeyPair) -> Socket:
-    """A SUB: it hears all peers. Never give it HEARTBEAT_IVL or a finite RCVHWM: see the top."""
+    """A SUB for all peers. Never set HEARTBEAT_IVL or a finite RCVHWM: see the module header."""
     socket = _new_socket(context, zmq.SUB)
-    _join_curve(socket, keys)
+    _set_curve_client(socket, keys)
     socket.setsockopt(zmq.RCVHWM, 0)
     socket.setsockopt(zmq.RECONNECT_IVL, RECONNECT_MS)
     socket.setsockopt(zmq.RECONNECT_IVL_MAX, RECONNECT_MS_MAX)
@@ -114,8 +114,8 @@ def new_sub(context: Context, keys: KeyPair) -> Socket:
 def new_dealer(context: Context, keys: KeyPair) -> Socket:
     """A DEALER, for one connection to one peer."""
     socket = _new_socket(context, zmq.DEALER)
-    _join_curve(socket, keys)
-    _beat(socket)
+    _set_curve_client(socket, keys)
+    _enable_heartbeats(socket)
     socket.setsockopt(zmq.IMMEDIATE, 1)
     socket.setsockopt(zmq.RECONNECT_IVL, RECONNECT_NEVER)
     socket.setsockopt(zmq.SNDHWM, LINK_QUEUE_MAX)
@@ -124,8 +124,8 @@ def new_dealer(context: Context, keys: KeyPair) -> Socket:
 
 
 def new_inproc(context: Context, kind: int) -> Socket:
-    """A socket between the loop and libzmq's own threads. No limit on its queue: a full one would
-    hold up the thread that serves all connections, and with it every call that waits for it."""
+    """A socket between the event loop and libzmq's threads. Its queue is unbounded, because a full
+    queue would block the I/O thread, and with it all connections and every call that waits."""
     socket = context.socket(kind)
     socket.setsockopt(zmq.LINGER, 0)
     socket.setsockopt(zmq.RCVHWM, 0)
@@ -133,9 +133,9 @@ def new_inproc(context: Context, kind: int) -> Socket:
     return socket
 
 
-@functools.lru_cache(maxsize=HOSTS_REMEMBERED_MAX)
+@functools.lru_cache(maxsize=HOSTS_CACHED_MAX)
 def canonical_host(host: str) -> str | None:
-    """An IP address in its one spelling (an IPv4 address mapped into IPv6 is IPv4), else None."""
+    """The canonical form of an IP address (IPv4-mapped IPv6 becomes IPv4); None for other text."""
     try:
         address = ipaddress.ip_address(host)
     except ValueError:
@@ -146,15 +146,15 @@ def canonical_host(host: str) -> str | None:
 
 
 def integer_option(socket: Socket, option: int) -> int:
-    """A socket option that is a number."""
+    """Read an integer socket option."""
     value = socket.getsockopt(option)
     assert isinstance(value, int)
     return value
 
 
 def canonical_address(address: Address) -> Address | None:
-    """The one spelling of an address that can be connected to, else None. Names are not resolved:
-    a name and an IP address of one peer would be two connections, and every message double."""
+    """The canonical form of an IP address and port; None if either is invalid. Host names are not
+    resolved: connecting to a peer by name and by IP address would duplicate every message."""
     host = canonical_host(address.host)
     if host is None or not 0 < address.port < 65536:
         return None
@@ -162,7 +162,7 @@ def canonical_address(address: Address) -> Address | None:
 
 
 def endpoint_of(address: Address) -> str:
-    """The address as libzmq writes it."""
+    """The address in libzmq's endpoint syntax."""
     return f"tcp://{address}"
 
 
@@ -184,7 +184,7 @@ def _new_socket(context: Context, kind: int) -> Socket:
     return socket
 
 
-def _serve_curve(socket: Socket, keys: KeyPair, cluster: str) -> None:
+def _set_curve_server(socket: Socket, keys: KeyPair, cluster: str) -> None:
     socket.setsockopt(zmq.CURVE_SERVER, 1)
     socket.setsockopt(zmq.CURVE_SECRETKEY, keys.secret_z85)
     socket.setsockopt(zmq.ZAP_DOMAIN, cluster.encode())
@@ -192,12 +192,12 @@ def _serve_curve(socket: Socket, keys: KeyPair, cluster: str) -> None:
     socket.setsockopt(zmq.ZAP_ENFORCE_DOMAIN, 1)
 
 
-def _join_curve(socket: Socket, keys: KeyPair) -> None:
+def _set_curve_client(socket: Socket, keys: KeyPair) -> None:
     socket.setsockopt(zmq.CURVE_PUBLICKEY, keys.public_z85)
     socket.setsockopt(zmq.CURVE_SECRETKEY, keys.secret_z85)
     socket.setsockopt(zmq.CURVE_SERVERKEY, keys.public_z85)
 
 
-def _beat(socket: Socket) -> None:
+def _enable_heartbeats(socket: Socket) -> None:
     socket.setsockopt(zmq.HEARTBEAT_IVL, HEARTBEAT_MS)
     socket.setsockopt(zmq.HEARTBEAT_TIMEOUT, HEARTBEAT_TIMEOUT_MS)

@@ -1,9 +1,9 @@
-"""One SUB socket that hears every peer.
+"""One SUB socket that subscribes to every peer.
 
-A subscription lives until the node gives it up: libzmq reconnects it after 100 ms to 1 s. Only
-after a failed handshake this module reconnects instead: it drops the endpoint and tries again every
-`RETRY_S`, whatever listens there now. After some failures libzmq would fall silent for ever, and
-after others it would try ten times a second.
+A subscription lasts until the node cancels it; libzmq reconnects it after 100 ms to 1 s. After a
+failed handshake this module takes over: it drops the endpoint and reconnects every `RETRY_S`,
+whatever listens there. Depending on the failure, libzmq would either never retry or retry ten times
+a second.
 
 The PUB port is the one after the ROUTER's, so events are reported under the ROUTER's address.
 """
@@ -25,11 +25,11 @@ from parkingd.adapters.transport.sockets import Context, canonical_host, endpoin
 from parkingd.protocol.wire.messages import Address
 
 RETRY_S: Final = 1.0
-"""A peer restarted with our cookie is heard again after this long."""
+"""The retry interval after a failed handshake: the peer may restart with the right cookie."""
 
 
 class Subscriptions:
-    """Endpoints that are heard, by canonical address of the PUB."""
+    """The subscriptions, by canonical address of the PUB."""
 
     def __init__(
         self,
@@ -41,7 +41,7 @@ class Subscriptions:
         on_frame: Callable[[bytes], None],
         on_lost: Callable[[Address], None],
     ) -> None:
-        """``on_lost`` gets the PUB address of a peer that was heard and has hung up."""
+        """``on_lost`` receives the PUB address of a peer whose established connection has ended."""
         self._loop = loop
         self._counters = counters
         self._refuse = refuse
@@ -50,27 +50,27 @@ class Subscriptions:
         self._connections: dict[Address, Connection] = {}
         self._retries: dict[Address, asyncio.TimerHandle] = {}
         socket = new_sub(context, keys)
-        self._monitor = Monitor(loop, context, socket, CONNECTION_EVENTS, self._event)
-        self._drain = Drain(loop, socket, 1, self._take)
+        self._monitor = Monitor(loop, context, socket, CONNECTION_EVENTS, self._on_monitor_event)
+        self._drain = Drain(loop, socket, 1, self._on_frames)
 
     def add(self, address: Address) -> None:
-        """Hear this PUB from now on; repeating it does nothing."""
+        """Subscribe to this PUB. Idempotent."""
         if address not in self._connections:
             self._connections[address] = Connection()
             self._connect(address)
 
     def discard(self, address: Address) -> None:
-        """Hear this PUB no longer. Does nothing for a PUB that is not heard."""
+        """Unsubscribe from this PUB. Idempotent."""
         if self._connections.pop(address, None) is None:
             return
         retry = self._retries.pop(address, None)
         if retry is None:
-            self._let_go(address)
+            self._disconnect(address)
         else:
             retry.cancel()
 
     def close(self) -> None:
-        """Close the socket: no PUB is heard any more."""
+        """Close the socket, which ends all subscriptions."""
         for retry in self._retries.values():
             retry.cancel()
         self._retries.clear()
@@ -85,11 +85,11 @@ class Subscriptions:
         self._drain.socket.connect(endpoint_of(address))
         self._drain.sent()
 
-    def _let_go(self, address: Address) -> None:
+    def _disconnect(self, address: Address) -> None:
         try:
             self._drain.socket.disconnect(endpoint_of(address))
         except zmq.ZMQError as error:
-            # After a handshake that broke the protocol, libzmq has dropped the endpoint itself.
+            # After a protocol error in the handshake, libzmq has already dropped the endpoint.
             if error.errno != errno.ENOENT:
                 raise
         self._drain.sent()
@@ -99,7 +99,7 @@ class Subscriptions:
         self._connections[address] = Connection()
         self._connect(address)
 
-    def _event(self, code: int, value: int, address: Address | None) -> None:
+    def _on_monitor_event(self, code: int, value: int, address: Address | None) -> None:
         if address is None or address in self._retries:
             return
         connection = self._connections.get(address)
@@ -111,10 +111,10 @@ class Subscriptions:
             case LinkEvent.DOWN:
                 self._on_lost(address)
             case LinkEvent.SILENT | LinkEvent.HUNG_UP | LinkEvent.STRANGE | LinkEvent.UNAUTHORISED:
-                self._let_go(address)
+                self._disconnect(address)
                 self._retries[address] = self._loop.call_later(RETRY_S, self._retry, address)
 
-    def _take(self, frames: list[zmq.Frame]) -> None:
+    def _on_frames(self, frames: list[zmq.Frame]) -> None:
         if len(frames) > 1:
             self._refuse("multipart", canonical_host(str(frames[-1].get("Peer-Address"))))
             return

@@ -1,16 +1,16 @@
-"""Everything a node says and hears on the network, for one asyncio loop.
+"""All peer-to-peer traffic of a node, on one asyncio loop.
 
-    ROUTER  takes requests, answers along their route        bound on the port
-    PUB     tells all subscribers                            bound on the next port
-    SUB     hears all peers                                  `subscriptions`
-    DEALER  asks one peer, one socket for each               `dealers`
+    ROUTER  receives requests and routes their replies       bound on the port
+    PUB     broadcasts to all subscribers                    bound on the next port
+    SUB     receives the broadcasts of all peers             `subscriptions`
+    DEALER  sends requests; one socket per peer              `dealers`
 
-Nothing here blocks, queues for an absent peer, retries without an end or looks into a message:
-frames go in and out. Messages may be lost at any step, and everything above is built for that.
-A message is one frame; both ends of every connection have proved the cluster's cookie.
+The transport never blocks, queues for an absent peer, retries without bound or inspects a message.
+Delivery is at most once: a message may be lost at any step, and the protocol tolerates that. A
+message is one frame. Both ends of every connection are authenticated by the cluster's cookie.
 
-Exceptions of the callbacks are bugs: they reach the loop's exception handler, which must end the
-program, because the socket they came from may fall silent.
+An exception in a callback is a bug. It reaches the loop's exception handler, which must end the
+program, because the socket may never be read again.
 """
 
 from __future__ import annotations
@@ -48,24 +48,24 @@ from parkingd.adapters.transport.zap import Doorkeeper
 from parkingd.protocol.limits import CHUNK_FRAME_BYTES_MAX
 from parkingd.protocol.wire.messages import Address, Route
 
-LISTENER_LINGERS_S: Final = (0.02, 0.05, 0.1)
-"""Pauses between attempts to be refused by a machine whose connection has just ended."""
+REPROBE_DELAYS_S: Final = (0.02, 0.05, 0.1)
+"""The delays between probes of a peer whose connection has just ended but whose port is open."""
 
 PROBES_MAX: Final = 256
-"""Probes that run at the same time, one per address."""
+"""The maximum number of concurrent probes. There is at most one per address."""
 
 AUTOMATIC_ROUTE: Final = 0
-"""First byte of a routing id that ROUTER made; peers that choose their own are refused."""
+"""The first byte of a routing id made by the ROUTER. Peers that set their own are refused."""
 
 
 class Transport:
     """The sockets of one node: open from construction until `close`, listening after `bind`.
 
-    ``on_message``: Address: an answer on our DEALER; Route: a request at our ROUTER; None: heard
-    on SUB. ``on_link``: about addresses given to `send` and `probe`, and the peers of
-    subscriptions, always in canonical spelling (`sockets.canonical_address`). ``on_refused``: one
-    word for each refusal, and its sender or None: libzmq does not say whose handshake has failed.
-    Strangers can cause any number of these calls, so a callback that logs them limits the rate.
+    ``on_message`` receives an Address for a reply on a DEALER, a Route for a request on the ROUTER,
+    and None for a broadcast. ``on_link`` reports on the addresses given to `send`, `probe` and
+    `subscribe`, in canonical form (`sockets.canonical_address`). ``on_refused`` receives the reason
+    for each refusal and the peer, or None: libzmq does not report whose handshake failed.
+    Unauthenticated peers can trigger it at will, so a callback that logs must limit its rate.
     """
 
     def __init__(
@@ -89,23 +89,29 @@ class Transport:
         self._probing: set[asyncio.Task[None]] = set()
         take_descriptors()
         context = self._context = new_context()
-        self._doorkeeper = Doorkeeper(loop, context, keys, cluster)
+        self._zap_handler = Doorkeeper(loop, context, keys, cluster)
         self._dealers = Dealers(
             loop, context, keys, self.counters, self._refuse, on_message, self._dealer_event
         )
         self._subscriptions = Subscriptions(
-            loop, context, keys, self.counters, self._refuse, self._heard, self._subscription_lost
+            loop,
+            context,
+            keys,
+            self.counters,
+            self._refuse,
+            self._on_broadcast,
+            self._subscription_lost,
         )
         router, pub = new_router(context, keys, cluster), new_pub(context, keys, cluster)
         self._monitors = [
-            Monitor(loop, context, socket, LISTENER_EVENTS, self._refused)
+            Monitor(loop, context, socket, LISTENER_EVENTS, self._on_handshake_failed)
             for socket in (router, pub)
         ]
-        self._router = Drain(loop, router, 2, self._requested)
+        self._router = Drain(loop, router, 2, self._on_request)
         self._pub = pub
 
     def bind(self, host: str | None, port: int | None) -> tuple[int, int]:
-        """Listen; the ROUTER's port and the PUB's. Once. See `ports.bind_pair`."""
+        """Listen, and return the ROUTER and PUB ports. Call it once. See `ports.bind_pair`."""
         assert not self._bound
         ports = bind_pair(self._router.socket, self._pub, host, port)
         self._bound = True
@@ -113,8 +119,8 @@ class Transport:
         return ports
 
     def send(self, address: Address, frame: bytes) -> bool:
-        """Send a frame to the ROUTER at this IP address. False: the frame is certainly lost. True:
-        it arrives at most once."""
+        """Send a frame to the ROUTER at this IP address. False means that the frame was dropped;
+        True, that it arrives at most once."""
         assert len(frame) <= CHUNK_FRAME_BYTES_MAX
         canonical = canonical_address(address)
         if self._closed or canonical is None:
@@ -123,13 +129,13 @@ class Transport:
         return self._dealers.send(canonical, frame)
 
     def answer(self, route: Route, frame: bytes) -> bool:
-        """Send a frame back along the route of a request. False: the frame is certainly lost. True:
-        it arrives at most once."""
+        """Send a reply along the route of a request. False means that the frame was dropped; True,
+        that it arrives at most once."""
         assert len(frame) <= CHUNK_FRAME_BYTES_MAX
         if self._closed:
             self.counters.dropped["gone"] += 1
             return False
-        failure = self._try_answer(route.id, frame)
+        failure = self._try_reply(route.id, frame)
         self._router.sent()
         if failure is not None:
             self.counters.dropped["full" if failure == zmq.EAGAIN else "gone"] += 1
@@ -138,8 +144,8 @@ class Transport:
         return True
 
     def publish(self, frame: bytes) -> bool:
-        """Send a frame to every subscriber whose queue has room. False: this node does not
-        listen."""
+        """Send a frame to every subscriber whose queue has room. Return False if this node is not
+        listening."""
         assert len(frame) <= CHUNK_FRAME_BYTES_MAX
         if self._closed or not self._bound:
             self.counters.dropped["gone"] += 1
@@ -149,8 +155,8 @@ class Transport:
         return True
 
     def subscribe(self, host: str, pub_port: int) -> bool:
-        """Hear the PUB at this IP address until `disconnect`. Repeating it does nothing; False:
-        that is no address."""
+        """Subscribe to the PUB at this IP address until `disconnect`. Idempotent. Return False if
+        the address is invalid or the transport is closed."""
         canonical = canonical_address(Address(host, pub_port))
         if self._closed or canonical is None:
             return False
@@ -168,15 +174,15 @@ class Transport:
             self._subscriptions.discard(pub)
 
     def probe(self, address: Address) -> None:
-        """Try one TCP connection: ``on_link`` hears REFUSED within a second if nobody listens
-        there, and nothing otherwise. One at a time for each address."""
+        """Try one TCP connection. ``on_link`` receives REFUSED within a second if no process
+        listens there, and nothing otherwise. Only one probe per address runs at a time."""
         canonical = canonical_address(address)
         if canonical is not None:
             self._probe(canonical, LinkEvent.DOWN)
 
     def close(self) -> None:
-        """Close all sockets; blocks for at most `CLOSE_LINGER_MS` while the last frames leave.
-        Nothing is reported after this. Closing twice does nothing."""
+        """Close all sockets, blocking for at most `CLOSE_LINGER_MS` while queued frames are sent.
+        No callback is called afterwards. Idempotent."""
         if self._closed:
             return
         self._closed = True
@@ -188,11 +194,11 @@ class Transport:
         self._dealers.close(CLOSE_LINGER_MS)
         self._router.close(CLOSE_LINGER_MS)
         self._pub.close(CLOSE_LINGER_MS)
-        self._doorkeeper.close()
+        self._zap_handler.close()
         self._context.term()
 
-    def _try_answer(self, route: bytes, frame: bytes) -> int | None:
-        """The errno of a failure; the first frame decides for both."""
+    def _try_reply(self, route: bytes, frame: bytes) -> int | None:
+        """Return the errno of a failed send, or None. Only the routing frame can fail."""
         router = self._router.socket
         try:
             router.send(route, zmq.NOBLOCK | zmq.SNDMORE)
@@ -203,7 +209,7 @@ class Transport:
         router.send(frame, zmq.NOBLOCK)
         return None
 
-    def _requested(self, frames: list[zmq.Frame]) -> None:
+    def _on_request(self, frames: list[zmq.Frame]) -> None:
         host = canonical_host(str(frames[-1].get("Peer-Address")))
         if len(frames) != 2:
             self._refuse("multipart", host)
@@ -217,15 +223,15 @@ class Transport:
         assert host is not None, "libzmq names every peer"
         self._on_message(Route(route, host), frame)
 
-    def _heard(self, frame: bytes) -> None:
+    def _on_broadcast(self, frame: bytes) -> None:
         self._on_message(None, frame)
 
-    def _refused(self, code: int, value: int, _: Address | None) -> None:
+    def _on_handshake_failed(self, code: int, value: int, _: Address | None) -> None:
         self._refuse(refusal_reason(code, value))
 
-    def _refuse(self, reason: str, who: str | None = None) -> None:
+    def _refuse(self, reason: str, peer: str | None = None) -> None:
         self.counters.refused[reason] += 1
-        self._on_refused(reason, who)
+        self._on_refused(reason, peer)
 
     def _subscription_lost(self, pub: Address) -> None:
         self._dealer_event(Address(pub.host, pub.port - 1), LinkEvent.DOWN)
@@ -246,29 +252,29 @@ class Transport:
             case LinkEvent.UNAUTHORISED:
                 self._on_link(address, LinkState.OTHER_COOKIE)
 
-    def _probe(self, address: Address, why: LinkEvent) -> None:
+    def _probe(self, address: Address, cause: LinkEvent) -> None:
         if self._closed:
             return
         if address in self._probes:
-            if why is not LinkEvent.DOWN:
-                self._probes[address] = why
+            if cause is not LinkEvent.DOWN:
+                self._probes[address] = cause
             return
         if len(self._probes) >= PROBES_MAX:
             self.counters.dropped["probe"] += 1
             return
-        self._probes[address] = why
-        task = self._loop.create_task(self._ask(address))
+        self._probes[address] = cause
+        task = self._loop.create_task(self._run_probe(address))
         self._probing.add(task)
-        task.add_done_callback(self._asked)
+        task.add_done_callback(self._probe_done)
 
-    def _asked(self, task: asyncio.Task[None]) -> None:
+    def _probe_done(self, task: asyncio.Task[None]) -> None:
         self._probing.discard(task)
         if not task.cancelled():
             task.result()
 
-    async def _ask(self, address: Address) -> None:
+    async def _run_probe(self, address: Address) -> None:
         answer = await ask(self._loop, address)
-        for pause_s in LISTENER_LINGERS_S:
+        for pause_s in REPROBE_DELAYS_S:
             # A killed process closes its sockets one by one: its listener may be the last.
             if answer is Answer.NOBODY or self._probes[address] is not LinkEvent.DOWN:
                 break
@@ -279,14 +285,14 @@ class Transport:
             self._on_link(address, state)
 
 
-def _diagnose(why: LinkEvent, answer: Answer) -> LinkState | None:
-    """What a failed link means, given what there is at its address."""
+def _diagnose(cause: LinkEvent, answer: Answer) -> LinkState | None:
+    """The state of a failed link, given the result of probing its address."""
     if answer is Answer.NOBODY:
         return LinkState.REFUSED
-    if why is LinkEvent.DOWN:
+    if cause is LinkEvent.DOWN:
         return None
     if answer is Answer.UNREACHABLE:
         return LinkState.TIMEOUT
-    if why is LinkEvent.UNREACHED:
+    if cause is LinkEvent.UNREACHED:
         return LinkState.DISCONNECTED  # No process listened, and now one does: try again.
     return LinkState.OTHER_COOKIE if answer is Answer.CURVE else LinkState.PROTOCOL_VERSION

@@ -1,10 +1,9 @@
-"""The doorkeeper: a ZAP handler that accepts the cluster's own key and no other.
+"""Peer authentication: a ZAP handler that accepts only the cluster's own key.
 
-libzmq asks this handler, over ``inproc://zeromq.zap.01`` of the same context, about every client
-whose handshake got that far, because the client knew our public key. The handler must be there
-before the first bind. It is asked once for each connection: a key cannot be taken away from a
-connection that is already open, which is why a cookie is changed by restarting. Source: RFC 27
-(ZAP).
+libzmq queries this handler, over ``inproc://zeromq.zap.01`` of the same context, about every client
+that knows our public key; other handshakes fail earlier. The handler must exist before the first
+bind. It is queried once per connection, so a key cannot be revoked for an open connection. That is
+why changing the cookie requires a restart. Source: ZeroMQ RFC 27 (ZAP).
 """
 
 from __future__ import annotations
@@ -26,7 +25,7 @@ REQUEST_FRAMES_MAX: Final = 7
 
 
 class Doorkeeper:
-    """Answers handshakes in the loop. While the loop stands still, no new peer gets in."""
+    """Authenticates handshakes in the event loop. While the loop is stalled, no peer connects."""
 
     def __init__(
         self, loop: asyncio.AbstractEventLoop, context: Context, keys: KeyPair, cluster: str
@@ -35,19 +34,19 @@ class Doorkeeper:
         self._domain = cluster.encode()
         socket = new_inproc(context, zmq.REP)
         socket.bind(ZAP_ENDPOINT)
-        self._drain = Drain(loop, socket, REQUEST_FRAMES_MAX, self._take)
+        self._drain = Drain(loop, socket, REQUEST_FRAMES_MAX, self._on_frames)
 
     def close(self) -> None:
-        """No handshake succeeds from here on."""
+        """Close the handler. All later handshakes fail."""
         self._drain.close()
 
-    def _take(self, frames: list[zmq.Frame]) -> None:
+    def _on_frames(self, frames: list[zmq.Frame]) -> None:
         match [frame.bytes for frame in frames]:
             case [_, request, self._domain, _, _, b"CURVE", self._key]:
                 verdict = [b"200", b"OK", b"", b""]
             case [_, request, *_]:
                 verdict = [b"400", b"not this cluster", b"", b""]
             case _:
-                raise AssertionError("libzmq asked without a request id")
+                raise AssertionError("libzmq sent a ZAP request without a request id")
         self._drain.socket.send_multipart([ZAP_VERSION, request, *verdict], zmq.NOBLOCK)
         self._drain.sent()

@@ -1,4 +1,4 @@
-"""Which addresses are told to others, and which of theirs are believed possible."""
+"""The advertised addresses of a machine, and the validation of addresses and names."""
 
 from __future__ import annotations
 
@@ -19,12 +19,12 @@ from parkingd.adapters.discovery.addresses import (
 )
 
 
-def test_an_address_that_was_chosen_is_the_only_one():
+def test_only_the_configured_address_is_advertised():
     assert advertised_addresses("10.1.2.3") == ("10.1.2.3",)
 
 
 @pytest.mark.parametrize("host", [None, "0.0.0.0", "::"])
-def test_own_addresses_are_some_and_can_all_be_bound(host: str | None):
+def test_there_is_an_advertised_address_and_each_can_be_bound(host: str | None):
     own = advertised_addresses(host)
     assert own
     for address in own:
@@ -37,16 +37,16 @@ def test_a_machine_without_a_network_has_its_loopback_address(monkeypatch: pytes
     def unreachable(*_: object) -> None:
         raise OSError(101, "Network is unreachable")
 
-    class Deaf(socket.socket):
+    class UnroutableSocket(socket.socket):
         connect = unreachable  # type: ignore[assignment]
 
-    monkeypatch.setattr(addresses.socket, "socket", Deaf)
+    monkeypatch.setattr(addresses.socket, "socket", UnroutableSocket)
     monkeypatch.setattr(addresses.socket, "if_nameindex", list)
     monkeypatch.setattr(addresses, "_interface_addresses_ipv6", list)
     assert advertised_addresses(None) == ("127.0.0.1",)
 
 
-def test_while_no_descriptor_is_left_the_network_is_taken_for_unchanged(
+def test_the_last_known_network_is_used_when_no_descriptor_is_left(
     monkeypatch: pytest.MonkeyPatch,
 ):
     known = own_network(None)
@@ -91,7 +91,7 @@ def test_link_local_addresses_are_used_when_there_are_no_others(
     assert advertised_addresses(None) == own
 
 
-def test_addresses_that_share_a_network_with_an_own_one_come_first():
+def test_addresses_on_a_local_network_are_sorted_first():
     hosts = ["10.1.0.5", "fd00::5", "192.168.7.5", "10.2.0.5"]
     assert nearest_first(hosts, ["10.2.0.9"])[0] == "10.2.0.5"
     assert nearest_first(hosts, ["10.9.0.9", "192.168.7.9"])[0] == "192.168.7.5"
@@ -107,7 +107,7 @@ def test_the_zone_of_an_address_is_the_name_of_an_interface():
 
 
 @pytest.mark.parametrize("host", ["10.0.0.1", "127.0.0.1", "::1", "fd00::2", "fe80::1%eth0"])
-def test_a_machine_can_answer_at(host: str):
+def test_a_unicast_address_is_dialable(host: str):
     assert dialable(host)
 
 
@@ -125,20 +125,20 @@ def test_a_machine_can_answer_at(host: str):
         "10.0.0.1\n",
     ],
 )
-def test_no_machine_can_answer_at(host: str):
+def test_anything_but_a_unicast_address_is_not_dialable(host: str):
     assert not dialable(host)
 
 
-def test_a_name_is_no_ip_address():
+def test_a_host_name_is_not_an_ip_address():
     assert is_ip_address("fd00::1")
     assert not is_ip_address("lane-1.lan")
 
 
 @pytest.mark.parametrize("name", ["a", "9", "Gate-1_b.c", "x" * 63])
-def test_a_name_that_is_allowed(name: str):
+def test_a_valid_name_is_accepted(name: str):
     assert valid_name(name)
 
 
 @pytest.mark.parametrize("name", ["", "-a", ".a", "_a", "a b", "a/b", "ä", "a\n", "x" * 64])
-def test_a_name_that_is_not_allowed(name: str):
+def test_an_invalid_name_is_rejected(name: str):
     assert not valid_name(name)

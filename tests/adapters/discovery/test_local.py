@@ -1,4 +1,4 @@
-"""Daemons of one machine, found through the folder that they share."""
+"""Discovery of daemons on one machine through their shared folder."""
 
 from __future__ import annotations
 
@@ -22,10 +22,10 @@ from tests.polling import until_async
 
 @pytest.fixture(autouse=True)
 def _scan_often(monkeypatch: pytest.MonkeyPatch):
-    monkeypatch.setattr(local, "YOUNG_INTERVAL_S", 0.005)
+    monkeypatch.setattr(local, "STARTUP_INTERVAL_S", 0.005)
 
 
-def said(name: str, port: int = 7744, **changes: object) -> AddressFile:
+def address_file(name: str, port: int = 7744, **changes: object) -> AddressFile:
     fields: dict[str, object] = {
         "name": name,
         "host": "127.0.0.1",
@@ -53,8 +53,8 @@ def test_two_daemons_find_each_other_in_the_first_round_or_soon_after(tmp_path: 
     async def scenario() -> None:
         by_a: list[Candidate] = []
         by_b: list[Candidate] = []
-        a = LocalSource(tmp_path / "default", said("a", 7744))
-        b = LocalSource(tmp_path / "default", said("b", 7746))
+        a = LocalSource(tmp_path / "default", address_file("a", 7744))
+        b = LocalSource(tmp_path / "default", address_file("b", 7746))
         await a.start(by_a.append)
         assert by_a == []
         await b.start(by_b.append)
@@ -69,9 +69,9 @@ def test_two_daemons_find_each_other_in_the_first_round_or_soon_after(tmp_path: 
     asyncio.run(scenario())
 
 
-def test_the_folder_is_private_and_the_file_says_where_the_daemon_is(tmp_path: Path):
+def test_the_folder_is_private_and_the_file_holds_the_daemons_address(tmp_path: Path):
     async def scenario() -> None:
-        source = LocalSource(tmp_path / "airport", said("a"))
+        source = LocalSource(tmp_path / "airport", address_file("a"))
         await source.start(lambda _: None)
         folder = tmp_path / "airport"
         assert stat.S_IMODE(folder.stat().st_mode) == 0o700
@@ -88,11 +88,11 @@ def test_the_folder_is_private_and_the_file_says_where_the_daemon_is(tmp_path: P
     asyncio.run(scenario())
 
 
-def test_a_daemon_with_another_cookie_is_proposed_as_such(tmp_path: Path):
+def test_a_daemon_with_a_different_cookie_is_proposed_as_a_mismatch(tmp_path: Path):
     async def scenario() -> None:
-        put(tmp_path, said("b", 7746, fingerprint="beef"))
+        put(tmp_path, address_file("b", 7746, fingerprint="beef"))
         found: list[Candidate] = []
-        source = LocalSource(tmp_path, said("a"))
+        source = LocalSource(tmp_path, address_file("a"))
         await source.start(found.append)
         assert [candidate.mismatch for candidate in found] == [LinkFailure.OTHER_COOKIE]
         await source.stop()
@@ -100,11 +100,11 @@ def test_a_daemon_with_another_cookie_is_proposed_as_such(tmp_path: Path):
     asyncio.run(scenario())
 
 
-def test_what_a_dead_process_left_is_ignored_and_removed(tmp_path: Path):
+def test_the_file_of_a_dead_process_is_ignored_and_removed(tmp_path: Path):
     async def scenario() -> None:
-        path = put(tmp_path, said("b", 7746, pid=dead_pid()))
+        path = put(tmp_path, address_file("b", 7746, pid=dead_pid()))
         found: list[Candidate] = []
-        source = LocalSource(tmp_path, said("a"))
+        source = LocalSource(tmp_path, address_file("a"))
         await source.start(found.append)
         assert found == []
         assert not path.exists()
@@ -116,9 +116,9 @@ def test_what_a_dead_process_left_is_ignored_and_removed(tmp_path: Path):
 def test_a_daemon_that_is_killed_is_withdrawn(tmp_path: Path):
     async def scenario() -> None:
         process = subprocess.Popen([sys.executable, "-c", "input()"], stdin=subprocess.PIPE)
-        path = put(tmp_path, said("b", 7746, pid=process.pid))
+        path = put(tmp_path, address_file("b", 7746, pid=process.pid))
         found: list[Candidate] = []
-        source = LocalSource(tmp_path, said("a"))
+        source = LocalSource(tmp_path, address_file("a"))
         await source.start(found.append)
         assert len(found) == 1
         process.kill()
@@ -133,12 +133,12 @@ def test_a_daemon_that_is_killed_is_withdrawn(tmp_path: Path):
 
 def test_a_restart_on_another_port_withdraws_the_old_address(tmp_path: Path):
     async def scenario() -> None:
-        put(tmp_path, said("b", 7746))
+        put(tmp_path, address_file("b", 7746))
         found: list[Candidate] = []
-        source = LocalSource(tmp_path, said("a"))
+        source = LocalSource(tmp_path, address_file("a"))
         await source.start(found.append)
         draft = tmp_path / "draft"
-        draft.write_bytes(said("b", 7750).encode())
+        draft.write_bytes(address_file("b", 7750).encode())
         draft.rename(tmp_path / "b.addr")
         await until_async(lambda: len(found) == 3)
         assert [(c.address.port, c.gone) for c in found] == [
@@ -167,9 +167,9 @@ def test_a_file_that_does_not_change_is_read_once(tmp_path: Path, monkeypatch: p
             rounds.append(1)
 
     async def scenario() -> None:
-        put(tmp_path, said("b", 7746))
+        put(tmp_path, address_file("b", 7746))
         (tmp_path / "c.addr").write_bytes(b"no address")
-        source = Counting(tmp_path, said("a"))
+        source = Counting(tmp_path, address_file("a"))
         await source.start(lambda _: None)
         await until_async(lambda: len(rounds) >= 10)
         await source.stop()
@@ -178,9 +178,9 @@ def test_a_file_that_does_not_change_is_read_once(tmp_path: Path, monkeypatch: p
     assert len(reads) == 2
 
 
-def test_the_own_file_is_put_back_when_a_cleaner_took_it(tmp_path: Path):
+def test_a_removed_address_file_is_written_again(tmp_path: Path):
     async def scenario() -> None:
-        source = LocalSource(tmp_path / "x", said("a"))
+        source = LocalSource(tmp_path / "x", address_file("a"))
         await source.start(lambda _: None)
         (tmp_path / "x" / "a.addr").unlink()
         (tmp_path / "x").rmdir()
@@ -190,12 +190,12 @@ def test_the_own_file_is_put_back_when_a_cleaner_took_it(tmp_path: Path):
     asyncio.run(scenario())
 
 
-def test_at_the_stop_the_file_of_another_daemon_of_that_name_stays(tmp_path: Path):
+def test_stopping_keeps_the_file_of_another_daemon_with_the_same_name(tmp_path: Path):
     async def scenario() -> None:
-        source = LocalSource(tmp_path, said("a"))
+        source = LocalSource(tmp_path, address_file("a"))
         await source.start(lambda _: None)
         await asyncio.to_thread((tmp_path / "a.addr").unlink)
-        path = put(tmp_path, said("a", 9000))
+        path = put(tmp_path, address_file("a", 9000))
         await source.stop()
         assert path.exists()
 
@@ -210,26 +210,28 @@ def test_at_the_stop_the_file_of_another_daemon_of_that_name_stays(tmp_path: Pat
         b"[]",
         b"[" * 4_000,
         b'{"name": "b"}',
-        said("c").encode(),
-        said("b", host="0.0.0.0").encode(),
-        said("b", host="239.1.1.1").encode(),
-        said("b", host="evil.example").encode(),
-        said("b", port=0).encode(),
-        said("b", port=65_536).encode(),
-        said("b", pub_port="7745").encode(),
-        said("b", pid=0).encode(),
-        said("b", pid=-1).encode(),
-        said("b", pid=2**70).encode(),
-        said("b", fingerprint="f" * 1_000).encode(),
-        said("b", fingerprint="f" * 100_000).encode(),
+        address_file("c").encode(),
+        address_file("b", host="0.0.0.0").encode(),
+        address_file("b", host="239.1.1.1").encode(),
+        address_file("b", host="evil.example").encode(),
+        address_file("b", port=0).encode(),
+        address_file("b", port=65_536).encode(),
+        address_file("b", pub_port="7745").encode(),
+        address_file("b", pid=0).encode(),
+        address_file("b", pid=-1).encode(),
+        address_file("b", pid=2**70).encode(),
+        address_file("b", fingerprint="f" * 1_000).encode(),
+        address_file("b", fingerprint="f" * 100_000).encode(),
     ],
-    ids=lambda _: "",  # the bytes hold a process id: as names they would differ between workers
+    ids=lambda _: (
+        ""
+    ),  # The bytes contain a process id, so as test ids they would differ between workers.
 )
-def test_a_file_that_is_no_address_file_proposes_nothing(tmp_path: Path, data: bytes):
+def test_an_invalid_address_file_proposes_nothing(tmp_path: Path, data: bytes):
     async def scenario() -> None:
         (tmp_path / "b.addr").write_bytes(data)
         found: list[Candidate] = []
-        source = LocalSource(tmp_path, said("a"))
+        source = LocalSource(tmp_path, address_file("a"))
         await source.start(found.append)
         assert found == []
         assert source.problem is None
@@ -238,17 +240,17 @@ def test_a_file_that_is_no_address_file_proposes_nothing(tmp_path: Path, data: b
     asyncio.run(scenario())
 
 
-def test_links_pipes_folders_and_names_that_are_none_are_left_alone(tmp_path: Path):
+def test_links_pipes_folders_and_invalid_names_are_ignored(tmp_path: Path):
     async def scenario() -> None:
-        outside = put(tmp_path, said("b", 7746))
+        outside = put(tmp_path, address_file("b", 7746))
         folder = tmp_path / "cluster"
         folder.mkdir()
         (folder / "b.addr").symlink_to(outside)
         os.mkfifo(folder / "c.addr")
         (folder / "d.addr").mkdir()
-        (folder / "e e.addr").write_bytes(said("e e").encode())
+        (folder / "e e.addr").write_bytes(address_file("e e").encode())
         found: list[Candidate] = []
-        source = LocalSource(folder, said("a"))
+        source = LocalSource(folder, address_file("a"))
         await source.start(found.append)
         assert found == []
         assert source.problem is None
@@ -260,9 +262,9 @@ def test_links_pipes_folders_and_names_that_are_none_are_left_alone(tmp_path: Pa
 def test_a_thousand_files_propose_a_bounded_number(tmp_path: Path):
     async def scenario() -> None:
         for number in range(1_000):
-            put(tmp_path, said(f"n{number}", 10_000 + number))
+            put(tmp_path, address_file(f"n{number}", 10_000 + number))
         found: list[Candidate] = []
-        source = LocalSource(tmp_path, said("a"))
+        source = LocalSource(tmp_path, address_file("a"))
         await source.start(found.append)
         assert len(found) == CANDIDATES_MAX
         await source.stop()
@@ -270,7 +272,7 @@ def test_a_thousand_files_propose_a_bounded_number(tmp_path: Path):
     asyncio.run(scenario())
 
 
-def test_a_folder_that_cannot_be_used_is_a_problem_until_it_can(
+def test_an_unusable_folder_is_reported_until_it_is_usable_again(
     tmp_path: Path, caplog: pytest.LogCaptureFixture
 ):
     caplog.set_level("INFO")
@@ -279,7 +281,7 @@ def test_a_folder_that_cannot_be_used_is_a_problem_until_it_can(
         in_the_way = tmp_path / "runtime"
         in_the_way.write_text("not a folder")
         found: list[Candidate] = []
-        source = LocalSource(in_the_way / "default", said("a"))
+        source = LocalSource(in_the_way / "default", address_file("a"))
         await source.start(found.append)
         assert source.problem is not None
         assert "Not a directory" in source.problem

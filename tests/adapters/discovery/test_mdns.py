@@ -1,4 +1,4 @@
-"""Daemons of one network, found by multicast on the loopback interface."""
+"""Discovery by multicast DNS, on the loopback interface."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ LOOPBACK = ("127.0.0.1",)
 
 
 def loopback() -> OwnNetwork:
-    """The network of a machine that has none."""
+    """The network configuration of a machine that has only loopback."""
     return OwnNetwork(LOOPBACK, ())
 
 
@@ -51,7 +51,7 @@ FREE_S_MAX = 30.0
 
 @pytest.fixture(autouse=True)
 def _port_5353() -> Iterator[None]:
-    """Run one of these tests at a time on this machine: they share a port that cannot be chosen."""
+    """Serialize these tests on this machine, because they share the fixed mDNS port."""
     path = Path(tempfile.gettempdir()) / "parkingd-test-mdns.lock"
     with path.open("w") as file:
         fcntl.flock(file, fcntl.LOCK_EX)
@@ -62,7 +62,7 @@ def _port_5353() -> Iterator[None]:
 async def beside_a(
     found: Callable[[Finding], None],
 ) -> AsyncIterator[tuple[MdnsSource, AsyncZeroconf]]:
-    """A's source, and somebody else who can say what they like."""
+    """The source of node A, and a second responder that can send arbitrary records."""
     source, other = MdnsSource(A, loopback), AsyncZeroconf(interfaces=list(LOOPBACK))
     await source.start(found)
     try:
@@ -72,7 +72,7 @@ async def beside_a(
         await asyncio.gather(other.async_close(), source.stop())
 
 
-def say(
+def add_service(
     out: DNSOutgoing,
     instance: str,
     text: bytes,
@@ -80,7 +80,7 @@ def say(
     host: str = "127.0.0.1",
     ttl: int = 120,
 ) -> None:
-    """Add to a packet what announces a service, whatever its text is."""
+    """Add the records of a service to a packet, with arbitrary TXT data."""
     name, server = f"{instance}.{SERVICE_TYPE}", f"{instance}.local."
     kind = const._CLASS_IN | const._CLASS_UNIQUE
     out.add_answer_at_time(DNSPointer(SERVICE_TYPE, const._TYPE_PTR, const._CLASS_IN, ttl, name), 0)
@@ -126,11 +126,11 @@ def test_a_restart_at_the_same_address_is_not_withdrawn_when_the_old_start_expir
             again = replace(B, incarnation=B.incarnation + 1)
             for start in (B, again):
                 out = new_packet()
-                say(out, start.instance, text_of(start))
+                add_service(out, start.instance, text_of(start))
                 other.zeroconf.async_send(out)
             await until_async(lambda: source.tracked == 2)
             out = new_packet()
-            say(out, B.instance, text_of(B), ttl=0)
+            add_service(out, B.instance, text_of(B), ttl=0)
             other.zeroconf.async_send(out)
             await until_async(lambda: source.tracked == 1)
             assert not any(candidate.gone for candidate in found)
@@ -145,7 +145,7 @@ def test_a_restart_at_the_same_address_is_not_withdrawn_when_the_old_start_expir
         (replace(B, fingerprint="beef"), LinkFailure.OTHER_COOKIE),
     ],
 )
-def test_a_node_that_belongs_elsewhere_is_proposed_as_such_and_named_in_the_log_once(
+def test_a_node_with_another_cluster_or_cookie_is_proposed_as_a_mismatch_and_logged_once(
     stranger: Announcement, mismatch: LinkFailure, caplog: pytest.LogCaptureFixture
 ):
     async def scenario() -> None:
@@ -188,18 +188,18 @@ HOSTILE_TEXTS = {
 }
 
 
-def test_text_that_is_none_of_ours_proposes_nothing_and_harms_nobody():
+def test_a_malformed_txt_record_is_ignored():
     async def scenario() -> None:
         found: list[Candidate] = []
         async with beside_a(found.append) as (source, other):
             for instance, text in HOSTILE_TEXTS.items():
                 out = new_packet()
-                say(out, instance, text)
+                add_service(out, instance, text)
                 other.zeroconf.async_send(out)
             out = new_packet()
-            say(out, "group", text_of(B), host="224.0.0.1")
-            say(out, "nobody", text_of(B), host="0.0.0.0")
-            say(out, "honest", text_of(B, name="honest"))
+            add_service(out, "group", text_of(B), host="224.0.0.1")
+            add_service(out, "nobody", text_of(B), host="0.0.0.0")
+            add_service(out, "honest", text_of(B, name="honest"))
             other.zeroconf.async_send(out)
             await until_async(lambda: any(candidate.name == "honest" for candidate in found))
             named = {candidate.name for candidate in found}
@@ -211,7 +211,7 @@ def test_text_that_is_none_of_ours_proposes_nothing_and_harms_nobody():
     asyncio.run(scenario())
 
 
-def test_a_thousand_services_are_remembered_up_to_the_bound_and_an_own_one_is_still_answered():
+def test_tracked_services_are_bounded_and_this_node_still_responds():
     async def scenario() -> None:
         found: list[Candidate] = []
         async with beside_a(found.append) as (source, other):
@@ -219,7 +219,7 @@ def test_a_thousand_services_are_remembered_up_to_the_bound_and_an_own_one_is_st
                 out = new_packet()
                 for number in range(first, first + 5):
                     text = text_of(B, name=f"n{number}", replica=f"{number + 10:016x}")
-                    say(out, f"n{number}", text)
+                    add_service(out, f"n{number}", text)
                 other.zeroconf.async_send(out)
                 await asyncio.sleep(0)
             await until_async(lambda: source.tracked == CANDIDATES_MAX)
@@ -235,7 +235,7 @@ def test_a_thousand_services_are_remembered_up_to_the_bound_and_an_own_one_is_st
     asyncio.run(scenario())
 
 
-def test_pointers_without_records_are_asked_about_a_few_at_a_time_and_forgotten(
+def test_pointers_without_records_are_resolved_a_few_at_a_time_and_then_dropped(
     monkeypatch: pytest.MonkeyPatch,
 ):
     monkeypatch.setattr(mdns, "RESOLVE_WAIT_MS", 50)
@@ -258,7 +258,7 @@ def test_pointers_without_records_are_asked_about_a_few_at_a_time_and_forgotten(
     "failure",
     [OSError(19, "No such device"), RuntimeError("No adapter found for IP address")],
 )
-def test_a_network_without_multicast_costs_the_source_and_not_the_daemon(
+def test_a_network_without_multicast_disables_the_source_but_not_the_daemon(
     monkeypatch: pytest.MonkeyPatch, failure: Exception
 ):
     def refuse(*_: object, **__: object) -> None:
@@ -286,7 +286,7 @@ def takes_5353(greedy: socket.socket) -> bool:
 
 # zeroconf leaves the socket that it could not bind to the garbage collector.
 @pytest.mark.filterwarnings("ignore::pytest.PytestUnraisableExceptionWarning")
-def test_a_port_5353_that_somebody_holds_for_himself_is_a_problem_and_no_error():
+def test_exclusive_use_of_port_5353_is_reported_without_an_exception():
     async def scenario() -> None:
         source = MdnsSource(A, loopback)
         await source.start(lambda _: None)
@@ -302,7 +302,7 @@ def test_a_port_5353_that_somebody_holds_for_himself_is_a_problem_and_no_error()
         asyncio.run(scenario())
 
 
-def test_multicast_that_does_not_come_back_is_told(monkeypatch: pytest.MonkeyPatch):
+def test_blocked_multicast_is_reported(monkeypatch: pytest.MonkeyPatch):
     monkeypatch.setattr(mdns, "SILENCE_WAIT_S", 0.05)
     monkeypatch.setattr(Zeroconf, "async_send", lambda *_, **__: None)
 
@@ -317,7 +317,7 @@ def test_multicast_that_does_not_come_back_is_told(monkeypatch: pytest.MonkeyPat
     asyncio.run(scenario())
 
 
-def test_a_new_address_is_announced_and_others_are_asked_for_again(
+def test_an_address_change_causes_a_new_announcement_and_a_new_query(
     monkeypatch: pytest.MonkeyPatch,
 ):
     monkeypatch.setattr(mdns, "LOOK_S", 0.05)
@@ -340,10 +340,10 @@ def test_a_new_address_is_announced_and_others_are_asked_for_again(
 
 
 @pytest.mark.parametrize("is_missing", [True, False])
-def test_questions_go_on_while_a_member_is_missing(
+def test_queries_are_repeated_while_a_member_is_missing(
     monkeypatch: pytest.MonkeyPatch, is_missing: bool
 ):
-    """Each round begins with a question at once; the others of a round follow after a second."""
+    """Each round starts with an immediate query; its next query follows after a second."""
     monkeypatch.setattr(mdns, "LOOK_S", 0.02)
     monkeypatch.setattr(mdns, "MISSING_ROUND_S", 0.1)
     rounds: list[object] = []
@@ -411,13 +411,13 @@ def test_an_instance_is_one_label_and_new_with_every_start(name: str):
     assert first.instance != second.instance
 
 
-def test_an_announcement_survives_its_text_record():
+def test_an_announcement_round_trips_through_its_txt_record():
     for announcement in (A, replace(B, replica=2**64 - 1, name="x" * 63)):
         info = ServiceInfo(SERVICE_TYPE, f"x.{SERVICE_TYPE}", properties=announcement.text())
         assert Announcement.from_text_untrusted(info.properties) == announcement
 
 
-def test_mdns_speaks_on_the_networks_of_the_own_addresses_or_on_loopback():
+def test_mdns_uses_the_local_addresses_or_falls_back_to_loopback():
     assert mdns_interfaces(["10.0.0.2", "fd00::2"]) == ("10.0.0.2", "fd00::2")
     assert mdns_interfaces(["fd00::2"]) == ("fd00::2",)
     assert mdns_interfaces(["127.0.0.1", "10.0.0.2"]) == ("10.0.0.2",)

@@ -1,4 +1,4 @@
-"""SRV records: one look-up against a name server that may say anything, and what is made of it."""
+"""SRV discovery: single lookups against a misbehaving name server, and the source built on them."""
 
 from __future__ import annotations
 
@@ -27,12 +27,12 @@ from tests.adapters.dns_stub import (
     Reply,
     by_tcp,
     code,
-    cut_off,
     raw,
     records_of,
     reset,
     silence,
     to_another_question,
+    truncated,
     with_id,
 )
 from tests.polling import until_async
@@ -47,8 +47,8 @@ def stub() -> Iterator[DnsStub]:
 
 
 @pytest.fixture
-def impatient(monkeypatch: pytest.MonkeyPatch) -> None:
-    """For name servers that keep silent."""
+def short_timeouts(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Short timeouts, for name servers that do not respond."""
     monkeypatch.setattr(resolver, "ATTEMPT_S", 0.1)
     monkeypatch.setattr(resolver, "LIFETIME_S", 0.3)
 
@@ -57,7 +57,7 @@ def ask(stub: DnsStub) -> Answer | Trouble:
     return look_up(SERVICE, Address(stub.host, stub.port))
 
 
-def answered(stub: DnsStub) -> Answer:
+def resolved(stub: DnsStub) -> Answer:
     answer = ask(stub)
     assert isinstance(answer, Answer), answer
     return answer
@@ -68,7 +68,7 @@ def found(target: Target) -> set[str]:
     return set(target.found)
 
 
-def trouble(target: Target) -> Trouble:
+def failure(target: Target) -> Trouble:
     assert isinstance(target.found, Trouble), target
     return target.found
 
@@ -76,7 +76,7 @@ def trouble(target: Target) -> Trouble:
 # --- one look-up ---------------------------------------------------------------------------------
 
 
-def test_addresses_that_come_along_are_not_asked_for(stub: DnsStub) -> None:
+def test_addresses_in_the_additional_section_are_not_queried(stub: DnsStub) -> None:
     reply = records_of(
         (SERVICE, "SRV", "0 0 7744 pod-0.lot.test.", "0 0 7746 Pod-1.lot.test."),
         additional=[
@@ -87,7 +87,7 @@ def test_addresses_that_come_along_are_not_asked_for(stub: DnsStub) -> None:
         ],
     )
     stub.says(SERVICE, "SRV", reply)
-    answer = answered(stub)
+    answer = resolved(stub)
     assert [(target.host, target.port) for target in answer.targets] == [
         ("pod-0.lot.test", 7744),
         ("pod-1.lot.test", 7746),
@@ -97,7 +97,7 @@ def test_addresses_that_come_along_are_not_asked_for(stub: DnsStub) -> None:
     assert answer.servers == f"127.0.0.1:{stub.port}"
 
 
-def test_addresses_that_do_not_come_along_are_asked_for_and_one_missing_name_costs_only_itself(
+def test_other_addresses_are_queried_and_a_missing_name_affects_only_its_target(
     stub: DnsStub,
 ) -> None:
     targets = (f"0 0 7744 pod-{number}.lot.test." for number in range(4))
@@ -107,20 +107,20 @@ def test_addresses_that_do_not_come_along_are_asked_for_and_one_missing_name_cos
     stub.knows("pod-1.lot.test", "AAAA", "fd00::2")
     stub.knows("pod-3.lot.test", "A", "10.0.0.4")
     stub.says("pod-3.lot.test", "AAAA", code("SERVFAIL"))
-    answer = answered(stub)
+    answer = resolved(stub)
     both, ipv6, gone, ipv4 = answer.targets
     assert (found(both), found(ipv6), found(ipv4)) == (
         {"10.0.0.1", "fd00::1"},
         {"fd00::2"},
         {"10.0.0.4"},
     )
-    assert (trouble(gone).question, trouble(gone).state) == ("pod-2.lot.test", "nxdomain")
+    assert (failure(gone).question, failure(gone).state) == ("pod-2.lot.test", "nxdomain")
 
 
-def test_a_target_that_several_records_name_is_asked_for_once(stub: DnsStub) -> None:
+def test_a_target_in_several_records_is_queried_once(stub: DnsStub) -> None:
     stub.knows(SERVICE, "SRV", "0 0 1 a.test.", "5 0 1 a.test.", "0 0 2 a.test.")
     stub.knows("a.test", "A", "10.0.0.1")
-    answer = answered(stub)
+    answer = resolved(stub)
     assert [(target.host, target.port) for target in answer.targets] == [
         ("a.test", 1),
         ("a.test", 2),
@@ -140,7 +140,7 @@ def test_aliases_are_followed_for_the_service_and_for_a_target(stub: DnsStub) ->
         "A",
         records_of(("alias.test", "CNAME", "pod-0.test."), ("pod-0.test", "A", "10.0.0.1")),
     )
-    (target,) = answered(stub).targets
+    (target,) = resolved(stub).targets
     assert (target.host, found(target)) == ("alias.test", {"10.0.0.1"})
 
 
@@ -163,11 +163,11 @@ def test_aliases_are_followed_for_the_service_and_for_a_target(stub: DnsStub) ->
         (by_tcp(raw(b"")), "malformed", "over TCP"),
         (by_tcp(raw(b"\xff" * 500)), "malformed", "over TCP"),
         (by_tcp(with_id(1, code("NXDOMAIN"))), "malformed", "over TCP"),
-        (cut_off, "empty", "no SRV record"),
+        (truncated, "empty", "no SRV record"),
     ],
 )
-@pytest.mark.usefixtures("impatient")
-def test_a_name_server_that_brings_nothing_is_told_as_what_it_did(
+@pytest.mark.usefixtures("short_timeouts")
+def test_each_kind_of_failed_response_is_reported_with_its_state(
     stub: DnsStub, reply: Reply, state: str, said: str
 ) -> None:
     stub.says(SERVICE, "SRV", reply)
@@ -179,15 +179,15 @@ def test_a_name_server_that_brings_nothing_is_told_as_what_it_did(
     assert "\n" not in answer.detail
 
 
-@pytest.mark.usefixtures("impatient")
-def test_a_name_server_that_is_not_there_is_told(stub: DnsStub) -> None:
+@pytest.mark.usefixtures("short_timeouts")
+def test_an_absent_name_server_is_reported(stub: DnsStub) -> None:
     stub.close()
     answer = ask(stub)
     assert isinstance(answer, Trouble)
     assert answer.state in ("timeout", "unreachable")
 
 
-def test_what_is_too_long_for_udp_comes_by_tcp_and_of_300_targets_256_are_used(
+def test_a_truncated_response_is_retried_over_tcp_and_256_of_300_targets_are_used(
     stub: DnsStub,
 ) -> None:
     names = [f"pod-{number:03}.lot.test" for number in range(300)]
@@ -198,14 +198,14 @@ def test_what_is_too_long_for_udp_comes_by_tcp_and_of_300_targets_256_are_used(
         ],
     )
     stub.says(SERVICE, "SRV", reply)
-    answer = answered(stub)
+    answer = resolved(stub)
     assert stub.asked == [Asked(SERVICE, "SRV", "udp"), Asked(SERVICE, "SRV", "tcp")]
     assert [target.host for target in answer.targets] == names[:CANDIDATES_MAX]
     assert answer.named == 300
     assert all(len(found(target)) == 1 for target in answer.targets)
 
 
-def test_256_targets_without_addresses_are_all_asked_for_and_no_more(
+def test_at_most_256_targets_without_addresses_are_queried(
     stub: DnsStub, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     for limit in ("ATTEMPT_S", "LIFETIME_S", "ROUND_S"):  # The stub is slower than any server.
@@ -214,21 +214,21 @@ def test_256_targets_without_addresses_are_all_asked_for_and_no_more(
     stub.knows(SERVICE, "SRV", *(f"0 0 7744 {name}." for name in names))
     for at, name in enumerate(names):
         stub.knows(name, "A", f"10.0.{at // 250}.{at % 250 + 1}")
-    answer = answered(stub)
+    answer = resolved(stub)
     assert all(len(found(target)) == 1 for target in answer.targets)
     assert len([each for each in stub.asked if each.kind == "A"]) == CANDIDATES_MAX
 
 
 def test_lower_priorities_come_first(stub: DnsStub) -> None:
     stub.knows(SERVICE, "SRV", "20 9 1 a.test.", "10 0 2 c.test.", "10 5 3 b.test.")
-    hosts = [target.host for target in answered(stub).targets]
+    hosts = [target.host for target in resolved(stub).targets]
     assert hosts == ["b.test", "c.test", "a.test"]
 
 
 def test_port_0_and_a_target_of_one_dot_mean_that_there_is_no_service(stub: DnsStub) -> None:
     stub.knows(SERVICE, "SRV", "0 0 0 a.test.", "0 0 7744 .")
-    answer = answered(stub)
-    assert [(trouble(each).question, trouble(each).state) for each in answer.targets] == [
+    answer = resolved(stub)
+    assert [(failure(each).question, failure(each).state) for each in answer.targets] == [
         (".:7744", "unusable"),
         ("a.test:0", "unusable"),
     ]
@@ -238,14 +238,14 @@ def test_port_0_and_a_target_of_one_dot_mean_that_there_is_no_service(stub: DnsS
 def test_a_target_of_unprintable_bytes_is_shown_escaped_and_short(stub: DnsStub) -> None:
     label = "".join(f"\\{code:03}" for code in (27, 10, 200)) + "\\000" * 50
     stub.knows(SERVICE, "SRV", f"0 0 7744 {label}.{label}.{label}.{label}.")
-    (target,) = answered(stub).targets
+    (target,) = resolved(stub).targets
     assert target.host.isascii()
     assert target.host.isprintable()
-    assert len(trouble(target).detail) <= resolver.TEXT_LENGTH_MAX
+    assert len(failure(target).detail) <= resolver.TEXT_LENGTH_MAX
 
 
-@pytest.mark.usefixtures("impatient")
-def test_targets_whose_server_keeps_silent_are_given_up_together(
+@pytest.mark.usefixtures("short_timeouts")
+def test_unanswered_targets_share_one_timeout(
     stub: DnsStub, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(resolver, "ASKING_MAX", 2)
@@ -254,8 +254,8 @@ def test_targets_whose_server_keeps_silent_are_given_up_together(
     for number in range(40):
         for kind in ("A", "AAAA"):
             stub.says(f"pod-{number}.test", kind, silence)
-    answer = answered(stub)
-    assert {trouble(target).state for target in answer.targets} == {"timeout"}
+    answer = resolved(stub)
+    assert {failure(target).state for target in answer.targets} == {"timeout"}
     asked = {each.name for each in stub.asked} - {SERVICE}
     assert 0 < len(asked) < 40
 
@@ -271,7 +271,7 @@ def test_targets_whose_server_keeps_silent_are_given_up_together(
         "nameserver 127.0.0.1\nsearch ..\n",
     ],
 )
-def test_a_system_without_a_usable_resolv_conf_is_told(tmp_path: Path, text: str | None) -> None:
+def test_an_unusable_resolv_conf_is_reported(tmp_path: Path, text: str | None) -> None:
     file = tmp_path / "resolv.conf"
     if text is not None:
         file.write_text(text)
@@ -281,7 +281,7 @@ def test_a_system_without_a_usable_resolv_conf_is_told(tmp_path: Path, text: str
     assert "--dns" in answer.detail
 
 
-def test_a_resolv_conf_that_is_no_text_is_told(tmp_path: Path) -> None:
+def test_a_binary_resolv_conf_is_reported(tmp_path: Path) -> None:
     file = tmp_path / "resolv.conf"
     file.write_bytes(b"\xff\xfe\x00")
     answer = look_up(SERVICE, None, file)
@@ -292,8 +292,8 @@ def test_a_resolv_conf_that_is_no_text_is_told(tmp_path: Path) -> None:
     assert folder.state == "no_resolver"
 
 
-@pytest.mark.usefixtures("impatient")
-def test_the_servers_of_resolv_conf_are_asked_one_after_the_other_and_read_anew_every_time(
+@pytest.mark.usefixtures("short_timeouts")
+def test_resolv_conf_is_reread_for_every_lookup_and_its_servers_are_tried_in_order(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     try:
@@ -308,8 +308,8 @@ def test_the_servers_of_resolv_conf_are_asked_one_after_the_other_and_read_anew_
         before = look_up(SERVICE, None, file)
         assert isinstance(before, Trouble)
         assert before.detail.startswith("asked 127.77.0.54:53: ")
-        monkeypatch.undo()  # On a busy machine the living server may need more than 0.1 s.
-        # A first server that is dead must not take all the time, whatever the file says.
+        monkeypatch.undo()  # On a busy machine the working server may need more than 0.1 s.
+        # A dead first server must not use up the whole timeout, whatever the file specifies.
         file.write_text(
             "search lot.test\noptions timeout:30 ndots:5\n"
             "nameserver 127.77.0.54\nnameserver 127.77.0.53\n"
@@ -345,10 +345,10 @@ def test_a_short_name_is_looked_up_below_the_search_domains_as_in_a_pod(tmp_path
         assert isinstance(answer, Answer), answer
         assert found(answer.targets[0]) == {"10.0.0.1"}
         assert stub.asked[0].name == full
-        # A private zone of one label has served 0.1.0 and serves on.
+        # A private zone with one label worked in 0.1.0 and must keep working.
         stub.knows("_gossip._tcp.lan", "SRV", "0 0 7744 pod-0.test.")
         assert isinstance(look_up("_gossip._tcp.lan", None, file), Answer)
-        # A silent server is not asked again for every domain.
+        # A server that times out is not queried again for every domain.
         stub.says(full, "SRV", code("SERVFAIL"))
         stub.asked.clear()
         silent = look_up(short, None, file)
@@ -357,11 +357,11 @@ def test_a_short_name_is_looked_up_below_the_search_domains_as_in_a_pod(tmp_path
         assert {each.name for each in stub.asked} == {full}
 
 
-@pytest.mark.usefixtures("impatient")
-def test_a_wall_clock_that_is_put_back_does_not_stretch_the_wait(
+@pytest.mark.usefixtures("short_timeouts")
+def test_setting_the_wall_clock_back_does_not_extend_the_timeout(
     stub: DnsStub, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """dnspython computes its waits by the wall clock."""
+    """dnspython computes its timeouts from the wall clock."""
     stub.says(SERVICE, "SRV", silence)
     wall = time.time
 
@@ -374,7 +374,7 @@ def test_a_wall_clock_that_is_put_back_does_not_stretch_the_wait(
     assert answer.state == "timeout"
 
 
-def test_a_real_name_server_is_understood(tmp_path: Path) -> None:
+def test_a_lookup_works_against_a_real_name_server(tmp_path: Path) -> None:
     program = shutil.which("dnsmasq")
     if program is None:
         pytest.skip("dnsmasq is not installed")
@@ -430,8 +430,8 @@ def at(number: int) -> Address:
     return Address(f"10.0.0.{number}", 7744)
 
 
-class Oracle:
-    """Answers in turn; the last one for ever."""
+class ScriptedLookup:
+    """Returns the given results in order, and then repeats the last one."""
 
     def __init__(self, *answers: Answer | Trouble) -> None:
         self.answers = list(answers)
@@ -444,8 +444,8 @@ class Oracle:
         return self.answers[min(self.asked, len(self.answers)) - 1]
 
 
-class HeartbeatNews:
-    """What a source reports, and what holds after all of it."""
+class Recorder:
+    """Records what a source reports, and the resulting state."""
 
     def __init__(self) -> None:
         self.all: list[Finding] = []
@@ -472,7 +472,7 @@ def source(oracle: Callable[[], Answer | Trouble], *, alone: bool = True) -> Srv
 NXDOMAIN = Trouble(SERVICE, "nxdomain", "asked 10.0.0.53:53: there is no such name")
 
 
-def test_every_address_of_every_target_is_proposed_with_what_was_asked(stub: DnsStub) -> None:
+def test_every_address_of_every_target_is_proposed_with_its_query(stub: DnsStub) -> None:
     reply = records_of(
         (SERVICE, "SRV", "0 0 7744 pod-0.lot.test.", "0 0 7746 pod-1.lot.test."),
         additional=[
@@ -483,7 +483,7 @@ def test_every_address_of_every_target_is_proposed_with_what_was_asked(stub: Dns
     stub.says(SERVICE, "SRV", reply)
 
     async def scenario() -> None:
-        heard = HeartbeatNews()
+        heard = Recorder()
         asking = source(lambda: ask(stub))
         await asking.start(heard)
         assert {str(address): c.detail for address, c in heard.addresses.items()} == {
@@ -498,8 +498,8 @@ def test_every_address_of_every_target_is_proposed_with_what_was_asked(stub: Dns
     asyncio.run(scenario())
 
 
-@pytest.mark.usefixtures("quick", "impatient")
-def test_a_name_server_that_is_absent_at_the_start_is_noted_and_asked_again(
+@pytest.mark.usefixtures("quick", "short_timeouts")
+def test_a_name_server_that_is_absent_at_the_start_is_reported_and_retried(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     stub = DnsStub()
@@ -507,7 +507,7 @@ def test_a_name_server_that_is_absent_at_the_start_is_noted_and_asked_again(
     later: list[DnsStub] = []
 
     async def scenario() -> None:
-        heard = HeartbeatNews()
+        heard = Recorder()
         asking = source(lambda: ask(stub))
         await asking.start(heard)
         assert heard.addresses == {}
@@ -529,12 +529,12 @@ def test_a_name_server_that_is_absent_at_the_start_is_noted_and_asked_again(
 
 
 def test_a_look_up_runs_in_a_thread_of_its_own() -> None:
-    """An answer that takes seconds to take apart must not stop the heartbeats."""
-    oracle = Oracle(said(pod(1)))
+    """A response that takes seconds to parse must not delay the heartbeats."""
+    oracle = ScriptedLookup(said(pod(1)))
 
     async def scenario() -> None:
         asking = source(oracle)
-        await asking.start(HeartbeatNews())
+        await asking.start(Recorder())
         await asking.stop()
 
     asyncio.run(scenario())
@@ -546,7 +546,7 @@ def test_a_large_answer_of_long_names_leaves_the_loop_running(stub: DnsStub) -> 
     label = b"\x01x" * 125 + b"\x00"
 
     def huge(query: object, by: str) -> bytes:
-        """500 records, each a pointer to the longest name: a second's work."""
+        """500 records, each a pointer to the longest name: about a second of parsing."""
         head = struct.pack("!6H", query.id, 0x8180, 1, 500, 0, 0)  # type: ignore[attr-defined]
         question = label + struct.pack("!HH", 33, 1)
         record = b"\xc0\x0c" + struct.pack("!HHIH", 33, 1, 5, 8)
@@ -564,7 +564,7 @@ def test_a_large_answer_of_long_names_leaves_the_loop_running(stub: DnsStub) -> 
 
     async def scenario() -> None:
         nonlocal turns
-        heard = HeartbeatNews()
+        heard = Recorder()
         asking = SrvSource(
             service, lambda: look_up(service, Address(stub.host, stub.port)), lambda: True
         )
@@ -592,11 +592,11 @@ def test_a_large_answer_of_long_names_leaves_the_loop_running(stub: DnsStub) -> 
     ],
 )
 @pytest.mark.usefixtures("quick")
-def test_an_answer_of_no_use_withdraws_nothing_and_is_shown(useless: Answer | Trouble) -> None:
-    oracle = Oracle(said(pod(1)), useless)
+def test_an_unusable_response_is_reported_and_withdraws_nothing(useless: Answer | Trouble) -> None:
+    oracle = ScriptedLookup(said(pod(1)), useless)
 
     async def scenario() -> None:
-        heard = HeartbeatNews()
+        heard = Recorder()
         asking = source(oracle)
         await asking.start(heard)
         await until_async(lambda: oracle.asked > 3 * srv.WITHDRAW_AFTER)
@@ -611,13 +611,13 @@ def test_an_answer_of_no_use_withdraws_nothing_and_is_shown(useless: Answer | Tr
     asyncio.run(scenario())
 
 
-def test_addresses_where_nobody_can_be_are_not_proposed_and_shown_beside_those_that_are() -> None:
+def test_non_unicast_addresses_are_reported_and_only_the_others_are_proposed() -> None:
     lies = pod(2, "0.0.0.0", "239.1.2.3", "255.255.255.255", "::", "ff02::1")
     unknown = ("pod-3.test", 7744, Trouble("pod-3.test", "nxdomain", "no"))
-    oracle = Oracle(said(pod(1, "10.0.0.1", "0.0.0.0"), lies, unknown))
+    oracle = ScriptedLookup(said(pod(1, "10.0.0.1", "0.0.0.0"), lies, unknown))
 
     async def scenario() -> None:
-        heard = HeartbeatNews()
+        heard = Recorder()
         asking = source(oracle)
         await asking.start(heard)
         assert list(heard.addresses) == [at(1)]
@@ -632,11 +632,13 @@ def test_addresses_where_nobody_can_be_are_not_proposed_and_shown_beside_those_t
 
 
 @pytest.mark.usefixtures("quick")
-def test_an_address_is_withdrawn_when_several_good_answers_did_not_contain_it() -> None:
-    oracle = Oracle(said(pod(1), pod(2)), *[said(pod(2))] * (srv.WITHDRAW_AFTER - 1), NXDOMAIN)
+def test_an_address_is_withdrawn_after_several_responses_without_it() -> None:
+    oracle = ScriptedLookup(
+        said(pod(1), pod(2)), *[said(pod(2))] * (srv.WITHDRAW_AFTER - 1), NXDOMAIN
+    )
 
     async def scenario() -> None:
-        heard = HeartbeatNews()
+        heard = Recorder()
         asking = source(oracle)
         await asking.start(heard)
         await until_async(lambda: oracle.asked > 3 * srv.WITHDRAW_AFTER)
@@ -649,12 +651,12 @@ def test_an_address_is_withdrawn_when_several_good_answers_did_not_contain_it() 
 
 
 @pytest.mark.usefixtures("quick")
-def test_addresses_that_take_turns_do_not_flap() -> None:
+def test_rotating_addresses_do_not_flap() -> None:
     turns = [said(pod(number)) for number in (1, 2, 3)] * 20
-    oracle = Oracle(*turns)
+    oracle = ScriptedLookup(*turns)
 
     async def scenario() -> None:
-        heard = HeartbeatNews()
+        heard = Recorder()
         asking = source(oracle)
         await asking.start(heard)
         await until_async(lambda: oracle.asked >= len(turns) - 1)
@@ -669,12 +671,12 @@ def test_addresses_that_take_turns_do_not_flap() -> None:
 
 
 @pytest.mark.usefixtures("quick")
-def test_an_address_stays_while_its_target_is_named_and_cannot_be_looked_up() -> None:
+def test_an_address_is_kept_while_its_target_cannot_be_resolved() -> None:
     lost = ("pod-1.test", 7744, Trouble("pod-1.test", "timeout", "no answer"))
-    oracle = Oracle(said(pod(1), pod(2)), said(lost, pod(2)))
+    oracle = ScriptedLookup(said(pod(1), pod(2)), said(lost, pod(2)))
 
     async def scenario() -> None:
-        heard = HeartbeatNews()
+        heard = Recorder()
         asking = source(oracle)
         await asking.start(heard)
         await until_async(lambda: oracle.asked > 3 * srv.WITHDRAW_AFTER)
@@ -686,7 +688,7 @@ def test_an_address_stays_while_its_target_is_named_and_cannot_be_looked_up() ->
 
 
 @pytest.mark.usefixtures("quick")
-def test_a_name_server_that_invents_new_addresses_for_ever_fills_a_bounded_table() -> None:
+def test_candidates_are_bounded_when_a_name_server_keeps_returning_new_addresses() -> None:
     asked = 0
 
     def inventing() -> Answer:
@@ -696,7 +698,7 @@ def test_a_name_server_that_invents_new_addresses_for_ever_fills_a_bounded_table
         return said(*((f"{host}.test", 7744, (host,)) for host in hosts))
 
     async def scenario() -> None:
-        heard = HeartbeatNews()
+        heard = Recorder()
         largest = 0
         asking = source(inventing)
         await asking.start(heard)
@@ -710,12 +712,12 @@ def test_a_name_server_that_invents_new_addresses_for_ever_fills_a_bounded_table
     asyncio.run(scenario())
 
 
-def test_of_one_target_a_bounded_number_of_addresses_is_proposed() -> None:
+def test_the_addresses_proposed_per_target_are_bounded() -> None:
     hosts = tuple(f"10.0.0.{number}" for number in range(1, 200))
-    oracle = Oracle(said(pod(1, *hosts)))
+    oracle = ScriptedLookup(said(pod(1, *hosts)))
 
     async def scenario() -> None:
-        heard = HeartbeatNews()
+        heard = Recorder()
         asking = source(oracle)
         await asking.start(heard)
         assert len(heard.addresses) == srv.ADDRESSES_PER_TARGET_MAX
@@ -724,11 +726,13 @@ def test_of_one_target_a_bounded_number_of_addresses_is_proposed() -> None:
     asyncio.run(scenario())
 
 
-def test_more_targets_than_are_used_are_shown() -> None:
-    oracle = Oracle(Answer((Target("pod-1.test", 7744, ("10.0.0.1",)),), 300, "10.0.0.53:53"))
+def test_too_many_targets_are_reported() -> None:
+    oracle = ScriptedLookup(
+        Answer((Target("pod-1.test", 7744, ("10.0.0.1",)),), 300, "10.0.0.53:53")
+    )
 
     async def scenario() -> None:
-        heard = HeartbeatNews()
+        heard = Recorder()
         asking = source(oracle)
         await asking.start(heard)
         assert list(heard.addresses) == [at(1)]
@@ -739,12 +743,12 @@ def test_more_targets_than_are_used_are_shown() -> None:
     asyncio.run(scenario())
 
 
-def test_while_alone_it_is_asked_often_and_with_others_there_seldom(
+def test_the_source_polls_often_only_while_the_node_is_alone(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(srv, "ALONE_INTERVAL_S", 0.001)
     monkeypatch.setattr(srv, "INTERVAL_S", 1_000.0)
-    oracle = Oracle(said(pod(1)))
+    oracle = ScriptedLookup(said(pod(1)))
     alone = True
     looked = 0
 
@@ -756,7 +760,7 @@ def test_while_alone_it_is_asked_often_and_with_others_there_seldom(
     async def scenario() -> None:
         nonlocal alone, looked
         asking = SrvSource(SERVICE, oracle, is_alone)
-        await asking.start(HeartbeatNews())
+        await asking.start(Recorder())
         await until_async(lambda: oracle.asked > 10)
         alone, looked = False, 0
         await until_async(lambda: looked > 2)
@@ -770,27 +774,29 @@ def test_while_alone_it_is_asked_often_and_with_others_there_seldom(
     asyncio.run(scenario())
 
 
-def test_with_others_there_it_is_asked_nevertheless(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_source_still_polls_when_other_members_are_alive(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     monkeypatch.setattr(srv, "ALONE_INTERVAL_S", 0.001)
     monkeypatch.setattr(srv, "INTERVAL_S", 0.01)
-    oracle = Oracle(said(pod(1)))
+    oracle = ScriptedLookup(said(pod(1)))
 
     async def scenario() -> None:
         asking = source(oracle, alone=False)
-        await asking.start(HeartbeatNews())
+        await asking.start(Recorder())
         await until_async(lambda: oracle.asked > 5)
         await asking.stop()
 
     asyncio.run(scenario())
 
 
-def test_intervals_differ_by_a_fifth_at_most() -> None:
+def test_the_jitter_is_at_most_a_fifth_of_the_interval() -> None:
     drawn = {about(10.0) for _ in range(1_000)}
     assert 8.0 <= min(drawn) < 8.5
     assert 11.5 < max(drawn) <= 12.0
 
 
-def test_a_look_up_that_hangs_is_reported_not_repeated_and_delays_no_stop(
+def test_a_hanging_lookup_is_reported_is_not_repeated_and_does_not_delay_the_stop(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(srv, "ALONE_INTERVAL_S", 0.001)
@@ -805,7 +811,7 @@ def test_a_look_up_that_hangs_is_reported_not_repeated_and_delays_no_stop(
         return said(pod(1))
 
     async def scenario() -> None:
-        heard = HeartbeatNews()
+        heard = Recorder()
         asking = source(hanging)
         await asking.start(heard)
         assert heard.failures[SERVICE].state == "timeout"
@@ -827,7 +833,7 @@ def test_a_look_up_that_hangs_is_reported_not_repeated_and_delays_no_stop(
 
 def test_an_answer_after_the_stop_or_after_the_loop_has_closed_is_dropped() -> None:
     release = threading.Event()
-    heard = HeartbeatNews()
+    heard = Recorder()
 
     asking_threads: list[threading.Thread] = []
 
@@ -855,11 +861,13 @@ def test_an_answer_after_the_stop_or_after_the_loop_has_closed_is_dropped() -> N
 def test_the_log_has_one_line_for_each_change(caplog: pytest.LogCaptureFixture) -> None:
     caplog.set_level(logging.INFO, "parkingd.discovery.srv")
     servfail = Trouble(SERVICE, "servfail", "asked 10.0.0.53:53: SERVFAIL")
-    oracle = Oracle(NXDOMAIN, NXDOMAIN, NXDOMAIN, servfail, said(pod(1)), said(pod(1)), NXDOMAIN)
+    oracle = ScriptedLookup(
+        NXDOMAIN, NXDOMAIN, NXDOMAIN, servfail, said(pod(1)), said(pod(1)), NXDOMAIN
+    )
 
     async def scenario() -> None:
         asking = source(oracle)
-        await asking.start(HeartbeatNews())
+        await asking.start(Recorder())
         await until_async(lambda: oracle.asked > 20)
         await asking.stop()
 

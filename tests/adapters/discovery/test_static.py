@@ -1,4 +1,4 @@
-"""Peers that were named by the operator."""
+"""Discovery from a static list of peers."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from parkingd.protocol.wire.messages import Address
 from tests.polling import until_async
 
 
-def test_an_ip_address_is_proposed_without_asking_anybody():
+def test_an_ip_address_is_proposed_without_a_lookup():
     def lookup(host: str, port: int) -> list[str]:
         raise AssertionError(host)
 
@@ -44,7 +44,7 @@ def test_a_name_is_proposed_with_all_its_addresses_in_the_first_round():
     asyncio.run(scenario())
 
 
-def test_the_system_knows_localhost():
+def test_the_system_resolver_resolves_localhost():
     async def scenario() -> None:
         found: list[Candidate] = []
         source = StaticSource([Address("localhost", 7744)])
@@ -69,7 +69,7 @@ def test_a_link_local_answer_keeps_its_zone(monkeypatch: pytest.MonkeyPatch):
         (UnicodeError("label too long"), "failed"),
     ],
 )
-def test_a_name_that_cannot_be_looked_up_is_reported_until_it_can(
+def test_an_unresolvable_name_is_reported_until_it_resolves(
     monkeypatch: pytest.MonkeyPatch,
     caplog: pytest.LogCaptureFixture,
     failure: Exception,
@@ -104,7 +104,7 @@ def test_a_name_that_cannot_be_looked_up_is_reported_until_it_can(
     assert [record.message for record in caplog.records] == ["peer_failed"], "once"
 
 
-def test_a_name_server_that_hangs_delays_neither_start_nor_stop_and_is_asked_once(
+def test_a_hanging_lookup_delays_neither_start_nor_stop_and_is_not_repeated(
     monkeypatch: pytest.MonkeyPatch,
 ):
     monkeypatch.setattr(static, "INTERVAL_S", 0.01)
@@ -184,7 +184,7 @@ def test_an_address_is_withdrawn_after_a_minute_of_answers_without_it(
     asyncio.run(scenario())
 
 
-def test_addresses_that_take_turns_do_not_flap(monkeypatch: pytest.MonkeyPatch):
+def test_rotating_addresses_do_not_flap(monkeypatch: pytest.MonkeyPatch):
     monkeypatch.setattr(static, "INTERVAL_S", 0.001)
     turns: list[int] = []
 

@@ -1,4 +1,4 @@
-"""What one machine tells another so that both are one car park."""
+"""Invitations: parsing the join token, and saving its cookie."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ INVITATION = Invitation(
 )
 
 
-def test_an_invitation_is_one_word_that_is_read_from_any_text_around_it() -> None:
+def test_an_invitation_is_one_token_and_is_found_in_surrounding_text() -> None:
     word = str(INVITATION)
     assert word.split() == [word]
     assert read_invitation(word) == INVITATION
@@ -41,20 +41,20 @@ def test_an_invitation_is_one_word_that_is_read_from_any_text_around_it() -> Non
         str(INVITATION).replace("A", "B", 1),
     ],
 )
-def test_a_word_that_is_not_whole_is_refused(spoilt: str) -> None:
+def test_an_incomplete_token_is_refused(spoilt: str) -> None:
     with pytest.raises(ConfigError):
         read_invitation(spoilt)
 
 
 def keep(cookie: str, home: Path, data: Path | None = None, **given: Any) -> str:
-    """What the node finds after it was invited."""
+    """The cookie that the node loads after it was invited."""
     places: dict[str, Any] = {"text": None, "file": None, "home": home, "data_dir": data} | given
     is_late = places.pop("is_late", False)
     keep_cookie(cookie, is_late=is_late, **places)
     return load_cookie(**places).text
 
 
-def test_the_cookie_becomes_that_of_the_machine_when_it_has_none(tmp_path: Path) -> None:
+def test_the_invited_cookie_becomes_the_machine_cookie_if_there_is_none(tmp_path: Path) -> None:
     assert keep("new", tmp_path) == "new"
     file = tmp_path / DEFAULT_FILE
     assert file.read_text() == "new\n"
@@ -62,7 +62,7 @@ def test_the_cookie_becomes_that_of_the_machine_when_it_has_none(tmp_path: Path)
     assert keep("new", tmp_path, is_late=True) == "new"
 
 
-def test_the_cookie_of_the_machine_stays_and_the_node_has_its_own(tmp_path: Path) -> None:
+def test_an_existing_machine_cookie_is_kept_and_the_node_saves_its_own(tmp_path: Path) -> None:
     (tmp_path / DEFAULT_FILE).touch(mode=0o600)
     (tmp_path / DEFAULT_FILE).write_text("old")
     data = tmp_path / "data"
@@ -74,13 +74,13 @@ def test_the_cookie_of_the_machine_stays_and_the_node_has_its_own(tmp_path: Path
         keep("new", tmp_path)
 
 
-def test_an_invitation_whose_time_is_over_brings_nothing(tmp_path: Path) -> None:
+def test_an_expired_invitation_cannot_install_a_new_cookie(tmp_path: Path) -> None:
     with pytest.raises(ConfigError, match="time of this invitation is over"):
         keep("new", tmp_path, is_late=True)
     assert list(tmp_path.iterdir()) == []
 
 
-def test_a_cookie_that_was_named_is_made_or_must_be_the_same(tmp_path: Path) -> None:
+def test_a_configured_cookie_is_created_if_missing_and_must_match_otherwise(tmp_path: Path) -> None:
     named = tmp_path / "named"
     assert keep("new", tmp_path, file=named) == "new"
     assert keep("new", tmp_path, file=named) == "new"

@@ -1,4 +1,4 @@
-"""The cookie and the keys that follow from it."""
+"""Loading the cookie and deriving the keys."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ def test_the_first_start_makes_a_cookie_that_later_starts_find(tmp_path: Path) -
     assert load_cookie(text=None, file=None, home=tmp_path) == first
 
 
-def test_a_credential_of_systemd_is_not_called_readable_by_others(
+def test_a_systemd_credential_is_not_reported_as_readable_by_others(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Its mode is 0440: the group bits are the mask of an ACL."""
@@ -58,7 +58,7 @@ def test_a_credential_of_systemd_is_not_called_readable_by_others(
     assert load_cookie(text=None, file=file, home=None).warnings == ()
 
 
-def test_an_openssl_in_fips_mode_is_named(tmp_path: Path) -> None:
+def test_the_error_for_a_refused_scrypt_mentions_fips_mode(tmp_path: Path) -> None:
     settings = tmp_path / "openssl.cnf"
     settings.write_text(
         "openssl_conf = begin\n[begin]\nalg_section = algorithms\n"
@@ -84,7 +84,7 @@ def test_two_homes_get_two_cookies(tmp_path: Path) -> None:
     assert len({load_cookie(text=None, file=None, home=home).text for home in homes}) == 2
 
 
-def test_of_many_first_starts_at_once_one_cookie_is_left(tmp_path: Path) -> None:
+def test_concurrent_first_starts_end_with_one_cookie(tmp_path: Path) -> None:
     with ThreadPoolExecutor(16) as pool:
         starts = [pool.submit(load_cookie, text=None, file=None, home=tmp_path) for _ in range(64)]
         assert len({start.result().text for start in starts}) == 1
@@ -115,7 +115,7 @@ def test_a_default_cookie_that_others_may_use_is_refused_with_the_remedy(
 
 
 @pytest.mark.parametrize("mode", [0o444, 0o644, 0o404, 0o460, 0o602])
-def test_a_named_file_that_others_may_read_or_change_is_only_warned_about(
+def test_a_configured_file_that_others_can_access_causes_only_a_warning(
     tmp_path: Path, mode: int
 ) -> None:
     file = write(tmp_path / "mounted", "secret", mode)
@@ -127,10 +127,10 @@ def test_a_named_file_that_others_may_read_or_change_is_only_warned_about(
 
 
 @pytest.mark.parametrize("mode", [0o440, 0o640])
-def test_a_named_file_that_the_own_group_may_read_is_fine(
+def test_a_configured_file_readable_by_the_process_group_is_accepted(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, mode: int
 ) -> None:
-    """Kubernetes makes a Secret root's, readable by the group that `fsGroup` gives to the pod."""
+    """Kubernetes mounts a Secret as owned by root and readable by the pod's `fsGroup`."""
     file = write(tmp_path / "mounted", "secret", mode)
     assert load_cookie(text=None, file=file, home=None).warnings == ()
     monkeypatch.setattr(keys.os, "getegid", lambda: 65_432)
@@ -154,7 +154,7 @@ def test_an_empty_cookie_is_refused_wherever_it_is(tmp_path: Path, content: str)
     "content",
     [b"\xfe", b"two\nlines", b"nul\0", b"x" * (COOKIE_BYTES_MAX + 1)],
 )
-def test_a_file_that_is_no_line_of_text_is_refused(tmp_path: Path, content: bytes) -> None:
+def test_a_file_that_is_not_one_line_of_text_is_refused(tmp_path: Path, content: bytes) -> None:
     file = write(tmp_path / "cookie", content)
     with pytest.raises(ConfigError, match="text"):
         load_cookie(text=None, file=file, home=None)
@@ -168,7 +168,7 @@ def test_a_cookie_is_the_same_however_an_editor_saves_it(tmp_path: Path, encodin
     assert load_cookie(text=None, file=file, home=None).text == "hunter2"
 
 
-def test_a_variable_that_is_no_text_is_refused() -> None:
+def test_a_variable_that_is_not_printable_text_is_refused() -> None:
     with pytest.raises(ConfigError, match="PARKINGD_COOKIE"):
         load_cookie(text=os.fsdecode(b"caf\xe9"), file=None, home=None)
 
@@ -187,7 +187,7 @@ def test_without_a_home_the_error_names_the_variable() -> None:
     assert "PARKINGD_COOKIE" in caught.value.hint
 
 
-def test_a_home_that_is_not_there_is_named(tmp_path: Path) -> None:
+def test_the_error_names_a_missing_home_directory(tmp_path: Path) -> None:
     home = tmp_path / "nobody"
     with pytest.raises(ConfigError, match=str(home)) as caught:
         load_cookie(text=None, file=None, home=home)
@@ -195,13 +195,13 @@ def test_a_home_that_is_not_there_is_named(tmp_path: Path) -> None:
 
 
 @not_root
-def test_a_home_that_cannot_be_written_is_named(tmp_path: Path) -> None:
+def test_the_error_names_an_unwritable_home_directory(tmp_path: Path) -> None:
     tmp_path.chmod(0o500)
     with pytest.raises(ConfigError, match=str(tmp_path)):
         load_cookie(text=None, file=None, home=tmp_path)
 
 
-def test_a_disk_that_fails_leaves_no_half_cookie(
+def test_a_disk_failure_leaves_no_partial_cookie(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def fail(_: int) -> None:
@@ -213,8 +213,8 @@ def test_a_disk_that_fails_leaves_no_half_cookie(
     assert os.listdir(tmp_path) == []
 
 
-def test_the_derivation_is_the_one_that_every_version_must_keep() -> None:
-    """Computed apart from the code: another value would split every running cluster."""
+def test_the_key_derivation_matches_the_known_answer() -> None:
+    """The expected value was computed independently. A change would split every running cluster."""
     expected = hashlib.scrypt(
         b"correct horse", salt=b"parkingd/1/default", n=32768, r=8, p=1, maxmem=2**26, dklen=32
     )
@@ -231,7 +231,7 @@ def test_another_cookie_or_cluster_gives_other_keys() -> None:
     assert len({pair.fingerprint for pair in pairs}) == 3
 
 
-def test_what_is_secret_does_not_show_when_printed() -> None:
+def test_secrets_do_not_appear_when_printed() -> None:
     cookie, pair = Cookie("secret text", "here"), key_pair(bytes(range(32)))
     assert "secret text" not in repr(cookie)
     for hidden in (pair.secret, pair.secret_z85, pair.public_z85):

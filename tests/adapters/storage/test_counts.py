@@ -1,4 +1,4 @@
-"""The counts by quarter of an hour: equal to the journal, and kept when its lines have gone."""
+"""The quarter-hour counts: they match the journal, and outlive its lines."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ def commit(database: Database, batch: Persist) -> None:
 
 
 def read(database: Database, since_ms: int = 0) -> Counts:
-    """All counts, as the pages of a reader."""
+    """Read all counts, page by page."""
     while database.count_lines():
         pass
     gates, lot = [], []
@@ -59,7 +59,7 @@ def read(database: Database, since_ms: int = 0) -> Counts:
 
 
 def expected(lines: Iterable[Occurrence]) -> tuple[list[list[int]], list[list[int]]]:
-    """What a reader of the journal counts."""
+    """The counts that a client would compute from the journal lines."""
     quarters = quarters_of(map(line_document, lines))
     sums: dict[tuple[int, int], Counter[int]] = {}
     for quarter, gate, *counts in quarters.gates:
@@ -73,7 +73,7 @@ def line(seq: int, at_ms: int, type_: str, gate: int | None = 1, **detail: int) 
 
 
 def traffic(count: int, seed: int = 1) -> list[Occurrence]:
-    """Lines of a day in the order of their times, with every type that is counted."""
+    """One day of lines in time order, with every type that is counted."""
     rng = random.Random(seed)
     times = sorted(rng.randrange(DAY_MS) for _ in range(count))
     lines = []
@@ -97,7 +97,7 @@ def traffic(count: int, seed: int = 1) -> list[Occurrence]:
     return lines
 
 
-def test_the_counts_are_those_of_the_journal_however_the_lines_came(
+def test_the_counts_match_the_journal_however_the_lines_were_written(
     database: Database, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(counts_table, "LINES_COUNTED_MAX", 70)
@@ -110,7 +110,7 @@ def test_the_counts_are_those_of_the_journal_however_the_lines_came(
     assert read(database) == found, "nothing is counted twice"
 
 
-def test_what_is_forgotten_was_counted_and_stays_so_for_a_year_more(
+def test_expired_lines_are_counted_and_their_counts_are_kept_a_year_longer(
     database: Database, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(counts_table, "LINES_COUNTED_MAX", 70)
@@ -127,7 +127,7 @@ def test_what_is_forgotten_was_counted_and_stays_so_for_a_year_more(
     assert read(database).known_ms == noon_ms
 
 
-def test_lines_with_another_time_count_in_another_quarter(database: Database) -> None:
+def test_lines_with_a_corrected_time_move_to_another_quarter(database: Database) -> None:
     wrong = [line(1, 5, "entered"), line(2, 6, "exited", stay_s=7), line(3, 7, "entered")]
     commit(database, Persist(journal=tuple(wrong)))
     assert read(database).gates == [[0, 1, 2, 1, 0, 1, 7]]
@@ -140,7 +140,7 @@ def test_lines_with_another_time_count_in_another_quarter(database: Database) ->
     assert [each for each in found.lot if any(each[1:])] == [[quarter, 2, 2]]
 
 
-def test_long_times_come_in_parts_without_gap_or_overlap(database: Database) -> None:
+def test_a_long_period_is_paged_without_gaps_or_overlaps(database: Database) -> None:
     times = [0, *(MONDAY_MS + day * DAY_MS for day in range(0, 40, 3)), MONDAY_MS + 300 * DAY_MS]
     lines = [line(seq, at_ms, "entered") for seq, at_ms in enumerate(times, 1)]
     commit(database, Persist(journal=tuple(lines)))
@@ -150,14 +150,14 @@ def test_long_times_come_in_parts_without_gap_or_overlap(database: Database) -> 
     assert database.read_counts(MONDAY_MS + 301 * DAY_MS) == Counts(0, None, [], [])
 
 
-def test_an_old_car_of_a_list_does_not_make_the_counts_older(database: Database) -> None:
+def test_an_old_imported_car_does_not_move_the_start_of_the_counts(database: Database) -> None:
     lines = (line(1, MONDAY_MS + 7, "lot_founded"), line(2, 5, "entered"))
     commit(database, Persist(journal=lines))
     commit(database, Persist(journal_before=MONDAY_MS))
     assert read(database).known_ms == MONDAY_MS + 7
 
 
-def test_a_database_without_counts_gets_those_of_its_journal(tmp_path: Path) -> None:
+def test_a_database_without_counts_is_backfilled_from_its_journal(tmp_path: Path) -> None:
     """Version 0.1.0 has made the database, or has written to it again."""
     lines = traffic(300)
     with closing(Database.open(tmp_path / "db")) as database:
@@ -175,10 +175,10 @@ def test_a_database_without_counts_gets_those_of_its_journal(tmp_path: Path) -> 
         assert read(copy).gates == expected(lines)[0]
 
 
-def test_a_reader_gets_the_counts_of_all_that_was_written_before(
+def test_a_read_includes_all_lines_that_were_written_before_it(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """They take several commits; new cars are written in between."""
+    """Counting takes several commits, and new cars are written in between."""
     monkeypatch.setattr(counts_table, "LINES_COUNTED_MAX", 10)
     data_dir = DataDir.open(tmp_path / "n", cluster="c", name="n")
     store, _ = SqliteStore.open(data_dir, wall_ms=MONDAY_MS, on_fact=lambda fact: None)
@@ -200,7 +200,7 @@ def test_a_reader_gets_the_counts_of_all_that_was_written_before(
     data_dir.close()
 
 
-def test_a_node_that_keeps_nothing_says_so() -> None:
+def test_an_ephemeral_node_reports_that_it_keeps_no_counts() -> None:
     store, _ = EphemeralStore.open(wall_ms=MONDAY_MS, on_fact=lambda fact: None)
     answers: list[Counts | StorageError] = []
     store.read_counts(0, answers.append)

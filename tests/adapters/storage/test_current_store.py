@@ -1,4 +1,4 @@
-"""Batches gather for some milliseconds where nobody waits for them, and keep their order."""
+"""Batches that no client waits for are delayed by a few milliseconds, and keep their order."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ class Storing:
         self._own_seq += events
         self._submit(run, CONTEXT)
 
-    def of_others(self, meta: tuple[tuple[str, bytes], ...] = CONTEXT) -> None:
+    def remote(self, meta: tuple[tuple[str, bytes], ...] = CONTEXT) -> None:
         self._submit(Run(OTHER, self._token + 1, (b"",)), meta)
 
     def _submit(self, run: Run, meta: tuple[tuple[str, bytes], ...]) -> None:
@@ -45,7 +45,7 @@ class Storing:
         batch = Persist(runs=(run,), meta=meta, own_seq=self._own_seq, token=self._token)
         self.store.submit(batch)
 
-    async def kept_now(self) -> list[int]:
+    async def committed_now(self) -> list[int]:
         """The batches whose report has reached the loop."""
         await asyncio.sleep(0)
         await asyncio.sleep(0)
@@ -60,72 +60,72 @@ def play(scene: Callable[[Storing], Awaitable[None]]) -> None:
 
 
 @pytest.fixture(autouse=True)
-def long_patience(monkeypatch: pytest.MonkeyPatch) -> None:
-    """So long that no busy machine lets them pass by accident."""
+def long_delay(monkeypatch: pytest.MonkeyPatch) -> None:
+    """A delay so long that it cannot elapse by accident on a busy machine."""
     monkeypatch.setattr(current_store, "PATIENCE_S", 60.0)
 
 
-def test_what_others_recorded_waits_for_the_next_own_event() -> None:
+def test_remote_events_are_delayed_until_the_next_local_event() -> None:
     async def scene(storing: Storing) -> None:
-        storing.of_others()
-        storing.of_others()
+        storing.remote()
+        storing.remote()
         assert storing.store.is_patient
-        assert await storing.kept_now() == []
+        assert await storing.committed_now() == []
         storing.own()
         assert not storing.store.is_patient
-        assert await storing.kept_now() == [1, 2, 3]
+        assert await storing.committed_now() == [1, 2, 3]
 
     play(scene)
 
 
-def test_what_others_recorded_is_kept_without_an_own_event_too(
+def test_remote_events_are_committed_even_without_a_local_event(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(current_store, "PATIENCE_S", 0.01)
 
     async def scene(storing: Storing) -> None:
-        storing.of_others()
-        storing.of_others()
+        storing.remote()
+        storing.remote()
         await until_async(lambda: len(storing.kept) >= 2)
         assert storing.kept == [1, 2]
 
     play(scene)
 
 
-def test_what_a_majority_agreed_to_waits_like_what_others_recorded() -> None:
+def test_events_agreed_by_a_quorum_are_delayed_like_remote_events() -> None:
     async def scene(storing: Storing) -> None:
-        storing.of_others((*CONTEXT, (META_AGREED, b"")))
+        storing.remote((*CONTEXT, (META_AGREED, b"")))
         assert storing.store.is_patient
-        storing.store.flush()  # An answer waits for it.
-        assert await storing.kept_now() == [1]
+        storing.store.flush()  # A reply waits for this batch.
+        assert await storing.committed_now() == [1]
 
     play(scene)
 
 
 def test_a_change_of_the_lot_does_not_wait() -> None:
     async def scene(storing: Storing) -> None:
-        storing.of_others(((META_LOT_METADATA, b""),))
-        assert await storing.kept_now() == [1]
+        storing.remote(((META_LOT_METADATA, b""),))
+        assert await storing.committed_now() == [1]
 
     play(scene)
 
 
-def test_own_events_do_not_wait() -> None:
+def test_local_events_are_not_delayed() -> None:
     async def scene(storing: Storing) -> None:
         for _ in range(5):
             storing.own()
-        assert await storing.kept_now() == [1, 2, 3, 4, 5]
+        assert await storing.committed_now() == [1, 2, 3, 4, 5]
 
     play(scene)
 
 
-def test_a_stop_or_a_backup_finds_everything_in_the_store() -> None:
+def test_delayed_batches_are_flushed_before_a_stop_or_a_backup() -> None:
     async def scene(storing: Storing) -> None:
-        storing.of_others()
+        storing.remote()
         assert storing.store.store is not None
-        assert await storing.kept_now() == [1]
-        storing.of_others()
+        assert await storing.committed_now() == [1]
+        storing.remote()
         assert storing.store.close()
-        assert await storing.kept_now() == [1, 2]
+        assert await storing.committed_now() == [1, 2]
 
     play(scene)

@@ -1,4 +1,4 @@
-"""Which node a data directory belongs to, which process holds it, and what tells it from a copy."""
+"""The identity of a data directory, its lock, and the detection of copies."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ def opened(path: Path, *, cluster: str = "c", name: str = "n") -> DataDir:
 
 @contextmanager
 def held(path: Path) -> Iterator[subprocess.Popen[str]]:
-    """By another process, until its standard input ends."""
+    """Hold the directory in another process, until its standard input ends."""
     command = [sys.executable, "-c", HOLD, str(path)]
     with subprocess.Popen(
         command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True
@@ -47,7 +47,7 @@ def held(path: Path) -> Iterator[subprocess.Popen[str]]:
         yield holder
 
 
-def test_missing_parents_are_made_for_the_owner_alone(tmp_path: Path) -> None:
+def test_missing_parents_are_created_for_the_owner_only(tmp_path: Path) -> None:
     path = tmp_path / "state" / "c" / "n"
     opened(path).close()
     for directory in (path, path.parent, path.parent.parent):
@@ -81,7 +81,7 @@ def test_the_lock_of_a_killed_process_is_free_again(tmp_path: Path) -> None:
     opened(tmp_path / "n").close()
 
 
-def test_closing_lets_go_and_may_be_repeated(tmp_path: Path) -> None:
+def test_close_releases_the_lock_and_is_idempotent(tmp_path: Path) -> None:
     first = opened(tmp_path / "n")
     with pytest.raises(ConfigError, match=f"in use by process {os.getpid()}"):
         opened(tmp_path / "n")
@@ -102,7 +102,7 @@ def test_the_directory_of_another_node_is_refused_naming_it(
     opened(tmp_path / "n").close()
 
 
-def test_a_directory_that_cannot_be_made_is_one_clear_line(tmp_path: Path) -> None:
+def test_a_directory_that_cannot_be_created_gives_a_one_line_error(tmp_path: Path) -> None:
     (tmp_path / "file").write_text("")
     with pytest.raises(ConfigError, match=r"cannot be used: Not a directory") as refused:
         opened(tmp_path / "file" / "n")
@@ -110,13 +110,13 @@ def test_a_directory_that_cannot_be_made_is_one_clear_line(tmp_path: Path) -> No
     assert "--data-dir" in refused.value.hint
 
 
-def test_a_file_in_its_place_is_one_clear_line(tmp_path: Path) -> None:
+def test_a_file_in_place_of_the_directory_gives_a_one_line_error(tmp_path: Path) -> None:
     (tmp_path / "n").write_text("")
     with pytest.raises(ConfigError, match="cannot be used: Not a directory"):
         opened(tmp_path / "n")
 
 
-def test_the_identity_comes_back(tmp_path: Path) -> None:
+def test_the_identity_survives_reopening(tmp_path: Path) -> None:
     data_dir = opened(tmp_path / "n")
     assert data_dir.identity is None
     identity = data_dir.renew_identity(WALL_MS)
@@ -140,7 +140,7 @@ def test_the_identity_comes_back(tmp_path: Path) -> None:
         "[" * 4096,
     ],
 )
-def test_a_damaged_identity_is_no_identity(tmp_path: Path, text: str) -> None:
+def test_a_damaged_identity_counts_as_missing(tmp_path: Path, text: str) -> None:
     path = tmp_path / "n"
     path.mkdir()
     (path / "identity").write_text(text)
@@ -149,7 +149,7 @@ def test_a_damaged_identity_is_no_identity(tmp_path: Path, text: str) -> None:
     data_dir.close()
 
 
-def test_an_identity_that_is_not_text_is_no_identity(tmp_path: Path) -> None:
+def test_a_binary_identity_counts_as_missing(tmp_path: Path) -> None:
     path = tmp_path / "n"
     path.mkdir()
     (path / "identity").write_bytes(b"\xff\xfe\x80")
@@ -166,7 +166,7 @@ def test_an_identity_of_a_newer_format_is_refused(tmp_path: Path) -> None:
         opened(path)
 
 
-def test_replica_ids_carry_their_second_and_differ() -> None:
+def test_replica_ids_contain_their_creation_second_and_differ() -> None:
     ids = {new_replica_id(WALL_MS) for _ in range(1_000)}
     assert len(ids) == 1_000
     assert {replica >> 32 for replica in ids} == {WALL_MS // 1000}
@@ -204,7 +204,7 @@ def test_a_renamed_directory_keeps_its_fingerprint_and_a_copied_one_does_not(
     assert prints[1] != first
 
 
-def test_an_inode_number_that_is_given_out_again_is_another_fingerprint(tmp_path: Path) -> None:
+def test_a_reused_inode_number_gives_a_different_fingerprint(tmp_path: Path) -> None:
     data_dir = opened(tmp_path / "n")
     data_dir.renew_identity(WALL_MS)
     first = data_dir.fingerprint()
@@ -222,7 +222,7 @@ def test_an_inode_number_that_is_given_out_again_is_another_fingerprint(tmp_path
     data_dir.close()
 
 
-def test_the_latest_incarnation_is_remembered_and_garbage_there_is_harmless(
+def test_the_latest_incarnation_is_stored_and_a_corrupt_value_is_ignored(
     tmp_path: Path,
 ) -> None:
     data_dir = opened(tmp_path / "n")
@@ -234,7 +234,7 @@ def test_the_latest_incarnation_is_remembered_and_garbage_there_is_harmless(
     data_dir.close()
 
 
-def test_another_device_number_is_the_same_disk(
+def test_a_changed_device_number_does_not_count_as_a_copy(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """XFS and F2FS report the device number as the id of the file system."""
@@ -254,7 +254,7 @@ def test_another_device_number_is_the_same_disk(
     data_dir.close()
 
 
-def test_links_in_it_are_not_followed(tmp_path: Path) -> None:
+def test_symbolic_links_in_the_directory_are_not_followed(tmp_path: Path) -> None:
     path = tmp_path / "n"
     path.mkdir()
     precious = tmp_path / "precious"
@@ -271,7 +271,7 @@ def test_links_in_it_are_not_followed(tmp_path: Path) -> None:
 
 
 @pytest.mark.skipif(os.getuid() != 0, reason="only root can give a directory away")
-def test_a_directory_of_another_user_is_refused_unless_there_is_a_record_of_ours(
+def test_another_users_directory_is_refused_unless_it_holds_this_users_data(
     tmp_path: Path,
 ) -> None:
     path = tmp_path / "n"

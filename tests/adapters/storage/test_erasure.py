@@ -1,4 +1,4 @@
-"""A plate that was forgotten is in no byte of the database."""
+"""An erased plate leaves no trace in the bytes of the database."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def content(path: Path) -> bytes:
 
 @pytest.fixture
 def box() -> Box:
-    """A node that has recorded much of one car while a member was away."""
+    """A node that has recorded many events of one car while a member was down."""
     stage = Stage()
     a, b = stage.found("a", "b")
     stage.pass_ms(2_000)
@@ -73,7 +73,9 @@ def test_nothing_of_the_plate_is_left_in_the_file(tmp_path: Path, box: Box, is_o
     for batch in box.batches[done:]:
         store.submit(batch)
     answers: queue.SimpleQueue[LineSlice | StorageError] = queue.SimpleQueue()
-    for _ in range(2):  # The second answer comes after what the store has planned meanwhile.
+    for _ in range(
+        2
+    ):  # The second reply follows any work that the store has scheduled in the meantime.
         store.read_journal(ALL, answers.put)
         found = answers.get(timeout=PATIENCE_S)
     assert b"KA31" not in content(tmp_path), "while it runs: the WAL too"

@@ -1,4 +1,4 @@
-"""Real files, real processes, real full disks: what the store keeps when things break."""
+"""Durability of the store under faults, with real files, real processes and full disks."""
 
 from __future__ import annotations
 
@@ -79,7 +79,7 @@ while True:
 
 
 class Node:
-    """A data directory, its open store and the facts heard from it."""
+    """A data directory, its open store and the facts that the store has reported."""
 
     def __init__(self, path: Path, *, wall_ms: int = WALL_MS) -> None:
         self.facts: queue.SimpleQueue[Fact] = queue.SimpleQueue()
@@ -92,12 +92,12 @@ class Node:
             self.data_dir.close()
             raise
 
-    def hear(self) -> Fact:
+    def receive(self) -> Fact:
         return self.facts.get(timeout=PATIENCE_S)
 
     def commit(self, batch: Persist) -> None:
         self.store.submit(batch)
-        while self.hear() != Persisted(batch.token, batch.own_seq):
+        while self.receive() != Persisted(batch.token, batch.own_seq):
             pass
 
     def back_up(self, path: Path) -> StorageError | None:
@@ -115,7 +115,7 @@ def record(seq: int, size: int = 10) -> Persist:
     return Persist(records=((7, seq, bytes(size)),), token=seq, own_seq=seq)
 
 
-def tells_generations(file: Path) -> bool:
+def has_inode_generations(file: Path) -> bool:
     with file.open("rb") as opened:
         try:
             fcntl.ioctl(opened.fileno(), FS_IOC_GETVERSION, bytearray(8))
@@ -142,7 +142,7 @@ def seqs(state: StoredState) -> list[int]:
 
 
 def started(path: Path) -> StoredState:
-    """What a start finds; it is stopped again."""
+    """Start a node, stop it again, and return what it loaded."""
     node = Node(path)
     node.close()
     return node.state
@@ -151,10 +151,12 @@ def started(path: Path) -> StoredState:
 @pytest.fixture
 def quick_retry(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(store_module, "RETRY_S", 0.02)
-    monkeypatch.setattr(store_module, "QUICK_S", PATIENCE_S)  # A busy machine is no slow disk.
+    monkeypatch.setattr(
+        store_module, "QUICK_S", PATIENCE_S
+    )  # A busy machine must not count as a slow disk.
 
 
-def test_what_was_reported_as_persisted_survives_kill_9_at_any_moment(tmp_path: Path) -> None:
+def test_persisted_batches_survive_kill_9_at_any_moment(tmp_path: Path) -> None:
     path = tmp_path / "n"
     replicas = set()
     for attempt in range(10):
@@ -189,7 +191,7 @@ def full_by_limit(path: Path) -> Iterator[tuple[Path, Callable[[], None]]]:
 
 @contextmanager
 def full_by_file_system(path: Path) -> Iterator[tuple[Path, Callable[[], None]]]:
-    """A file system of 2 MiB of which a file takes most until room is made."""
+    """A 2 MiB file system that a filler file mostly occupies until room is made."""
     mount = path / "small"
     mount.mkdir()
     made = subprocess.run(
@@ -209,7 +211,7 @@ def full_by_file_system(path: Path) -> Iterator[tuple[Path, Callable[[], None]]]
 
 @pytest.mark.parametrize("full", [full_by_limit, full_by_file_system])
 @pytest.mark.usefixtures("quick_retry")
-def test_a_full_disk_is_told_once_loses_nothing_and_recovers_in_order(
+def test_a_full_disk_is_reported_once_loses_nothing_and_recovers_in_order(
     tmp_path: Path,
     full: Callable[[Path], Iterator[tuple[Path, Callable[[], None]]]],
 ) -> None:
@@ -217,17 +219,17 @@ def test_a_full_disk_is_told_once_loses_nothing_and_recovers_in_order(
         node = Node(path)
         node.commit(record(1))
         node.store.submit(record(2, 700_000))
-        failed = node.hear()
+        failed = node.receive()
         assert isinstance(failed, StorageFailed)
         assert failed.reason
         for seq in (3, 4, 5):
             node.store.submit(record(seq))
         assert node.store.queued == 4
         make_room()
-        assert node.hear() == StorageRecovered()
-        heard = [node.hear()]
+        assert node.receive() == StorageRecovered()
+        heard = [node.receive()]
         while heard[-1] != Persisted(5, 5):
-            heard.append(node.hear())
+            heard.append(node.receive())
         assert all(isinstance(fact, Persisted) for fact in heard)
         assert node.store.queued == 0
         assert node.close()
@@ -237,7 +239,7 @@ def test_a_full_disk_is_told_once_loses_nothing_and_recovers_in_order(
 
 
 @pytest.mark.usefixtures("quick_retry")
-def test_a_large_transaction_that_fails_midway_is_repeated_from_its_first_part(
+def test_a_large_transaction_that_fails_midway_is_retried_from_its_first_part(
     tmp_path: Path,
 ) -> None:
     with full_by_limit(tmp_path) as (path, make_room):
@@ -245,23 +247,23 @@ def test_a_large_transaction_that_fails_midway_is_repeated_from_its_first_part(
         node.commit(record(1))
         for part in large_parts():
             node.store.submit(part)
-        assert isinstance(node.hear(), StorageFailed)
+        assert isinstance(node.receive(), StorageFailed)
         make_room()
         node.store.submit(Persist(records=((7, 6_000, b"last"),), token=6))
-        assert node.hear() == StorageRecovered()
-        assert node.hear() == Persisted(6, 0)
+        assert node.receive() == StorageRecovered()
+        assert node.receive() == Persisted(6, 0)
         node.close()
         assert seqs(started(path)) == [*range(2_000, 6_000), 6_000]
 
 
-def test_closing_while_the_disk_fails_ends_at_once_and_says_that_something_is_missing(
+def test_close_on_a_failing_disk_returns_at_once_and_reports_unsaved_data(
     tmp_path: Path,
 ) -> None:
     with full_by_limit(tmp_path) as (path, make_room):
         node = Node(path)
         node.commit(record(1))
         node.store.submit(record(2, 700_000))
-        assert isinstance(node.hear(), StorageFailed)
+        assert isinstance(node.receive(), StorageFailed)
         assert not node.close()
         make_room()
         state = started(path)
@@ -285,7 +287,7 @@ def replace_by_a_copy(path: Path) -> None:
 
 @pytest.mark.usefixtures("quick_retry")
 @pytest.mark.parametrize("lose", [remove, move_away, replace_by_a_copy])
-def test_nothing_counts_as_kept_in_a_database_that_is_no_longer_at_its_place(
+def test_commits_fail_when_the_database_file_was_moved_or_replaced(
     tmp_path: Path, lose: Callable[[Path], None]
 ) -> None:
     path = tmp_path / "n"
@@ -293,14 +295,14 @@ def test_nothing_counts_as_kept_in_a_database_that_is_no_longer_at_its_place(
     node.commit(record(1))
     lose(path)
     node.store.submit(record(2))
-    told = node.hear()
+    told = node.receive()
     assert isinstance(told, StorageFailed)
     assert str(path / "parkingd.db") in told.reason
     node.store.submit(record(3))
     if lose is move_away:
         path.with_name("elsewhere").rename(path)
-        assert node.hear() == StorageRecovered()
-        while node.hear() != Persisted(3, 3):
+        assert node.receive() == StorageRecovered()
+        while node.receive() != Persisted(3, 3):
             pass
         assert node.close()
         assert seqs(started(path)) == [1, 2, 3]
@@ -309,8 +311,8 @@ def test_nothing_counts_as_kept_in_a_database_that_is_no_longer_at_its_place(
         assert node.facts.empty()
 
 
-def test_parts_that_had_reached_the_disk_are_void_without_the_last(tmp_path: Path) -> None:
-    """What a loss of power leaves of an open transaction is pages in the WAL and no commit."""
+def test_written_parts_of_a_transaction_are_discarded_without_the_last_part(tmp_path: Path) -> None:
+    """After a power failure, an open transaction is pages in the WAL without a commit record."""
     path = tmp_path / "n"
     node = Node(path)
     node.commit(record(1))
@@ -338,7 +340,7 @@ def test_parts_that_had_reached_the_disk_are_void_without_the_last(tmp_path: Pat
     ],
     ids=["header", "truncated", "noise", "zeros"],
 )
-def test_a_damaged_database_is_set_aside_and_another_replica_begins_empty(
+def test_a_corrupt_database_is_set_aside_and_a_new_replica_starts_empty(
     tmp_path: Path, damage: Callable[[bytes], bytes]
 ) -> None:
     path = tmp_path / "n"
@@ -376,7 +378,7 @@ def test_a_second_damaged_database_does_not_replace_the_first_one_set_aside(tmp_
     assert (path / "parkingd.db.corrupt-2").exists()
 
 
-def test_a_malformed_run_is_damage_and_not_a_traceback(tmp_path: Path) -> None:
+def test_a_malformed_run_counts_as_corruption_and_does_not_crash(tmp_path: Path) -> None:
     path = tmp_path / "n"
     node = Node(path)
     node.commit(Persist(runs=(Run(7, 1, (b"a", b"b")),), token=1))
@@ -388,7 +390,7 @@ def test_a_malformed_run_is_damage_and_not_a_traceback(tmp_path: Path) -> None:
         assert "damaged" in started(path).warnings[0].text
 
 
-def test_a_missing_database_is_another_replica(tmp_path: Path) -> None:
+def test_a_missing_database_starts_a_new_replica(tmp_path: Path) -> None:
     path = tmp_path / "n"
     before = started(path)
     (path / "parkingd.db").unlink()
@@ -430,12 +432,12 @@ def test_a_copied_directory_takes_a_new_id_and_keeps_everything(tmp_path: Path) 
 
 
 def test_a_directory_removed_and_put_back_from_a_copy_takes_a_new_id(tmp_path: Path) -> None:
-    """The file system likes to give out the same inode numbers again."""
+    """File systems often reuse inode numbers."""
     path = tmp_path / "n"
     node = Node(path)
     node.commit(record(1))
     node.close()
-    if not tells_generations(path / "identity"):
+    if not has_inode_generations(path / "identity"):
         pytest.skip("this file system does not tell the generation of an inode")
     shutil.copytree(path, tmp_path / "kept")
     shutil.rmtree(path)
@@ -477,7 +479,7 @@ def test_a_restored_backup_takes_a_new_id_even_beside_its_own_identity(tmp_path:
     assert "restored" in state.warnings[0].text
 
 
-def test_a_backup_restored_into_an_empty_directory_is_another_replica(tmp_path: Path) -> None:
+def test_a_backup_restored_into_an_empty_directory_is_a_new_replica(tmp_path: Path) -> None:
     node = Node(tmp_path / "n")
     node.commit(record(1))
     assert node.back_up(tmp_path / "copy.db") is None
@@ -501,10 +503,10 @@ def test_a_backup_restored_for_another_node_is_refused(tmp_path: Path) -> None:
     data_dir.close()
 
 
-def test_commits_go_on_while_a_backup_is_made_and_it_is_consistent(tmp_path: Path) -> None:
+def test_commits_continue_during_a_backup_and_the_backup_is_consistent(tmp_path: Path) -> None:
     path, copy = tmp_path / "n", tmp_path / "copy.db"
     node = Node(path)
-    batches = 12  # Of 1 MiB each, which is what is copied between two looks at the queue.
+    batches = 12  # Of 1 MiB each, which is what is copied between two polls of the queue.
     for token in range(1, batches + 1):
         rows = tuple((7, token * 1_000 + i, bytes(1_000)) for i in range(1_000))
         node.store.submit(Persist(records=rows, meta=(("head", b"%d" % token),), token=token))
@@ -524,7 +526,7 @@ def test_commits_go_on_while_a_backup_is_made_and_it_is_consistent(tmp_path: Pat
                     token=2 * token + part,
                 )
             )
-        while node.hear() != Persisted(2 * token + 1, 0):
+        while node.receive() != Persisted(2 * token + 1, 0):
             pass
         order.append("committed" if answer.empty() else "done")
     assert answer.get() is None
@@ -563,7 +565,7 @@ def test_a_backup_is_one_private_file_and_refuses_to_overwrite(tmp_path: Path) -
 
 
 @pytest.mark.usefixtures("quick_retry")
-def test_a_backup_that_fills_the_disk_is_given_up_and_removed(tmp_path: Path) -> None:
+def test_a_backup_that_fills_the_disk_is_aborted_and_removed(tmp_path: Path) -> None:
     node = Node(tmp_path / "n")
     for seq in range(1, 11):
         node.commit(record(seq, 100_000))
@@ -595,10 +597,10 @@ def test_a_commit_that_fails_during_a_backup_ends_the_backup_and_not_the_commit(
         failed = node.back_up(tmp_path / "copy.db")
         assert failed is not None
         assert "disk" in str(failed)
-        assert isinstance(node.hear(), StorageFailed)
+        assert isinstance(node.receive(), StorageFailed)
         make_room()
-        assert node.hear() == StorageRecovered()
-        assert node.hear() == Persisted(1, 1)
+        assert node.receive() == StorageRecovered()
+        assert node.receive() == Persisted(1, 1)
         assert node.close()
 
 
@@ -607,7 +609,7 @@ def test_while_commits_fail_a_backup_is_refused_and_the_journal_is_read(tmp_path
     with full_by_limit(tmp_path) as (path, make_room):
         node = Node(path)
         node.store.submit(record(1, 700_000))
-        assert isinstance(node.hear(), StorageFailed)
+        assert isinstance(node.receive(), StorageFailed)
         refused = node.back_up(tmp_path / "copy.db")
         assert refused is not None
         assert "disk" in str(refused)
@@ -617,12 +619,12 @@ def test_while_commits_fail_a_backup_is_refused_and_the_journal_is_read(tmp_path
         node.store.read_journal(LineQuery(0, 10, 10, LineFilter()), answer.put)
         assert answer.get(timeout=PATIENCE_S) == LineSlice((), 10, None)
         make_room()
-        assert node.hear() == StorageRecovered()
-        assert node.hear() == Persisted(1, 1)
+        assert node.receive() == StorageRecovered()
+        assert node.receive() == Persisted(1, 1)
         assert node.close()
 
 
-def test_the_database_is_private_and_nobody_else_can_open_it_meanwhile(tmp_path: Path) -> None:
+def test_the_database_is_private_and_locked_against_other_connections(tmp_path: Path) -> None:
     path = tmp_path / "n"
     node = Node(path)
     node.commit(record(1))
@@ -649,7 +651,7 @@ def test_the_database_is_private_and_nobody_else_can_open_it_meanwhile(tmp_path:
     ]
 
 
-def test_a_database_that_somebody_else_holds_is_an_error_and_not_damage(
+def test_a_locked_database_is_an_error_and_not_corruption(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     path = tmp_path / "n"
@@ -684,7 +686,7 @@ def test_a_database_of_another_program_is_set_aside(tmp_path: Path) -> None:
     assert "not a database of parkingd" in state.warnings[0].text
 
 
-def test_a_wal_without_its_database_does_not_meet_the_next_one(tmp_path: Path) -> None:
+def test_an_orphaned_wal_is_not_applied_to_the_next_database(tmp_path: Path) -> None:
     path = tmp_path / "n"
     node = Node(path)
     node.commit(record(1))
@@ -697,8 +699,8 @@ def test_a_wal_without_its_database_does_not_meet_the_next_one(tmp_path: Path) -
     assert state.replica != node.state.replica
 
 
-class Rest:
-    """A disk that makes each commit wait while it rests."""
+class DiskStall:
+    """A disk that blocks every commit while it is stalled."""
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch) -> None:
         self._awake = threading.Event()
@@ -721,34 +723,34 @@ class Rest:
 
 
 def watch(node: Node) -> Fact:
-    """Look as the event loop does, until something is reported."""
+    """Poll as the event loop does, until the store reports something."""
     while node.facts.empty():
         node.store.watch()
         time.sleep(0.01)
-    return node.hear()
+    return node.receive()
 
 
 @pytest.mark.usefixtures("quick_retry")
-def test_a_disk_that_does_not_answer_has_failed_until_it_takes_a_commit_in_time(
+def test_a_hung_disk_counts_as_failed_until_a_commit_completes_in_time(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(store_module, "HANG_S", 0.2)
     monkeypatch.setattr(store_module, "QUICK_S", 0.1)
-    rest = Rest(monkeypatch)
+    rest = DiskStall(monkeypatch)
     node = Node(tmp_path / "n")
     node.commit(record(1))
     rest.begin()
     node.store.submit(record(2))
     assert watch(node) == StorageFailed("the disk has not answered for 0 s")
     rest.end()
-    assert node.hear() == Persisted(2, 2)
-    assert node.hear() == StorageRecovered()
+    assert node.receive() == Persisted(2, 2)
+    assert node.receive() == StorageRecovered()
     node.commit(record(3))
     assert node.close()
     assert seqs(started(tmp_path / "n")) == [1, 2, 3]
 
 
-def test_the_pace_of_the_disk_is_read_while_commits_end() -> None:
+def test_disk_latency_can_be_read_while_commits_finish() -> None:
     measured, is_over = pace.DiskPace(), threading.Event()
     for took_s in (2 * pace.SLOW_MS / 1_000, 0.0, 0.0):  # Without a slow commit no mean is taken.
         measured.committed(took_s)
@@ -769,12 +771,12 @@ def test_the_pace_of_the_disk_is_read_while_commits_end() -> None:
         sys.setswitchinterval(before_s)
 
 
-def test_a_slow_disk_is_named_while_it_is_slow(
+def test_a_slow_disk_is_reported_while_it_is_slow(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(pace, "REMEMBERED_S", 0.5)
     monkeypatch.setattr(pace, "SLOW_MS", 200)
-    rest = Rest(monkeypatch)
+    rest = DiskStall(monkeypatch)
     node = Node(tmp_path / "n")
     node.commit(record(1))
     node.store.watch()
@@ -783,7 +785,7 @@ def test_a_slow_disk_is_named_while_it_is_slow(
     node.store.submit(record(2))
     time.sleep(0.5)
     rest.end()
-    assert node.hear() == Persisted(2, 2)
+    assert node.receive() == Persisted(2, 2)
     slow = watch(node)
     assert isinstance(slow, StorageSlow)
     assert slow.commit_ms >= 200

@@ -1,4 +1,4 @@
-"""The journal on real files: what was written comes back, and what is too old goes."""
+"""The journal on real files: lines are read back as written, and old lines expire."""
 
 from __future__ import annotations
 
@@ -99,7 +99,7 @@ LINES = (line(1), line(2, WALL_MS + 1, type="exited", gate=4), FULL, line(4, WAL
         ({"plate": "WAS"}, []),
     ],
 )
-def test_lines_come_back_as_they_were_and_those_that_were_asked_for(
+def test_lines_are_read_back_unchanged_and_filtered_by_the_query(
     node: Node, asked: dict[str, object], seqs: list[int]
 ) -> None:
     node.commit(Persist(journal=LINES, token=1))
@@ -107,7 +107,7 @@ def test_lines_come_back_as_they_were_and_those_that_were_asked_for(
     assert found == [LINES[seq - 1] for seq in seqs]
 
 
-def test_a_long_journal_is_read_in_slices_and_each_says_how_far_it_looked(
+def test_a_long_journal_is_read_in_slices_that_report_how_far_they_scanned(
     node: Node, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(journal_table, "LINES_READ_MAX", 10)
@@ -120,7 +120,7 @@ def test_a_long_journal_is_read_in_slices_and_each_says_how_far_it_looked(
     assert ([each.seq for each in found.lines], found.upto) == ([401, 402, 403, 404, 405], 405)
 
 
-def test_lines_are_written_with_what_they_tell_of_or_not_at_all(tmp_path: Path) -> None:
+def test_lines_are_committed_atomically_with_their_events(tmp_path: Path) -> None:
     database = Database.open(tmp_path / "db")
     many = tuple(map(line, range(1, 701)))
     batch = Persist(records=((7, 1, b"car"),), journal=many)
@@ -142,8 +142,8 @@ def like(seq: int, **other: object) -> Occurrence:
     return here._replace(request=bytes([seq]) * 16, **other)  # type: ignore[arg-type]
 
 
-def test_lines_that_are_nearly_alike_come_back_each_as_it_was(node: Node) -> None:
-    """As many as a batch has are written at once, what they have in common once."""
+def test_nearly_identical_lines_are_each_read_back_unchanged(node: Node) -> None:
+    """The lines of a batch are inserted by one statement, which binds their shared values once."""
     batches = [
         [like(seq) for seq in range(1, 6)],
         [like(6), like(7, type="entered")],
@@ -157,13 +157,13 @@ def test_lines_that_are_nearly_alike_come_back_each_as_it_was(node: Node) -> Non
     assert node.lines() == [each for lines in batches for each in lines]
 
 
-def test_a_record_that_is_wiped_leaves_what_happened(node: Node) -> None:
+def test_wiping_the_state_keeps_the_journal(node: Node) -> None:
     node.commit(Persist(records=((7, 1, b"car"),), journal=LINES[:2], token=1))
     node.commit(Persist(wipe=True, journal=LINES[2:], token=2))
     assert node.lines() == list(LINES)
 
 
-# --- what is too old -------------------------------------------------------------------------
+# --- expiry --------- -------------------------------------------------------------------------
 
 
 OLD = [line(seq, WALL_MS - 1) for seq in range(1, 96)]
@@ -171,7 +171,7 @@ YOUNG = [line(96), line(98, WALL_MS + 5)]
 LATE = line(97, WALL_MS - 2)
 
 
-def test_one_commit_forgets_no_more_than_it_may(
+def test_one_commit_deletes_a_bounded_number_of_lines(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(journal_table, "LINES_FORGOTTEN_MAX", 10)
@@ -185,7 +185,7 @@ def test_one_commit_forgets_no_more_than_it_may(
         assert LATE not in left.lines, "the oldest go first, wherever they stand"
 
 
-def test_what_is_too_old_goes_commit_by_commit_until_nothing_is_left_of_it(
+def test_expired_lines_are_deleted_over_several_commits(
     node: Node, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(journal_table, "LINES_FORGOTTEN_MAX", 10)
@@ -197,7 +197,7 @@ def test_what_is_too_old_goes_commit_by_commit_until_nothing_is_left_of_it(
     assert found.oldest == 96
 
 
-def test_no_number_is_used_twice_even_if_all_lines_are_forgotten(tmp_path: Path) -> None:
+def test_line_numbers_are_not_reused_even_if_all_lines_expire(tmp_path: Path) -> None:
     node = Node(tmp_path / "n")
     node.commit(Persist(journal=LINES, token=1))
     node.commit(Persist(journal_before=WALL_MS + 9, token=2))
@@ -209,7 +209,7 @@ def test_no_number_is_used_twice_even_if_all_lines_are_forgotten(tmp_path: Path)
     node.close()
 
 
-def test_lines_that_a_wrong_clock_dated_get_their_right_times(node: Node) -> None:
+def test_lines_stamped_by_a_wrong_clock_get_corrected_times(node: Node) -> None:
     own = 2**63 + 5
     noted, entered = line(1, 5), line(2, 6)._replace(event=1, replica=own)
     foreign, later = line(3, WALL_MS)._replace(event=9, replica=7), line(4, WALL_MS + 1)
@@ -229,12 +229,12 @@ def test_lines_that_a_wrong_clock_dated_get_their_right_times(node: Node) -> Non
     ]
 
 
-def test_a_line_that_comes_too_old_goes_with_the_next_look(node: Node) -> None:
+def test_a_line_that_arrives_expired_is_deleted_by_the_next_expiry(node: Node) -> None:
     node.commit(Persist(journal=(line(1), line(2, 5)), journal_before=WALL_MS, token=1))
     assert [each.seq for each in node.lines()] == [1]
 
 
-def test_a_journal_keeps_its_name_and_another_one_has_another(tmp_path: Path) -> None:
+def test_a_journal_keeps_its_name_and_a_new_journal_gets_another(tmp_path: Path) -> None:
     names = []
     for path in (tmp_path / "n", tmp_path / "n", tmp_path / "m"):
         node = Node(path)
@@ -247,7 +247,7 @@ def test_a_journal_keeps_its_name_and_another_one_has_another(tmp_path: Path) ->
 # --- other databases -------------------------------------------------------------------------
 
 
-def test_a_database_of_format_1_is_brought_up_to_date_and_keeps_everything(tmp_path: Path) -> None:
+def test_a_database_of_format_1_is_migrated_without_loss(tmp_path: Path) -> None:
     path = tmp_path / "n"
     path.mkdir(mode=0o700)
     with closing(sqlite3.connect(path / "parkingd.db")) as older:
@@ -270,7 +270,7 @@ def test_a_database_of_format_1_is_brought_up_to_date_and_keeps_everything(tmp_p
     node.close()
 
 
-def test_damage_in_the_journal_shows_at_the_start(tmp_path: Path) -> None:
+def test_corruption_in_the_journal_is_detected_at_the_start(tmp_path: Path) -> None:
     path = tmp_path / "n"
     node = Node(path)
     node.commit(Persist(journal=tuple(map(line, range(1, 3_000))), token=1))

@@ -1,4 +1,4 @@
-"""Readers of the journal: from memory, from the disk, or waiting for what comes."""
+"""Journal reads: from memory, from disk, and by long polling."""
 
 from __future__ import annotations
 
@@ -33,8 +33,8 @@ def line(seq: int, **rest: Any) -> Occurrence:
     return Occurrence(seq, WALL_MS + seq, **{"type": kind, "plate": f"CAR{seq % 5}", **rest})
 
 
-class Desk:
-    """A reader over a store, and the answers it has given."""
+class Harness:
+    """A journal reader over a store, and the replies that it has sent."""
 
     def __init__(self, store: SqliteStore | EphemeralStore, last_seq: int = 0) -> None:
         self.store = store
@@ -53,8 +53,8 @@ class Desk:
         assert handle not in self.answers
         self.answers[handle] = body
 
-    def happen(self, *lines: Occurrence) -> None:
-        """To the disk, then to the reader, as the daemon does."""
+    def append(self, *lines: Occurrence) -> None:
+        """Commit lines and then publish them to the reader, as the daemon does."""
         self.token += 1
         self.store.submit(Persist(journal=lines, token=self.token))
         self.reader.told(lines)
@@ -82,13 +82,13 @@ def small_ring(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(journal_table, "LINES_READ_MAX", 7)
 
 
-def on_disk(path: Path, act: Callable[[Desk], Coroutine[None, None, None]]) -> None:
+def on_disk(path: Path, act: Callable[[Harness], Coroutine[None, None, None]]) -> None:
     facts: list[Fact] = []
     data_dir = DataDir.open(path, cluster="c", name="n")
     store, state = SqliteStore.open(data_dir, wall_ms=WALL_MS, on_fact=facts.append)
 
     async def whole() -> None:
-        await act(Desk(store, state.journal_seq))
+        await act(Harness(store, state.journal_seq))
 
     try:
         asyncio.run(whole())
@@ -97,9 +97,9 @@ def on_disk(path: Path, act: Callable[[Desk], Coroutine[None, None, None]]) -> N
         data_dir.close()
 
 
-def in_memory(act: Callable[[Desk], Coroutine[None, None, None]]) -> None:
+def in_memory(act: Callable[[Harness], Coroutine[None, None, None]]) -> None:
     async def whole() -> None:
-        await act(Desk(EphemeralStore(lambda fact: None)))
+        await act(Harness(EphemeralStore(lambda fact: None)))
 
     asyncio.run(whole())
 
@@ -115,7 +115,7 @@ FILTERS: list[dict[str, Any]] = [
 ]
 
 
-def test_disk_and_memory_give_what_a_look_at_all_lines_gives(tmp_path: Path) -> None:
+def test_reads_from_disk_and_memory_match_a_full_scan(tmp_path: Path) -> None:
     lines = [line(seq) for seq in range(1, 41)]
 
     def expected(after: int, limit: int = 1_000, **asked: Any) -> list[int]:
@@ -129,12 +129,12 @@ def test_disk_and_memory_give_what_a_look_at_all_lines_gives(tmp_path: Path) -> 
             if plate in (None, each.plate)
         ][:limit]
 
-    async def act(desk: Desk) -> None:
+    async def act(harness: Harness) -> None:
         for start in range(0, 40, 4):
-            desk.happen(*lines[start : start + 4])
+            harness.append(*lines[start : start + 4])
         for after in (0, 6, 23, 24, 25, 39, 40):
             for asked in FILTERS:
-                found, next_, missed = await desk.read(after, **asked)
+                found, next_, missed = await harness.read(after, **asked)
                 assert found == expected(after, **asked), (after, asked)
                 is_cut = len(found) == asked.get("limit")
                 assert next_ == (found[-1] if is_cut else 40)
@@ -143,126 +143,126 @@ def test_disk_and_memory_give_what_a_look_at_all_lines_gives(tmp_path: Path) -> 
     on_disk(tmp_path / "n", act)
 
 
-def test_a_reader_that_waits_is_answered_by_the_first_line_that_it_asked_for(
+def test_a_long_poll_returns_at_the_first_matching_line(
     tmp_path: Path,
 ) -> None:
-    async def act(desk: Desk) -> None:
-        desk.happen(line(1))
-        new = desk.ask(None, wait_s=30)
-        exits = desk.ask(1, wait_s=30, types=("exited",))
-        assert (desk.reader.waiting, desk.answers) == (2, {})
-        desk.happen(line(2))
-        assert desk.answers.keys() == {new}
-        desk.happen(line(3), line(4))
-        assert desk.answers.keys() == {new, exits}
-        found = await desk.answer(exits)
+    async def act(harness: Harness) -> None:
+        harness.append(line(1))
+        new = harness.ask(None, wait_s=30)
+        exits = harness.ask(1, wait_s=30, types=("exited",))
+        assert (harness.reader.waiting, harness.answers) == (2, {})
+        harness.append(line(2))
+        assert harness.answers.keys() == {new}
+        harness.append(line(3), line(4))
+        assert harness.answers.keys() == {new, exits}
+        found = await harness.answer(exits)
         assert [item["seq"] for item in found["items"]] == [3]
         assert (found["next"], found["last"]) == (4, 4)
-        assert desk.reader.waiting == 0
+        assert harness.reader.waiting == 0
 
     on_disk(tmp_path / "n", act)
 
 
-def test_a_reader_that_waits_in_vain_is_told_how_far_the_journal_was_searched() -> None:
-    async def act(desk: Desk) -> None:
-        desk.happen(line(1))
-        handle = desk.ask(0, wait_s=1, types=("denied",))
-        desk.happen(line(2))
-        assert not desk.answers
+def test_a_long_poll_that_times_out_reports_how_far_it_scanned() -> None:
+    async def act(harness: Harness) -> None:
+        harness.append(line(1))
+        handle = harness.ask(0, wait_s=1, types=("denied",))
+        harness.append(line(2))
+        assert not harness.answers
         answer = {"items": [], "next": 2, "missed": 0, "last": 2, "journal": "0a"}
-        assert await desk.answer(handle) == answer
+        assert await harness.answer(handle) == answer
 
     in_memory(act)
 
 
-def test_a_reader_that_fell_behind_is_told_how_many_lines_it_missed(tmp_path: Path) -> None:
-    async def act(desk: Desk) -> None:
-        desk.happen(*(line(seq) for seq in range(1, 31)))
-        desk.reader.forget(WALL_MS + 11)
-        desk.store.submit(Persist(journal_before=WALL_MS + 11, token=2))
-        assert await desk.read(4, limit=2) == ([11, 12], 12, 6)
-        assert await desk.read(10, limit=2) == ([11, 12], 12, 0)
-        desk.reader.forget(WALL_MS + 99)
-        desk.store.submit(Persist(journal_before=WALL_MS + 99, token=3))
-        assert await desk.read(4) == ([], 30, 26)
-        assert await desk.read(30) == ([], 30, 0)
+def test_a_reader_that_fell_behind_learns_how_many_lines_it_missed(tmp_path: Path) -> None:
+    async def act(harness: Harness) -> None:
+        harness.append(*(line(seq) for seq in range(1, 31)))
+        harness.reader.forget(WALL_MS + 11)
+        harness.store.submit(Persist(journal_before=WALL_MS + 11, token=2))
+        assert await harness.read(4, limit=2) == ([11, 12], 12, 6)
+        assert await harness.read(10, limit=2) == ([11, 12], 12, 0)
+        harness.reader.forget(WALL_MS + 99)
+        harness.store.submit(Persist(journal_before=WALL_MS + 99, token=3))
+        assert await harness.read(4) == ([], 30, 26)
+        assert await harness.read(30) == ([], 30, 0)
 
     on_disk(tmp_path / "n", act)
 
 
-def test_a_line_is_told_with_the_same_time_for_ever_and_its_right_time_beside_it() -> None:
-    async def act(desk: Desk) -> None:
-        desk.happen(line(1), line(2))
-        desk.reader.moved((MovedLines(1, 1, 0, 3_600_000),))
-        answer = await desk.answer(desk.ask(0))
+def test_a_line_keeps_its_published_time_and_carries_the_corrected_time() -> None:
+    async def act(harness: Harness) -> None:
+        harness.append(line(1), line(2))
+        harness.reader.moved((MovedLines(1, 1, 0, 3_600_000),))
+        answer = await harness.answer(harness.ask(0))
         told = [line_document(line(1)), line_document(line(2))]
         assert (answer["items"], answer["moved"]) == (told, [[1, 3_600_000]])
         times = [item["time"] for item in corrected_events(answer)]
         assert times == [rfc3339(line(1).at_ms + 3_600_000), rfc3339(line(2).at_ms)]
-        answer = await desk.answer(desk.ask(0, since_ms=line(1).at_ms + 3_600_000))
+        answer = await harness.answer(harness.ask(0, since_ms=line(1).at_ms + 3_600_000))
         assert [item["seq"] for item in answer["items"]] == [1]
 
     in_memory(act)
 
 
-def test_what_keeps_nothing_on_disk_misses_what_memory_has_lost() -> None:
-    async def act(desk: Desk) -> None:
-        desk.happen(*(line(seq) for seq in range(1, 31)))
-        found, next_, missed = await desk.read(4)
+def test_an_ephemeral_node_misses_the_lines_evicted_from_memory() -> None:
+    async def act(harness: Harness) -> None:
+        harness.append(*(line(seq) for seq in range(1, 31)))
+        found, next_, missed = await harness.read(4)
         assert (found, next_, missed) == (list(range(15, 31)), 30, 10)
 
     in_memory(act)
 
 
-def test_a_line_that_is_too_old_is_not_told_wherever_it_stands_in_memory() -> None:
-    async def act(desk: Desk) -> None:
-        desk.happen(line(1), line(2), Occurrence(3, 5, "entered"), line(4))
-        desk.reader.forget(WALL_MS + 2)
-        assert (await desk.read(0))[0] == [2, 4]
+def test_an_expired_line_is_not_returned_wherever_it_is_in_memory() -> None:
+    async def act(harness: Harness) -> None:
+        harness.append(line(1), line(2), Occurrence(3, 5, "entered"), line(4))
+        harness.reader.forget(WALL_MS + 2)
+        assert (await harness.read(0))[0] == [2, 4]
 
     in_memory(act)
 
 
-def test_after_a_restart_the_reader_goes_on_from_the_disk(tmp_path: Path) -> None:
-    async def before(desk: Desk) -> None:
-        desk.happen(*(line(seq) for seq in range(1, 6)))
+def test_after_a_restart_reading_continues_from_disk(tmp_path: Path) -> None:
+    async def before(harness: Harness) -> None:
+        harness.append(*(line(seq) for seq in range(1, 6)))
 
-    async def after(desk: Desk) -> None:
-        assert await desk.read(None) == ([], 5, 0)
-        desk.happen(line(6))
-        assert await desk.read(3) == ([4, 5, 6], 6, 0)
+    async def after(harness: Harness) -> None:
+        assert await harness.read(None) == ([], 5, 0)
+        harness.append(line(6))
+        assert await harness.read(3) == ([4, 5, 6], 6, 0)
 
     on_disk(tmp_path / "n", before)
     on_disk(tmp_path / "n", after)
 
 
-def test_numbers_that_began_anew_are_read_from_the_first() -> None:
-    async def act(desk: Desk) -> None:
-        desk.happen(line(1))
-        found = await desk.answer(desk.ask(900, wait_s=30))
+def test_reading_restarts_from_the_first_line_after_the_numbers_were_reset() -> None:
+    async def act(harness: Harness) -> None:
+        harness.append(line(1))
+        found = await harness.answer(harness.ask(900, wait_s=30))
         assert found == {"items": [], "next": 0, "missed": 0, "last": 1, "journal": "0a"}
 
     in_memory(act)
 
 
-def test_no_more_wait_than_may_and_all_are_answered_at_the_end(
+def test_waiting_readers_are_bounded_and_all_get_a_reply_on_close(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(journal, "WAITING_MAX", 3)
 
-    async def act(desk: Desk) -> None:
-        handles = [desk.ask(None, wait_s=30) for _ in range(4)]
-        refused = desk.answers[handles[3]]
+    async def act(harness: Harness) -> None:
+        handles = [harness.ask(None, wait_s=30) for _ in range(4)]
+        refused = harness.answers[handles[3]]
         assert isinstance(refused, Failure)
         assert refused.code == ErrorCode.OVERLOADED
-        desk.reader.close()
-        assert desk.answers.keys() == set(handles)
-        assert desk.reader.waiting == 0
+        harness.reader.close()
+        assert harness.answers.keys() == set(handles)
+        assert harness.reader.waiting == 0
 
     in_memory(act)
 
 
-def test_an_event_as_scripts_see_it_has_what_it_has_and_nothing_else() -> None:
+def test_an_event_document_contains_only_the_fields_that_are_set() -> None:
     assert line_document(Occurrence(1, 0, "overbooking_ended")) == {
         "seq": 1,
         "time": "1970-01-01T00:00:00.000Z",

@@ -1,4 +1,4 @@
-"""Many rows in one statement."""
+"""Multi-row insert statements."""
 
 import sqlite3
 from contextlib import closing
@@ -16,13 +16,13 @@ def connection():
 
 
 @pytest.mark.parametrize("count", [1, 2, 3, 4, 5, 513, 1_024])
-def test_a_statement_inserts_its_rows_and_nothing_for_its_unused_room(connection, count):
+def test_a_statement_inserts_no_rows_for_its_unused_capacity(connection, count):
     rows = [(n, None if n % 2 else "north", f"{n:04d}") for n in range(1, count + 1)]
     insert_rows(connection, "car", rows)
     assert connection.execute("SELECT * FROM car").fetchall() == rows
 
 
-def test_a_value_that_is_alike_stands_in_every_row(connection):
+def test_a_constant_value_is_stored_in_every_row(connection):
     insert_columns(connection, "car", 3, ((1, 2, 3), "ABC"), "column1, ?, column2", ("north",))
     rows = connection.execute("SELECT * FROM car").fetchall()
     assert rows == [(1, "north", "A"), (2, "north", "B"), (3, "north", "C")]

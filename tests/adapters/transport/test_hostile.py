@@ -1,4 +1,4 @@
-"""The transport among strangers, liars and broken peers, over real sockets on loopback."""
+"""The transport against unauthenticated, malicious and broken peers, on real loopback sockets."""
 
 from __future__ import annotations
 
@@ -59,7 +59,7 @@ def context() -> Iterator[Context]:
 async def listening(
     answer: Callable[[asyncio.StreamReader, asyncio.StreamWriter], Awaitable[None]],
 ) -> AsyncIterator[Address]:
-    """A TCP server that is no node."""
+    """A TCP server that is not a node."""
     server = await asyncio.start_server(answer, "127.0.0.1", 0)
     async with server:
         yield Address("127.0.0.1", server.sockets[0].getsockname()[1])
@@ -71,8 +71,8 @@ def dial(node: Station) -> socket.socket:
     return connection
 
 
-async def cut(connection: socket.socket) -> None:
-    """Wait until the other side has hung up."""
+async def wait_for_close(connection: socket.socket) -> None:
+    """Wait until the peer has closed the connection."""
     loop = asyncio.get_running_loop()
     with connection, contextlib.suppress(ConnectionResetError, BrokenPipeError):
         async with asyncio.timeout(20):
@@ -80,7 +80,7 @@ async def cut(connection: socket.socket) -> None:
                 pass
 
 
-def test_another_cookie_is_refused_on_both_sides_and_named() -> None:
+def test_a_wrong_cookie_is_refused_and_reported_on_both_sides() -> None:
     async def act(scene: Scene) -> None:
         node, stranger = scene.station().bind(), scene.station(OTHER_KEYS).bind()
         node.transport.send(stranger.address, b"secret of the node")
@@ -94,7 +94,7 @@ def test_another_cookie_is_refused_on_both_sides_and_named() -> None:
     play(act)
 
 
-def test_another_cookie_hears_nothing_that_is_published() -> None:
+def test_a_subscriber_with_a_wrong_cookie_receives_nothing() -> None:
     async def act(scene: Scene) -> None:
         node, stranger, member = (
             scene.station().bind(),
@@ -109,7 +109,7 @@ def test_another_cookie_hears_nothing_that_is_published() -> None:
     play(act)
 
 
-def test_a_stranger_knocks_once_for_each_message_and_not_for_ever() -> None:
+def test_a_refused_peer_connects_once_per_message_and_does_not_retry() -> None:
     async def act(scene: Scene) -> None:
         node, stranger, member = (
             scene.station(echo=True).bind(),
@@ -126,12 +126,12 @@ def test_a_stranger_knocks_once_for_each_message_and_not_for_ever() -> None:
     play(act)
 
 
-def test_a_client_that_knows_only_the_public_key_is_turned_away_by_the_doorkeeper(
+def test_the_zap_handler_refuses_a_client_that_knows_only_the_public_key(
     context: Context,
 ) -> None:
     async def act(scene: Scene) -> None:
         node, member = scene.station(echo=True).bind(), scene.station()
-        with knocking(context, OTHER_KEYS.public_z85, OTHER_KEYS.secret_z85) as dealer:
+        with raw_dealer(context, OTHER_KEYS.public_z85, OTHER_KEYS.secret_z85) as dealer:
             dealer.setsockopt(zmq.CURVE_SERVERKEY, KEYS.public_z85)
             dealer.connect(f"tcp://127.0.0.1:{node.port}")
             await until_async(lambda: "auth" in node.refused)
@@ -142,7 +142,7 @@ def test_a_client_that_knows_only_the_public_key_is_turned_away_by_the_doorkeepe
     play(act)
 
 
-def test_without_its_doorkeeper_a_node_lets_nobody_in(context: Context) -> None:
+def test_a_node_without_a_zap_handler_refuses_every_client(context: Context) -> None:
     with new_router(context, KEYS, CLUSTER) as router, new_dealer(context, KEYS) as dealer:
         monitor = dealer.get_monitor_socket(
             zmq.EVENT_HANDSHAKE_SUCCEEDED
@@ -175,13 +175,13 @@ def test_a_client_without_encryption_is_refused(context: Context) -> None:
             assert not plain.poll(0)
         await served(node, member)
         assert node.frames() == [b"honest"]
-        # Each side sees the other's greeting, and whoever hangs up first decides the word.
+        # Both sides see the mismatch; the reason depends on which side disconnects first.
         assert set(node.refused) <= {"plain", "unfinished"}
 
     play(act)
 
 
-def test_a_node_is_not_mistaken_for_what_else_may_listen(context: Context) -> None:
+def test_a_listener_that_is_not_a_node_is_reported_as_a_protocol_mismatch(context: Context) -> None:
     async def hang_up(_: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         writer.close()
 
@@ -205,7 +205,7 @@ def test_a_node_is_not_mistaken_for_what_else_may_listen(context: Context) -> No
     play(act)
 
 
-def test_a_listener_that_accepts_and_says_nothing_is_a_timeout() -> None:
+def test_a_listener_that_accepts_and_stays_silent_is_a_timeout() -> None:
     async def act(scene: Scene) -> None:
         with socket.create_server(("127.0.0.1", 0)) as mute:
             address = Address("127.0.0.1", mute.getsockname()[1])
@@ -223,13 +223,13 @@ def test_a_silent_connection_is_dropped_and_others_are_served_meanwhile() -> Non
         silent, halfway = dial(node), dial(node)
         halfway.send(GREETING[:10])
         await served(node, member)
-        await asyncio.gather(cut(silent), cut(halfway))
+        await asyncio.gather(wait_for_close(silent), wait_for_close(halfway))
         await until_async(lambda: node.refused.count("silent") == 2)
 
     play(act)
 
 
-def test_any_bytes_end_in_a_cut_connection_and_an_honest_peer_is_served() -> None:
+def test_garbage_closes_the_connection_and_a_valid_peer_is_still_served() -> None:
     dice = random.Random(7)
     openings = [
         b"GET / HTTP/1.1\r\nHost: x\r\n\r\n" * 8,
@@ -251,7 +251,7 @@ def test_any_bytes_end_in_a_cut_connection_and_an_honest_peer_is_served() -> Non
         for connection, opening in zip(connections, openings, strict=True):
             connection.send(opening)
         await served(node, member)
-        await asyncio.gather(*(cut(connection) for connection in connections))
+        await asyncio.gather(*(wait_for_close(connection) for connection in connections))
         await served(node, member, b"still there")
         assert node.frames() == [b"honest", b"still there"]
         assert node.counted("refused_handshake") > 0
@@ -260,7 +260,7 @@ def test_any_bytes_end_in_a_cut_connection_and_an_honest_peer_is_served() -> Non
     play(act)
 
 
-def test_an_endless_message_from_a_stranger_is_cut_and_costs_no_memory() -> None:
+def test_an_endless_unauthenticated_message_is_cut_off_and_uses_no_memory() -> None:
     """Without CURVE libzmq would keep all the parts of a message that never ends."""
 
     async def act(scene: Scene) -> None:
@@ -281,7 +281,7 @@ def test_an_endless_message_from_a_stranger_is_cut_and_costs_no_memory() -> None
     play(act)
 
 
-def test_a_storm_of_strangers_is_counted_and_an_honest_peer_is_served() -> None:
+def test_a_flood_of_unauthenticated_peers_is_counted_and_a_valid_peer_is_still_served() -> None:
     async def act(scene: Scene) -> None:
         node, member = scene.station(echo=True).bind(), scene.station()
         for _ in range(5):
@@ -296,7 +296,7 @@ def test_a_storm_of_strangers_is_counted_and_an_honest_peer_is_served() -> None:
 def test_a_frame_over_the_limit_is_not_delivered(context: Context) -> None:
     async def act(scene: Scene) -> None:
         node, member = scene.station(echo=True).bind(), scene.station()
-        with knocking(context) as insider:
+        with raw_dealer(context) as insider:
             await admitted(insider, node)
             insider.send(b"small")
             await until_async(lambda: node.messages)
@@ -311,7 +311,7 @@ def test_a_frame_over_the_limit_is_not_delivered(context: Context) -> None:
 def test_a_message_of_several_frames_is_counted_and_dropped_whole(context: Context) -> None:
     async def act(scene: Scene) -> None:
         node, member = scene.station(echo=True).bind(), scene.station()
-        with knocking(context) as insider:
+        with raw_dealer(context) as insider:
             await admitted(insider, node)
             for count in (2, 3, 500):
                 insider.send_multipart([b"part"] * count)
@@ -326,11 +326,11 @@ def test_a_message_of_several_frames_is_counted_and_dropped_whole(context: Conte
     play(act)
 
 
-def test_several_frames_in_an_answer_or_on_pub_are_dropped_too(context: Context) -> None:
+def test_multipart_replies_and_broadcasts_are_dropped_too(context: Context) -> None:
     async def act(scene: Scene) -> None:
         member = scene.station()
         with (
-            open_door(context) as admit,
+            permissive_zap(context) as admit,
             new_router(context, KEYS, CLUSTER) as router,
             new_pub(context, KEYS, CLUSTER) as pub,
         ):
@@ -357,11 +357,11 @@ def test_several_frames_in_an_answer_or_on_pub_are_dropped_too(context: Context)
 
 
 def test_a_peer_that_chooses_its_routing_id_is_refused(context: Context) -> None:
-    """A chosen id could be that of somebody else, and take his answers."""
+    """A peer could choose another peer's id and receive its replies."""
 
     async def act(scene: Scene) -> None:
         node, member = scene.station(echo=True).bind(), scene.station()
-        with knocking(context) as impostor:
+        with raw_dealer(context) as impostor:
             impostor.setsockopt(zmq.ROUTING_ID, b"gary")
             await admitted(impostor, node)
             impostor.send(b"I am Gary")
@@ -373,7 +373,7 @@ def test_a_peer_that_chooses_its_routing_id_is_refused(context: Context) -> None
     play(act)
 
 
-def test_addresses_that_lead_nowhere_end_in_a_report() -> None:
+def test_unreachable_addresses_are_reported_as_link_failures() -> None:
     """Discovery is untrusted: it may name any address."""
     nowhere = ["255.255.255.255", "224.0.0.1", "ff02::1", "fe80::1", "127.0.0.2"]
 
@@ -388,7 +388,7 @@ def test_addresses_that_lead_nowhere_end_in_a_report() -> None:
     play(act)
 
 
-def test_a_subscriber_that_never_reads_holds_up_nobody(context: Context) -> None:
+def test_a_subscriber_that_never_reads_does_not_block_the_publisher(context: Context) -> None:
     async def act(scene: Scene) -> None:
         node, member = scene.station(echo=True).bind(), scene.station()
         with new_sub(context, KEYS) as stuck:
@@ -408,7 +408,7 @@ def test_a_subscriber_that_never_reads_holds_up_nobody(context: Context) -> None
 
 
 @contextlib.contextmanager
-def knocking(
+def raw_dealer(
     context: Context,
     public_z85: bytes = KEYS.public_z85,
     secret_z85: bytes = KEYS.secret_z85,
@@ -425,14 +425,14 @@ def knocking(
 
 
 async def admitted(dealer: Socket, node: Station) -> None:
-    """Connect and wait for the handshake; the node answers it from this loop."""
+    """Connect and wait for the handshake, which the node completes in this loop."""
     dealer.connect(f"tcp://127.0.0.1:{node.port}")
     await until_async(lambda: dealer.poll(0, zmq.POLLOUT), "admission")
 
 
 @contextlib.contextmanager
-def open_door(context: Context) -> Iterator[Callable[[], bool]]:
-    """A ZAP handler that lets everybody in whenever it is called; answers True."""
+def permissive_zap(context: Context) -> Iterator[Callable[[], bool]]:
+    """A ZAP handler that accepts every client whenever it is called. Each call returns True."""
     with context.socket(zmq.REP) as handler:
         handler.bind("inproc://zeromq.zap.01")
 

@@ -1,4 +1,4 @@
-"""The transport between honest nodes, over real sockets on loopback."""
+"""The transport between well-behaved nodes, on real loopback sockets."""
 
 from __future__ import annotations
 
@@ -59,7 +59,7 @@ def test_a_request_is_answered_along_its_route() -> None:
     play(act)
 
 
-def test_a_node_on_all_interfaces_is_reached_by_either_family_and_names_the_real_peer() -> None:
+def test_a_node_on_all_interfaces_accepts_both_ip_families_and_reports_the_peer_address() -> None:
     async def act(scene: Scene) -> None:
         node, client = scene.station(echo=True).bind(host=None), scene.station()
         hosts = ["127.0.0.1"]
@@ -86,7 +86,7 @@ def test_two_spellings_of_an_address_are_one_link() -> None:
     play(act)
 
 
-def test_what_is_published_is_heard_once_however_often_one_subscribes() -> None:
+def test_repeated_subscriptions_deliver_each_broadcast_once() -> None:
     async def act(scene: Scene) -> None:
         node, client = scene.station().bind(), scene.station()
         await subscribed(node, client)
@@ -114,7 +114,7 @@ def test_a_frame_of_the_greatest_size_passes_both_ways() -> None:
     play(act)
 
 
-def test_the_first_frames_wait_for_the_handshake_and_a_fifth_is_lost_at_once() -> None:
+def test_four_frames_wait_for_the_handshake_and_the_fifth_is_dropped() -> None:
     async def act(scene: Scene) -> None:
         node, client = scene.station().bind(), scene.station()
         sent = [client.transport.send(node.address, bytes([number])) for number in range(5)]
@@ -126,7 +126,7 @@ def test_the_first_frames_wait_for_the_handshake_and_a_fifth_is_lost_at_once() -
     play(act)
 
 
-def test_what_was_sent_to_an_absent_peer_reaches_nobody_later() -> None:
+def test_a_frame_for_an_absent_peer_is_not_delivered_later() -> None:
     async def act(scene: Scene) -> None:
         client, absent = scene.station(), unused_address()
         assert client.transport.send(absent, b"stale")
@@ -154,7 +154,7 @@ def test_a_frame_that_waited_too_long_is_not_sent(monkeypatch: pytest.MonkeyPatc
 
 
 def test_nothing_is_lost_silently_when_both_sides_send_in_bursts() -> None:
-    """The descriptor is edge-triggered: a send may eat the news of what has arrived."""
+    """The descriptor is edge-triggered: a send may consume the signal for received data."""
     burst = 5_000
 
     async def act(scene: Scene) -> None:
@@ -191,7 +191,7 @@ def test_nothing_is_lost_silently_when_both_sides_send_in_bursts() -> None:
     play(act)
 
 
-def test_a_flood_on_one_socket_leaves_the_loop_its_turns() -> None:
+def test_a_flood_on_one_socket_does_not_starve_the_event_loop() -> None:
     async def act(scene: Scene) -> None:
         node, client = scene.station(), scene.station()
         in_one_turn = most = 0
@@ -222,7 +222,7 @@ def test_a_flood_on_one_socket_leaves_the_loop_its_turns() -> None:
     play(act)
 
 
-def test_only_a_port_where_nobody_listens_is_refused() -> None:
+def test_only_a_closed_port_is_reported_as_refused() -> None:
     async def act(scene: Scene) -> None:
         client, absent = scene.station(), unused_address()
         client.transport.send(absent, b"x")
@@ -254,7 +254,7 @@ def test_a_machine_that_does_not_answer_is_a_timeout() -> None:
     play(act)
 
 
-def test_probing_a_living_node_says_nothing() -> None:
+def test_probing_a_running_node_reports_nothing() -> None:
     async def act(scene: Scene) -> None:
         node, client = scene.station(echo=True).bind(), scene.station()
         client.transport.probe(node.address)
@@ -265,7 +265,7 @@ def test_probing_a_living_node_says_nothing() -> None:
     play(act)
 
 
-def test_a_peer_that_restarts_is_heard_and_reached_again() -> None:
+def test_subscription_and_link_recover_after_a_peer_restarts() -> None:
     async def act(scene: Scene) -> None:
         node, client = scene.station(echo=True).bind(), scene.station()
         await subscribed(node, client)
@@ -292,7 +292,7 @@ def test_a_subscription_alone_notices_that_its_peer_died() -> None:
     play(act)
 
 
-def test_a_subscription_survives_a_stranger_on_the_peers_port() -> None:
+def test_a_subscription_survives_a_wrong_cookie_on_the_peers_port() -> None:
     async def act(scene: Scene) -> None:
         node, client = scene.station().bind(), scene.station()
         await subscribed(node, client)
@@ -308,7 +308,7 @@ def test_a_subscription_survives_a_stranger_on_the_peers_port() -> None:
 
 
 def test_a_subscription_survives_another_protocol_on_the_peers_port() -> None:
-    """libzmq gives up for ever on a peer that breaks the handshake; we do not."""
+    """libzmq never reconnects after a protocol error in the handshake, but the transport does."""
 
     async def act(scene: Scene) -> None:
         node, client = scene.station().bind(), scene.station()
@@ -330,7 +330,7 @@ def test_a_subscription_survives_another_protocol_on_the_peers_port() -> None:
     play(act)
 
 
-def test_after_disconnect_nothing_is_heard_and_nothing_reported() -> None:
+def test_nothing_is_received_or_reported_after_disconnect() -> None:
     async def act(scene: Scene) -> None:
         node, client, witness = scene.station(echo=True).bind(), scene.station(), scene.station()
         await subscribed(node, client, witness)
@@ -348,7 +348,7 @@ def test_after_disconnect_nothing_is_heard_and_nothing_reported() -> None:
     play(act)
 
 
-def test_links_that_nobody_uses_make_room(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_idle_links_are_closed_to_make_room_for_new_ones(monkeypatch: pytest.MonkeyPatch) -> None:
     async def act(scene: Scene) -> None:
         monkeypatch.setattr(dealers, "IDLE_LINKS_MAX", 2)
         monkeypatch.setattr(dealers, "LINKS_MAX", 3)
@@ -365,7 +365,7 @@ def test_links_that_nobody_uses_make_room(monkeypatch: pytest.MonkeyPatch) -> No
     play(act)
 
 
-def test_an_answer_along_a_route_that_is_gone_is_counted() -> None:
+def test_a_reply_on_a_closed_route_is_counted_as_dropped() -> None:
     async def act(scene: Scene) -> None:
         node, client = scene.station().bind(), scene.station()
         client.transport.send(node.address, b"hello")
@@ -379,8 +379,8 @@ def test_an_answer_along_a_route_that_is_gone_is_counted() -> None:
     play(act)
 
 
-def test_the_last_words_leave_before_close_returns(monkeypatch: pytest.MonkeyPatch) -> None:
-    """On a busy machine ten megabytes take longer than a node that leaves may wait."""
+def test_queued_frames_are_sent_before_close_returns(monkeypatch: pytest.MonkeyPatch) -> None:
+    """On a busy machine, ten megabytes take longer to send than the default linger time."""
     monkeypatch.setattr(transport_module, "CLOSE_LINGER_MS", 10_000)
 
     async def act(scene: Scene) -> None:
@@ -401,7 +401,7 @@ def test_the_last_words_leave_before_close_returns(monkeypatch: pytest.MonkeyPat
     play(act)
 
 
-def test_the_last_answers_leave_before_close_returns(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_queued_replies_are_sent_before_close_returns(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(transport_module, "CLOSE_LINGER_MS", 10_000)
 
     async def act(scene: Scene) -> None:
@@ -493,7 +493,7 @@ def test_the_pub_is_always_on_the_next_port() -> None:
 
 
 @pytest.mark.parametrize("taken", [0, 1])
-def test_a_search_goes_on_behind_a_port_that_is_taken(taken: int) -> None:
+def test_the_port_search_skips_a_port_that_is_in_use(taken: int) -> None:
     async def act(scene: Scene) -> None:
         first = scene.station()
         pair = first.transport.bind("127.0.0.1", None)
@@ -504,7 +504,7 @@ def test_a_search_goes_on_behind_a_port_that_is_taken(taken: int) -> None:
     play(act)
 
 
-def test_nodes_that_search_at_once_end_on_ports_of_their_own() -> None:
+def test_concurrent_port_searches_get_different_ports() -> None:
     async def act(scene: Scene) -> None:
         pairs = [scene.station().transport.bind("127.0.0.1", None) for _ in range(3)]
         assert sorted(set(pairs)) == pairs
@@ -513,7 +513,7 @@ def test_nodes_that_search_at_once_end_on_ports_of_their_own() -> None:
 
 
 @pytest.mark.parametrize("taken", [0, 1])
-def test_a_given_port_in_use_is_said_by_number(taken: int) -> None:
+def test_the_error_for_a_port_in_use_names_the_port(taken: int) -> None:
     async def act(scene: Scene) -> None:
         wanted = unused_address().port
         with (
@@ -535,7 +535,7 @@ def test_a_given_port_in_use_is_said_by_number(taken: int) -> None:
         ("127.0.0.1", -1, "out of range"),
     ],
 )
-def test_what_cannot_be_bound_is_a_config_error(host: str, port: int, said: str) -> None:
+def test_a_failed_bind_is_a_config_error(host: str, port: int, said: str) -> None:
     async def act(scene: Scene) -> None:
         with pytest.raises(ConfigError, match=said) as caught:
             scene.station().transport.bind(host, port)
@@ -544,7 +544,7 @@ def test_what_cannot_be_bound_is_a_config_error(host: str, port: int, said: str)
     play(act)
 
 
-def test_what_is_no_address_is_refused_and_counted() -> None:
+def test_an_invalid_address_is_refused_and_counted() -> None:
     async def act(scene: Scene) -> None:
         client = scene.station()
         for address in (
@@ -651,7 +651,7 @@ def test_a_burst_to_a_peer_that_does_not_read_is_bounded_and_counted() -> None:
         client.transport.send(node.address, b"hello")
         await until_async(lambda: client.links)
         frame = bytes(CHUNK_FRAME_BYTES_MAX)
-        sent = 0  # nobody takes its turn in this loop: the node does not read
+        sent = 0  # The loop does not run here, so the node does not read.
         while sent < 2_000 and client.transport.send(node.address, frame):
             sent += 1
         assert sent < 2_000

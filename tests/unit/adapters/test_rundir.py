@@ -35,7 +35,7 @@ def test_without_a_runtime_directory_the_default_is_in_the_temporary_folder(
     assert default_runtime_dir(xdg | {"TMPDIR": "/var/tmp"}) == Path(f"/var/tmp/parkingd-{UID}")
 
 
-def test_ctl_looks_where_a_daemon_with_or_without_a_runtime_directory_puts_its_socket() -> None:
+def test_ctl_searches_the_socket_directories_with_and_without_xdg_runtime_dir() -> None:
     found = search_dirs({"XDG_RUNTIME_DIR": f"/run/user/{UID}", "TMPDIR": "/nowhere"})
     assert found == [
         Path(f"/run/user/{UID}/parkingd"),
@@ -86,7 +86,7 @@ def test_another_users_directory_is_refused(
         ensure_runtime_dir(tmp_path)
 
 
-def test_a_directory_in_which_everybody_may_write_is_refused(tmp_path: Path) -> None:
+def test_a_world_writable_directory_is_refused(tmp_path: Path) -> None:
     tmp_path.chmod(0o777)
     with pytest.raises(ConfigError, match="everybody"):
         ensure_runtime_dir(tmp_path)
@@ -106,7 +106,7 @@ def test_a_path_over_100_bytes_names_the_flag_that_helps() -> None:
 
 
 @pytest.mark.parametrize("name", ["", ".", "../x", "a/b", "-a", "a" * 64, "a\n", "ä"])
-def test_a_name_that_leads_elsewhere_is_none(name: str) -> None:
+def test_a_name_that_escapes_the_directory_is_invalid(name: str) -> None:
     with pytest.raises(ConfigError):
         control_socket_path(Path("/r"), "default", name)
     with pytest.raises(ConfigError):
@@ -132,7 +132,7 @@ def test_a_lock_file_that_is_a_link_is_refused(tmp_path: Path) -> None:
     assert not (tmp_path / "elsewhere").exists()
 
 
-def test_a_lock_that_is_kept_fresh_is_young(tmp_path: Path) -> None:
+def test_refreshing_a_lock_updates_its_modification_time(tmp_path: Path) -> None:
     lock = ControlLock.acquire(control_socket_path(tmp_path, "default", "gary"))
     os.utime(lock.path, (1, 1))
     lock.keep_fresh()
@@ -140,7 +140,7 @@ def test_a_lock_that_is_kept_fresh_is_young(tmp_path: Path) -> None:
     lock.release()
 
 
-def test_a_lock_file_that_was_removed_with_its_directory_comes_back(tmp_path: Path) -> None:
+def test_a_lock_file_removed_with_its_directory_is_recreated(tmp_path: Path) -> None:
     socket = control_socket_path(tmp_path / "run", "default", "gary")
     lock = ControlLock.acquire(socket)
     shutil.rmtree(tmp_path / "run")
@@ -187,7 +187,7 @@ def test_only_daemons_whose_lock_is_held_are_found(tmp_path: Path) -> None:
     assert find_daemons([tmp_path], None) == []
 
 
-def test_a_lock_that_may_not_be_read_is_named(
+def test_an_unreadable_lock_file_is_reported(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     (tmp_path / "east").mkdir()
@@ -202,7 +202,7 @@ def test_a_lock_that_may_not_be_read_is_named(
 
 
 @pytest.mark.skipif(UID == 0, reason="root may look everywhere")
-def test_a_directory_that_may_not_be_looked_into_is_named(tmp_path: Path) -> None:
+def test_an_unreadable_directory_is_reported(tmp_path: Path) -> None:
     (tmp_path / "default").mkdir(mode=0o000)
     assert hidden_directory([tmp_path]) == tmp_path / "default"
     (tmp_path / "default").chmod(0o700)
