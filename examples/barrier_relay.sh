@@ -4,8 +4,8 @@
 #   examples/barrier_relay.sh GATE CMD ARG...
 #   examples/barrier_relay.sh 1 usbrelay BITFT_1=1
 #
-# Run this beside the daemon of that gate: it runs CMD for each car. An event that comes late,
-# because the daemon or the network was away, opens nothing: its driver has pressed the button again.
+# Run this beside the daemon of that gate: it runs CMD for each car. An event that is late, because
+# the daemon or the network was down, is ignored: the driver has pressed the button again by then.
 set -eu
 gate=$1
 shift

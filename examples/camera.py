@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""A camera feeds `enter`: one plate a line on standard input; COMMAND opens the barrier.
+"""A camera feeds `enter`: one plate per line on standard input; COMMAND opens the barrier.
 
     read-plates | python examples/camera.py GATE COMMAND [ARGUMENT]...
 
-Does what `camera.sh` does, with the Python interface: that asks again by itself, under one id for
-one car, until a node has decided or the time is up. One line for each car says what became of it.
+The equivalent of `camera.sh` with the Python client, which retries automatically, with one request
+id per car, until a node has decided or the timeout expires. Prints one result line per car.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ PATIENCE_S = 10.0
 
 
 def let_in(lot: parkingd.CarPark, plate: str, gate: int, command: list[str]) -> str:
-    """What became of this car."""
+    """Request admission for one car, and return the text of its result."""
     try:
         decision = lot.enter(plate, gate)
     except parkingd.Error as error:
@@ -34,7 +34,7 @@ def main() -> None:
     with parkingd.connect(timeout=PATIENCE_S) as lot:
         for line in sys.stdin:
             plate = line.rstrip("\r\n")
-            # A terminal obeys control characters, so they are not shown.
+            # Hide control characters, which a terminal would interpret.
             shown = "".join(each if each.isprintable() else "?" for each in plate[:64])
             print(f"{shown}: {let_in(lot, plate, gate, command)}", flush=True)
 

@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# A camera feeds `enter`: one plate a line on standard input; COMMAND opens the barrier.
+# A camera feeds `enter`: one plate per line on standard input; COMMAND opens the barrier.
 #
 #   read-plates | examples/camera.sh GATE COMMAND [ARGUMENT]...
 #
-# Each car gets one request id before it is asked for the first time. While no answer comes, or no
-# node has decided, the script asks again under the same id: the car enters once, however often that
-# is. One line for each car says what became of it.
+# Each car gets a request id before the first attempt. While there is no response, or no node has
+# decided, the script retries with the same id, so the car enters at most once. It prints one result
+# line per car.
 set -u
 gate=${1:?GATE is missing}
 shift
@@ -13,17 +13,17 @@ shift
 attempts=5
 pause_s=${CAMERA_PAUSE_S:-0.5}
 
-# One word: admitted, again, or the reason why not.
+# Prints "admitted", "again" (retry), or the reason of the denial.
 ask() {
     local answer status
-    # After -- the plate is a plate, whatever the camera has read.
+    # After -- the plate cannot be parsed as a flag.
     answer=$(parkingd-ctl enter --request-id "$2" --timeout 2 --json -- "$1" "$gate" 2>/dev/null)
     status=$?
     case "$status $answer" in
         0\ *'"decision": "admitted"'*) echo admitted ;;
         1\ *'"reason": "no_owner"'* | 1\ *'"reason": "not_ready"'* | 1\ *'"reason": "draining"'*)
             echo again ;;        # no node has decided
-        3\ * | 4\ *) echo again ;; # no daemon, no answer
+        3\ * | 4\ *) echo again ;; # no daemon, no response
         6\ *) echo again ;;        # the disk fails, or the node is leaving
         1\ *) sed -n 's/.*"reason": "\([a-z_]*\)".*/\1/p' <<<"$answer" ;;
         *) echo "exit status $status" ;;
@@ -32,7 +32,7 @@ ask() {
 
 while IFS= read -r plate || [[ -n $plate ]]; do
     plate=${plate%$'\r'}
-    # A terminal obeys control characters, so they are not shown.
+    # Hide control characters, which a terminal would interpret.
     shown=${plate//[[:cntrl:]]/?}
     shown=${shown:0:64}
     id=$(tr -dc 0-9a-f </dev/urandom | head -c 32)

@@ -2,16 +2,16 @@
 """A real day of a real car park, through three daemons, one of which is killed at noon.
 
 Turns an operator's published figures (`data/`) into entries and exits and records them as fast as
-they are acknowledged, spread over three daemons. At noon one of them is killed (-9) while requests
-are under way to it: what it has not answered is repeated at its neighbour under the same request
-id, and the neighbour sees its lane until it is started again at three. At the end of every hour the
-occupancy stands beside the operator's own figure, and the three replicas must be identical.
+they are acknowledged, spread over three daemons. At noon one daemon is killed (-9) with requests in
+flight. Its unanswered requests are retried on a neighbour with the same request id, and the
+neighbour serves its lane until it restarts at three. At the end of every hour the occupancy is
+printed beside the operator's figure, and the three replicas must be identical.
 
-Exit status 1, and a line that says why, when a car is lost, counted twice or not where it should
-be, or when the day does not end with what the operator counted.
+The script exits with status 1 and the reason if a car is lost, counted twice or in the wrong state,
+or if the final count differs from the operator's.
 
-With `--misread`, `--twice` and `--unread` the cameras make mistakes, at the entries and at the
-exits. Nobody puts anything right, and the day has to end within one car of the operator's figure.
+With `--misread`, `--twice` and `--unread` the cameras make mistakes, at entries and exits. Without
+manual correction, the day has to end within one car of the operator's figure.
 
     python examples/replay_day.py oldenburg
     python examples/replay_day.py --all --seed 7 --json
@@ -40,23 +40,23 @@ VICTIM: Final = "gary"
 KILLED_AT: Final = 12
 BACK_AT: Final = 15
 
-GLANCE_S: Final = 1.0
-"""So long each node gets every hour, when its cameras make mistakes, to put its count right."""
+RECOUNT_WAIT_S: Final = 1.0
+"""With faulty cameras: how long to wait each hour for the nodes to correct their count."""
 
 UNREAD: Final = "NO_PLATE"
 PASSING_S: Final = 0.03
-"""No other car follows a car without a readable plate for so long. Only the time tells two such
-cars from two readings of one, and in this replay the cars of minutes come in the same moment."""
+"""The pause after a car without a readable plate. Only timing distinguishes two such cars from two
+readings of one, and the replay compresses minutes into one moment."""
 
 CONFUSED: Final = {
     letter: group for group in ("0ODQ", "1I", "2Z", "5S", "8B", "6G") for letter in group
 }
-"""What cameras take for one another."""
+"""Characters that cameras confuse."""
 
 TABLE_HEAD: Final = "  UTC  operator   ours  difference  lot"
 
-Tell: TypeAlias = Callable[[str], None]
-"""Is given each line of the output as it becomes true."""
+Output: TypeAlias = Callable[[str], None]
+"""Receives each line of the output as soon as it is known."""
 
 
 class HourRow(NamedTuple):
@@ -71,7 +71,7 @@ class HourRow(NamedTuple):
 
 
 def hour_row(hour: Hour, lot: dict[str, Any]) -> HourRow:
-    """What the operator reported and what the lot says, side by side."""
+    """Compare the operator's count with the count of the lot."""
     ours = int(lot["inside"])
     overbooked = int(lot["overbooked"])
     words = f"overbooked by {overbooked}" if overbooked else str(lot["state"])
@@ -79,30 +79,30 @@ def hour_row(hour: Hour, lot: dict[str, Any]) -> HourRow:
 
 
 def table_line(row: HourRow) -> str:
-    """The row under `TABLE_HEAD`."""
+    """Format a row for the columns of `TABLE_HEAD`."""
     difference = f"{row.difference:+}" if row.difference else "0"
     return f"{row.hour:>5}  {row.operator:>8}  {row.ours:>5}  {difference:>10}  {row.lot}"
 
 
 class Cameras:
-    """What the cameras make of the cars. Percentages say how often each mistake happens."""
+    """Simulated cameras. Each percentage is the rate of one kind of mistake."""
 
     def __init__(
         self, seed: int, *, misread: float = 0, twice: float = 0, unread: float = 0
     ) -> None:
-        self._rng = Random(f"cameras {seed}")  # Not the one that draws the cars.
+        self._rng = Random(f"cameras {seed}")  # Separate from the cars' generator.
         self._misread, self._twice, self._unread = misread, twice, unread
         self.mistakes = 0
-        """So many cars were misread, not read at all, or read twice."""
+        """The number of cars that were misread, not read at all, or read twice."""
 
     @property
-    def are_good(self) -> bool:
-        """They make no mistakes."""
+    def are_perfect(self) -> bool:
+        """Whether the cameras make no mistakes."""
         return not (self._misread or self._twice or self._unread)
 
     def read(self, movements: Sequence[Movement]) -> list[Movement]:
-        """What the cameras say of these cars."""
-        if self.are_good:
+        """Return the camera readings of these movements."""
+        if self.are_perfect:
             return list(movements)
         readings: list[Movement] = []
         for movement in movements:
@@ -136,14 +136,14 @@ class Replay:
         park: CarPark,
         hours: Sequence[Hour],
         nodes: LaneComputers,
-        tell: Tell,
+        output: Output,
         cameras: Cameras | None = None,
     ) -> None:
         self._cameras = cameras or Cameras(0)
         self._park = park
         self._hours = hours
         self._nodes = nodes
-        self._tell = tell
+        self._output = output
         self._peak = max(
             (step.reading.occupied for hour in hours for step in hour.steps), default=0
         )
@@ -151,11 +151,11 @@ class Replay:
         self._inside: set[str] = set()
         self.rows: list[HourRow] = []
         self.root = ""
-        """Of all three replicas, at the end of the last hour in which all three lived."""
+        """The common root at the end of the last hour in which all three nodes were alive."""
 
     def run(self) -> None:
-        """From midnight to midnight. Raises Unexpected."""
-        self._tell(TABLE_HEAD)
+        """Replay the day from midnight to midnight. Raises Unexpected."""
+        self._output(TABLE_HEAD)
         for hour in self._hours:
             for step in hour.steps:
                 self._play(step, hour)
@@ -190,7 +190,7 @@ class Replay:
         else:
             self._nodes.record(readings)
         occupied = step.reading.occupied
-        if occupied == self._peak > self._park.spaces and self._cameras.are_good:
+        if occupied == self._peak > self._park.spaces and self._cameras.are_perfect:
             lot = self._nodes.lot(occupied)
             over = occupied - self._park.spaces
             if lot["overbooked"] != over:
@@ -201,18 +201,17 @@ class Replay:
             )
 
     def _open(self, step: Step) -> None:
-        """Midnight: the cars that are inside already are imported, as when a car park begins to use
-        this."""
+        """Import the cars that are inside at midnight, as a new installation would."""
         self._nodes.import_cars(step.movements)
 
     def _end_of_hour(self, hour: Hour) -> None:
         is_last = hour is self._hours[-1]
-        patience_s = AGREE_S_MAX if self._cameras.are_good or is_last else GLANCE_S
-        row = hour_row(hour, self._nodes.lot(hour.operator, patience_s))
+        timeout_s = AGREE_S_MAX if self._cameras.are_perfect or is_last else RECOUNT_WAIT_S
+        row = hour_row(hour, self._nodes.lot(hour.operator, timeout_s))
         self.rows.append(row)
-        self._tell(table_line(row))
+        self._output(table_line(row))
         if len(self._nodes.living) < len(NAMES):
-            return  # What only the dead node's disk has is missing until it is back.
+            return  # Events that only the dead node stored are missing until it is back.
         if abs(row.difference) > self._tolerance(is_last=is_last):
             raise Unexpected(
                 f"at {row.hour} {row.ours} cars are inside, and the operator counted {row.operator}"
@@ -220,29 +219,29 @@ class Replay:
         self._compare_replicas()
 
     def _tolerance(self, *, is_last: bool) -> float:
-        """By how many cars the count may differ."""
-        if self._cameras.are_good:
+        """The number of cars by which the count may differ."""
+        if self._cameras.are_perfect:
             return 0
         return 1 if is_last else math.inf
 
     def _compare_replicas(self) -> None:
-        """All three must be identical, and have the cars that are really inside."""
+        """Check that the three replicas are identical and list the cars that are really inside."""
         self.root = self._nodes.root()
-        if not self._cameras.are_good:
-            return  # The list has what was read.
+        if not self._cameras.are_perfect:
+            return  # The list has the plates as read, including the misread ones.
         keys = {normalise_plate(plate) or plate for plate in self._inside}
         self._nodes.check_cars(keys)
 
     def _remark(self, text: str) -> None:
-        self._tell(f"      -- {text}")
+        self._output(f"      -- {text}")
 
 
 def _concerns(name: str, movements: Sequence[Movement]) -> bool:
     return any(NAMES[movement.lane] == name for movement in movements)
 
 
-def replay(day: str, seed: int, tell: Tell, cameras: Cameras | None = None) -> dict[str, Any]:
-    """Replay one day from beginning to end; what became of it. Raises Unexpected."""
+def replay(day: str, seed: int, output: Output, cameras: Cameras | None = None) -> dict[str, Any]:
+    """Replay one day and return its summary. Raises Unexpected."""
     cameras = cameras or Cameras(seed)
     park = DAYS[day]
     hours = hours_of(list(steps_of(read_day(DATA / park.file, park.spaces), seed)))
@@ -250,31 +249,31 @@ def replay(day: str, seed: int, tell: Tell, cameras: Cameras | None = None) -> d
     entries = sum(movement.enters for movement in movements)
     exits = len(movements) - entries
     opening = hours[0].operator
-    tell(f"# {park.title}: {park.spaces} spaces, {opening} cars inside at midnight,")
-    tell(f"# then {entries:,} entries and {exits:,} exits through {', '.join(NAMES)}.")
+    output(f"# {park.title}: {park.spaces} spaces, {opening} cars inside at midnight,")
+    output(f"# then {entries:,} entries and {exits:,} exits through {', '.join(NAMES)}.")
     with LocalCluster(flags_of(park.spaces)) as cluster:
         nodes = LaneComputers(cluster)
         try:
             nodes.start(*NAMES)
-            if not cameras.are_good:
-                # The whole day lasts some seconds: a car may be back within ten.
+            if not cameras.are_perfect:
+                # The day lasts only seconds, so a car may return within the default 10 s.
                 nodes.ask(NAMES[0], "set_reread_seconds", {"reread_seconds": 1})
                 nodes.ask(NAMES[0], "set_count", {"count": "likely"})
             began_s = time.monotonic()
-            run = Replay(park, hours, nodes, tell, cameras)
+            run = Replay(park, hours, nodes, output, cameras)
             run.run()
             took_s = time.monotonic() - began_s
         finally:
             nodes.close()
         cluster.stop()
     closing = run.rows[-1]
-    tell(f"# One root on all three: {run.root}")
-    if not cameras.are_good:
-        tell(f"# The cameras made {cameras.mistakes:,} mistakes, and nobody put them right.")
-    said = (
+    output(f"# One root on all three: {run.root}")
+    if not cameras.are_perfect:
+        output(f"# The cameras made {cameras.mistakes:,} mistakes, and nobody put them right.")
+    comparison = (
         f"the operator says {closing.operator:,}" if closing.difference else "as the operator says"
     )
-    tell(f"# {closing.ours:,} cars inside, {said}. The day took {took_s:.1f} s.")
+    output(f"# {closing.ours:,} cars inside, {comparison}. The day took {took_s:.1f} s.")
     return {
         "day": day,
         "car_park": park.title,
@@ -293,20 +292,22 @@ def replay(day: str, seed: int, tell: Tell, cameras: Cameras | None = None) -> d
 
 
 def main() -> int:
-    """The exit status. Raises Unexpected."""
+    """Run the replay and return the exit status. Raises Unexpected."""
     parser = argparse.ArgumentParser(description="Replay a real day through three daemons.")
     parser.add_argument(
         "days", metavar="DAY", nargs="*", help=f"{', '.join(DAYS)} (default: oldenburg)"
     )
-    parser.add_argument("--all", action="store_true", help="every day there is")
-    parser.add_argument("--seed", type=int, default=1, help="whose cars they are (default: 1)")
-    parser.add_argument("--json", action="store_true", help="one JSON object a day, no table")
+    parser.add_argument("--all", action="store_true", help="replay every day")
+    parser.add_argument(
+        "--seed", type=int, default=1, help="seed for generating the cars (default: 1)"
+    )
+    parser.add_argument("--json", action="store_true", help="one JSON object per day, no table")
     for flag, what in (
-        ("--misread", "of the plates are misread by one character"),
-        ("--twice", "of the cars are read twice"),
-        ("--unread", "of the plates cannot be read"),
+        ("--misread", "of plates that are misread by one character"),
+        ("--twice", "of cars that are read twice"),
+        ("--unread", "of plates that cannot be read"),
     ):
-        text = f"so many percent {what} (default: 0)"
+        text = f"the percentage {what} (default: 0)"
         parser.add_argument(flag, type=float, default=0, metavar="PERCENT", help=text)
     args = parser.parse_args()
     unknown = [day for day in args.days if day not in DAYS]
@@ -314,15 +315,15 @@ def main() -> int:
         parser.error(f"there is no day {unknown[0]!r}; the days are {', '.join(DAYS)}")
     days = list(DAYS) if args.all else args.days or ["oldenburg"]
 
-    def tell(line: str) -> None:
+    def output(line: str) -> None:
         if not args.json:
             print(line, flush=True)
 
     for number, day in enumerate(days):
         if number:
-            tell("")
+            output("")
         cameras = Cameras(args.seed, misread=args.misread, twice=args.twice, unread=args.unread)
-        result = replay(day, args.seed, tell, cameras)
+        result = replay(day, args.seed, output, cameras)
         if args.json:
             print(json.dumps(result), flush=True)
     return 0

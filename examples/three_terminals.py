@@ -1,10 +1,9 @@
 #!/usr/bin/env python3
-"""Three terminals, one car, and a plug that is pulled: what parkingd is for, in fifteen seconds.
+"""A walkthrough of parkingd in fifteen seconds: three daemons, a few cars and one crash.
 
-Starts three daemons, `parkingd --name larry`, `gary` and `harry`, with no other flag, and does with
-`parkingd-ctl` what a person would do beside them. Shows each command and its real output, checks
-it, and leaves nothing behind. Exit status 1, and a line that says why, when something is not as it
-should be.
+Starts three daemons, `parkingd --name larry`, `gary` and `harry`, with no other flag, and runs the
+`parkingd-ctl` commands that a new user would try. Prints each command and its real output, checks
+the output, and cleans up. If a check fails, it exits with status 1 and the reason.
 
     python examples/three_terminals.py
     python examples/three_terminals.py --keep     # leave them running, to look around
@@ -27,10 +26,10 @@ from parkingd.cli.demo.local_cluster import LocalCluster, Unexpected, run_script
 NAMES: Final = ("larry", "gary", "harry")
 
 WALK_S_MAX: Final = 120
-"""All of it; it takes about fifteen, more on a busy machine."""
+"""The timeout of the whole walkthrough, which normally takes about 15 s."""
 
 AGREE_S_MAX: Final = 15.0
-"""What one node has acknowledged the others show in milliseconds; after a crash, in seconds."""
+"""The timeout for replication, which takes milliseconds, or seconds after a crash."""
 
 POLL_S: Final = 0.1
 
@@ -38,34 +37,34 @@ EXIT_NOT_FOUND: Final = 5
 
 
 class Terminal:
-    """Types commands, shows what they print, and compares that with what it should be."""
+    """Runs commands, prints their output, and checks it."""
 
     def __init__(self, cluster: LocalCluster) -> None:
         self._cluster = cluster
-        # A person sees tables; what is not a terminal would get tab-separated values.
+        # Without a terminal the default output would be tab-separated values.
         self._environment = cluster.environment | {"PARKINGD_OUTPUT": "table", "NO_COLOR": "1"}
 
     def say(self, *lines: str) -> None:
-        """A remark, after an empty line."""
+        """Print a remark after an empty line."""
         print("", *(f"# {line}" for line in lines), sep="\n", flush=True)
 
     def say_more(self, line: str) -> None:
-        """The remark goes on."""
+        """Print another line of the current remark."""
         print(f"# {line}", flush=True)
 
     def start(self, *names: str) -> None:
-        """One `parkingd` per terminal."""
+        """Start one `parkingd` for each name."""
         for name in names:
             print(f"$ parkingd --name {name}", flush=True)
         self._cluster.start(names)
 
-    def pull_the_plug(self, name: str) -> None:
-        """`kill -9`."""
+    def kill(self, name: str) -> None:
+        """Kill a daemon with `kill -9`."""
         print(f"$ kill -9 {self._cluster.processes[name].pid}", flush=True)
         self._cluster.kill(name)
 
     def stop(self) -> None:
-        """Ctrl-C in every terminal."""
+        """Stop every daemon, as Ctrl-C would."""
         pids = " ".join(str(process.pid) for process in self._cluster.processes.values())
         print(f"$ kill -INT {pids}", flush=True)
         self._cluster.stop()
@@ -73,8 +72,8 @@ class Terminal:
     def ctl(self, arguments: str, *wanted: str, status: int = 0, settles: bool = False) -> None:
         """Run `parkingd-ctl`, show it, and find every wanted pattern in what it prints.
 
-        ``settles``: what is asked may take a moment to reach this node, so it is asked until the
-        answer is as it should be, for `AGREE_S_MAX`. Only the last answer is shown.
+        With ``settles``, poll for up to `AGREE_S_MAX` until the output matches, because the change
+        may still be replicating. Only the last output is shown.
         """
         print(f"$ parkingd-ctl {arguments}", flush=True)
         command = [str(self._cluster.find("parkingd-ctl")), *shlex.split(arguments)]
@@ -104,7 +103,7 @@ class Terminal:
 
 
 def walk(terminal: Terminal) -> None:
-    """Everything but the end."""
+    """Run every step except the final shutdown."""
     ctl = terminal.ctl
     print("# Three terminals, one command in each.")
     terminal.start(*NAMES)
@@ -124,7 +123,7 @@ def walk(terminal: Terminal) -> None:
 
     terminal.say("Pull larry's plug. The others serve its gates before the next car is there,")
     terminal.say_more("and the first car is still inside, on both.")
-    terminal.pull_the_plug("larry")
+    terminal.kill("larry")
     ctl("--name gary wait --for members=2 --for gates=4", r"^gates=4 +yes +4$")
     ctl("--name harry gates", r"\A(?!(.|\n)*larry)(.*\n){5}\Z", settles=True)
     ctl('--name gary where "ABC 123"', r"^ABC123 .* larry ", settles=True)
@@ -153,7 +152,7 @@ def walk(terminal: Terminal) -> None:
 
 
 def look_around(cluster: LocalCluster, terminal: Terminal) -> None:
-    """Wait for Ctrl-C while somebody else types."""
+    """Wait for Ctrl-C while the user explores the cluster."""
     terminal.say("They go on running until Ctrl-C here. To look around, in another terminal:")
     print(f"$ export PARKINGD_RUNTIME_DIR={cluster.environment['PARKINGD_RUNTIME_DIR']}")
     print("$ parkingd-ctl --name larry members", flush=True)
@@ -164,7 +163,7 @@ def look_around(cluster: LocalCluster, terminal: Terminal) -> None:
 
 
 def main() -> int:
-    """The exit status. Raises Unexpected."""
+    """Run the walkthrough and return the exit status. Raises Unexpected."""
     parser = argparse.ArgumentParser(description="Walk through parkingd in three terminals.")
     parser.add_argument(
         "--keep", action="store_true", help="leave the daemons running until Ctrl-C"

@@ -4,9 +4,9 @@
 #   examples/webhook.sh URL [FLAGS of parkingd-ctl watch]
 #   examples/webhook.sh https://example.org/parking --type admitted,exited
 #
-# When the server does not answer, or answers with 5xx, curl tries twice more. An event that the
-# server did not take is reported and counted, and the next one is posted. With --stop-on-error the
-# script ends there instead, and says with which --from it can go on.
+# If the server does not respond, or responds with 5xx, curl retries twice. An event that the server
+# did not accept is reported and counted, and the next one is posted. With --stop-on-error the
+# script exits instead, and prints the --from value to resume with.
 set -eu
 url=$1
 shift

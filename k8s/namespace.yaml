@@ -1,5 +1,5 @@
-# Made once, and part of no overlay: whoever deletes a namespace deletes every volume in it, and the
-# record of the cars with them. Nothing of parkingd needs any privilege, and Kubernetes sees to that.
+# Created once and kept out of the overlays: deleting a namespace deletes its volumes, and the
+# record with them. parkingd needs no privileges, and the label below enforces that.
 apiVersion: v1
 kind: Namespace
 metadata:

@@ -1,5 +1,5 @@
-# Alerting rules for Prometheus. One car park is what has one namespace and one job: give each car
-# park a job of its own. What each alert means, and what to do, is in ../howto-monitoring.md.
+# Alerting rules for Prometheus. Each pair of namespace and job is one car park, so give each car
+# park its own job. The meaning and remedy of each alert are in ../howto-monitoring.md.
 groups:
   - name: parkingd
     rules:
@@ -12,7 +12,7 @@ groups:
           severity: critical
         annotations:
           summary: No node of {{ $labels.job }} answers Prometheus
-          description: All are gone, or the way to them is. This alert ends by itself after a day.
+          description: All nodes are down or unreachable. This alert resolves automatically after a day.
       - alert: NodeUnread
         expr: up == 0 and on (namespace, job) group by (namespace, job) (parkingd_ready)
         for: 2m
@@ -20,9 +20,9 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} does not answer Prometheus"
-          description: It is gone, or only its operations port is. `parkingd-ctl members` on another node says which.
+          description: The node or only its operations port is down. `parkingd-ctl members` on another node shows which.
       - alert: GateUnowned
-        # A node that cannot be read may serve the gate, so the others have to miss an owner as well.
+        # A node that cannot be scraped may serve the gate, so the others must also report no owner.
         expr: >-
           sum by (namespace, job, gate) (parkingd_gate_owned) == 0
           and on (namespace, job) max by (namespace, job) (parkingd_degraded{reason="gates"}) == 1
@@ -30,8 +30,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: Nobody serves gate {{ $labels.gate }}
-          description: No car gets in there. `parkingd-ctl gates` and `members` say why.
+          summary: No node serves gate {{ $labels.gate }}
+          description: No car is admitted there. `parkingd-ctl gates` and `members` show the cause.
       - alert: GateDoubleOwned
         expr: sum by (namespace, job, gate) (parkingd_gate_owned) > 1
         for: 30s
@@ -39,14 +39,14 @@ groups:
           severity: warning
         annotations:
           summary: Two nodes serve gate {{ $labels.gate }}
-          description: They do not hear each other. Both record cars; nothing is lost.
+          description: The nodes are partitioned. Both record cars; nothing is lost.
       - alert: ReplicasDiverge
         expr: max by (namespace, job) (increase(parkingd_divergences_total[10m])) > 0
         labels:
           severity: critical
         annotations:
           summary: Two nodes saw the same events and hold different records
-          description: A copy is damaged. It is repaired from the majority; look at that machine's disk.
+          description: A replica is damaged. It is repaired from the majority; check that machine's disk.
       - alert: LotOverbooked
         expr: max by (namespace, job) (parkingd_lot_overbooked) > 0
         for: 1m
@@ -54,13 +54,13 @@ groups:
           severity: warning
         annotations:
           summary: There are {{ $value }} more cars than spaces
-          description: More were recorded, or let in on two sides of a cut cable, than there is room for.
+          description: Cars were tracked into a full lot, or admitted on both sides of a partition.
       - alert: MemberFlapping
         expr: max by (namespace, job) (increase(parkingd_member_flaps_total[10m])) > 3
         labels:
           severity: warning
         annotations:
-          summary: A node dies and comes back again and again
+          summary: A node repeatedly fails and returns
           description: Its machine, its power or its network is failing. Its log and `members` name it.
       - alert: MemberLost
         expr: max by (namespace, job) (sum by (namespace, job, instance) (parkingd_cluster_members{state=~"suspect|dead"})) > 0
@@ -68,7 +68,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: A node of the car park is not heard
+          summary: A node of the car park is suspect or dead
           description: The others serve its gates. `parkingd-ctl members` names it.
       - alert: NodeNotReady
         expr: parkingd_ready == 0
@@ -77,40 +77,40 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} does not become ready"
-          description: "`/readyz?verbose` on it says what is missing."
+          description: "`/readyz?verbose` on that node shows the failing checks."
       - alert: NodeBehind
         expr: parkingd_synced == 0
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} lacks something that the others have"
-          description: It cannot reach those who have it. `parkingd-ctl discover` shows what fails.
+          summary: "{{ $labels.instance }} lacks events that other nodes have"
+          description: The node cannot reach the nodes that have them. `parkingd-ctl discover` shows what fails.
       - alert: StorageFailing
         expr: parkingd_degraded{reason="storage"} == 1
         for: 30s
         labels:
           severity: critical
         annotations:
-          summary: The disk of {{ $labels.instance }} takes nothing
-          description: It records nothing until there is room. Send its lane to another one.
+          summary: The disk of {{ $labels.instance }} rejects writes
+          description: The node records nothing until the disk has free space. Point its lane at another node.
       - alert: NoMajority
-        # Only in the admission mode strong. Without a majority no car comes in anywhere.
+        # Only in the admission mode strong. Without a quorum no gate admits a car.
         expr: max by (namespace, job) (parkingd_majority_heard) == 0
         for: 30s
         labels:
           severity: critical
         annotations:
-          summary: No node of {{ $labels.job }} hears a majority of etcd
-          description: No car is let in. Cars that leave are let out, and recorded later. Start the members of etcd.
+          summary: No node of {{ $labels.job }} reaches an etcd quorum
+          description: No car is admitted. Exits are allowed, and recorded later. Start the members of etcd.
       - alert: MajorityUnheard
         expr: parkingd_majority_heard == 0
         for: 2m
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} hears no majority of etcd"
-          description: The others serve its gates if they hear one. `parkingd-ctl status` on it says what etcd answers.
+          summary: "{{ $labels.instance }} cannot reach an etcd quorum"
+          description: The others serve its gates if they reach one. `parkingd-ctl status` on that node shows the response of etcd.
       - alert: ClockSkew
         expr: max by (namespace, job, instance, peer) (abs(parkingd_clock_offset_seconds)) > 3
         for: 5m
@@ -118,22 +118,22 @@ groups:
           severity: warning
         annotations:
           summary: The clocks of {{ $labels.instance }} and {{ $labels.peer }} are seconds apart
-          description: Beyond five seconds the outvoted one is no longer believed. Put it right.
+          description: Beyond five seconds the outvoted clock is ignored. Correct it.
       - alert: NodeStandsStill
         expr: increase(parkingd_pauses_total[10m]) > 3
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} stands still for over half a second again and again"
-          description: Its machine is overloaded, swaps, or is stopped. After 1.5 s it gives its gates up.
+          summary: "{{ $labels.instance }} repeatedly stalls for over half a second"
+          description: Its machine is overloaded, swaps, or is paused. After 1.5 s the node gives up its gates.
       - alert: ForeignTraffic
         expr: sum by (namespace, job, reason) (rate(parkingd_messages_refused_total{reason=~"auth|other_cluster|plain|protocol_version"}[5m])) > 0
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: "Somebody who does not belong here is turned away: {{ $labels.reason }}"
-          description: A node with another cookie, cluster or version, or no node at all.
+          summary: "Foreign traffic is being rejected: {{ $labels.reason }}"
+          description: The sender has another cookie, cluster or version, or is not a parkingd node.
       - alert: ExitsUnmatched
         expr: >-
           sum by (namespace, job) (increase(parkingd_exits_total{match="none"}[30m]))
@@ -142,7 +142,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: More than one car in twenty leaves that never entered
+          summary: More than 5 % of the exits match no entry
           description: An entry camera misreads or misses plates.
       - alert: RecordGrows
         expr: max by (namespace, job) (parkingd_exit_marks) > 1000
@@ -150,8 +150,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Exits are kept because a node has not seen them
-          description: "`parkingd-ctl status` names it. Start it, or let it go by `members forget`."
+          summary: Exit marks are kept because a node has not seen them
+          description: "`parkingd-ctl status` names it. Start it, or decommission it with `members forget`."
       - alert: LotFull
         expr: max by (namespace, job) (parkingd_lot_state{state="full"}) == 1
         labels:

@@ -3,7 +3,7 @@ rule_files:
   - alerts.yaml
 evaluation_interval: 15s
 tests:
-  - name: a gate that moves for a moment is no alert, one that nobody serves is
+  - name: an unowned gate raises an alert, but a short handover does not
     interval: 15s
     input_series:
       - series: parkingd_gate_owned{namespace="p", job="lot", instance="gary", gate="1"}
@@ -28,9 +28,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, namespace: p, job: lot, gate: "1"}
             exp_annotations:
-              summary: Nobody serves gate 1
-              description: No car gets in there. `parkingd-ctl gates` and `members` say why.
-  - name: a node that serves a gate and cannot be read leaves no gate without an owner
+              summary: No node serves gate 1
+              description: No car is admitted there. `parkingd-ctl gates` and `members` show the cause.
+  - name: a gate is not reported as unowned when its owner cannot be scraped
     interval: 15s
     input_series:
       - series: parkingd_gate_owned{namespace="p", job="lot", instance="gary", gate="1"}
@@ -65,8 +65,8 @@ tests:
           - exp_labels: {severity: warning, namespace: p, job: lot, instance: gary}
             exp_annotations:
               summary: gary does not answer Prometheus
-              description: It is gone, or only its operations port is. `parkingd-ctl members` on another node says which.
-  - name: everything is gone, whether Prometheus still knows where it was or not
+              description: The node or only its operations port is down. `parkingd-ctl members` on another node shows which.
+  - name: all nodes are down, with or without their scrape targets
     interval: 15s
     input_series:
       - series: parkingd_ready{namespace="p", job="lot", instance="gary"}
@@ -87,7 +87,7 @@ tests:
           - exp_labels: {severity: critical, namespace: p, job: lot}
             exp_annotations:
               summary: No node of lot answers Prometheus
-              description: All are gone, or the way to them is. This alert ends by itself after a day.
+              description: All nodes are down or unreachable. This alert resolves automatically after a day.
   - name: a gate with two owners
     interval: 15s
     input_series:
@@ -107,7 +107,7 @@ tests:
           - exp_labels: {severity: warning, job: lot, gate: "1"}
             exp_annotations:
               summary: Two nodes serve gate 1
-              description: They do not hear each other. Both record cars; nothing is lost.
+              description: The nodes are partitioned. Both record cars; nothing is lost.
       - eval_time: 120s
         alertname: GateDoubleOwned
         exp_alerts: []
@@ -133,7 +133,7 @@ tests:
           - exp_labels: {severity: critical, job: lot}
             exp_annotations:
               summary: Two nodes saw the same events and hold different records
-              description: A copy is damaged. It is repaired from the majority; look at that machine's disk.
+              description: A replica is damaged. It is repaired from the majority; check that machine's disk.
       - eval_time: 14m
         alertname: ReplicasDiverge
         exp_alerts: []
@@ -154,8 +154,8 @@ tests:
           - exp_labels: {severity: warning, job: lot}
             exp_annotations:
               summary: There are 3 more cars than spaces
-              description: More were recorded, or let in on two sides of a cut cable, than there is room for.
-  - name: a node that comes back once is no alert, one that does it all the time is
+              description: Cars were tracked into a full lot, or admitted on both sides of a partition.
+  - name: a flapping node raises an alert, but a single return does not
     interval: 15s
     input_series:
       - series: parkingd_member_flaps_total{job="lot", instance="gary"}
@@ -171,12 +171,12 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: lot}
             exp_annotations:
-              summary: A node dies and comes back again and again
+              summary: A node repeatedly fails and returns
               description: Its machine, its power or its network is failing. Its log and `members` name it.
       - eval_time: 30m
         alertname: MemberFlapping
         exp_alerts: []
-  - name: a node that is not heard, a disk that takes nothing, clocks apart
+  - name: a lost member, a failing disk, clock skew
     interval: 15s
     input_series:
       - series: parkingd_cluster_members{job="lot", instance="gary", state="dead"}
@@ -200,7 +200,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: lot}
             exp_annotations:
-              summary: A node of the car park is not heard
+              summary: A node of the car park is suspect or dead
               description: The others serve its gates. `parkingd-ctl members` names it.
       - eval_time: 3m
         alertname: StorageFailing
@@ -208,14 +208,14 @@ tests:
           - exp_labels: {severity: critical, job: lot, instance: gary, reason: storage}
             exp_annotations:
               summary: The disk of gary takes nothing
-              description: It records nothing until there is room. Send its lane to another one.
+              description: The node records nothing until the disk has free space. Point its lane at another node.
       - eval_time: 8m
         alertname: ClockSkew
         exp_alerts:
           - exp_labels: {severity: warning, job: lot, instance: gary, peer: joe}
             exp_annotations:
               summary: The clocks of gary and joe are seconds apart
-              description: Beyond five seconds the outvoted one is no longer believed. Put it right.
+              description: Beyond five seconds the outvoted clock is ignored. Correct it.
   - name: exits without an entry, foreign traffic, a full car park
     interval: 1m
     input_series:
@@ -242,15 +242,15 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: lot}
             exp_annotations:
-              summary: More than one car in twenty leaves that never entered
+              summary: More than 5 % of the exits match no entry
               description: An entry camera misreads or misses plates.
       - eval_time: 20m
         alertname: ForeignTraffic
         exp_alerts:
           - exp_labels: {severity: warning, job: lot, reason: auth}
             exp_annotations:
-              summary: "Somebody who does not belong here is turned away: auth"
-              description: A node with another cookie, cluster or version, or no node at all.
+              summary: "Foreign traffic is being rejected: auth"
+              description: The sender has another cookie, cluster or version, or is not a parkingd node.
       - eval_time: 20m
         alertname: LotFull
         exp_alerts:
@@ -258,7 +258,7 @@ tests:
             exp_annotations:
               summary: The car park is full
               description: No further car is admitted.
-  - name: a node that hears no majority is a warning, and no car gets in when none hears one
+  - name: one node without a quorum is a warning, and all nodes without one are critical
     interval: 15s
     input_series:
       - series: parkingd_majority_heard{namespace="p", job="lot", instance="gary"}
@@ -274,12 +274,12 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, namespace: p, job: lot, instance: gary}
             exp_annotations:
-              summary: gary hears no majority of etcd
-              description: The others serve its gates if they hear one. `parkingd-ctl status` on it says what etcd answers.
+              summary: gary cannot reach an etcd quorum
+              description: The others serve its gates if they reach one. `parkingd-ctl status` on that node shows the response of etcd.
       - eval_time: 3m30s
         alertname: NoMajority
         exp_alerts:
           - exp_labels: {severity: critical, namespace: p, job: lot}
             exp_annotations:
-              summary: No node of lot hears a majority of etcd
-              description: No car is let in. Cars that leave are let out, and recorded later. Start the members of etcd.
+              summary: No node of lot reaches an etcd quorum
+              description: No car is admitted. Exits are allowed, and recorded later. Start the members of etcd.

@@ -1,5 +1,5 @@
-# One car park: a StatefulSet, its two Services and what belongs to it. Used through an overlay,
-# which says the namespace, the image and where the cookie comes from.
+# One car park: a StatefulSet, its two Services and their supporting objects. Use it through an
+# overlay, which sets the namespace, the image and the source of the cookie.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

@@ -1,4 +1,4 @@
-# Draining a machine takes one node at a time; one that is not ready does not hold it up.
+# A drain evicts one node at a time; a pod that is not ready does not block it.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -7,8 +7,8 @@ spec:
   maxUnavailable: 1
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
-    # Said in full: kustomize fills in the selectors of other kinds, not this one's, and an empty
-    # one means every pod.
+    # Written out because kustomize does not fill in the selector of this kind, and an empty
+    # selector matches every pod.
     matchLabels:
       app.kubernetes.io/name: parkingd
       app.kubernetes.io/instance: parkingd

@@ -1,5 +1,5 @@
-# For the nodes themselves: an SRV record for each pod, _gossip._tcp.parkingd-gossip.
-# Pods that are not ready are in it too, or nodes that wait for each other would never meet.
+# Discovery: an SRV record for each pod, _gossip._tcp.parkingd-gossip. It includes pods that are not
+# ready, because readiness depends on finding another node.
 apiVersion: v1
 kind: Service
 metadata:

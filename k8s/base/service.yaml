@@ -1,4 +1,4 @@
-# For readers of /v1/lot and /v1/status: any node that is ready. Nothing can be changed through it.
+# Read-only access to /v1/lot and /v1/status on any ready node.
 apiVersion: v1
 kind: Service
 metadata:

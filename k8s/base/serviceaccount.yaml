@@ -1,4 +1,4 @@
-# Nodes find each other by DNS: nobody here asks the Kubernetes API, so nobody gets a token for it.
+# Nodes find each other by DNS and never use the Kubernetes API, so they get no token.
 apiVersion: v1
 kind: ServiceAccount
 metadata:

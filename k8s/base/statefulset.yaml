@@ -5,13 +5,13 @@ metadata:
 spec:
   serviceName: parkingd-gossip
   replicas: 3
-  # All at once: no node needs another one to start, and after an outage all are wanted.
+  # No node needs another one to start, and after an outage all should start at once.
   podManagementPolicy: Parallel
-  # A joiner takes gates over after it has lived for three seconds.
+  # A new node takes over gates after it has been alive for three seconds.
   minReadySeconds: 5
   updateStrategy:
     type: RollingUpdate
-  # A volume is a node's disk. It is not thrown away because nobody runs on it just now.
+  # A volume holds a node's data, so it outlives scaling down and deletion of the StatefulSet.
   persistentVolumeClaimRetentionPolicy:
     whenDeleted: Retain
     whenScaled: Retain
@@ -57,10 +57,10 @@ spec:
               value: /etc/parkingd/parkingd.toml
             - name: PARKINGD_COOKIE_FILE
               value: /etc/parkingd-cookie/cookie
-            # Two car parks must not meet because an address was given out again.
+            # Keeps two car parks from merging when a pod address is reused.
             - name: PARKINGD_CLUSTER
               value: $(POD_NAMESPACE).parkingd
-            # In short: the pod's resolv.conf knows the namespace and the cluster's domain.
+            # A short name: the search domains in the pod's resolv.conf complete it.
             - name: PARKINGD_SRV
               value: _gossip._tcp.parkingd-gossip
           startupProbe:
@@ -90,7 +90,7 @@ spec:
             requests:
               cpu: 50m
               memory: 64Mi
-            # No limit for the CPU: a node that is held up looks like a dead one to the others.
+            # No CPU limit: a throttled node looks dead to the others.
             limits:
               memory: 256Mi
           securityContext:

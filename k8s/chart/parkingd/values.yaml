@@ -1,15 +1,15 @@
-# Every value, with its default. What is rendered with these is what k8s/base says, field by field.
+# Every value with its default. The defaults render the same objects as k8s/base.
 
-# replicaCount is how many nodes there are. Two can lose one; three can tell a frozen node from a
-# broken cable.
+# replicaCount is the number of nodes. Two survive the loss of one; three can distinguish a frozen
+# node from a broken link.
 replicaCount: 3
 
 image:
-  # image.repository is where the image is.
+  # image.repository is the name of the image.
   repository: parkingd
-  # image.tag is its version; empty: that of the chart's appVersion.
+  # image.tag is its version; empty: the chart's appVersion.
   tag: ""
-  # image.digest ("sha256:...") pins it, and wins over the tag.
+  # image.digest ("sha256:...") pins it, and overrides the tag.
   digest: ""
   # image.pullPolicy is Always, IfNotPresent or Never.
   pullPolicy: IfNotPresent
@@ -18,22 +18,22 @@ image:
 imagePullSecrets: []
 
 cookie:
-  # cookie.existingSecret names the Secret with what all nodes share. It is required: a chart that
-  # invented one would invent another at the next upgrade.
+  # cookie.existingSecret names the Secret with the shared cookie. It is required, because a
+  # generated cookie would change at every upgrade.
   existingSecret: ""
   # cookie.key is the key in that Secret.
   key: cookie
 
 cluster:
-  # cluster.name is the car park's; empty: namespace.fullname. It cannot be changed later.
+  # cluster.name names the car park; empty: namespace.fullname. It cannot be changed later.
   name: ""
-  # cluster.domain is what names of this Kubernetes cluster end with; empty: what the pods' own
-  # resolv.conf says.
+  # cluster.domain is the DNS domain of the Kubernetes cluster; empty: taken from the pods'
+  # resolv.conf.
   domain: ""
 
-# config is what the nodes' configuration file says. spaces, gates and admission count when the car
-# park is founded; later, `parkingd-ctl set` changes the first two. Also possible: log_format, dns,
-# peers, and with the admission mode strong etcd, the addresses of an etcd that is there, such as
+# config is the content of the nodes' configuration file. spaces, gates and admission apply when the
+# car park is founded; later, `parkingd-ctl set` changes the first two. Other keys: log_format, dns,
+# peers, and, with the admission mode strong, etcd: the addresses of an existing etcd, such as
 # http://etcd.etcd.svc:2379.
 config:
   spaces: 100
@@ -42,8 +42,8 @@ config:
   log_level: info
 
 etcd:
-  # etcd.enabled makes an etcd of three members, and the nodes admit a car when a majority has agreed
-  # (config.admission is strong then). It cannot be changed later.
+  # etcd.enabled deploys an etcd of three members and sets config.admission to strong, so a quorum
+  # commits every admission. It cannot be changed later.
   enabled: false
   # etcd.image is the image, 3.4 or newer.
   image: quay.io/coreos/etcd:v3.6.7
@@ -55,7 +55,7 @@ etcd:
   storageClassName: ""
 
 persistence:
-  # persistence.enabled gives every node a volume. Without, a node that restarts starts empty.
+  # persistence.enabled gives every node a volume. Without one, a node that restarts starts empty.
   enabled: true
   # persistence.size of the volume; a hundred thousand cars take some 50 MB. Kubernetes does not let
   # an upgrade change it.
@@ -63,7 +63,7 @@ persistence:
   # persistence.storageClassName is the class; empty: the default one.
   storageClassName: ""
 
-# resources of a node. Let the CPU have no limit: a node that is held up looks like a dead one.
+# resources of a node. Set no CPU limit: a throttled node looks dead to the others.
 resources:
   requests:
     cpu: 50m
@@ -72,7 +72,7 @@ resources:
     memory: 256Mi
 
 podDisruptionBudget:
-  # podDisruptionBudget.enabled lets a drain of machines take only one node at a time.
+  # podDisruptionBudget.enabled lets a drain evict only one node at a time.
   enabled: true
 
 networkPolicy:
@@ -83,15 +83,15 @@ networkPolicy:
     kubernetes.io/metadata.name: monitoring
 
 monitoring:
-  # monitoring.labels are added to the ServiceMonitor and the PrometheusRule. An operator that was
-  # installed by kube-prometheus-stack takes only what has the name of that release.
+  # monitoring.labels are added to the ServiceMonitor and the PrometheusRule. An operator installed
+  # by kube-prometheus-stack selects only objects labelled with its release name.
   labels:
     release: kube-prometheus-stack
-  # monitoring.serviceMonitor tells the Prometheus operator to read every node.
+  # monitoring.serviceMonitor tells the Prometheus operator to scrape every node.
   serviceMonitor: false
-  # monitoring.prometheusRule gives it the alerts.
+  # monitoring.prometheusRule installs the alerting rules.
   prometheusRule: false
-  # monitoring.dashboard makes a ConfigMap that Grafana's sidecar finds.
+  # monitoring.dashboard creates a ConfigMap that Grafana's sidecar finds.
   dashboard: false
 
 # podAnnotations are added to every pod.
@@ -100,12 +100,12 @@ podAnnotations: {}
 podLabels: {}
 # priorityClassName of the pods; empty: the default.
 priorityClassName: ""
-# nodeSelector says which machines may run a node.
+# nodeSelector selects the machines that may run a node.
 nodeSelector: {}
 # tolerations of the pods.
 tolerations: []
 # affinity of the pods.
 affinity: {}
-# topologySpread keeps nodes of the car park apart: keys of machines' labels, such as
+# topologySpread lists the topology keys across which the pods are spread, such as
 # kubernetes.io/hostname and topology.kubernetes.io/zone.
 topologySpread: []

@@ -1,4 +1,4 @@
-# For the Prometheus operator and Grafana: what to read, when to call somebody, what to show.
+# For the Prometheus operator and Grafana: scrape targets, alerts and the dashboard.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:

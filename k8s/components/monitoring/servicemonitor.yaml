@@ -5,7 +5,7 @@ metadata:
   labels:
     app.kubernetes.io/name: parkingd
     app.kubernetes.io/instance: parkingd
-    # An operator that was installed by kube-prometheus-stack takes only what has its release's name.
+    # An operator installed by kube-prometheus-stack selects objects by its release name.
     release: kube-prometheus-stack
 spec:
   selector:

@@ -1,5 +1,5 @@
-# Nodes that admit a car when a majority has agreed, and an etcd of three members beside them. Add it
-# to an overlay before the first start: a car park has one admission mode.
+# The admission mode strong, with an etcd of three members. Add this component to an overlay before
+# the first start: a car park has one admission mode.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:

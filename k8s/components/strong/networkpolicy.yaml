@@ -1,4 +1,4 @@
-# Whoever reaches these ports can change the car park: only nodes do, and the members themselves.
+# Access to these ports can change the car park, so only the nodes and the members of etcd have it.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

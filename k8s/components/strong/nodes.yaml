@@ -1,5 +1,5 @@
-# These variables win over the configuration file. For an etcd that is there, write its address into
-# the file instead, and leave this component out.
+# These variables override the configuration file. For an existing etcd, write its address into the
+# file instead, and omit this component.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:

@@ -1,5 +1,5 @@
-# Two of three members are a majority: draining machines takes one at a time, and only when the others
-# are ready.
+# Two of three members are a quorum, so a drain evicts one at a time, and only when the others are
+# ready.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

@@ -1,4 +1,4 @@
-# A name for each member. Members that are not ready have theirs too, or no majority would ever meet.
+# A DNS name for each member, ready or not: members become ready only after they form a quorum.
 apiVersion: v1
 kind: Service
 metadata:

@@ -7,9 +7,9 @@ metadata:
     app.kubernetes.io/instance: parkingd
 spec:
   serviceName: parkingd-etcd
-  # Not to be scaled: the members know each other by the list below.
+  # Do not scale: the member list below is static.
   replicas: 3
-  # All at once: none is ready before two have met.
+  # Start in parallel: no member is ready until two have formed a quorum.
   podManagementPolicy: Parallel
   updateStrategy:
     type: RollingUpdate
@@ -36,7 +36,7 @@ spec:
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
           type: RuntimeDefault
-      # A machine that fails takes only one member along, where there are enough machines.
+      # With enough machines, the failure of one machine affects only one member.
       topologySpreadConstraints:
         - topologyKey: kubernetes.io/hostname
           maxSkew: 1
@@ -75,12 +75,12 @@ spec:
               value: "parkingd-etcd-0=http://parkingd-etcd-0.parkingd-etcd:2380,\
                 parkingd-etcd-1=http://parkingd-etcd-1.parkingd-etcd:2380,\
                 parkingd-etcd-2=http://parkingd-etcd-2.parkingd-etcd:2380"
-            # Counts for a member without data: see k8s/README.md.
+            # Applies only to a member without data: see k8s/README.md.
             - name: ETCD_INITIAL_CLUSTER_STATE
               value: new
             - name: ETCD_AUTO_COMPACTION_RETENTION
               value: 1h
-          # Whether a majority answers says nothing of this process: a restart would not help.
+          # Liveness ignores the quorum: restarting this member would not restore it.
           livenessProbe:
             tcpSocket:
               port: client
@@ -98,7 +98,7 @@ spec:
             requests:
               cpu: 100m
               memory: 128Mi
-            # No limit for the CPU: a member that is held up makes every car wait.
+            # No CPU limit: a throttled member delays every car.
             limits:
               memory: 512Mi
           securityContext:

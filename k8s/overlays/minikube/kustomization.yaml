@@ -1,4 +1,4 @@
-# To try it on one machine: the image built there, a cookie from a file beside this one.
+# For one machine: a locally built image, and the cookie from a file in this folder.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: parking

@@ -1,5 +1,5 @@
-# A start for a real site: copy it, and put your registry, digest and labels in. You make the namespace
-# and the Secret parkingd-cookie, with the key cookie, once, before this is applied.
+# A template for a real site: copy it, and fill in your registry, digest and labels. Before applying
+# it, create the namespace and the Secret parkingd-cookie, with the key cookie.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: parking
@@ -7,8 +7,7 @@ resources:
   - ../../base
   - networkpolicy.yaml
 components:
-  # For the Prometheus operator. Take this out where there is none: Kubernetes refuses what it does
-  # not know.
+  # For the Prometheus operator. Remove this if there is none: Kubernetes rejects unknown kinds.
   - ../../components/monitoring
 replicas:
   - name: parkingd

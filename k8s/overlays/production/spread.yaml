@@ -1,4 +1,4 @@
-# Nodes on different machines, in different zones, as far as there are any.
+# Spread the pods across machines and zones, as far as possible.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:

@@ -1,7 +1,7 @@
-"""Ask every node how many members it sees and what its record's root is; all must say the same.
+"""Check that all nodes report the same number of members and the same root.
 
-Arguments: the nodes' operations ports, http://host:port. Exit status 0 when each node sees as many
-living members as there are nodes and all have one root, which may take a moment; else 1.
+Arguments: the nodes' operations ports, as http://host:port. The script polls until each node sees
+all nodes alive and all roots are equal. Exit status 0 on success, 1 on timeout.
 """
 
 import json
@@ -15,12 +15,12 @@ ANSWER_S = 3.0
 
 
 def say(line):
-    """To whoever reads the pod's log."""
+    """Write a line to the pod's log."""
     sys.stdout.write(f"{line}\n")
 
 
 def ask(node):
-    """(members alive, root), or what went wrong."""
+    """Return (members alive, root), or the error."""
     try:
         with urllib.request.urlopen(f"{node}/v1/status", timeout=ANSWER_S) as answer:
             status = json.load(answer)

@@ -1,4 +1,4 @@
-{{/* The name of everything: the release's, with the chart's where that does not say it. */}}
+{{/* The base name of all objects: the release name, plus the chart name unless it contains that. */}}
 {{- define "parkingd.fullname" -}}
 {{- if contains .Chart.Name .Release.Name -}}
 {{- .Release.Name | trunc 52 | trimSuffix "-" -}}
@@ -7,7 +7,7 @@
 {{- end -}}
 {{- end -}}
 
-{{/* What selects the nodes, and nothing else. It cannot be changed later. */}}
+{{/* The labels that select only the nodes. Selectors are immutable. */}}
 {{- define "parkingd.selectorLabels" -}}
 app.kubernetes.io/name: {{ .Chart.Name }}
 app.kubernetes.io/instance: {{ .Release.Name }}
@@ -34,15 +34,15 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end -}}
 {{- end -}}
 
-{{/* The Secret with the cookie. None is invented: the next rendering would invent another. */}}
+{{/* The Secret with the cookie. The chart generates none, because every rendering would differ. */}}
 {{- define "parkingd.cookieSecret" -}}
 {{- if not .Values.cookie.existingSecret -}}
-{{- fail (printf "\n\ncookie.existingSecret is not set. Make the Secret once, and name it:\n\n  kubectl --namespace %s create secret generic parkingd-cookie --from-literal=cookie=\"$(openssl rand -hex 32)\"\n  helm ... --set cookie.existingSecret=parkingd-cookie\n" .Release.Namespace) -}}
+{{- fail (printf "\n\ncookie.existingSecret is not set. Create the Secret once, and name it:\n\n  kubectl --namespace %s create secret generic parkingd-cookie --from-literal=cookie=\"$(openssl rand -hex 32)\"\n  helm ... --set cookie.existingSecret=parkingd-cookie\n" .Release.Namespace) -}}
 {{- end -}}
 {{- .Values.cookie.existingSecret -}}
 {{- end -}}
 
-{{/* The car park's name. The control socket's path has room for 81 bytes of it and a pod's name. */}}
+{{/* The car park's name. The control socket's path has room for 81 bytes of this name plus the pod name. */}}
 {{- define "parkingd.cluster" -}}
 {{- $shown := .Values.cluster.name | default (printf "%s.%s" .Release.Namespace (include "parkingd.fullname" .)) -}}
 {{- $pod := printf "%s-%d" (include "parkingd.fullname" .) (sub (int .Values.replicaCount) 1) -}}
@@ -52,18 +52,18 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- .Values.cluster.name | default (printf "$(POD_NAMESPACE).%s" (include "parkingd.fullname" .)) -}}
 {{- end -}}
 
-{{/* The etcd that the chart brings along. */}}
+{{/* The etcd that the chart deploys. */}}
 {{- define "parkingd.etcd" -}}
 {{- include "parkingd.fullname" . }}-etcd
 {{- end -}}
 
-{{/* What selects its members. */}}
+{{/* The labels that select the members of etcd. */}}
 {{- define "parkingd.etcdLabels" -}}
 app.kubernetes.io/name: {{ .Chart.Name }}-etcd
 app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end -}}
 
-{{/* Where its members are for each other. */}}
+{{/* The peer URLs of the members of etcd. */}}
 {{- define "parkingd.etcdMembers" -}}
 {{- $name := include "parkingd.etcd" . -}}
 {{- range $number := until 3 -}}
@@ -72,11 +72,11 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end -}}
 {{- end -}}
 
-{{/* How cars are admitted, and by which etcd. */}}
+{{/* The admission mode and the addresses of etcd. */}}
 {{- define "parkingd.admission" -}}
 {{- if .Values.etcd.enabled -}}
 {{- if .Values.config.etcd -}}
-{{- fail "\n\nconfig.etcd names an etcd, and etcd.enabled makes another one: choose one of them\n" -}}
+{{- fail "\n\nconfig.etcd names an etcd, and etcd.enabled deploys another one: choose one of them\n" -}}
 {{- end -}}
 {{- $name := include "parkingd.etcd" . -}}
 {{- $addresses := list -}}
@@ -85,13 +85,13 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end -}}
 {{- dict "admission" "strong" "etcd" $addresses | toJson -}}
 {{- else if and (eq .Values.config.admission "strong") (not .Values.config.etcd) -}}
-{{- fail "\n\nconfig.admission is strong, which needs an etcd: set etcd.enabled=true, or name one that is there as config.etcd\n" -}}
+{{- fail "\n\nconfig.admission is strong, which needs an etcd: set etcd.enabled=true, or name an existing one in config.etcd\n" -}}
 {{- else -}}
 {{- dict | toJson -}}
 {{- end -}}
 {{- end -}}
 
-{{/* The configuration file: what the chart relies on, then what config says. JSON's scalars and lists
+{{/* The configuration file: the chart's own settings, then the values of config. JSON's scalars and lists
      are TOML's too. */}}
 {{- define "parkingd.config" -}}
 {{- $fixed := dict "port" 7744 "mdns" false "ops" "0.0.0.0:9744" "log_format" "json" -}}
