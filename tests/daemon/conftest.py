@@ -12,7 +12,7 @@ from tests.daemon.harness import Cluster, Daemon
 
 @pytest.fixture
 def cluster(tmp_path: Path) -> Iterator[Cluster]:
-    """An empty one."""
+    """An empty cluster."""
     with Cluster(tmp_path) as cluster:
         yield cluster
 
@@ -31,6 +31,6 @@ def _trio(shared_cluster: Cluster) -> tuple[Daemon, ...]:
 
 @pytest.fixture
 def trio(_trio: tuple[Daemon, ...]) -> Iterator[tuple[Daemon, ...]]:
-    """Gary, Diane and Joe in one lot. Nobody stops them, and each test has its own plates."""
+    """Gary, Diane and Joe in one lot. Tests must not stop them, and each uses its own plates."""
     yield _trio
     assert all(daemon.is_running for daemon in _trio), [daemon.said() for daemon in _trio]

@@ -1,9 +1,9 @@
-"""Real daemons for tests: started, asked, cut off and, whatever happens, ended.
+"""A harness that starts real daemons, sends them requests, and always stops them afterwards.
 
-A `Cluster` is a home, a runtime directory with a short path (a control socket's has 100 bytes)
-and the daemons started there. Each writes its log to a file, and `close` insists that no log ever
-held a traceback. `ctl` runs parkingd-ctl within this process: the same code in a tenth of the
-time; `ctl_process` runs the command itself. So does `run_here` with parkingd, and `run`.
+A `Cluster` is a home directory, a runtime directory with a short path (socket paths are limited to
+about 100 bytes) and the daemons started there. Each daemon logs to a file, and `close` asserts that
+no log has a traceback. `ctl` runs parkingd-ctl in this process, which takes a tenth of the time;
+`ctl_process` runs the real command. `run_here` and `run` do the same for parkingd.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ CTL_COMMAND = (
     "import sys; from parkingd.cli.ctl import main; sys.exit(main())",
 )
 PATIENCE_S = 15.0
-"""Everything here takes a tenth of that on an idle machine."""
+"""The default timeout: about ten times what any step takes on an idle machine."""
 
 _living: set[subprocess.Popen[bytes]] = set()
 
@@ -46,7 +46,7 @@ def _end_all() -> None:
 
 
 def with_clock_ahead(seconds: int) -> tuple[str, ...]:
-    """The command of a daemon whose wall clock is ahead by so much, or behind."""
+    """The command of a daemon whose wall clock is offset by ``seconds``."""
     program = f"""
 import sys, time
 real, real_ns = time.time, time.time_ns
@@ -59,7 +59,7 @@ sys.exit(main())
 
 
 class Answer(NamedTuple):
-    """What one run of parkingd-ctl said."""
+    """The exit status and output of one run of parkingd-ctl."""
 
     status: int
     out: str
@@ -81,7 +81,7 @@ class Answer(NamedTuple):
 
 
 class Ended(NamedTuple):
-    """What a daemon that did not stay said."""
+    """The exit status and output of a daemon that has exited."""
 
     status: int
     err: str
@@ -112,7 +112,7 @@ class Daemon:
 
     @property
     def is_running(self) -> bool:
-        """Not ended yet."""
+        """Whether the process is still running."""
         return self.process.poll() is None
 
     def said(self) -> str:
@@ -126,17 +126,17 @@ class Daemon:
         return [record for record in records if record["event"] == event]
 
     def told(self, event: str, number: int = 1) -> list[dict[str, Any]]:
-        """These records, once there are so many: a line may come later than what it tells of."""
+        """Wait for ``number`` log records of this event, since logging may lag behind it."""
         until(lambda: len(self.events(event)) >= number, f"{number} times {event} in the log")
         return self.events(event)
 
     def ctl(self, *words: str | int, timeout_s: float = PATIENCE_S) -> Answer:
-        """parkingd-ctl, within this process, with JSON asked for."""
+        """Run parkingd-ctl in this process, with JSON output."""
         where = ("--control", f"ipc://{self.control}", "--timeout", str(timeout_s), "--json")
         return ctl_plain(*words, *where)
 
     def read(self, *words: str | int) -> dict[str, Any]:
-        """The document that a command answers with; it must succeed."""
+        """Run a command that must succeed, and return its document."""
         answer = self.ctl(*words)
         assert answer.status == 0, (words, answer)
         return answer.document
@@ -148,18 +148,18 @@ class Daemon:
         return client
 
     def wait_for(self, *conditions: str, timeout_s: float = PATIENCE_S) -> None:
-        """`wait --for` each of them."""
+        """Run `wait --for` with each condition."""
         words = [word for condition in conditions for word in ("--for", condition)]
         answer = self.ctl("wait", *words, timeout_s=timeout_s)
         assert answer.status == 0, (self.name, answer.out, answer.err, self.said())
 
     def answers(self) -> bool:
-        """Whether its control socket does."""
+        """Whether its control socket responds."""
         assert self.is_running, self.said()
         return self.ctl("status", timeout_s=2.0).status == 0
 
     def is_ready(self) -> bool:
-        """Whether its control socket answers that it is ready."""
+        """Whether the daemon reports that it is ready."""
         assert self.is_running, self.said()
         answer = self.ctl("status", timeout_s=2.0)
         return answer.status == 0 and bool(answer.document["ready"])
@@ -170,7 +170,7 @@ class Daemon:
         what: str,
         timeout_s: float = PATIENCE_S,
     ) -> dict[str, Any]:
-        """The first status for which this holds."""
+        """Poll the status until the condition holds, and return that status."""
         status: dict[str, Any] = {}
 
         def is_shown() -> object:
@@ -183,26 +183,26 @@ class Daemon:
 
     @property
     def port(self) -> int:
-        """Of its ROUTER; the PUB has the next."""
+        """The port of its ROUTER socket; the PUB socket uses the next one."""
         (own, *_) = self.read("members")["items"]
         return int(own["address"].rpartition(":")[2])
 
     def plates(self) -> list[str]:
-        """One for each stay, sorted."""
+        """The plate of each stay, sorted."""
         return sorted(item["plate"] for item in self.read("vehicles")["items"])
 
     def end(self, number: int = signal.SIGKILL, timeout_s: float = PATIENCE_S) -> int:
-        """Send a signal and wait; the exit status."""
+        """Send a signal, wait, and return the exit status."""
         if self.is_running:
             self.process.send_signal(number)
         return self.wait(timeout_s)
 
     def stop(self) -> None:
-        """Let it leave in good order."""
+        """Shut the daemon down gracefully."""
         assert self.end(signal.SIGTERM) == 0, self.said()
 
     def wait(self, timeout_s: float = PATIENCE_S) -> int:
-        """Until it has ended by itself; the exit status."""
+        """Wait until the daemon exits by itself, and return the exit status."""
         status = self.process.wait(timeout_s)
         _living.discard(self.process)
         return status
@@ -225,7 +225,7 @@ class Cluster:
         self.close()
 
     def environment(self, **more: str) -> dict[str, str]:
-        """What the daemons see: nothing of the machine's own settings."""
+        """The environment of the daemons, isolated from the machine's own settings."""
         kept = {
             key: os.environ[key] for key in ("PATH", "LANG", "COVERAGE_FILE") if key in os.environ
         }
@@ -245,9 +245,9 @@ class Cluster:
     ) -> Daemon:
         """Start a daemon, by default without mDNS, on any port, and wait until it is ready.
 
-        ``apart``: in a runtime directory of its own, where no other looks for it. ``lot``: wait
-        until it has one (1.5 s when it is alone), not only until it ``answers``. ``prefix``: words
-        before the ``command``.
+        ``apart``: use a separate runtime directory, so that local discovery does not find it.
+        ``lot``: wait until it has a lot (1.5 s when it is alone), not only until it ``answers``.
+        ``prefix``: arguments before the ``command``.
         """
         runtime = self.runtime / (name if apart else "all")
         words = [*prefix, *command, "--name", name, "--runtime-dir", str(runtime)]
@@ -274,7 +274,7 @@ class Cluster:
         return daemon
 
     def start_all(self, *names: str) -> list[Daemon]:
-        """Daemons that know each other, in one lot and in sync."""
+        """Start daemons, and wait until they are members of one lot and in sync."""
         daemons = [self.start(name, answers=False) for name in names]
         for daemon in daemons:
             until(daemon.is_ready, f"{daemon.name} is ready")
@@ -291,7 +291,7 @@ class Cluster:
         environment: Mapping[str, str] | None = None,
         timeout_s: float = PATIENCE_S,
     ) -> Ended:
-        """Run parkingd to its end: for starts that must fail, and for what is only printed."""
+        """Run parkingd until it exits: for starts that must fail, and for flags that only print."""
         ended = subprocess.run(
             [*COMMAND, *(str(flag) for flag in flags)],
             env=self.environment() | dict(environment or {}),
@@ -311,7 +311,7 @@ class Cluster:
         return Ended(daemon.wait(), daemon.said())
 
     def ctl_process(self, *words: str, **environment: str) -> Answer:
-        """parkingd-ctl in a process of its own."""
+        """Run parkingd-ctl in a separate process."""
         ended = subprocess.run(
             [*CTL_COMMAND, *words],
             env=self.environment(**environment),
@@ -323,7 +323,7 @@ class Cluster:
         return Answer(ended.returncode, ended.stdout.decode(), ended.stderr.decode())
 
     def close(self) -> None:
-        """End every daemon, then insist that none showed a traceback."""
+        """Stop every daemon, then assert that none logged a traceback."""
         for daemon in self.daemons:
             daemon.end(signal.SIGKILL)
         shutil.rmtree(self.runtime, ignore_errors=True)
@@ -334,7 +334,7 @@ class Cluster:
 
 
 def run_here(*flags: str | int | Path) -> Ended:
-    """parkingd within this process: for what ends before it starts anything."""
+    """Run parkingd in this process, for cases that exit before anything is started."""
     err = io.StringIO()
     with redirect_stderr(err):
         status = daemon_main([str(flag) for flag in flags])
@@ -343,7 +343,7 @@ def run_here(*flags: str | int | Path) -> Ended:
 
 
 def ctl_plain(*words: str | int) -> Answer:
-    """parkingd-ctl within this process, with exactly these words."""
+    """Run parkingd-ctl in this process, with exactly these arguments."""
     out, err = io.StringIO(), io.StringIO()
     with redirect_stdout(out), redirect_stderr(err):
         status = ctl_main([str(word) for word in words])
@@ -358,14 +358,14 @@ def same_root(daemons: Sequence[Daemon]) -> str | None:
 
 
 def agree(daemons: Sequence[Daemon], timeout_s: float = PATIENCE_S) -> str:
-    """Wait until all have one root; it."""
+    """Wait until all daemons have the same root, and return it."""
     root = until(lambda: same_root(daemons), f"{daemons} have one root", timeout_s)
     assert root is not None
     return root
 
 
 def plate_numbers(prefix: str) -> Iterator[str]:
-    """Plates nobody else uses."""
+    """Generate plates with a prefix that no other test uses."""
     number = 0
     while True:
         number += 1

@@ -1,4 +1,4 @@
-"""What a released version has stored, as ``tests/golden/VERSION`` keeps it.
+"""Data that a released version has stored, kept in ``tests/golden/VERSION``.
 
 The wall clock of a daemon that opens a sample is set back to five minutes after the sample's last
 journal line, since request ids are kept for a day and the journal for some weeks.
@@ -25,14 +25,14 @@ PLAIN_FILES: Final = ("identity", "incarnation")
 
 
 class Sample:
-    """A folder with data directories, and with what a node answered before it stopped."""
+    """A folder with data directories, and the responses of their nodes before shutdown."""
 
     def __init__(self, name: str) -> None:
         self.folder = GOLDEN / name
         self.answers: dict[str, Any] = json.loads((self.folder / "answers.json").read_text())
 
     def restore(self, node: str, cluster: Cluster) -> Path:
-        """Make the data directory of this node as the release left it; its path."""
+        """Restore the data directory of this node as the release left it, and return its path."""
         path = cluster.root / f"{node}-data"
         path.mkdir(mode=0o700)
         for name in PLAIN_FILES:
@@ -54,7 +54,7 @@ class Sample:
 
 
 def fingerprint(identity: Path) -> str:
-    """What the releases note of an identity file, to tell the file from a copy of it."""
+    """The fingerprint by which the releases distinguish an identity file from a copy of it."""
     with identity.open("rb") as file:
         generation = bytearray(8)
         try:
@@ -66,7 +66,7 @@ def fingerprint(identity: Path) -> str:
 
 
 def is_in(old: object, new: object) -> bool:
-    """Whether an answer still says all that it said; it may say more."""
+    """Whether the response ``new`` contains everything in ``old``; it may contain more."""
     match old, new:
         case dict(), dict():
             return all(key in new and is_in(value, new[key]) for key, value in old.items())

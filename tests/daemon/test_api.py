@@ -73,7 +73,7 @@ class Api:
         self.headers = {"Authorization": f"Bearer {TOKENS[role]}"} if role else {}
 
     def ask(self, method: str, path: str, body: Any = None, **headers: str) -> tuple[int, Any]:
-        """Status and document."""
+        """Send a request, and return its status and document."""
         connection = http.client.HTTPConnection(*self.place, timeout=PATIENCE_S)
         data = body if isinstance(body, bytes) or body is None else json.dumps(body).encode()
         more = {name.replace("_", "-"): value for name, value in headers.items()}
@@ -99,7 +99,7 @@ def gary(shared_cluster: Cluster) -> Iterator[Daemon]:
     daemon.stop()
 
 
-def test_a_camera_records_a_car_once_however_often_it_repeats_the_request(gary: Daemon) -> None:
+def test_a_retried_camera_request_records_the_car_once(gary: Daemon) -> None:
     camera, key = Api(gary, "lane"), str(uuid.uuid4())
     car = {"plate": "KA PI 314", "gate": 1}
     first = camera.ask("POST", "/v1/enter", car, Idempotency_Key=key)
@@ -116,12 +116,11 @@ def test_a_camera_records_a_car_once_however_often_it_repeats_the_request(gary: 
     assert camera.ask("POST", "/v1/exit", car)[1]["matched"] == "exact"
 
 
-def test_each_role_may_do_what_it_is_for(gary: Daemon) -> None:
+def test_each_role_may_use_only_its_own_verbs(gary: Daemon) -> None:
     for role in ROLES:
         api = Api(gary, role)
         for verb in VERBS.values():
-            # No argument: a client that may use the verb is told what is missing, and changes
-            # nothing.
+            # Without arguments, a permitted verb fails validation and changes nothing.
             is_whole = not (verb.changes or any(each.is_required for each in parameters_of(verb)))
             if role in verb.roles and is_whole:
                 status, document = api.ask("GET", f"/v1/{verb.name}")
@@ -136,7 +135,7 @@ def test_each_role_may_do_what_it_is_for(gary: Daemon) -> None:
     assert Api(gary, "").ask("GET", "/v1/openapi.json")[1]["openapi"] == "3.1.0"
 
 
-def test_a_camera_posts_its_own_format_and_is_understood_once(gary: Daemon) -> None:
+def test_a_message_in_a_vendor_format_is_parsed_and_recorded_once(gary: Daemon) -> None:
     path, address_only = "/v1/cameras/north", Api(gary, "")
     picture = b"\xff\xd8" + bytes(3_000_000)
     parts = b"--B\r\n\r\n%b\r\n--B\r\nContent-Type: image/jpeg\r\n\r\n%b\r\n--B--" % (
@@ -158,7 +157,7 @@ def test_a_camera_posts_its_own_format_and_is_understood_once(gary: Daemon) -> N
     assert address_only.ask("GET", allowed)[0] == 405
 
 
-def test_the_log_says_once_why_a_camera_is_not_understood(gary: Daemon) -> None:
+def test_a_malformed_camera_message_is_logged_once(gary: Daemon) -> None:
     for body in ({"plate": "CAM8"}, {"plate": "CAM9"}, {"plate": "CAM8", "gate": 99, "way": "in"}):
         assert Api(gary).ask("POST", "/v1/cameras/yard", body)[0] in (400, 404)
     told = [(each["camera"], each["warning"]) for each in gary.told("camera_message", 2)]
@@ -167,7 +166,7 @@ def test_the_log_says_once_why_a_camera_is_not_understood(gary: Daemon) -> None:
     assert "no gate 99" in told[1][1]
 
 
-def test_a_message_with_several_cars_is_answered_for_each(gary: Daemon) -> None:
+def test_a_message_with_several_cars_gets_a_response_for_each(gary: Daemon) -> None:
     def post(number: int, *gates: int) -> tuple[int, Any]:
         cars = [{"plate": f"ROW{number}{gate}", "gate": gate} for gate in gates]
         return Api(gary, "lane").ask("POST", "/v1/cameras/street", {"n": number, "cars": cars})
@@ -183,7 +182,7 @@ def test_a_message_with_several_cars_is_answered_for_each(gary: Daemon) -> None:
     assert {"ROW11", "ROW12", "ROW21", "ROW31", "ROW32"} <= set(gary.plates())
 
 
-def test_a_program_follows_what_happens(gary: Daemon) -> None:
+def test_a_program_follows_the_journal_over_http(gary: Daemon) -> None:
     api = Api(gary)
     last = api.ask("GET", "/v1/journal?limit=1")[1]["last"]
     api.ask("POST", "/v1/track", {"plate": "EVENT1", "gate": 2})
@@ -207,7 +206,7 @@ def blocks(response: http.client.HTTPResponse) -> Iterator[tuple[str, dict[str, 
             last_id, event = "", None
 
 
-def test_a_stream_of_events_goes_on_where_it_was_cut(gary: Daemon) -> None:
+def test_an_event_stream_resumes_after_a_disconnection(gary: Daemon) -> None:
     api = Api(gary, "read")
 
     def follow(query: str, **headers: str) -> Iterator[tuple[str, dict[str, Any] | None]]:
@@ -236,7 +235,7 @@ def test_a_stream_of_events_goes_on_where_it_was_cut(gary: Daemon) -> None:
     track("FLOW2")
     assert next_plate(follow("?types=entered", **{"Last-Event-ID": seen}))[1] == "FLOW2"
     assert next_plate(follow("?types=entered", **{"Last-Event-ID": now}))[1] == "FLOW1"
-    other = f"{'0' * 16}-{now.partition('-')[2]}"  # Of a journal that is gone: from its beginning.
+    other = f"{'0' * 16}-{now.partition('-')[2]}"  # An unknown journal: start from the oldest event.
     first = next(event for _, event in follow("", **{"Last-Event-ID": other}) if event)
     assert first["seq"] == 1
     assert api.ask("GET", "/v1/events", None, Last_Event_ID="7")[0] == 400
@@ -262,7 +261,7 @@ def test_a_stream_of_events_goes_on_where_it_was_cut(gary: Daemon) -> None:
         ("GET", "/v1/where?plate=A1&colour=red", None, 400),
     ],
 )
-def test_what_cannot_be_done_is_said_clearly(
+def test_an_invalid_request_gets_a_specific_error(
     gary: Daemon, method: str, path: str, body: Any, status: int
 ) -> None:
     found, document = Api(gary).ask(method, path, body)
@@ -275,7 +274,7 @@ def test_what_cannot_be_done_is_said_clearly(
 
 
 AIMED = ("join", "leave")
-"""Nothing made up goes there: the node would look for others at any address, or stop."""
+"""Paths that get no generated input: the node would dial arbitrary addresses, or stop."""
 
 JSON_VALUES = st.recursive(
     st.none() | st.booleans() | st.integers() | st.floats() | st.text(max_size=20),
@@ -284,7 +283,7 @@ JSON_VALUES = st.recursive(
 )
 
 
-def test_whatever_is_posted_gets_an_answer_that_the_description_names(cluster: Cluster) -> None:
+def test_every_post_gets_a_response_that_the_openapi_document_describes(cluster: Cluster) -> None:
     diane = cluster.start("diane", "--api", 0, "--api-tokens", tokens(cluster))
     post_anything(Api(diane))
     diane.stop()
@@ -304,7 +303,7 @@ def post_anything(api: Api, data: st.DataObject) -> None:
         assert status == STATUS_OF_CODE[document["code"]] != 500
 
 
-def test_cars_of_the_past_are_recorded_once(gary: Daemon) -> None:
+def test_imported_past_cars_are_recorded_once(gary: Daemon) -> None:
     api = Api(gary)
     rows = [
         {"plate": "OLD 1", "gate": 1, "time": "2026-08-01T12:00:00Z"},
@@ -323,7 +322,7 @@ def test_cars_of_the_past_are_recorded_once(gary: Daemon) -> None:
         assert (status, "row 2" in error["reason"]) == (400, True)
 
 
-def test_a_new_machine_is_invited_and_looked_for(gary: Daemon) -> None:
+def test_an_operator_can_invite_and_join_a_new_machine(gary: Daemon) -> None:
     api = Api(gary)
     status, invitation = api.ask("POST", "/v1/invite", {"valid_s": 60})
     assert (status, invitation["kind"], invitation["cluster"]) == (200, "Invitation", "api")
@@ -349,7 +348,7 @@ def test_a_node_leaves_when_an_operator_names_it(cluster: Cluster) -> None:
     assert diane.wait() == 0
 
 
-def test_a_body_that_does_not_come_is_not_waited_for(gary: Daemon) -> None:
+def test_a_request_body_that_never_arrives_times_out(gary: Daemon) -> None:
     with socket.create_connection(address(gary), timeout=PATIENCE_S) as client:
         head = "POST /v1/track HTTP/1.1\r\nHost: gary\r\nContent-Length: 9\r\n"
         client.sendall(f"{head}Expect: 100-continue\r\n\r\n".encode())

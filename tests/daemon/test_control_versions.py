@@ -1,8 +1,8 @@
-"""parkingd-ctl and daemons of different versions beside each other on one machine.
+"""Compatibility between parkingd-ctl and daemons of different versions on one machine.
 
-``tests/golden/control-1.txt`` was recorded from version 0.1.0, a daemon and its parkingd-ctl: each
+``tests/golden/control-1.txt`` was recorded from the daemon and parkingd-ctl of version 0.1.0: each
 command line after ``$``, the frames of its requests after ``>`` and of the replies after ``<``, its
-exit status after ``=`` and its output. What these frames meant they mean for ever.
+exit status after ``=`` and its output. The meaning of these frames must never change.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ Frame = dict[str, Any]
 
 
 class Recorded(NamedTuple):
-    """One command of version 0.1.0 and what became of it."""
+    """One command of version 0.1.0, with its frames, exit status and output."""
 
     line: str
     asked: list[Frame]
@@ -57,11 +57,11 @@ STORY = tuple(recorded())
 
 
 def reads_like(old: Any, new: Any, where: str) -> None:
-    """Readers of ``old`` can read ``new``. Maps may have gained keys. A list within a list is
-    a row, which version 0.1.0 takes apart by its length: it may not have gained a column."""
+    """Assert that readers of ``old`` can read ``new``. Maps may gain keys. A list within a list is
+    a row, which version 0.1.0 unpacks by position, so it must not gain a column."""
     if isinstance(old, dict):
         assert isinstance(new, dict), where
-        for key in old.keys() - {"counters", "warnings"}:  # What is in these may differ.
+        for key in old.keys() - {"counters", "warnings"}:  # These values may differ.
             assert key in new, f"{where} has lost {key}"
             reads_like(old[key], new[key], f"{where}.{key}")
     elif isinstance(old, list):
@@ -75,7 +75,7 @@ def reads_like(old: Any, new: Any, where: str) -> None:
         assert isinstance(new, type(old)), (where, old, new)
 
 
-def test_parkingd_ctl_of_0_1_0_can_use_a_daemon_of_today(cluster: Cluster, tmp_path: Path) -> None:
+def test_parkingd_ctl_of_0_1_0_works_with_a_current_daemon(cluster: Cluster, tmp_path: Path) -> None:
     gary = cluster.start("gary")
     reply: Frame = {}
     with zmq.Context() as context, context.socket(zmq.DEALER) as lane:
@@ -101,7 +101,7 @@ def test_parkingd_ctl_of_0_1_0_can_use_a_daemon_of_today(cluster: Cluster, tmp_p
 
 
 class OldDaemon(StandIn):
-    """Answers as the daemon of version 0.1.0 did."""
+    """Replays the responses of the daemon of version 0.1.0."""
 
     def __init__(self, path: Path, command: Recorded) -> None:
         self.command = command
@@ -129,7 +129,7 @@ def holds(new: Any, old: Any) -> bool:
 
 
 @pytest.mark.parametrize("command", STORY[:-1], ids=lambda command: command.line[:20])
-def test_parkingd_ctl_of_today_can_use_a_daemon_of_0_1_0(
+def test_the_current_parkingd_ctl_works_with_a_daemon_of_0_1_0(
     command: Recorded, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(tmp_path)

@@ -1,4 +1,4 @@
-"""The journal of a real daemon: followed, too old, asked for with nonsense, left behind."""
+"""The journal of a real daemon: following, expiry, invalid requests and lagging readers."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ def page(client: ControlClient, id_: int) -> Reply:
     return found
 
 
-def test_events_are_followed_over_a_restart_and_old_ones_are_forgotten_at_the_start(
+def test_a_reader_resumes_after_a_restart_and_expired_events_are_deleted_at_startup(
     cluster: Cluster,
 ) -> None:
     gary = cluster.start("gary", "--journal-days", "7")

@@ -1,4 +1,4 @@
-"""The list of known plates on three real daemons that nobody stops."""
+"""The list of known plates on three shared real daemons."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""docs/howto-python.md does what it shows, with a real daemon; and a restart loses no call."""
+"""The examples of docs/howto-python.md work with a real daemon, and a restart loses no call."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from tests.polling import until
 PAGE = Path(__file__).parents[2] / "docs/howto-python.md"
 
 
-def test_the_page_shows_what_happens_and_a_restart_loses_no_call(
+def test_the_documented_examples_work_and_a_restart_loses_no_call(
     cluster: Cluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     gary = cluster.start("gary")
@@ -58,7 +58,7 @@ def test_a_list_of_past_cars_is_recorded_once(cluster: Cluster) -> None:
     gary.stop()
 
 
-def test_a_program_copies_a_node_and_stops_it(cluster: Cluster) -> None:
+def test_a_program_backs_up_a_node_and_stops_it(cluster: Cluster) -> None:
     gary = cluster.start("gary")
     with parkingd.connect(control=f"ipc://{gary.control}") as lot:
         copy = lot.backup(cluster.root / "copy.db")

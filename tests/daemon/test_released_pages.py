@@ -1,4 +1,4 @@
-"""Monitoring and scripts that were written for version 0.1.0 find what they read.
+"""Monitoring and scripts that were written for version 0.1.0 keep working.
 
 ``tests/golden/0.1.0/ops.json`` has what a daemon of 0.1.0 served over HTTP after some traffic, and
 the variables that ``parkingd-ctl watch`` gave to a command.
@@ -33,7 +33,7 @@ def metrics(daemon: Daemon) -> set[tuple[str, tuple[str, ...]]]:
     }
 
 
-def test_every_page_metric_and_variable_of_the_release_is_there(cluster: Cluster) -> None:
+def test_every_path_metric_and_variable_of_the_release_still_exists(cluster: Cluster) -> None:
     pages = dict(RELEASED["pages"])
     gary, diane = (cluster.start(name, "--ops", 0) for name in ("gary", "diane"))
     for daemon in (gary, diane):

@@ -1,4 +1,4 @@
-"""An exception while one request is served fails that request, and the node goes on."""
+"""An exception while one request is served fails that request, and the node keeps running."""
 
 from __future__ import annotations
 
@@ -68,7 +68,7 @@ def test_a_head_request_with_a_bad_body_is_refused_without_a_body(cluster, lengt
         ("parkingd.adapters.control.server:encode_reply", "A1"),
     ],
 )
-def test_an_exception_on_the_way_of_a_request_gives_status_500(cluster, target, trigger):
+def test_an_exception_while_serving_a_request_gives_status_500(cluster, target, trigger):
     gary = start_broken(cluster, target, trigger)
     status, error = Api(gary).ask("POST", "/v1/track", {"plate": "A1", "gate": 1})
     assert (status, error["code"]) == (500, "internal_error")
@@ -96,7 +96,7 @@ def test_an_exception_on_the_ops_port_gives_status_500(cluster):
     assert_logged_once_and_serving(gary)
 
 
-def test_a_node_whose_state_is_half_changed_ends_instead_of_replicating_it(cluster):
+def test_a_node_with_a_partly_applied_change_exits_instead_of_replicating_it(cluster):
     gary = start_broken(cluster, "parkingd.core.state.lot_state:LotState._take_effect", "A1")
     gary.ctl("exit", "A1", 1, timeout_s=2)
     assert gary.wait() == 70

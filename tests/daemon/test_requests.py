@@ -1,4 +1,4 @@
-"""What a request may say, and what it is answered: on three real daemons that nobody stops."""
+"""Valid and invalid requests and their responses, on three shared real daemons."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ def test_an_exit_that_matched_no_car_is_listed_and_settled_everywhere(
 
 @pytest.mark.parametrize("verb", ["track", "exit"])
 @pytest.mark.parametrize("plate", BAD_PLATES, ids=lambda plate: ascii(plate[:12]))
-def test_what_is_no_plate_is_recorded_as_a_car_that_nobody_could_read(
+def test_an_invalid_plate_is_recorded_as_a_car_without_a_readable_plate(
     trio: Trio, verb: str, plate: str
 ) -> None:
     gary = trio[0]
@@ -57,13 +57,13 @@ def test_what_is_no_plate_is_recorded_as_a_car_that_nobody_could_read(
     assert set(gary.plates()) - set(before) == new
 
 
-def test_where_is_an_invalid_plate_is_a_usage_error(trio: Trio) -> None:
+def test_where_with_an_invalid_plate_is_a_usage_error(trio: Trio) -> None:
     answer = trio[0].ctl("where", "!!!")
     assert answer.status == 2
     assert answer.error["code"] == "invalid_plate"
 
 
-def test_one_plate_is_one_car_however_it_is_written(trio: Trio) -> None:
+def test_all_spellings_of_a_plate_are_the_same_car(trio: Trio) -> None:
     gary = trio[0]
     assert gary.read("track", "ka 12-ab", 1)["plate"] == "KA12AB"
     assert gary.read("where", "KA.12.AB")["inside"]
@@ -81,7 +81,7 @@ def test_an_entry_at_an_unknown_gate_is_not_recorded(trio: Trio, gate: int) -> N
 
 
 @pytest.mark.parametrize("gate", ["0", "-1", "one"])
-def test_an_entry_at_what_is_no_gate_number_is_a_usage_error(trio: Trio, gate: str) -> None:
+def test_an_entry_with_an_invalid_gate_number_is_a_usage_error(trio: Trio, gate: str) -> None:
     answer = trio[0].ctl("track", "NOGATE1", f"--gate={gate}")
     assert answer.status == 2
     assert answer.error["code"] == "usage"
@@ -127,14 +127,14 @@ def test_a_car_tracked_again_supersedes_with_a_warning(trio: Trio) -> None:
     ],
     ids=" ".join,
 )
-def test_a_wrong_command_line_is_one_error(trio: Trio, words: tuple[str, ...]) -> None:
+def test_an_invalid_command_line_gives_one_error(trio: Trio, words: tuple[str, ...]) -> None:
     where = ("--control", f"ipc://{trio[0].control}", "--json")
     answer = ctl_plain(*words, *where)
     assert answer.status == 2
     assert answer.error["reason"]
 
 
-def test_the_command_line_of_people_shows_no_json(trio: Trio, shared_cluster: Cluster) -> None:
+def test_the_default_output_is_not_json(trio: Trio, shared_cluster: Cluster) -> None:
     environment = {"PARKINGD_CONTROL": f"ipc://{trio[0].control}"}
     answer = shared_cluster.ctl_process("where", "!!!", **environment)
     assert answer.status == 2
@@ -143,7 +143,7 @@ def test_the_command_line_of_people_shows_no_json(trio: Trio, shared_cluster: Cl
     assert "Traceback" not in answer.err
 
 
-def test_a_request_repeated_on_another_node_has_one_effect(trio: Trio) -> None:
+def test_a_request_retried_on_another_node_takes_effect_once(trio: Trio) -> None:
     gary, diane, _ = trio
     request = ("--request-id", "0a" * 16)
     first = gary.read("track", "ONCE1", 2, *request)
@@ -161,7 +161,7 @@ def test_a_request_repeated_on_another_node_has_one_effect(trio: Trio) -> None:
 
 
 def test_a_request_recorded_on_two_nodes_at_once_is_one_stay(trio: Trio) -> None:
-    """Neither knew of the other when it answered: the cause makes them one."""
+    """Neither node knew of the other's entry; the shared request id merges the two."""
     gary, diane, _ = trio
     clients = [gary.client(), diane.client()]
     try:
@@ -181,7 +181,7 @@ def test_a_request_recorded_on_two_nodes_at_once_is_one_stay(trio: Trio) -> None
 
 
 @pytest.mark.parametrize("other", [("track", "OTHER2", 1), ("exit", "REUSED1", 1)])
-def test_a_request_id_used_for_something_else_is_refused(
+def test_a_request_id_reused_for_another_request_is_refused(
     trio: Trio, other: tuple[str, str, int]
 ) -> None:
     gary = trio[0]
@@ -194,7 +194,7 @@ def test_a_request_id_used_for_something_else_is_refused(
     assert gary.ctl("where", "REUSED1").status == 0
 
 
-def test_the_lot_is_changed_while_it_runs_and_every_node_says_at_which_node(trio: Trio) -> None:
+def test_a_setting_changes_at_run_time_and_every_node_shows_where_it_was_changed(trio: Trio) -> None:
     gary, diane, _ = trio
     spaces = gary.read("lot")["spaces"]
     try:
@@ -224,7 +224,7 @@ def test_the_lot_is_changed_while_it_runs_and_every_node_says_at_which_node(trio
         diane.read("set", "spaces", spaces)
 
 
-def test_wait_ends_with_status_4_when_its_time_is_up(trio: Trio) -> None:
+def test_wait_exits_with_status_4_on_timeout(trio: Trio) -> None:
     answer = trio[0].ctl("wait", "--for", "members=9", "--for", "ready", timeout_s=0.3)
     assert answer.status == 4
     assert not answer.document["met"]
@@ -232,7 +232,7 @@ def test_wait_ends_with_status_4_when_its_time_is_up(trio: Trio) -> None:
     assert met == {"members=9": False, "ready": True}
 
 
-def test_an_import_reports_bad_lines_and_goes_on(trio: Trio, tmp_path: Path) -> None:
+def test_an_import_reports_bad_lines_and_continues(trio: Trio, tmp_path: Path) -> None:
     file = tmp_path / "cars.csv"
     file.write_text(
         "plate,gate,time\n"
@@ -255,7 +255,7 @@ def test_an_import_reports_bad_lines_and_goes_on(trio: Trio, tmp_path: Path) -> 
     assert (again["accepted"], again["skipped"]) == (0, 2)
 
 
-def test_what_is_exported_can_be_imported_elsewhere(
+def test_an_export_can_be_imported_elsewhere(
     trio: Trio, tmp_path: Path, cluster: Cluster
 ) -> None:
     gary = trio[0]
@@ -275,7 +275,7 @@ def test_what_is_exported_can_be_imported_elsewhere(
     )
 
 
-def test_ctl_says_at_once_that_nobody_is_there(cluster: Cluster) -> None:
+def test_ctl_fails_at_once_when_no_daemon_runs(cluster: Cluster) -> None:
     answer = cluster.ctl_process("status", "--name", "nobody", "--json")
     assert answer.status == 3
     assert answer.error["code"] == "no_daemon"
@@ -283,7 +283,7 @@ def test_ctl_says_at_once_that_nobody_is_there(cluster: Cluster) -> None:
 
 
 @pytest.mark.parametrize("tells_until", [True, False], ids=["today", "0.1.0"])
-def test_a_node_that_stood_still_does_not_repeat_an_exit_after_the_car_has_come_back(
+def test_a_resumed_node_does_not_repeat_an_exit_after_the_car_has_come_back(
     cluster: Cluster, tells_until: bool
 ) -> None:
     gary, diane = cluster.start_all("gary", "diane")

@@ -1,4 +1,4 @@
-"""Starts that must fail, and say why in one line; starts that must not."""
+"""Startup and shutdown of a daemon. A start that fails prints the reason in one line."""
 
 from __future__ import annotations
 
@@ -55,7 +55,7 @@ def test_a_wrong_flag_is_one_line_and_exit_status_2(flags: list[str], said: str)
     assert said in ended.complaint
 
 
-def test_the_command_itself_says_the_same_and_nothing_else(cluster: Cluster) -> None:
+def test_the_real_command_prints_the_same_error_and_nothing_else(cluster: Cluster) -> None:
     ended = cluster.run("--nmae", "gary")
     assert ended == run_here("--nmae", "gary")
 
@@ -103,7 +103,7 @@ def test_a_configuration_file_that_is_not_text_is_one_line(tmp_path: Path) -> No
 
 
 @pytest.mark.parametrize("home", ["", "/nowhere/home"])
-def test_without_a_usable_home_it_says_what_to_give(cluster: Cluster, home: str) -> None:
+def test_without_a_usable_home_the_error_names_the_flags_to_give(cluster: Cluster, home: str) -> None:
     ended = cluster.run("--name", "gary", "--no-mdns", environment={"HOME": home})
     assert ended.status == 2
     assert "PARKINGD_COOKIE" in ended.complaint or home in ended.complaint.split()
@@ -143,14 +143,14 @@ def test_wait_waits_for_a_daemon_that_is_started_after_it(cluster: Cluster) -> N
         assert waiting.wait(60.0) == 0
 
 
-def test_wait_ends_with_status_3_when_no_daemon_comes(cluster: Cluster) -> None:
+def test_wait_exits_with_status_3_when_no_daemon_starts(cluster: Cluster) -> None:
     runtime = str(cluster.runtime / "all")
     ended = ctl_plain("wait", "--for", "ready", "--runtime-dir", runtime, "--timeout", "0.5")
     assert ended.status == 3
     assert "no daemon is running here" in ended.err
 
 
-def test_a_second_daemon_of_one_name_ends_with_status_2_and_the_first_goes_on(
+def test_a_second_daemon_with_the_same_name_exits_with_status_2_and_the_first_continues(
     cluster: Cluster,
 ) -> None:
     gary = cluster.start("gary", lot=False)
@@ -161,10 +161,10 @@ def test_a_second_daemon_of_one_name_ends_with_status_2_and_the_first_goes_on(
     assert gary.answers()
 
 
-def test_a_second_node_of_one_name_elsewhere_gives_up_and_names_the_holder(
+def test_a_remote_node_with_a_name_conflict_exits_and_names_the_holder(
     cluster: Cluster,
 ) -> None:
-    """Another runtime directory stands for another machine."""
+    """Another runtime directory simulates another machine."""
     gary = cluster.start("gary", lot=False)
     elsewhere = Cluster(cluster.root / "elsewhere")
     with elsewhere:
@@ -190,7 +190,7 @@ def test_the_data_directory_of_another_node_is_refused(cluster: Cluster) -> None
     assert "belongs to node gary" in ended.complaint
 
 
-def test_a_data_directory_that_cannot_be_made_is_one_line(cluster: Cluster) -> None:
+def test_a_data_directory_that_cannot_be_created_is_one_line(cluster: Cluster) -> None:
     obstacle = cluster.root / "file"
     obstacle.write_text("")
     ended = cluster.fail_to_start("gary", "--data-dir", obstacle / "data")
@@ -200,7 +200,7 @@ def test_a_data_directory_that_cannot_be_made_is_one_line(cluster: Cluster) -> N
 
 
 @pytest.mark.skipif(os.getuid() == 0, reason="nothing is forbidden to root")
-def test_a_data_directory_that_may_not_be_written_is_one_line(cluster: Cluster) -> None:
+def test_a_data_directory_without_write_permission_is_one_line(cluster: Cluster) -> None:
     data = cluster.root / "data"
     data.mkdir(mode=0o500)
     ended = cluster.fail_to_start("gary", "--data-dir", data)
@@ -209,7 +209,7 @@ def test_a_data_directory_that_may_not_be_written_is_one_line(cluster: Cluster) 
 
 
 @pytest.mark.skipif(not Path("/proc/self").exists(), reason="there is no /proc")
-def test_a_data_directory_in_a_file_system_that_takes_nothing_is_one_line(
+def test_a_data_directory_on_a_file_system_that_rejects_writes_is_one_line(
     cluster: Cluster,
 ) -> None:
     ended = cluster.fail_to_start("gary", "--data-dir", "/proc/parkingd")
@@ -231,8 +231,8 @@ def test_a_database_of_a_newer_format_is_refused_and_left_alone(cluster: Cluster
 
 
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT, signal.SIGHUP])
-def test_a_signal_lets_it_leave_with_status_0(cluster: Cluster, number: int) -> None:
-    before = signal.signal(signal.SIGHUP, signal.SIG_DFL)  # Under nohup it would be deaf to it.
+def test_a_signal_stops_the_daemon_gracefully_with_status_0(cluster: Cluster, number: int) -> None:
+    before = signal.signal(signal.SIGHUP, signal.SIG_DFL)  # Under nohup it would ignore SIGHUP.
     gary = cluster.start("gary", lot=False)
     signal.signal(signal.SIGHUP, before)
     assert gary.end(number, timeout_s=10.0) == 0
@@ -245,18 +245,18 @@ def test_a_signal_lets_it_leave_with_status_0(cluster: Cluster, number: int) -> 
 
 
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT])
-def test_a_signal_while_it_starts_ends_it_without_a_traceback(
+def test_a_signal_during_startup_stops_the_daemon_without_a_traceback(
     cluster: Cluster, number: int
 ) -> None:
-    """Nobody knows of it yet, so that there is nobody to tell."""
+    """No member knows the node yet, so there is no one to notify."""
     gary = cluster.start("gary", answers=False)
     until(lambda: list(gary.control.parent.glob("*.lock")), "it has begun")
     assert gary.end(number, timeout_s=10.0) == 0
     assert all(line.startswith('{"ts": "') for line in gary.said().splitlines())
 
 
-def test_the_second_signal_stops_it_at_once(cluster: Cluster) -> None:
-    """The first waits for a member whose disk covers its events, and that one is frozen."""
+def test_a_second_signal_stops_the_daemon_at_once(cluster: Cluster) -> None:
+    """After the first signal it waits for a frozen member to store its events."""
     gary, diane = cluster.start_all("gary", "diane")
     gary.read("track", "SEEN1", 1)
     diane.process.send_signal(signal.SIGSTOP)
@@ -271,7 +271,7 @@ def test_the_second_signal_stops_it_at_once(cluster: Cluster) -> None:
     until(lambda: diane.ctl("where", "UNSEEN1").status == 0, "diane has what gary kept")
 
 
-def test_leave_answers_and_stops_the_daemon_with_status_0(cluster: Cluster) -> None:
+def test_leave_responds_and_stops_the_daemon_with_status_0(cluster: Cluster) -> None:
     gary, diane = cluster.start_all("gary", "diane")
     diane.read("track", "STAYS1", 1)
     gary.read("track", "LEFT1", 1)
@@ -309,7 +309,7 @@ sys.exit(main(sys.argv[1:]))
         ("parkingd.adapters.discovery.local", "LocalSource._scan"),  # in a task
     ],
 )
-def test_a_bug_anywhere_ends_the_whole_daemon_in_one_line_and_leaves_a_report(
+def test_a_bug_in_any_thread_or_task_stops_the_daemon_with_one_line_and_a_crash_report(
     cluster: Cluster, module: str, name: str
 ) -> None:
     data = cluster.root / "data"
@@ -325,10 +325,10 @@ def test_a_bug_anywhere_ends_the_whole_daemon_in_one_line_and_leaves_a_report(
 
 
 @pytest.mark.parametrize(("spaces", "status"), [("100", 0), ("none", 1)])
-def test_the_script_that_starts_a_daemon_and_waits_for_it_does_so(
+def test_the_documented_script_starts_a_daemon_and_waits_for_it(
     cluster: Cluster, spaces: str, status: int
 ) -> None:
-    """As the manual shows it; nobody waits for a daemon that cannot start."""
+    """The script of the manual must also exit when the daemon cannot start."""
     text = (Path(__file__).parents[2] / "docs" / "howto-scripts.md").read_text("utf-8")
     (script,) = (body for body in re.findall(r"```bash\n(.*?)```", text, re.S) if "kill -0" in body)
     search_path = f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}"
@@ -344,10 +344,10 @@ def test_the_script_that_starts_a_daemon_and_waits_for_it_does_so(
     assert ("ready" in ended.stdout.split()) is (status == 0)
 
 
-def test_a_daemon_can_be_asked_again_after_its_runtime_directory_was_removed(
+def test_a_daemon_is_reachable_again_after_its_runtime_directory_was_removed(
     cluster: Cluster,
 ) -> None:
-    """As systemd does when the last session of a user ends."""
+    """systemd removes that directory when the last session of a user ends."""
     gary = cluster.start("gary", lot=False)
     shutil.rmtree(cluster.runtime)
     cluster.runtime.mkdir(mode=0o700)

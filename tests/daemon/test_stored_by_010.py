@@ -1,8 +1,8 @@
-"""Today's program opens a data directory that version 0.1.0 has written, and finds everything.
+"""This version opens a data directory written by version 0.1.0 without losing data.
 
-``tests/golden/0.1.0`` holds two directories and what their nodes answered before they stopped.
-Gary was stopped as usual. Diane lost its power between two steps: it had given up its own lot for
-an older one and had not joined that one yet, so that its cars wait to be recorded anew.
+``tests/golden/0.1.0`` holds two directories and the responses of their nodes before shutdown. Gary
+was stopped normally. Diane lost power during a merge: it had given up its own lot for an older one
+but had not joined that one yet, so its cars are still waiting to be recorded again.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ def gary(cluster: Cluster) -> Daemon:
 
 
 def items(daemon: Daemon, command: str) -> list[Any]:
-    """What a command lists of what 0.1.0 knew; the order of the cars inside is nobody's promise."""
+    """The items of a command, limited to what 0.1.0 knew. The order of cars is unspecified."""
     found = list(daemon.read(command)["items"])
     if command == "settings":
         known = {setting["key"] for setting in SAID[command]}
@@ -34,14 +34,14 @@ def items(daemon: Daemon, command: str) -> list[Any]:
     return sorted(found, key=lambda car: str(car["dot"])) if command == "vehicles" else found
 
 
-def test_every_car_exit_setting_and_line_of_the_journal_is_there(gary: Daemon) -> None:
+def test_every_car_exit_setting_and_journal_line_is_preserved(gary: Daemon) -> None:
     for command in ("vehicles", "conflicts", "unmatched", "settings", "gates"):
         assert is_in(SAID[command], items(gary, command)), command
     lines = [json.loads(line) for line in gary.ctl("log", "-o", "jsonl").out.splitlines()]
     assert is_in(SAID["log"], lines[: len(SAID["log"])])
 
 
-def test_a_request_that_was_answered_gets_the_same_answer_and_no_second_effect(
+def test_a_retried_request_gets_its_original_response_and_no_second_effect(
     gary: Daemon,
 ) -> None:
     for request in SAID["repeats"]:
@@ -58,7 +58,7 @@ def test_a_node_that_joins_gets_the_whole_record(cluster: Cluster, gary: Daemon)
         assert is_in(SAID[command], items(diane, command))
 
 
-def test_cars_that_waited_to_be_recorded_anew_are_inside(cluster: Cluster) -> None:
+def test_cars_pending_from_an_interrupted_merge_are_inside(cluster: Cluster) -> None:
     path = SAMPLE.restore("diane", cluster)
     diane = SAMPLE.start(cluster, "diane", "--data-dir", path)
     SAMPLE.start(cluster, "joe").wait_for("members=2", "synced")

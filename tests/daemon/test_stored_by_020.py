@@ -1,4 +1,4 @@
-"""This version opens a data directory that version 0.2.0 has written, and finds everything.
+"""This version opens a data directory written by version 0.2.0 without losing data.
 
 The sample has database format 2 at level 2: a list of known plates, a group with its own spaces,
 plates with a region and a forgotten plate. `tests.upgrade.make_samples` has its history, and
@@ -24,7 +24,8 @@ def gary(cluster: Cluster) -> Daemon:
 
 
 def assert_has_the_record(daemon: Daemon, sample: Sample) -> None:
-    """Every car, unmatched exit, listed plate and setting of the sample; later settings may add."""
+    """Assert that the node has every car, unmatched exit, listed plate and setting of the
+    sample."""
     for command, key in (("vehicles", "plate"), ("unmatched", "plate"), ("list", "plate")):
         found = by(key, daemon.read(command)["items"])
         assert found.keys() == by(key, sample.answers[command]).keys(), command
@@ -47,7 +48,7 @@ def by(key: str, items: list[dict[str, Any]]) -> dict[str, Any]:
     return {item[key]: item for item in items}
 
 
-def test_the_record_its_root_and_the_journal_are_there(gary: Daemon) -> None:
+def test_the_record_its_root_and_the_journal_are_preserved(gary: Daemon) -> None:
     assert_has_the_record(gary, SAMPLE)
     assert gary.read("status")["root"] == SAMPLE.answers["root"]
     journal = gary.ctl("log", "-o", "jsonl").out
@@ -56,7 +57,7 @@ def test_the_record_its_root_and_the_journal_are_there(gary: Daemon) -> None:
     assert "PRIVATE1" not in journal
 
 
-def test_the_list_the_regions_and_the_request_ids_still_decide(gary: Daemon) -> None:
+def test_the_stored_plate_list_regions_and_request_ids_still_apply(gary: Daemon) -> None:
     assert_decides_by_the_record(gary, SAMPLE)
 
 

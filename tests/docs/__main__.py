@@ -1,4 +1,4 @@
-"""``python -m tests.docs``: write anew whatever in docs/ is made from the program, and say what.
+"""``python -m tests.docs``: regenerate the generated parts of docs/, and print what changed.
 
 ``--check`` writes nothing and exits with status 1 when something is not current.
 """

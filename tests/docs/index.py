@@ -1,6 +1,6 @@
-"""The index of docs/: every page under its kind, with its title and its first sentence.
+"""The index of docs/: every page under its category, with its title and its first sentence.
 
-A page belongs to the kind that its name begins with, so a new page comes in by itself.
+The prefix of a page's name selects its category, so a new page is listed automatically.
 """
 
 from __future__ import annotations
@@ -39,11 +39,11 @@ OTHERS = {
     "recipes.md": "change",
     "testing.md": "change",
 }
-"""These pages come first, in this order. The names of most of them do not begin with their kind."""
+"""These pages come first, in this order. Most of their names have no category prefix."""
 
 
 def pages() -> str:
-    """The lists, one for each kind."""
+    """The list of pages of each category."""
     there = {path.name: path for path in FOLDER.glob("*.md")}
     named = [there[name] for name in OTHERS if name in there]
     rest = [path for name, path in sorted(there.items()) if name not in OTHERS]

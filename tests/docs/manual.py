@@ -1,4 +1,4 @@
-"""The manual pages, from the parsers' own help: man(7), as groff and mandoc read it."""
+"""Generates the manual pages from the parsers' help, in man(7) format for groff and mandoc."""
 
 from __future__ import annotations
 
@@ -67,7 +67,7 @@ output, everything else to standard error.
 
 
 def _commands() -> Iterator[str]:
-    """Each command with what is its own; the flags of all have a section of their own."""
+    """Each command with its own flags; the common flags have a separate section."""
     for name in COMMANDS:
         page = parser_of(name).page()
         yield f".SS {_text(page.usage.removeprefix('parkingd-ctl ').replace(' [flags]', ''))}"
@@ -99,7 +99,7 @@ def _page(page: HelpPage, sections: Iterable[str]) -> str:
 
 
 def _released() -> str:
-    """The day of the newest release, from the changelog."""
+    """The date of the newest release, from the changelog."""
     changelog = (ROOT / "CHANGELOG.md").read_text(encoding="utf-8")
     found = re.search(r"^## \[[\d.]+\] - ([\d-]+)$", changelog, re.MULTILINE)
     assert found is not None
@@ -107,7 +107,7 @@ def _released() -> str:
 
 
 def _flags(page: HelpPage) -> Iterator[str]:
-    """Every section but that of the commands; the exit status comes last in each page."""
+    """Every section except the commands and the exit status, which comes last on each page."""
     for section in page.sections:
         if section.title != COMMANDS_TITLE:
             yield from _section(section.title, _listed(section.entries))
@@ -141,12 +141,12 @@ def _examples(examples: Iterable[Example]) -> Iterator[str]:
 
 
 def _lines(text: str) -> Iterator[str]:
-    """Prose; none of its lines begins with what would be a request."""
+    """Wrap prose so that no line begins with a roff control character."""
     for line in textwrap.wrap(_text(text), 80, break_on_hyphens=False, break_long_words=False):
         yield f"\\&{line}" if line.startswith(".") else line
 
 
 def _text(text: str) -> str:
-    """Nothing in it is a request or an escape; a hyphen can be copied and pasted as one."""
+    """Escape roff requests and backslashes, and keep hyphens as ASCII for copy and paste."""
     escaped = text.replace("\\", "\\e").replace("-", "\\-").replace('"', "\\(dq")
     return escaped.replace("~", "\\(ti").replace("^", "\\(ha").replace("'", "\\(aq")

@@ -1,7 +1,7 @@
-"""Every kind of JSON object, as the program makes it: one example each, with a fixed content.
+"""Generates the JSON reference: one fixed example of every kind of object.
 
-The answers are those of the stand-in node of the adapters' tests. So this page is also a golden
-form of what scripts are written against: a field that changes its name shows as a difference.
+The responses come from the stand-in node of the adapter tests. The page therefore also serves as a
+golden file of the JSON interface: a renamed field shows up as a difference.
 """
 
 from __future__ import annotations
@@ -31,10 +31,10 @@ _COMMANDS = {
     "set_mode": "gate",
     "set_reread_seconds": "set reread-seconds",
 }
-"""Verb of the control socket -> the command that people type, where it has other words."""
+"""Verb of the control socket -> its command, where the two differ."""
 
 _NOT_SHOWN = ("EventList",)
-"""It has a page of its own."""
+"""Documented on a separate page."""
 
 
 def kinds() -> str:
@@ -51,7 +51,7 @@ def kinds() -> str:
         commands = ", ".join(f"`{verb}`" for verb in dict.fromkeys(verbs[kind]))
         asked = "a command that fails" if kind == "Error" else commands
         shown = json.dumps(found[kind], indent=2, sort_keys=True, ensure_ascii=False)
-        shown = shown.replace("\\u001b[2J", "")  # A stranger's, to try what a terminal is shown.
+        shown = shown.replace("\\u001b[2J", "")  # The stand-in's test of terminal escaping.
         lines += ["", f"## {kind}", "", f"The answer to {asked}.", "", "```json", shown, "```"]
     return "\n".join(lines).lstrip("\n")
 

@@ -1,7 +1,7 @@
-"""The parts of docs/ that are made from the program, and the code that makes each.
+"""The generated parts of docs/, and the generator of each.
 
-Manual pages and pictures are made as a whole. The pages of the reference are written by hand but
-for what stands between two marks, which is made.
+Manual pages and pictures are generated whole. Reference pages are written by hand, except for the
+text between two markers.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ END = "<!-- end of what is made -->\n"
 def _inserted(
     path: str, make: Callable[[], str], begin: str = BEGIN, end: str = END
 ) -> Callable[[], str]:
-    """The page with what is made between its marks."""
+    """A generator of the page, with the text between its markers replaced."""
 
     def page() -> str:
         before, _, rest = (ROOT / path).read_text(encoding="utf-8").partition(begin)

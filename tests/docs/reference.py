@@ -1,4 +1,4 @@
-"""The two pages of the reference that follow the parsers and the options."""
+"""Generates the references of commands and configuration from the parsers and the options."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ _OWN = ("Arguments", "Flags")
 
 
 def commands() -> str:
-    """Every command of parkingd-ctl, and what all share."""
+    """Every command of parkingd-ctl, and the common flags."""
     page = overview_page()
     first, *others = page.sections
     lines = ["| command | does |", "|---|---|"]
@@ -60,7 +60,7 @@ def _table(entries: Iterable[Entry]) -> Iterator[str]:
 
 
 def configuration() -> str:
-    """Every setting of `parkingd`: where it can be said, and what holds when nobody says it."""
+    """Every setting of `parkingd`, with its key, flag, variable and default."""
     shown = {
         entry.flags.split()[0] for section in help_page().sections for entry in section.entries
     }
@@ -85,5 +85,5 @@ def _cell(text: str) -> str:
 
 
 def _markdown(text: str) -> str:
-    """Names of folders and records as code, so that Markdown reads nothing into them."""
+    """Format paths and DNS names as code, so that Markdown does not interpret them."""
     return re.sub(r"(\S*[$_<>~]\S*?)([,.]?)(?= |$)", r"`\1`\2", text)

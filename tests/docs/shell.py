@@ -1,4 +1,4 @@
-"""What of a shell's line or script is a command of ours."""
+"""Extracts the calls of parkingd's programs from shell lines and scripts."""
 
 from __future__ import annotations
 
@@ -7,18 +7,18 @@ import shlex
 from collections.abc import Iterator
 
 _BEYOND = re.compile(r"\s(?:\d?>>?|<|\|)(?:\s|&|/dev/null)")
-"""From here on it is the shell's: a redirection or a pipe."""
+"""The start of a redirection or a pipe, where the program's arguments end."""
 
 _VARIABLE = re.compile(r"\$\{?\w+\}?|\$[*@?]")
 
 
 def typed(line: str) -> list[str]:
-    """The words that the program gets."""
+    """The words of a shell line that are passed to the program."""
     return shlex.split(_BEYOND.split(line, maxsplit=1)[0])
 
 
 def calls(script: str, program: str) -> Iterator[list[str]]:
-    """Every call of the program in a script for bash; 1 stands for each variable."""
+    """Every call of the program in a bash script, with each variable replaced by 1."""
     joined = re.sub(r"\\\n\s*", "", script)
     for line in joined.splitlines():
         if line.lstrip().startswith("#"):

@@ -1,4 +1,4 @@
-"""The examples are scripts in a folder, not a package: their folder is where they import from."""
+"""The examples are scripts, not a package, so their folder is added to the import path."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A day's figures become movements that add up to them, and the same ones whenever asked."""
+"""The movements generated from a day's figures add up to them, and are deterministic."""
 
 from __future__ import annotations
 
@@ -64,7 +64,7 @@ def test_a_negative_figure_is_more_cars_than_spaces(tmp_path: Path) -> None:
     assert only.occupied == 431
 
 
-def test_more_free_spaces_than_there_are_mean_that_nobody_is_inside(tmp_path: Path) -> None:
+def test_more_free_spaces_than_spaces_mean_an_empty_lot(tmp_path: Path) -> None:
     file = tmp_path / "day.csv"
     file.write_text("timestamp,free_spaces\n2025-12-20T03:00:01+00:00,405\n")
     (only,) = read_day(file, 401)
@@ -99,7 +99,7 @@ def test_movements_of_one_step_are_of_different_cars_in_one_direction(day: str) 
 
 
 @every_day
-def test_nobody_leaves_at_once_while_somebody_else_can(day: str) -> None:
+def test_a_car_does_not_leave_right_after_entering_while_another_car_can(day: str) -> None:
     since: dict[str, datetime] = {}
     for step in steps_of(readings_of(day), seed=1):
         at = step.reading.at
@@ -111,7 +111,7 @@ def test_nobody_leaves_at_once_while_somebody_else_can(day: str) -> None:
             assert at - since.pop(each.plate) >= STAY_MIN or not somebody_can
 
 
-def test_some_cars_come_back_and_none_at_once() -> None:
+def test_some_cars_come_back_but_none_immediately() -> None:
     left: dict[str, datetime] = {}
     away: list[timedelta] = []
     for step in steps_of(readings_of("trier"), seed=1):
@@ -136,7 +136,7 @@ def test_no_request_id_is_used_twice() -> None:
     assert {len(each.request) for each in movements} == {16}
 
 
-def test_a_seed_gives_the_same_day_again_and_another_seed_another_day() -> None:
+def test_the_seed_determines_the_day() -> None:
     readings = readings_of("ulm")
     once, again, other = (list(steps_of(readings, seed)) for seed in (1, 1, 2))
     assert once == again
@@ -185,7 +185,7 @@ def test_every_movement_of_the_day_is_in_one_of_its_hours(day: str) -> None:
 # --- the table -------------------------------------------------------------------------------
 
 
-def test_a_row_has_the_operators_figure_ours_and_the_difference_under_its_heading() -> None:
+def test_a_row_has_the_operators_figure_our_count_and_the_difference() -> None:
     hour = hours_of(list(steps_of([reading(0, 0, 1, 3), reading(6, 30, 1, 381)], seed=1)))[7]
     row = hour_row(hour, lot(379, 401, "almost_full"))
     assert row == ("07:00", 381, 379, -2, "almost_full")
@@ -196,7 +196,7 @@ def test_a_row_has_the_operators_figure_ours_and_the_difference_under_its_headin
         assert table_line(row)[end] == " "
 
 
-def test_a_row_says_by_how_much_the_lot_is_overbooked() -> None:
+def test_a_row_shows_by_how_much_the_lot_is_overbooked() -> None:
     hour = hours_of(list(steps_of([reading(0, 0, 1, 431)], seed=1)))[0]
     row = hour_row(hour, lot(431, 401, "full"))
     assert (row.difference, row.lot) == (0, "overbooked by 30")

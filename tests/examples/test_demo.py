@@ -1,4 +1,4 @@
-"""The demonstration in a terminal: it is shown, a daemon dies, and nothing is left of it."""
+"""The demo in a terminal: the dashboard is shown, a daemon is killed, and all is cleaned up."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ PATIENCE_S = 60.0
 
 
 class Window:
-    """A terminal of 80x24 in which the demonstration runs, with a session of its own."""
+    """An 80x24 terminal that runs the demo in its own session."""
 
     def __init__(self, *arguments: str) -> None:
         self._leader, follower = pty.openpty()
@@ -54,7 +54,7 @@ class Window:
                 self.screen.feed(os.read(self._leader, 65_536))
             except BlockingIOError:
                 time.sleep(0.02)
-            except OSError:  # Nobody has the other end any more.
+            except OSError:  # The other end is closed.
                 self.process.wait(PATIENCE_S)
                 assert holds(), f"not {what}:\n{self.screen.text}"
 
@@ -70,7 +70,7 @@ def start(*arguments: str, **options: Any) -> subprocess.Popen[str]:
 
 
 def end(process: subprocess.Popen[str]) -> None:
-    """Whatever is left of its session."""
+    """Kill the remaining processes of its session."""
     for pid in session_of(process):
         os.kill(pid, signal.SIGKILL)
     process.wait()
@@ -97,7 +97,7 @@ def folder_of(process: subprocess.Popen[str]) -> Path | None:
     return next((home.parent for home in homes if home.parent.name.startswith("parkingd-")), None)
 
 
-def test_the_demonstration_shows_daemons_that_die_and_ctrl_c_leaves_nothing_behind() -> None:
+def test_the_demo_shows_daemons_being_killed_and_cleans_up_after_ctrl_c() -> None:
     window = Window("--kill-every", "3")
     try:
         window.until(lambda: "1 dead" in window.screen.text, "shown with a dead member")
@@ -117,7 +117,7 @@ def test_the_demonstration_shows_daemons_that_die_and_ctrl_c_leaves_nothing_behi
 
 
 @pytest.mark.parametrize(("term", "is_shown"), [("xterm", True), ("dumb", False), ("", False)])
-def test_a_terminal_that_cannot_move_its_cursor_is_told_in_words(
+def test_a_terminal_without_cursor_movement_gets_plain_text(
     monkeypatch: pytest.MonkeyPatch, term: str, is_shown: bool
 ) -> None:
     leader, follower = os.openpty()
@@ -129,7 +129,7 @@ def test_a_terminal_that_cannot_move_its_cursor_is_told_in_words(
 
 
 class FakeNodes(LaneComputers):
-    """Admits a car while fewer than its spaces are taken, and takes note of who dies."""
+    """Admits cars while spaces are free, and records which nodes are killed."""
 
     def __init__(self, spaces: int) -> None:
         self.spaces = spaces
@@ -159,7 +159,7 @@ class FakeNodes(LaneComputers):
 
 
 class FakeDashboard(Dashboard):
-    """Nobody looks, nobody waits, and after so many waits somebody leaves."""
+    """A dashboard that draws nothing, never sleeps, and quits after a given number of waits."""
 
     def __init__(self, waits: int) -> None:
         self.is_shown = True
@@ -179,7 +179,7 @@ def show_of(nodes: FakeNodes, waits: int = 100_000, seconds: float | None = None
     return show
 
 
-def test_a_show_ends_with_the_day_and_daemons_die_in_turn_meanwhile() -> None:
+def test_the_demo_ends_with_the_day_and_kills_the_daemons_in_turn() -> None:
     nodes = FakeNodes(spaces=300)
     show = show_of(nodes)
     first = [("killed", "gary"), ("started", "gary"), ("killed", "harry"), ("started", "harry")]
@@ -190,9 +190,9 @@ def test_a_show_ends_with_the_day_and_daemons_die_in_turn_meanwhile() -> None:
     assert f"{show.turned_away:,} were turned away; daemons killed: " in show.summary()
 
 
-def test_a_show_ends_in_time_or_when_somebody_leaves() -> None:
+def test_the_demo_ends_at_its_time_limit_or_when_the_user_quits() -> None:
     in_time = show_of(FakeNodes(404), seconds=15.0)
-    assert in_time.summary().endswith("; daemons killed: 1")  # And it is not back yet.
+    assert in_time.summary().endswith("; daemons killed: 1")  # It has not restarted yet.
     left = show_of(FakeNodes(404), waits=30)
     assert 0 < left.came + left.left <= 30
     assert left.summary().endswith("one root on all three: the root")
@@ -210,7 +210,7 @@ def test_the_day_before_has_as_many_exits_as_entries_and_ends_now() -> None:
 
 
 @pytest.mark.parametrize("day", DAYS)
-def test_the_cars_of_the_show_are_those_of_the_day(day: str) -> None:
+def test_the_demo_uses_the_cars_of_the_day(day: str) -> None:
     park = DAYS[day]
     steps = list(steps_of(read_day(DATA / park.file, park.spaces), seed=1))
     opening, arrivals = opening_of(steps), list(arrivals_of(steps))
@@ -231,7 +231,7 @@ def test_the_cars_of_the_show_are_those_of_the_day(day: str) -> None:
         (["--day", "sunday"], "--day is trier, oldenburg or ulm"),
     ],
 )
-def test_what_makes_no_sense_is_said_before_anything_starts(
+def test_invalid_arguments_are_rejected_before_anything_starts(
     capsys: pytest.CaptureFixture[str], flags: list[str], says: str
 ) -> None:
     assert main(["demo", *flags]) == 2

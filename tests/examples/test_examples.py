@@ -1,4 +1,4 @@
-"""The examples run as a stranger runs them, and find fault where there is one."""
+"""The examples run as a new user would run them, and their own checks detect faults."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ FAKE_CTL = """#!/bin/sh
 echo asked >> "$0.count"
 echo "plate  ABC$(wc -l < "$0.count" | tr -d ' ')"
 """
-"""Its first answer is ABC1, its second ABC2."""
+"""Returns ABC1 on the first call, and ABC2 on the second."""
 
 
 def start_script(script: str, *arguments: str) -> subprocess.Popen[str]:
@@ -39,7 +39,7 @@ def start_script(script: str, *arguments: str) -> subprocess.Popen[str]:
 
 
 def finish(process: subprocess.Popen[str]) -> tuple[int, str, str]:
-    """Exit status and output. A script that hangs is asked to stop, so that it can clean up."""
+    """Return exit status and output. A script that hangs gets a signal, so that it can clean up."""
     try:
         out, err = process.communicate(timeout=RUN_S_MAX)
     except subprocess.TimeoutExpired:
@@ -52,7 +52,7 @@ def finish(process: subprocess.Popen[str]) -> tuple[int, str, str]:
 # --- the walk --------------------------------------------------------------------------------
 
 
-def test_the_walk_goes_as_the_readme_says_and_can_be_looked_at_until_ctrl_c() -> None:
+def test_the_walkthrough_matches_the_readme_and_keeps_its_daemons_until_ctrl_c() -> None:
     process = start_script("three_terminals.py", "--keep")
     try:
         said = read_until(process, "$ export PARKINGD_RUNTIME_DIR=")
@@ -83,7 +83,7 @@ def test_the_walk_goes_as_the_readme_says_and_can_be_looked_at_until_ctrl_c() ->
     assert re.search(r"^[0-9a-f]{32}  gary,harry,larry$", out, re.MULTILINE)
 
 
-def test_a_walk_that_is_told_to_stop_leaves_nothing_behind() -> None:
+def test_a_terminated_walkthrough_cleans_up() -> None:
     process = start_script("three_terminals.py")
     try:
         read_until(process, "$ parkingd-ctl")
@@ -102,7 +102,7 @@ def test_a_walk_that_is_told_to_stop_leaves_nothing_behind() -> None:
 
 
 def read_until(process: subprocess.Popen[str], wanted: str) -> list[str]:
-    """The lines up to the first that begins like this."""
+    """Read lines up to the first that starts with ``wanted``."""
     assert process.stdout is not None
     said: list[str] = []
     for line in process.stdout:
@@ -123,7 +123,7 @@ def leaves_nothing_behind(pids: list[int], runtime: Path) -> None:
     assert not runtime.parent.parent.exists()
 
 
-def test_a_reader_who_has_had_enough_ends_the_walk_without_a_word() -> None:
+def test_a_closed_output_pipe_ends_the_walkthrough_silently() -> None:
     process = start_script("three_terminals.py")
     assert process.stdout is not None
     assert process.stdout.readline().startswith("# ")
@@ -135,7 +135,7 @@ def test_a_reader_who_has_had_enough_ends_the_walk_without_a_word() -> None:
 
 
 class FakeCluster(LocalCluster):
-    """Has a `parkingd-ctl` of its own, and no daemons."""
+    """A cluster with a fake `parkingd-ctl` and no daemons."""
 
     def __init__(self, folder: Path) -> None:
         self.environment = dict(os.environ)
@@ -147,7 +147,7 @@ class FakeCluster(LocalCluster):
         return str(self._ctl)
 
 
-def test_a_wrong_answer_ends_the_walk_and_is_shown(
+def test_wrong_output_is_shown_and_ends_the_walkthrough(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     with pytest.raises(Unexpected, match="where ABC7: no 'ABC7' in it"):
@@ -155,12 +155,12 @@ def test_a_wrong_answer_ends_the_walk_and_is_shown(
     assert capsys.readouterr().out == "$ parkingd-ctl where ABC7\nplate  ABC1\n"
 
 
-def test_a_wrong_exit_status_ends_the_walk(tmp_path: Path) -> None:
+def test_a_wrong_exit_status_ends_the_walkthrough(tmp_path: Path) -> None:
     with pytest.raises(Unexpected, match="exit status 0"):
         Terminal(FakeCluster(tmp_path)).ctl("where ABC1", "ABC1", status=5)
 
 
-def test_an_answer_that_settles_is_shown_once_it_has(
+def test_polled_output_is_shown_only_once_it_matches(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     Terminal(FakeCluster(tmp_path)).ctl("vehicles", "ABC2", settles=True)
@@ -195,7 +195,7 @@ def test_a_replayed_day_has_the_operators_figure_at_the_end_of_every_hour() -> N
     assert "-- 07:45: the operator reports -30 free; the lot says overbooked by 30" in out
 
 
-def test_a_replayed_day_can_be_had_as_json() -> None:
+def test_a_replayed_day_can_be_printed_as_json() -> None:
     status, out, err = finish(start_script("replay_day.py", "ulm", "--seed", "7", "--json"))
     assert (status, err) == (0, "")
     (line,) = out.splitlines()
@@ -206,14 +206,14 @@ def test_a_replayed_day_can_be_had_as_json() -> None:
     assert re.fullmatch("[0-9a-f]{32}", result["root"])
 
 
-def test_an_unknown_day_is_answered_with_those_there_are() -> None:
+def test_an_unknown_day_gives_an_error_that_lists_the_known_days() -> None:
     status, out, err = finish(start_script("replay_day.py", "ghent"))
     assert (status, out) == (2, "")
     assert "there is no day 'ghent'; the days are trier, oldenburg, ulm" in err
 
 
 class FakeNodes(LaneComputers):
-    """Three nodes that answer as they are told to."""
+    """Three nodes with canned responses."""
 
     def __init__(self, answers: dict[str, list[str]], inside: int) -> None:
         self.answers = answers
@@ -246,20 +246,20 @@ class FakeNodes(LaneComputers):
         (["A1", "B2", "B2"], "and 1 twice"),
     ],
 )
-def test_a_node_with_a_car_too_few_or_too_many_is_found(harrys: list[str], complaint: str) -> None:
+def test_a_node_with_a_missing_or_extra_car_is_detected(harrys: list[str], complaint: str) -> None:
     nodes = FakeNodes({"larry": ["A1", "B2"], "gary": ["A1", "B2"], "harry": harrys}, inside=2)
     with pytest.raises(Unexpected, match=complaint):
         nodes.check_cars({"A1", "B2"})
 
 
-def test_replicas_that_stay_different_are_found(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_replicas_that_stay_different_are_detected(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("parkingd.cli.demo.lane_computers.AGREE_S_MAX", 0.0)
     nodes = FakeNodes({"larry": [], "gary": [], "harry": []}, inside=0)
     with pytest.raises(Unexpected, match="the replicas are not identical"):
         nodes.root()
 
 
-def test_an_occupancy_that_is_not_the_operators_ends_the_replay() -> None:
+def test_an_occupancy_that_differs_from_the_operators_ends_the_replay() -> None:
     park = CarPark("Nowhere", "ulm-salzstadel-2022-12-17.csv", 404)
     hours = hours_of(list(steps_of(read_day(DATA / park.file, park.spaces), seed=1)))
     nodes = FakeNodes({"larry": [], "gary": [], "harry": []}, inside=5)

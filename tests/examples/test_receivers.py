@@ -38,7 +38,7 @@ def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
 
 @pytest.fixture(scope="module")
 def gary(cluster: Cluster) -> Daemon:
-    """A daemon at which one car has come and gone, before everything else."""
+    """A daemon whose first two car events are the entry and the exit of one car."""
     gary = cluster.start("gary", "--spaces", 10_000)
     gary.wait_for("gates=4")
     gary.read("enter", "KA-PI 314", 2)
@@ -47,7 +47,7 @@ def gary(cluster: Cluster) -> Daemon:
 
 
 def start(socket_path: Path, script: str, *words: str) -> subprocess.Popen[str]:
-    """As a service would: with the daemon's socket in its environment."""
+    """Start a script as a service would, with the daemon's socket in its environment."""
     search_path = f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}"
     return subprocess.Popen(
         [str(EXAMPLES / script), *words],
@@ -80,7 +80,7 @@ def test_the_barrier_opens_for_cars_of_its_own_gate(gary: Daemon, tmp_path: Path
         cars = iter(range(1_000))
 
         def come() -> bool:
-            """Until the relay is there, nobody opens anything."""
+            """Admit a car. Cars admitted before the relay has started open no barrier."""
             number = next(cars)
             gary.read("enter", f"OTHER{number}", 2)
             gary.read("enter", f"OWN{number}", 1)
@@ -93,7 +93,7 @@ def test_the_barrier_opens_for_cars_of_its_own_gate(gary: Daemon, tmp_path: Path
     assert all(plate.startswith("OWN") for plate in opened.read_text().split())
 
 
-def test_a_car_that_is_told_late_opens_no_barrier(tmp_path: Path) -> None:
+def test_a_late_event_opens_no_barrier(tmp_path: Path) -> None:
     opened = tmp_path / "opened"
     with journal_daemon(tmp_path) as daemon:
         relay = start(daemon.path, "barrier_relay.sh", "1", "touch", str(opened))
@@ -108,7 +108,7 @@ def test_a_car_that_is_told_late_opens_no_barrier(tmp_path: Path) -> None:
 
 
 class Receiver(HTTPServer):
-    """Refuses what comes first, and takes the rest."""
+    """Rejects the first request, and accepts the rest."""
 
     def __init__(self) -> None:
         super().__init__(("127.0.0.1", 0), _Request)
@@ -183,7 +183,7 @@ def test_the_bridge_publishes_every_event_on_a_broker(gary: Daemon) -> None:
         until(lambda: accepts(port), "the broker listens", PATIENCE_S)
         ask = ["mosquitto_sub", "-h", "127.0.0.1", "-p", str(port), "-i", "test", "-c", "-q", "1"]
         ask += ["-t", "parkingd/#", "-W", str(int(PATIENCE_S))]
-        subprocess.run([*ask, "-E"], check=True)  # From now on the broker keeps what comes.
+        subprocess.run([*ask, "-E"], check=True)  # From now on the broker queues messages.
         bridge = start(gary.control, "mqtt_bridge.sh", f"127.0.0.1:{port}", *FIRST_CAR, "2")
         assert bridge.communicate(timeout=PATIENCE_S) == ("", "")
         told = subprocess.run([*ask, "-C", "2", "-v"], check=True, capture_output=True, text=True)

@@ -1,12 +1,11 @@
-"""A cable between two daemons of one machine that a test can cut.
+"""A TCP proxy between two local daemons, with which a test partitions them.
 
-Linux answers on all of 127.0.0.0/8. One daemon listens on 127.0.0.2, the other on 127.0.0.3, and
-each knows the other only as 127.0.0.1 at the same port: there this forwarder listens, and what
-comes in for a port goes to the daemon that has it. So does what they say about where they can be
-reached, because a peer is dialled back at the address it came from.
+Linux routes all of 127.0.0.0/8 to loopback. One daemon listens on 127.0.0.2, the other on
+127.0.0.3, and each knows the other only as 127.0.0.1 at the same port. The proxy listens there and
+forwards each port to the daemon that owns it. Connections in the reverse direction also pass the
+proxy, because a peer is dialled back at the address it came from.
 
-A cut cable is silent, as one is: what was open hangs up, what is new is accepted and never
-answered.
+During a partition, open connections are closed, and new ones are accepted but get no data.
 """
 
 from __future__ import annotations
@@ -24,7 +23,7 @@ BLOCK_BYTES = 65_536
 
 
 class Cable:
-    """Runs in a thread of its own until it is closed."""
+    """The proxy. It runs in its own thread until it is closed."""
 
     def __init__(self) -> None:
         self.first_port, self.second_port = free_port(2), free_port(2)
@@ -52,21 +51,21 @@ class Cable:
 
     @property
     def first(self) -> tuple[str, ...]:
-        """Flags of the one daemon; it waits to be dialled."""
+        """The flags of the daemon that waits to be dialled."""
         return ("--host", FIRST_HOST, "--port", str(self.first_port))
 
     @property
     def second(self) -> tuple[str, ...]:
-        """Flags of the other, which dials."""
+        """The flags of the daemon that dials."""
         peer = f"{CABLE_HOST}:{self.first_port}"
         return ("--host", SECOND_HOST, "--port", str(self.second_port), "--peer", peer)
 
     def cut(self) -> None:
-        """From now on nothing passes."""
+        """Start the partition."""
         self._do(self._set(whole=False))
 
     def mend(self) -> None:
-        """New connections pass again."""
+        """Heal the partition: new connections are forwarded again."""
         self._do(self._set(whole=True))
 
     def _do(self, work: Coroutine[Any, Any, None]) -> None:

@@ -1,4 +1,4 @@
-"""The clusters of `tests/daemon`, for daemons in trouble."""
+"""The cluster fixtures of `tests/daemon`, for the fault tests."""
 
 from __future__ import annotations
 

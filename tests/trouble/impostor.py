@@ -1,7 +1,7 @@
-"""A node made by hand: it has the cookie, or another, and says what it likes.
+"""A fake peer that sends arbitrary frames, with the right cookie or a wrong one.
 
-It binds a ROUTER and a PUB as a daemon does, can be greeted and dialled, and answers hellos with
-whatever the test gives it.
+It binds a ROUTER and a PUB socket as a daemon does, accepts connections, and replies to hellos with
+the frame that the test supplies.
 """
 
 from __future__ import annotations
@@ -58,7 +58,7 @@ class Impostor:
         return socket
 
     def connected(self, kind: int, port: int) -> zmq.Socket[bytes]:
-        """A socket that joins a daemon's port as a client."""
+        """A client socket connected to a daemon's port."""
         socket = self._context.socket(kind)
         socket.setsockopt(zmq.CURVE_PUBLICKEY, self._keys.public_z85)
         socket.setsockopt(zmq.CURVE_SECRETKEY, self._keys.secret_z85)
@@ -69,7 +69,7 @@ class Impostor:
         return socket
 
     def frame(self, message: Message) -> bytes:
-        """A message of this node."""
+        """Encode a message from this peer."""
         return encode(
             message,
             cluster=self.cluster,
@@ -79,25 +79,25 @@ class Impostor:
         )
 
     def foreign_frame(self, wire: int = 2) -> bytes:
-        """What a node of another wire version may send: nothing after the number is known."""
+        """A frame of another wire version, whose content after the version number is opaque."""
         frame: bytes = msgpack.packb([wire, 1, self.cluster, NAME, {"new": "form"}])
         return frame
 
     def hello(self, lot: bytes | None, *, answer: bool) -> bytes:
-        """A good hello of this node."""
+        """A valid hello from this peer."""
         wall_ms = int(time.time() * 1_000)
         return self.frame(
             Hello(answer, lot, self.port, self.port + 1, wall_ms, (), True, "handmade", True, ())
         )
 
     def decode(self, frame: bytes) -> Decoded:
-        """What a daemon said; WireError when that is no message."""
+        """Decode a frame of the daemon. Raises WireError if it is malformed."""
         return decode_untrusted(frame, cluster=self.cluster)
 
     def serve_until(
         self, condition: Callable[[], object], answer: bytes, timeout_s: float = 10.0
     ) -> None:
-        """Give this answer to whoever asks, until the condition holds."""
+        """Reply to every request with this frame until the condition holds."""
         deadline_s = time.monotonic() + timeout_s
         while not condition():
             assert time.monotonic() < deadline_s, "the condition never held"

@@ -1,4 +1,4 @@
-"""A daemon that is asked more than it can answer goes on telling the others that it lives."""
+"""A daemon that is overloaded with requests keeps sending heartbeats."""
 
 from __future__ import annotations
 
@@ -13,12 +13,12 @@ from parkingd.adapters.control.control_wire import Request, decode_reply, encode
 from tests.daemon.harness import PATIENCE_S, Cluster, Daemon
 
 FLOOD_S = 4.0
-"""Twice the silence after which a member is dead."""
+"""Twice the timeout after which a silent member is declared dead."""
 
 CLIENTS = 40
 PIPELINED = 8
-"""Requests of each client on their way at any time: as many as the daemon answers without letting
-answers wait, so that it is the requests that wait, and every turn of its loop has some."""
+"""Requests in flight per client: as many as the daemon serves without queueing responses, so that
+every iteration of its loop has requests waiting."""
 
 ROWS = 100
 IMPORT = encode_request(
@@ -34,8 +34,8 @@ IMPORT = encode_request(
         int(PATIENCE_S * 1_000),
     )
 )
-"""An import that records its rows once and is repeated then: much more work for the daemon than
-for a client that sends the same frame again and again, and nothing for the disk."""
+"""An import that is recorded once and then retried. Each retry costs the daemon much more than the
+client, which resends the same frame, and writes nothing to disk."""
 
 
 @contextmanager
@@ -52,7 +52,7 @@ def clients_of(path: Path) -> Iterator[list[zmq.Socket[bytes]]]:
 
 
 def flood(sockets: list[zmq.Socket[bytes]], seconds: float) -> int:
-    """Ask again at once for each answer; how many answers there were."""
+    """Send a new request for each response, and return the number of responses."""
     answered = 0
     poller = zmq.Poller()
     for socket in sockets:
@@ -72,18 +72,18 @@ def flood(sockets: list[zmq.Socket[bytes]], seconds: float) -> int:
 
 
 def times_said(peer: Daemon, event: str, other: Daemon) -> int:
-    """How often this peer's log says so of the other."""
+    """The number of this peer's log records of this event about the other daemon."""
     return sum(1 for record in peer.events(event) if record["member"] == other.name)
 
 
-def test_a_loop_that_never_idles_still_tells_the_others_that_it_lives(cluster: Cluster) -> None:
-    """The timer was made anew in every turn of the loop, and so it never came."""
+def test_a_loop_that_never_idles_still_sends_heartbeats(cluster: Cluster) -> None:
+    """A timer that is rearmed in every iteration of a busy loop would never fire."""
     gary, diane, joe = cluster.start_all("gary", "diane", "joe")
     with clients_of(gary.control) as sockets:
         answered = flood(sockets, FLOOD_S)
     assert answered > CLIENTS * PIPELINED, "more than were on their way at once"
     for peer in (diane, joe):
-        # A machine with too much to do may hold a process up for a second, but not again and again.
+        # An overloaded machine may stall a process for a second, but not repeatedly.
         assert times_said(peer, "member_suspect", gary) <= 1
         assert times_said(peer, "member_dead", gary) == 0
         states = {item["name"]: item["state"] for item in peer.read("members")["items"]}

@@ -1,4 +1,4 @@
-"""Nodes that are killed, frozen or switched off together: what was acknowledged stays."""
+"""Acknowledged writes survive when nodes are killed, frozen or all switched off together."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ CARS_BEFORE_THE_KILL = 300
 
 
 class Driver(threading.Thread):
-    """A lane: tracks one car after the other and remembers the acknowledged ones."""
+    """A lane that tracks cars in sequence and remembers the acknowledged ones."""
 
     def __init__(self, daemon: Daemon, prefix: str) -> None:
         super().__init__(daemon=True)
@@ -62,7 +62,7 @@ def test_a_node_killed_under_load_loses_nothing_that_it_acknowledged(cluster: Cl
 
 
 def cars(daemon: Daemon) -> list[dict[str, Any]]:
-    """All that is recorded of each car inside, by plate."""
+    """The record of each car inside, by plate."""
     return sorted(daemon.read("vehicles")["items"], key=lambda car: str(car["plate"]))
 
 
@@ -107,8 +107,8 @@ def test_a_frozen_node_is_declared_dead_and_catches_up_when_it_thaws(cluster: Cl
     assert diane.plates() == ["DURING1"]
 
 
-def test_a_node_that_joined_a_moment_ago_goes_on_when_the_other_leaves(cluster: Cluster) -> None:
-    """It need not wait for anybody: the one who knew it has said so before it left."""
+def test_a_node_that_has_just_joined_keeps_serving_when_the_other_leaves(cluster: Cluster) -> None:
+    """The joiner need not wait: the other node confirmed that it knows it before leaving."""
     gary, diane = cluster.start("gary"), cluster.start("diane")
     diane.wait_for("members=2", "synced")
     gary.stop()
@@ -128,7 +128,7 @@ def test_a_node_that_never_recorded_anything_serves_alone_after_a_restart(
     assert diane.read("exit", "BYGARY1", 1)["matched"] == "exact"
 
 
-def test_nodes_record_their_first_cars_as_soon_as_they_say_that_they_are_ready(
+def test_nodes_record_cars_as_soon_as_they_report_ready(
     cluster: Cluster,
 ) -> None:
     """A joiner need not wait for the next exchange."""

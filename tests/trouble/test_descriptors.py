@@ -1,4 +1,4 @@
-"""A daemon that can open no further file or connection goes on, and says so."""
+"""A daemon that runs out of file descriptors keeps running and shows a warning."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ pytestmark = pytest.mark.skipif(
 
 @contextmanager
 def without_descriptors(daemon, more=None):
-    """``more``: so many beyond those that are open; None: not even those that are closed later."""
+    """Limit the daemon to ``more`` further descriptors. With None, even closed ones are lost."""
     pid = daemon.process.pid
     limit = 3 if more is None else len(os.listdir(f"/proc/{pid}/fd")) + more
     limits = resource.prlimit(pid, resource.RLIMIT_NOFILE)
@@ -61,7 +61,7 @@ def test_clients_leave_descriptors_for_a_new_member(cluster):
 
 
 @pytest.mark.parametrize("more", [None, -8, -6, -5, -4])
-def test_a_member_that_restarts_meanwhile_is_met_afterwards(cluster, more):
+def test_a_member_that_restarts_during_the_shortage_reconnects_afterwards(cluster, more):
     """A link takes four descriptors, and each of them may be the first that is missing."""
     gary, diane = cluster.start_all("gary", "diane")
     with closing(gary.client()) as client:

@@ -1,4 +1,4 @@
-"""Daemons that nobody told where the others are."""
+"""Discovery of daemons that have no configured peers."""
 
 from __future__ import annotations
 
@@ -69,7 +69,7 @@ def test_three_machines_of_one_lan_find_each_other_by_mdns_alone(
         assert not daemon.events("mdns_blocked")
     found = [item for daemon in started for item in daemon.read("discover")["items"]]
     assert {item["state"] for item in found} == {"connected"}
-    # A node that was greeted before its source found the other knows it by that greeting.
+    # A node that got a hello before discovery found the sender lists the hello as the source.
     sources = {item["source"].split()[0] for item in found}
     assert {"mdns"} <= sources <= {"mdns", "hello", "from"}
     assert len({daemon.read("lot")["lot"] for daemon in started}) == 1
@@ -91,10 +91,10 @@ def test_a_daemon_of_another_cluster_shows_in_discover_by_mdns(
     assert len(gary.told("mdns_other_cluster")) == 1
 
 
-def test_without_multicast_the_daemons_of_one_machine_find_each_other_and_say_so(
+def test_without_multicast_local_daemons_find_each_other_and_report_the_mdns_failure(
     cluster: Cluster, network: Network
 ) -> None:
-    """Somebody else holds the mDNS port and does not share it."""
+    """Another process holds the mDNS port exclusively."""
     machine = network.add_machine(plugged=False).prefix
     block = (
         "import socket, time; s = socket.socket(socket.AF_INET, socket.SOCK_DGRAM);"
@@ -117,7 +117,7 @@ def test_without_multicast_the_daemons_of_one_machine_find_each_other_and_say_so
 
 
 class Screen:
-    """What a person sees who starts the daemon in a terminal."""
+    """The terminal output of a daemon."""
 
     def __init__(self, cluster: Cluster, *flags: str) -> None:
         self._master, slave = pty.openpty()
@@ -190,7 +190,7 @@ def test_on_a_terminal_the_banner_names_the_node_and_the_nodes_that_it_found(
         log = screen.read_until(r"^\d\d:\d\d:\d\d\.\d{3} \S*INFO\S* .*member_found member=diane")
         assert "{" not in log[0]
 
-        screen.type(b"\x03")  # Ctrl-C leaves in good order.
+        screen.type(b"\x03")  # Ctrl-C shuts it down gracefully.
         screen.read_until(r"left")
         assert screen.process.wait(10.0) == 0
         assert "Traceback" not in screen.text
@@ -198,7 +198,7 @@ def test_on_a_terminal_the_banner_names_the_node_and_the_nodes_that_it_found(
         screen.close()
 
 
-def test_on_a_terminal_an_ephemeral_node_says_that_it_keeps_nothing(cluster: Cluster) -> None:
+def test_on_a_terminal_an_ephemeral_node_warns_that_it_stores_nothing(cluster: Cluster) -> None:
     screen = Screen(cluster, "--name", "gary", "--ephemeral")
     try:
         screen.read_until(r"^ *data +nothing is kept on disk$")
@@ -207,7 +207,7 @@ def test_on_a_terminal_an_ephemeral_node_says_that_it_keeps_nothing(cluster: Clu
         screen.close()
 
 
-def test_the_banner_shows_the_lot_that_is_there_and_where_a_browser_finds_it(
+def test_the_banner_shows_the_existing_lot_and_the_url_of_the_page(
     cluster: Cluster,
 ) -> None:
     cluster.start("gary").stop()

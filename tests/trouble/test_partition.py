@@ -1,4 +1,4 @@
-"""Two daemons that cannot talk for a while, and what they make of it when they can again."""
+"""Two daemons are partitioned for a while, and converge afterwards."""
 
 from __future__ import annotations
 
@@ -25,12 +25,12 @@ def lot(daemon: Daemon) -> dict[str, Any]:
     return {key: shown[key] for key in ("inside", "conflicts", "conflict_plates")}
 
 
-def test_what_each_side_of_a_partition_recorded_is_on_both_when_it_heals(
+def test_both_sides_have_all_writes_after_a_partition_heals(
     cluster: Cluster, cable: Cable
 ) -> None:
-    """A car that entered here and left there is gone. A car that left and came back is inside. A
-    car that entered on both sides is a conflict, and a request repeated on the other side is
-    not."""
+    """A car that entered on one side and left on the other is gone. A car that left and came back
+    is inside. A car that entered on both sides is a conflict, but a request that was retried on the
+    other side is not."""
     first = cluster.start("first", *cable.first, apart=True)
     second = cluster.start("second", *cable.second, apart=True)
     ends = (first, second)
@@ -76,8 +76,8 @@ def test_what_each_side_of_a_partition_recorded_is_on_both_when_it_heals(
         assert lot(daemon) == {"inside": 1, "conflicts": 0, "conflict_plates": []}
 
 
-def test_what_was_recorded_alone_survives_a_stop_of_both_and_meets(cluster: Cluster) -> None:
-    """They never run together after the car entered: its exit was recorded without it."""
+def test_writes_made_alone_survive_a_stop_of_both_nodes_and_then_merge(cluster: Cluster) -> None:
+    """The nodes do not run together after the entry, so the exit is recorded without it."""
     first, second = cluster.start_all("first", "second")
     first.read("track", "WARM1", 1)
     second.read("track", "WARM2", 1)
@@ -95,7 +95,7 @@ def test_what_was_recorded_alone_survives_a_stop_of_both_and_meets(cluster: Clus
     assert first.plates() == second.plates() == ["WARM1", "WARM2"]
 
 
-def test_when_two_lots_meet_the_older_stays_and_every_car_of_both_is_there_once(
+def test_when_two_lots_merge_the_older_survives_with_every_car_of_both_once(
     cluster: Cluster,
 ) -> None:
     started = [cluster.start(name, apart=True, lot=False) for name in ("north", "south")]
@@ -147,7 +147,7 @@ def test_a_member_is_forgotten_only_when_it_is_dead(cluster: Cluster) -> None:
     assert gary.plates() == []
 
 
-def test_what_a_forgotten_member_brings_when_it_returns_is_taken(cluster: Cluster) -> None:
+def test_the_events_of_a_forgotten_member_are_accepted_when_it_returns(cluster: Cluster) -> None:
     gary, joe = cluster.start_all("gary", "joe")
     joe.read("track", "SENT1", 1)
     agree([gary, joe])

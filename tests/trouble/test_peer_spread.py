@@ -1,4 +1,4 @@
-"""One known peer is enough: a hello passes on where the others are."""
+"""One known peer is enough: a hello carries the addresses of the other members."""
 
 from __future__ import annotations
 
@@ -6,8 +6,8 @@ from tests.daemon.harness import Cluster
 from tests.polling import until
 
 
-def test_a_node_that_is_told_of_one_peer_finds_all(cluster: Cluster) -> None:
-    """Each in a runtime directory of its own, so that only --peer can bring them together."""
+def test_a_node_configured_with_one_peer_finds_all(cluster: Cluster) -> None:
+    """Each node has its own runtime directory, so that only --peer can connect them."""
     gary = cluster.start("gary", apart=True)
     port = gary.read("members")["items"][0]["address"].rpartition(":")[2]
     others = [

@@ -1,4 +1,4 @@
-"""Daemons that only a name server can bring together."""
+"""Discovery through DNS SRV records only."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ srv.ALONE_INTERVAL_S, srv.INTERVAL_S = 0.5, 2.0
 from parkingd.cli.parkingd import main
 sys.exit(main())
 """
-"""The daemon, but a look-up ends after 1 s, not 5, and the next follows after 2 s, not 10."""
+"""The daemon with a lookup timeout of 1 s instead of 5, and an interval of 2 s instead of 10."""
 
 
 @pytest.fixture
@@ -34,7 +34,7 @@ def stub() -> Iterator[DnsStub]:
 
 
 def start(cluster: Cluster, stub: DnsStub, name: str) -> Daemon:
-    """Alone in its runtime directory, without mDNS, and asking the stub; it has no lot yet."""
+    """Start a daemon whose only source of peers is the stub name server. It has no lot yet."""
     server = f"127.0.0.1:{stub.port}"
     command = (sys.executable, "-c", HURRIED)
     flags = ("--srv", SERVICE, "--dns", server)
@@ -42,7 +42,7 @@ def start(cluster: Cluster, stub: DnsStub, name: str) -> Daemon:
 
 
 def publish(stub: DnsStub, daemons: list[Daemon], **ports: int) -> None:
-    """The name server knows these daemons, each by a name of its own, and other ports besides."""
+    """Publish an SRV record for each of these daemons, and for any further ports."""
     listening = {daemon.name: daemon.port for daemon in daemons} | ports
     records = (f"0 0 {port} {name}.lot.test." for name, port in listening.items())
     stub.says(
@@ -75,23 +75,23 @@ def test_three_daemons_find_each_other_through_the_name_server_only(
     assert daemons[0].ctl("track", "KAPI314", 1).status == 0
     agree(daemons)
     assert [daemon.plates() for daemon in daemons] == [["KAPI314"]] * 3
-    # The node that was greeted first is not alone any more, and asks later.
+    # The node that got the first hello is no longer alone, so its next lookup is later.
     until(lambda: all(is_told(daemon) for daemon in daemons), "all know what SRV says")
 
 
 def is_told(daemon: Daemon) -> bool:
-    """Whether it has heard of all three by SRV, itself included, and no look-up has failed."""
+    """Whether SRV has listed all three nodes, itself included, and no lookup has failed."""
     rows = found(daemon)
     told = [row for row in rows if row["detail"].startswith(f"SRV {SERVICE} -> ")]
     states = sorted(row["state"] for row in told)
     return len(rows) == 3 and states == ["connected", "connected", "self"]
 
 
-def test_a_name_server_that_fails_afterwards_costs_no_member_and_is_shown(
+def test_a_later_name_server_failure_loses_no_member_and_is_shown(
     cluster: Cluster, stub: DnsStub
 ) -> None:
     daemons = [start(cluster, stub, name) for name in NAMES[:2]]
-    # Somebody who is not there, too.
+    # Also publish a node that does not exist.
     publish(stub, daemons, ghost=1)
     for daemon in daemons:
         daemon.wait_for("members=2", "ready", "synced")
@@ -111,7 +111,7 @@ def test_a_name_server_that_fails_afterwards_costs_no_member_and_is_shown(
     assert "SERVFAIL" in gary.told("srv_failed")[-1]["reason"]
 
 
-def test_without_a_name_server_a_daemon_waits_a_little_and_founds_its_lot(
+def test_without_a_name_server_a_daemon_founds_its_lot_after_a_timeout(
     cluster: Cluster, stub: DnsStub
 ) -> None:
     stub.says(SERVICE, "SRV", silence)

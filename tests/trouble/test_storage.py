@@ -19,7 +19,7 @@ from tests.polling import until
 
 
 class Disk(Protocol):
-    """Where a data directory is, and how to make it full."""
+    """The location of a data directory, and a way to fill its disk."""
 
     path: Path
 
@@ -29,7 +29,7 @@ class Disk(Protocol):
 
 
 class SmallDisk:
-    """A file system of its own in memory."""
+    """A small tmpfs."""
 
     def __init__(self, path: Path) -> None:
         path.mkdir()
@@ -80,7 +80,7 @@ def disk(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[Disk]:
     disk.close()
 
 
-def test_a_full_disk_refuses_writes_answers_reads_and_recovers_by_itself(
+def test_a_full_disk_refuses_writes_serves_reads_and_recovers_automatically(
     disk: Disk, cluster: Cluster
 ) -> None:
     gary = cluster.start("gary", "--data-dir", disk.path)
@@ -120,7 +120,7 @@ def test_a_full_disk_refuses_writes_answers_reads_and_recovers_by_itself(
 
 @pytest.fixture
 def frozen(tmp_path: Path) -> Iterator[Callable[[bool], None]]:
-    """A file system at ``tmp_path / "disk"`` that can be made to answer nobody."""
+    """A file system at ``tmp_path / "disk"`` that can be frozen, so that writes hang."""
     image, path = tmp_path / "image", tmp_path / "disk"
     path.mkdir()
     with image.open("wb") as file:
@@ -135,12 +135,12 @@ def frozen(tmp_path: Path) -> Iterator[Callable[[bool], None]]:
     try:
         yield freeze
     finally:
-        # What still writes there cannot even be killed before.
+        # Thaw first: a process that is blocked on a write cannot be killed.
         subprocess.run(["fsfreeze", "--unfreeze", path], capture_output=True, check=False)
         subprocess.run(["umount", "-l", path], check=True)
 
 
-def test_a_disk_that_answers_nobody_is_a_failing_disk_whose_gates_others_serve(
+def test_a_hanging_disk_counts_as_failing_and_other_nodes_take_over_the_gates(
     frozen: Callable[[bool], None], cluster: Cluster
 ) -> None:
     gary = cluster.start("gary", "--data-dir", cluster.root / "disk/data")
@@ -161,7 +161,7 @@ def test_a_disk_that_answers_nobody_is_a_failing_disk_whose_gates_others_serve(
     assert diane.plates() == ["COMES1", "WAITS1"]
 
 
-def test_a_data_directory_that_is_removed_under_a_node_is_a_failing_disk_that_names_it(
+def test_a_removed_data_directory_counts_as_a_failing_disk_and_is_named_in_the_warning(
     cluster: Cluster,
 ) -> None:
     gary = cluster.start("gary")
@@ -184,7 +184,7 @@ def answered(answer: Answer) -> Answer | None:
     return None if answer.status == 3 else answer
 
 
-def test_a_start_on_a_full_disk_waits_until_there_is_room_and_says_so(
+def test_a_start_on_a_full_disk_reports_it_and_waits_for_free_space(
     tmp_path: Path, cluster: Cluster
 ) -> None:
     disk = SmallDisk(tmp_path / "disk")
@@ -212,7 +212,7 @@ def test_a_start_on_a_full_disk_waits_until_there_is_room_and_says_so(
         disk.close()
 
 
-def test_a_disk_that_fails_at_one_node_does_not_hold_up_the_others(cluster: Cluster) -> None:
+def test_a_failing_disk_at_one_node_does_not_block_the_others(cluster: Cluster) -> None:
     gary, diane = cluster.start_all("gary", "diane")
     limited = LimitedFiles(cluster.data_dir("gary"))
     gary.read("track", "FIRST1", 1)
@@ -296,10 +296,10 @@ def test_a_missing_database_comes_back_from_the_others_under_a_new_replica_id(
     agree([gary, diane])
 
 
-def test_an_old_database_put_back_takes_a_new_replica_id_and_nothing_is_lost(
+def test_a_restored_old_database_takes_a_new_replica_id_and_nothing_is_lost(
     cluster: Cluster,
 ) -> None:
-    """Else its next car would use a dot that the others know for another one."""
+    """Otherwise its next event would reuse a dot that the other nodes already have."""
     gary, diane = cluster.start_all("gary", "diane")
     gary.read("track", "OLD1", 1)
     gary.stop()
@@ -310,7 +310,7 @@ def test_an_old_database_put_back_takes_a_new_replica_id_and_nothing_is_lost(
     before = replica(gary)
     agree([gary, diane])
     gary.stop()
-    for file in backup.iterdir():  # In place: every inode stays what it was.
+    for file in backup.iterdir():  # Overwrite in place, so that the inodes stay the same.
         (cluster.data_dir("gary") / file.name).write_bytes(file.read_bytes())
     gary = cluster.start("gary")
     gary.wait_for("members=2", "synced")
@@ -320,7 +320,7 @@ def test_an_old_database_put_back_takes_a_new_replica_id_and_nothing_is_lost(
     assert diane.plates() == ["NEW1", "NEWER1", "OLD1"]
 
 
-def test_a_backup_made_while_it_runs_restores_into_a_new_directory_with_a_new_replica_id(
+def test_an_online_backup_restores_into_a_new_directory_with_a_new_replica_id(
     cluster: Cluster,
 ) -> None:
     gary = cluster.start("gary")

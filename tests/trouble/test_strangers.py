@@ -1,4 +1,4 @@
-"""Strangers with another cookie, another cluster, another version, or only noise to say."""
+"""Peers with another cookie, cluster or wire version, and malformed input."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ COOKIE = "the cookie of these tests"
 
 @pytest.fixture(scope="module")
 def guarded(tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[Cluster, Daemon]]:
-    """A daemon with a known cookie and one car; strangers come and go, it stays."""
+    """A shared daemon with a known cookie and one car, which must survive every test."""
     with Cluster(tmp_path_factory.mktemp("guarded")) as cluster:
         daemon = cluster.start("gary", environment={"PARKINGD_COOKIE": COOKIE})
         daemon.read("track", "SECRET1", 1)
@@ -38,7 +38,7 @@ def discovered(daemon: Daemon, port: int) -> dict[str, str]:
     return next((item for item in items if item["address"].endswith(f":{port}")), {})
 
 
-def test_two_daemons_with_different_cookies_do_not_join_and_discover_says_why(
+def test_two_daemons_with_different_cookies_do_not_join_and_discover_shows_why(
     guarded: tuple[Cluster, Daemon],
 ) -> None:
     cluster, gary = guarded
@@ -52,10 +52,10 @@ def test_two_daemons_with_different_cookies_do_not_join_and_discover_says_why(
     stranger.stop()
 
 
-def test_a_node_that_is_dialled_with_another_cookie_refuses_and_both_say_so(
+def test_a_connection_with_another_cookie_is_refused_and_both_sides_report_it(
     guarded: tuple[Cluster, Daemon],
 ) -> None:
-    """Told the address by hand, it dials."""
+    """The address is configured explicitly, so the node dials it."""
     cluster, gary = guarded
     before = counted(gary, "refused_unfinished") + counted(gary, "refused_handshake")
     stranger = cluster.start(
@@ -79,7 +79,7 @@ def test_a_node_that_is_dialled_with_another_cookie_refuses_and_both_say_so(
     stranger.end()
 
 
-def test_without_the_cookie_nothing_can_be_read_or_said(guarded: tuple[Cluster, Daemon]) -> None:
+def test_without_the_cookie_nothing_can_be_read_or_sent(guarded: tuple[Cluster, Daemon]) -> None:
     _, gary = guarded
     heartbeats = counted(gary, "events_received")
     with Impostor("another") as stranger, Impostor(COOKIE) as friend:
@@ -87,10 +87,10 @@ def test_without_the_cookie_nothing_can_be_read_or_said(guarded: tuple[Cluster, 
         mute = stranger.connected(zmq.DEALER, gary.port)
         mute.send(friend.hello(None, answer=False))
         hears = friend.connected(zmq.SUB, gary.port + 1)
-        for _ in range(3):  # Three heartbeats for whoever has the cookie ...
+        for _ in range(3):  # A subscriber with the cookie gets three heartbeats ...
             assert hears.poll(5_000)
             hears.recv()
-        assert not deaf.poll(0)  # ... and nothing for who has not.
+        assert not deaf.poll(0)  # ... and one without it gets nothing.
         assert not mute.poll(0)
     assert NAME not in [member["name"] for member in gary.read("members")["items"]]
     assert counted(gary, "events_received") == heartbeats
@@ -152,10 +152,10 @@ def test_a_dialled_peer_of_another_wire_version_shows_in_discover(
         dialler.end()
 
 
-def test_a_peer_that_is_no_node_at_all_shows_in_discover(
+def test_a_peer_that_is_not_parkingd_shows_in_discover(
     guarded: tuple[Cluster, Daemon],
 ) -> None:
-    """A socket that accepts and says nothing, and a port where nobody listens."""
+    """A socket that accepts but never responds, and a closed port."""
     import socket
 
     cluster, _ = guarded
@@ -191,7 +191,7 @@ NOISE = {
 
 
 @pytest.mark.parametrize("noise", NOISE)
-def test_noise_at_the_router_is_counted_and_the_daemon_goes_on(
+def test_malformed_frames_at_the_router_are_counted_and_the_daemon_continues(
     guarded: tuple[Cluster, Daemon], noise: str
 ) -> None:
     _, gary = guarded
@@ -224,7 +224,7 @@ def test_a_message_of_many_frames_is_counted(guarded: tuple[Cluster, Daemon]) ->
         until(lambda: counted(gary, "refused_multipart") == before + 1, "a counted refusal")
 
 
-def test_a_frame_beyond_every_limit_ends_its_connection_and_nothing_else(
+def test_an_oversized_frame_closes_only_its_own_connection(
     guarded: tuple[Cluster, Daemon],
 ) -> None:
     _, gary = guarded
@@ -237,7 +237,7 @@ def test_a_frame_beyond_every_limit_ends_its_connection_and_nothing_else(
     assert gary.plates() == ["SECRET1"]
 
 
-def test_noise_published_by_a_member_is_counted_and_the_daemon_goes_on(
+def test_malformed_frames_published_by_a_member_are_counted_and_the_daemon_continues(
     guarded: tuple[Cluster, Daemon],
 ) -> None:
     _, gary = guarded
@@ -249,7 +249,7 @@ def test_noise_published_by_a_member_is_counted_and_the_daemon_goes_on(
         assert isinstance(mallory.decode(dealer.recv()).message, Hello)
         for noise in NOISE.values():
             before = _refusals(gary)
-            # A subscription takes a moment: what is published before reaches nobody.
+            # A subscription takes a moment, and frames published before that are lost.
             deadline_s = time.monotonic() + 10
             while _refusals(gary) == before:
                 assert time.monotonic() < deadline_s
@@ -262,7 +262,7 @@ def test_noise_published_by_a_member_is_counted_and_the_daemon_goes_on(
     gary.until_status(lambda status: status["members"]["alive"] == 1, "mallory is gone")
 
 
-def test_noise_at_the_control_socket_is_counted_and_others_are_served(
+def test_malformed_control_requests_are_counted_and_other_clients_are_served(
     guarded: tuple[Cluster, Daemon],
 ) -> None:
     _, gary = guarded
@@ -288,7 +288,7 @@ def test_noise_at_the_control_socket_is_counted_and_others_are_served(
         assert gary.plates() == ["SECRET1"]
 
 
-def test_a_control_client_that_never_reads_does_not_hold_up_the_others(
+def test_a_control_client_that_never_reads_does_not_block_the_others(
     guarded: tuple[Cluster, Daemon],
 ) -> None:
     _, gary = guarded

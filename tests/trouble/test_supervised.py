@@ -1,4 +1,4 @@
-"""A daemon that a service manager watches, heard on the manager's own kind of socket."""
+"""The notifications that a daemon sends to a service manager (sd_notify)."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ WATCHDOG_USEC = 1_000_000
 
 
 class HeartbeatNews:
-    """Everything that was said so far."""
+    """A notify socket that collects the daemon's messages."""
 
     def __init__(self, path: Path) -> None:
         self.path = path
@@ -52,7 +52,7 @@ def start(cluster: Cluster, heard: HeartbeatNews) -> Daemon:
     return cluster.start("gary", environment=told)
 
 
-def test_it_says_when_it_is_bound_and_where_then_how_it_is_and_that_it_lives(
+def test_the_daemon_notifies_readiness_with_its_address_then_status_and_watchdog_pings(
     cluster: Cluster, heard: HeartbeatNews
 ) -> None:
     gary = start(cluster, heard)
@@ -68,7 +68,7 @@ def test_it_says_when_it_is_bound_and_where_then_how_it_is_and_that_it_lives(
     until(lambda: heard.lines().count("WATCHDOG=1") > 3, "signs of life go on")
 
 
-def test_a_daemon_that_stands_still_gives_no_sign_of_life(
+def test_a_stalled_daemon_sends_no_watchdog_ping(
     cluster: Cluster, heard: HeartbeatNews
 ) -> None:
     gary = start(cluster, heard)
@@ -84,7 +84,7 @@ def test_a_daemon_that_stands_still_gives_no_sign_of_life(
 
 
 @pytest.mark.parametrize("way", ["TERM", "leave"])
-def test_it_says_that_it_leaves_and_nothing_of_how_it_is_after_that(
+def test_the_daemon_notifies_stopping_and_sends_no_status_afterwards(
     way: str, cluster: Cluster, heard: HeartbeatNews
 ) -> None:
     gary = start(cluster, heard)
@@ -108,7 +108,7 @@ def start_too_early(
     return cluster.start("gary", *api, *flags, answers=False, command=command, environment=told)
 
 
-def test_a_start_that_waits_for_an_address_lets_its_other_ports_go(
+def test_a_start_that_waits_for_an_address_releases_its_other_ports(
     cluster: Cluster, heard: HeartbeatNews
 ) -> None:
     gary = start_too_early(cluster, heard, "--ops", free_port())
@@ -131,7 +131,7 @@ sys.exit(main(sys.argv[1:]))
 """
 
 
-def test_a_signal_that_comes_during_an_attempt_to_start_ends_the_waiting(
+def test_a_signal_during_a_start_attempt_ends_the_retries(
     cluster: Cluster, heard: HeartbeatNews
 ) -> None:
     gary = start_too_early(cluster, heard, command=(COMMAND[0], "-c", SIGNALLED))

@@ -1,4 +1,4 @@
-"""What programs may rely on in an answer of parkingd-ctl, and what of it another answer lacks."""
+"""Compares two responses of parkingd-ctl in the parts that programs may rely on."""
 
 from __future__ import annotations
 
@@ -10,11 +10,11 @@ WORDS: Final = frozenset({"api", "kind", "code", "decision", "matched"})
 """Keys whose values programs compare."""
 
 Form = dict[str, set[str]]
-"""Path of a key, [] for any item of a list -> the types of its values, or the words; no null."""
+"""Path of a key ([] for any list item) -> its value types or enumerated values, without null."""
 
 
 class Said(NamedTuple):
-    """One answer."""
+    """One response."""
 
     status: int
     out: str
@@ -22,7 +22,7 @@ class Said(NamedTuple):
 
 
 def lost(was: Said, now: Said) -> list[str]:
-    """What ``was`` there, and is no more: nothing if every program that knew it still works."""
+    """What ``was`` has and ``now`` lacks; empty if existing programs still work."""
     found = [] if was.status == now.status else [f"exit status {was.status}, now {now.status}"]
     found += _lost(form(was.out), form(now.out))
     found += _lost(form(_objects(was.err)), form(_objects(now.err)))
@@ -30,12 +30,12 @@ def lost(was: Said, now: Said) -> list[str]:
 
 
 def _objects(err: str) -> str:
-    """The JSON lines: all others are words for people."""
+    """Keep the JSON lines; all other lines are messages for people."""
     return "\n".join(line for line in err.splitlines() if line.startswith("{"))
 
 
 def form(text: str) -> Form:
-    """The form of a JSON object, of JSON lines as one list, of a table as its columns."""
+    """The schema of a JSON object, of JSON lines as one list, or of a table as its columns."""
     form: Form = {}
     lines = text.splitlines()
     for line in lines:

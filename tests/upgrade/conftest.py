@@ -28,6 +28,6 @@ def release(request: pytest.FixtureRequest) -> Release:
 
 @pytest.fixture
 def cluster(tmp_path: Path) -> Iterator[Cluster]:
-    """An empty one."""
+    """An empty cluster."""
     with Cluster(tmp_path) as cluster:
         yield cluster

@@ -1,4 +1,4 @@
-"""parkingd-ctl of whatever version runs this file: a command line a line, in one process.
+"""Runs many commands in one process, with the parkingd-ctl that this interpreter imports.
 
 Starting Python for each of a hundred commands would take a minute. A line of standard input is the
 JSON array of the words of one command; a line of standard output is the JSON array of its exit

@@ -1,8 +1,8 @@
 """``python -m tests.upgrade.make_samples VERSION``: let a release write ``tests/golden/VERSION``.
 
-The daemon and the parkingd-ctl of that release make everything: a data directory of the admission
-mode local, a data directory and the etcd keys of the mode strong, and the answers that tests
-compare with. It runs once for each release, and needs the program ``etcd``.
+The daemon and the parkingd-ctl of that release create everything: a data directory of the admission
+mode local, a data directory and the etcd keys of the mode strong, and the responses that tests
+compare with. Run it once for each release; it needs the program ``etcd``.
 """
 
 from __future__ import annotations

@@ -30,7 +30,7 @@ class CommitMissingError(Exception):
 
 
 def installed(version: str, folder: Path) -> Release:
-    """This version in a virtual environment in this folder; made once, then found there."""
+    """Install this version in a virtual environment in this folder, unless it is cached there."""
     environment = folder / "venv"
     is_whole = folder / "is-whole"
     with (folder / "lock").open("w") as lock:

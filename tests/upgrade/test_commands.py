@@ -1,7 +1,7 @@
-"""parkingd-ctl of one version asks a daemon of the other, with every command of a release.
+"""Runs every command of a release with parkingd-ctl and the daemon in different versions.
 
-What a release answers to itself is what programs rely on: exit status, keys and types of every JSON
-object, codes of errors, columns of tables. A newer version may add to that.
+The baseline is the release's parkingd-ctl against its own daemon: exit status, keys and types of
+every JSON object, error codes, and table columns. A newer version may only add to that.
 """
 
 from __future__ import annotations
@@ -23,9 +23,9 @@ from tests.upgrade.release import ROOT, Release
 pytestmark = pytest.mark.timeout(600)
 
 FILES: Final = "FILES"
-"""In the words below: a folder for files."""
+"""A placeholder in the commands below: a folder for files."""
 PORT: Final = "PORT"
-"""In the words below: the port of the second node."""
+"""A placeholder in the commands below: the port of the second node."""
 CARS: Final = "plate,gate\nIMPORT1,1\nIMPORT2,2\n"
 REQUEST: Final = "3f0a9c5e7d214b86a1c2d3e4f5061728"
 
@@ -79,7 +79,7 @@ ASKED: Final = (
     f"backup {FILES}/copy.db",
     "completion bash",
 )
-"""The commands of 0.1.0. They are asked in this order, with --json."""
+"""The commands of 0.1.0. They run in this order, with --json."""
 
 ADDED_IN_020: Final = (
     "set gate-name 1 North",
@@ -120,9 +120,9 @@ COMMAND_TABLES: Final = {
 """Version -> the module that has its ``COMMANDS``."""
 
 DRAWN: Final = ("top --once",)
-"""For people: only the exit status counts."""
+"""Commands with output for people: only the exit status is compared."""
 TABLES: Final = ("conflicts", "discover", "gates", "members", "settings", "unmatched", "vehicles")
-"""Asked with -o tsv too, which scripts cut into columns."""
+"""Commands that also run with -o tsv, which scripts split into columns."""
 
 
 class Ctl:
@@ -144,7 +144,7 @@ class Ctl:
         self._process.communicate()
 
     def ask(self, daemon: Daemon, *words: str) -> Said:
-        """One command."""
+        """Run one command."""
         stdin, stdout = self._process.stdin, self._process.stdout
         assert stdin is not None
         assert stdout is not None
@@ -154,7 +154,7 @@ class Ctl:
 
 
 def answers(version: str, python: str, command: Sequence[str], root: Path) -> dict[str, Said]:
-    """The answers to a version's commands, by this interpreter's parkingd-ctl and these daemons."""
+    """Run a version's commands with this interpreter's parkingd-ctl against these daemons."""
     (root / "cars.csv").write_text(CARS)
     said = {}
     with Cluster(root) as cluster, Ctl(python, cluster) as ctl:
@@ -175,7 +175,7 @@ def answers(version: str, python: str, command: Sequence[str], root: Path) -> di
 
 
 def two_with_a_conflict(cluster: Cluster, command: Sequence[str]) -> tuple[Daemon, Daemon]:
-    """Each has recorded the car TWICE1 while it ran without the other."""
+    """Two daemons that each recorded the car TWICE1 while the other was down."""
     first, second = (cluster.start(name, command=command) for name in ("first", "second"))
     first.wait_for("members=2", "synced")
     second.stop()
@@ -192,13 +192,13 @@ def states(daemon: Daemon) -> list[str]:
 
 @pytest.fixture(scope="module")
 def promised(release: Release, tmp_path_factory: pytest.TempPathFactory) -> dict[str, Said]:
-    """What the release answers to itself."""
+    """The baseline: the responses of the release's daemon to its own parkingd-ctl."""
     return answers(
         release.version, release.python, release.daemon, tmp_path_factory.mktemp("promised")
     )
 
 
-def test_every_command_of_the_release_is_asked(release: Release) -> None:
+def test_every_command_of_the_release_is_covered(release: Release) -> None:
     listed = subprocess.run(
         [
             release.python,

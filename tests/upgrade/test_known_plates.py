@@ -1,4 +1,4 @@
-"""The list of known plates beside version 0.1.0, which knows nothing of it."""
+"""The list of known plates in a cluster with version 0.1.0, which does not support it."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ pytestmark = [
 ]
 
 
-def test_the_list_begins_after_the_last_node_was_upgraded(
+def test_the_list_is_enabled_after_the_last_node_is_upgraded(
     cluster: Cluster, release: Release
 ) -> None:
     old = cluster.start("gary", command=release.daemon)
@@ -32,7 +32,7 @@ def test_the_list_begins_after_the_last_node_was_upgraded(
     assert new.ctl("enter", "KA1", 1).document["reason"] == "plate_denied"
 
 
-def test_a_node_of_the_release_that_joins_later_harms_nobody_and_can_be_upgraded(
+def test_a_node_of_the_release_that_joins_later_is_harmless_and_can_be_upgraded(
     cluster: Cluster, release: Release
 ) -> None:
     new = cluster.start("diane")

@@ -1,4 +1,4 @@
-"""Two records that began apart, one of a release and one of this version, become one."""
+"""Two separately founded lots, one of a release and one of this version, merge."""
 
 from __future__ import annotations
 
@@ -16,10 +16,10 @@ GATES = 4
 
 
 @pytest.mark.parametrize("is_older_old", [True, False], ids=["old-is-older", "old-is-younger"])
-def test_a_record_of_the_release_and_one_of_this_version_become_one(
+def test_a_lot_of_the_release_merges_with_a_lot_of_this_version(
     is_older_old: bool, cluster: Cluster, release: Release
 ) -> None:
-    """What is inside in either record is inside, and what left where it had entered is not."""
+    """Cars inside either lot stay inside, and cars that left their own lot stay out."""
     commands = (release.daemon, COMMAND) if is_older_old else (COMMAND, release.daemon)
     with Cable() as cable:
         cable.cut()

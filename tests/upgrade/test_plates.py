@@ -1,5 +1,5 @@
-"""Version 0.1.0 makes other keys of plates in other scripts. Each version finds the cars of the
-other one."""
+"""Version 0.1.0 normalises plates in non-Latin scripts differently. Each version still finds the
+cars of the other."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ def test_cars_of_a_mixed_cluster_leave_at_nodes_of_either_version(
         until(lambda: old.plates() == new.plates() == [], "no car is inside")
 
 
-def test_what_the_release_has_stored_is_found_after_the_upgrade(
+def test_cars_stored_by_the_release_are_found_after_the_upgrade(
     cluster: Cluster, release: Release
 ) -> None:
     old = cluster.start("gary", command=release.daemon)

@@ -1,4 +1,4 @@
-"""Nodes are replaced one by one by those of another version while cars enter and leave."""
+"""A rolling upgrade and downgrade while cars enter and leave."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ pytestmark = pytest.mark.timeout(600)
 NAMES = ("gary", "diane", "joe")
 GATES = 6
 CARS = 60
-"""So many requests are answered before, during and after each replacement."""
+"""The number of requests that complete before, during and after each replacement."""
 
 
 def start(cluster: Cluster, name: str, command: Sequence[str], *, answers: bool = True) -> Daemon:
@@ -26,10 +26,10 @@ def start(cluster: Cluster, name: str, command: Sequence[str], *, answers: bool 
     return cluster.start(name, *flags, command=command, answers=answers)
 
 
-def test_a_cluster_goes_to_this_version_and_back_under_load_and_loses_nothing(
+def test_a_rolling_upgrade_and_downgrade_under_load_loses_nothing(
     cluster: Cluster, release: Release
 ) -> None:
-    """Stopped in good order on the way to this version, and killed on the way back."""
+    """Nodes are stopped gracefully for the upgrade, and killed for the downgrade."""
     nodes = {name: start(cluster, name, release.daemon, answers=False) for name in NAMES}
     for node in nodes.values():
         until(node.is_ready, f"{node} is ready")
@@ -48,7 +48,7 @@ def test_a_cluster_goes_to_this_version_and_back_under_load_and_loses_nothing(
 
 
 def holds(nodes: Sequence[Daemon], inside: list[str]) -> None:
-    """All have one root, exactly these cars inside, and one owner for each gate."""
+    """Assert that all nodes have one root, exactly these cars, and one owner for each gate."""
     whole(nodes)
     for node in nodes:
         until(lambda node=node: node.plates() == inside, f"{node} has all cars", PATIENCE_S)

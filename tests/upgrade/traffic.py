@@ -1,7 +1,7 @@
-"""Cars that enter and leave all the time, at nodes that come and go.
+"""Continuous entries and exits against nodes that stop and restart.
 
-Each node has a lane. Every request of a lane is answered in the end, by its own node or by another,
-and the answers say which cars must be inside.
+Each node has a lane. Every request is retried until its own node or another responds, so the
+responses determine which cars must be inside.
 """
 
 from __future__ import annotations
@@ -19,16 +19,16 @@ from tests.net.meanwhile import CAR_S, Caller, Workers
 from tests.polling import until
 
 PARKED_MAX: Final = 10
-"""So many cars of a lane stay inside: with one more the oldest leaves."""
+"""The number of cars that a lane keeps inside; beyond it, the oldest leaves."""
 
 
 class Traffic(Workers):
-    """Lanes that go on until the block is left."""
+    """Lanes that run until the `with` block ends."""
 
     def __init__(self, nodes: Sequence[Daemon], gate_count: int, prefix: str) -> None:
         self.answered = 0
         self.refusals: list[dict[str, Any]] = []
-        """Decisions that let a car not in."""
+        """The denials."""
         self._controls = [node.control for node in nodes]
         self._gate_count = gate_count
         self._parked: list[deque[str]] = [deque() for _ in nodes]
@@ -36,7 +36,7 @@ class Traffic(Workers):
         super().__init__(self._lane(number, prefix) for number in range(len(nodes)))
 
     def passed(self, more: int) -> None:
-        """Wait until so many more requests were answered."""
+        """Wait until ``more`` further requests have completed."""
         wanted = self.answered + more
         until(
             lambda: self.have_failed or self.answered >= wanted,
@@ -46,7 +46,7 @@ class Traffic(Workers):
 
     @contextmanager
     def paused(self) -> Iterator[list[str]]:
-        """No request is under way in this block; the plates that are inside, sorted."""
+        """Pause the lanes, with no request in flight, and yield the sorted plates inside."""
         with ExitStack() as locks:
             for lock in self._at_work:
                 locks.enter_context(lock)

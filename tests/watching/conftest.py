@@ -1,4 +1,4 @@
-"""The clusters of `tests/daemon`, for those who watch them."""
+"""The cluster fixtures of `tests/daemon`, for the monitoring tests."""
 
 from __future__ import annotations
 

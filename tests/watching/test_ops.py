@@ -55,21 +55,21 @@ def get(daemon: Daemon, target: str) -> Seen:
 
 
 def value(daemon: Daemon, name: str, **labels: str) -> float:
-    """Of one sample; 0 if there is none."""
+    """The value of one sample; 0 if there is none."""
     families = text_string_to_metric_families(get(daemon, "/metrics").text)
     samples = [each for family in families for each in family.samples if each.name == name]
     return sum(each.value for each in samples if each.labels == labels)
 
 
 def owners(daemons: tuple[Daemon, ...]) -> list[float]:
-    """How many of them own each gate; none while it moves."""
+    """The number of owners of each gate; 0 during a handover."""
     gates = ("1", "2", "3", "4")
     return [
         sum(value(each, "parkingd_gate_owned", gate=gate) for each in daemons) for gate in gates
     ]
 
 
-def test_a_lone_node_is_alive_and_ready_and_says_that_it_is_alone(cluster: Cluster) -> None:
+def test_a_lone_node_is_live_ready_and_degraded_as_alone(cluster: Cluster) -> None:
     gary = cluster.start("gary", "--ops", 0)
     assert ops_address(gary)[0] == "127.0.0.1"
     assert get(gary, "/livez").text == "ok\n"
@@ -89,8 +89,8 @@ def test_a_lone_node_is_alive_and_ready_and_says_that_it_is_alone(cluster: Clust
     assert get(gary, "/v1/vehicles").status == 404
 
 
-def test_a_node_that_still_looks_around_is_alive_and_not_ready(cluster: Cluster) -> None:
-    """The peer that it is told of is not there, so it waits for some seconds."""
+def test_a_node_that_is_still_discovering_peers_is_live_but_not_ready(cluster: Cluster) -> None:
+    """Its configured peer does not exist, so it waits for some seconds."""
     with socket.create_server(("127.0.0.1", 0)) as silent:
         peer = f"127.0.0.1:{silent.getsockname()[1]}"
         gary = cluster.start("gary", "--ops", 0, "--peer", peer, answers=False)
@@ -102,10 +102,10 @@ def test_a_node_that_still_looks_around_is_alive_and_not_ready(cluster: Cluster)
         assert get(gary, "/v1/lot").document["code"] == "not_ready"
 
 
-def test_a_node_that_never_met_those_it_was_told_of_is_not_ready_and_says_so_everywhere(
+def test_a_node_that_never_reached_its_configured_peers_reports_not_ready_everywhere(
     cluster: Cluster,
 ) -> None:
-    """A rollout stops at such a node. The node itself records cars all the same."""
+    """A rollout stops at such a node, although the node records cars."""
     nowhere = "127.0.0.1:1"
     gary = cluster.start("gary", "--ops", 0, "--peer", nowhere)
     gary.read("track", "ABC123", 1)
@@ -126,7 +126,7 @@ def test_a_node_that_never_met_those_it_was_told_of_is_not_ready_and_says_so_eve
     assert get(gary, "/readyz").status == 200
 
 
-def test_two_nodes_show_one_lot_and_ready_does_not_hang_on_the_other(cluster: Cluster) -> None:
+def test_two_nodes_show_one_lot_and_readiness_does_not_depend_on_the_other(cluster: Cluster) -> None:
     gary, diane = (cluster.start(name, "--ops", 0) for name in ("gary", "diane"))
     gary.wait_for("members=2", "synced", "gates=4")
     gary.read("track", "SEEN1", 1)
@@ -159,7 +159,7 @@ def test_two_nodes_show_one_lot_and_ready_does_not_hang_on_the_other(cluster: Cl
 
 
 @pytest.mark.skipif(not hasattr(resource, "prlimit"), reason="only Linux limits other processes")
-def test_it_waits_for_a_descriptor_and_for_no_client_when_it_ends(cluster: Cluster) -> None:
+def test_the_ops_port_waits_for_a_free_descriptor_and_shutdown_waits_for_no_client(cluster: Cluster) -> None:
     gary = cluster.start("gary", "--ops", 0, lot=False)
     address = ops_address(gary)
     pid = gary.process.pid
@@ -186,7 +186,7 @@ def test_an_ops_port_in_use_is_named_and_the_exit_status_is_2(cluster: Cluster) 
     assert f"port {port} of --ops is in use; " in ended.complaint
 
 
-def test_without_the_extra_the_line_that_installs_it_is_shown(cluster: Cluster) -> None:
+def test_without_the_extra_the_error_shows_the_install_command(cluster: Cluster) -> None:
     program = (COMMAND[0], "-c", WITHOUT.format(package="h11"))
     ended = cluster.fail_to_start("gary", "--ops", 0, command=program)
     assert ended.status == 2

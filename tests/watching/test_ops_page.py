@@ -28,7 +28,7 @@ def test_browsers_get_a_page_and_other_clients_the_list_of_the_paths(cluster: Cl
     policy = headers["Content-Security-Policy"]
     assert policy.startswith("default-src 'none'; script-src 'sha256-")
     assert "unsafe" not in policy
-    # No address of another host stands in the page but the name of a drawing's language.
+    # The page names no other host, except in the SVG namespace.
     assert set(re.findall(r"https?://[^\"' ]+", page)) == {"http://www.w3.org/2000/svg"}
     for accept in ("", "*/*", "application/json"):
         status, headers, text = ask(gary, accept)
@@ -36,7 +36,7 @@ def test_browsers_get_a_page_and_other_clients_the_list_of_the_paths(cluster: Cl
         assert text.startswith("404 Not Found: the paths are /livez, /readyz, /metrics")
 
 
-def test_the_day_and_the_gates_are_told_without_a_plate(cluster: Cluster) -> None:
+def test_the_day_and_gates_documents_contain_no_plate(cluster: Cluster) -> None:
     gary = cluster.start("gary", "--ops", 0)
     gary.read("set", "gate-name", 2, "North")
     assert get(gary, "/v1/day").document["complete"]

@@ -1,4 +1,4 @@
-"""A node that a person has started in a terminal."""
+"""A node that runs in a terminal whose output is paused."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ PAUSE = b"\x13"
 """Ctrl-S."""
 
 
-def test_a_node_goes_on_while_its_terminal_is_paused(cluster: Cluster) -> None:
+def test_a_node_keeps_running_while_its_terminal_is_paused(cluster: Cluster) -> None:
     runtime = cluster.runtime / "all"
     keys, terminal = os.openpty()
     process = subprocess.Popen(
@@ -31,7 +31,7 @@ def test_a_node_goes_on_while_its_terminal_is_paused(cluster: Cluster) -> None:
     until(gary.is_ready, "gary is ready")
     assert b"listening" in os.read(keys, 100_000)
     os.write(keys, PAUSE)
-    diane = cluster.start("diane")  # Gary has something to say about her.
+    diane = cluster.start("diane")  # Makes gary write to its terminal.
     diane.wait_for("members=2", "synced")
     assert gary.read("track", "PAUSED1", 1)["plate"] == "PAUSED1"
     gary.stop()

@@ -1,4 +1,4 @@
-"""The dashboard as a person meets it: a real daemon, a real terminal, a shell with job control."""
+"""The dashboard end to end: a real daemon, a real terminal, and a shell with job control."""
 
 from __future__ import annotations
 
@@ -44,13 +44,13 @@ while True:
     os.killpg(job, signal.SIGCONT)
 sys.exit(os.waitstatus_to_exitcode(status) % 256)
 """
-"""A shell of one job: it gives it the terminal, takes it back, and `fg` is any line."""
+"""A minimal shell with job control for one job. Any input line acts as `fg`."""
 
 ALTERNATE_SCREEN = 1049
 SYNCHRONIZED_UPDATE = 2026
-"""Until it is off, what has come is part of a frame."""
+"""Synchronized output: until it is turned off, the received bytes are an incomplete frame."""
 AT_REST = {7, 25}
-"""Lines wrap and there is a cursor, no alternate screen, no half of an update."""
+"""The normal terminal modes: line wrap, a cursor, no alternate screen, no pending update."""
 
 
 Trio = tuple[Daemon, ...]
@@ -85,7 +85,7 @@ class Window:
         os.write(self.leader, keys)
 
     def read(self, wait_s: float = 0.05) -> bool:
-        """What has come; False when there is nobody any more."""
+        """Read the pending output. Returns False once the other end is closed."""
         readable, _, _ = select.select([self.leader], [], [], wait_s)
         if not readable:
             return True
@@ -120,18 +120,18 @@ class Window:
         return self.shell.returncode
 
     def leave(self) -> None:
-        """By its own key: it ends well, and the terminal is as it was."""
+        """Quit with the dashboard's key, and assert a clean exit and a restored terminal."""
         self.type(b"q")
         assert self.end() == 0
         assert self.is_at_rest()
 
     def is_at_rest(self) -> bool:
-        """The terminal is as it was given."""
+        """Whether the terminal has its original settings."""
         return self.screen.modes == AT_REST and termios.tcgetattr(self.leader) == self.settings
 
     def close(self) -> None:
         if self.shell.poll() is None:
-            os.close(self.leader)  # The terminal is gone: its programs are hung up.
+            os.close(self.leader)  # Closing the terminal sends SIGHUP to its programs.
             self.leader = -1
             self.shell.kill()
             self.shell.wait()
@@ -152,7 +152,7 @@ def dashboard(
         window.close()
 
 
-def test_the_first_frame_names_node_and_gates_and_q_gives_the_terminal_back(
+def test_the_first_frame_shows_node_and_gates_and_q_restores_the_terminal(
     shared_cluster: Cluster,
     trio: Trio,
 ) -> None:
@@ -164,7 +164,7 @@ def test_the_first_frame_names_node_and_gates_and_q_gives_the_terminal_back(
         window.leave()
 
 
-def test_a_car_shows_and_the_picture_follows_the_window(cluster: Cluster) -> None:
+def test_a_new_car_is_shown_and_the_frame_follows_the_window_size(cluster: Cluster) -> None:
     gary = cluster.start("gary")
     with dashboard(cluster, gary, "--interval", "0.2") as window:
         window.until_shown("0/100")
@@ -199,7 +199,7 @@ def test_a_killed_daemon_leaves_its_last_frame_and_a_new_one_is_found(cluster: C
         window.leave()
 
 
-def test_a_frozen_daemon_is_stale_and_not_gone_and_keys_still_work(cluster: Cluster) -> None:
+def test_a_frozen_daemon_is_shown_as_stale_and_keys_still_work(cluster: Cluster) -> None:
     gary = cluster.start("gary")
     with dashboard(cluster, gary, "--interval", "0.2") as window:
         window.until_shown("gary", "inside")
@@ -217,7 +217,7 @@ def test_a_frozen_daemon_is_stale_and_not_gone_and_keys_still_work(cluster: Clus
         window.leave()
 
 
-def test_control_c_is_130_and_gives_the_terminal_back(shared_cluster: Cluster, trio: Trio) -> None:
+def test_control_c_exits_with_130_and_restores_the_terminal(shared_cluster: Cluster, trio: Trio) -> None:
     with dashboard(shared_cluster, trio[0]) as window:
         window.until_shown("gary", "inside")
         window.type(b"\x03")
@@ -226,7 +226,7 @@ def test_control_c_is_130_and_gives_the_terminal_back(shared_cluster: Cluster, t
         assert "Traceback" not in window.screen.text
 
 
-def test_suspended_it_gives_the_terminal_back_and_fg_draws_it_again(
+def test_suspending_restores_the_terminal_and_fg_redraws_the_dashboard(
     shared_cluster: Cluster, trio: Trio
 ) -> None:
     with dashboard(shared_cluster, trio[0]) as window:
@@ -242,7 +242,7 @@ def test_suspended_it_gives_the_terminal_back_and_fg_draws_it_again(
 
 
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGHUP])
-def test_however_it_ends_the_terminal_is_in_order(
+def test_every_kind_of_exit_restores_the_terminal(
     shared_cluster: Cluster, trio: Trio, number: signal.Signals
 ) -> None:
     with dashboard(shared_cluster, trio[0]) as window:
@@ -252,10 +252,10 @@ def test_however_it_ends_the_terminal_is_in_order(
         assert window.is_at_rest()
 
 
-def test_a_terminal_that_takes_nothing_for_a_while_gets_the_newest_frame_only(
+def test_a_blocked_terminal_gets_only_the_newest_frame_when_it_resumes(
     cluster: Cluster,
 ) -> None:
-    """As behind a line that hangs: nobody reads, cars come and go, then somebody reads again."""
+    """Like a stalled connection: output is not read while cars come and go, then resumes."""
     gary = cluster.start("gary")
     with dashboard(cluster, gary, "--interval", "0.1") as window:
         window.until_shown("0/100")
@@ -271,10 +271,10 @@ def test_a_terminal_that_takes_nothing_for_a_while_gets_the_newest_frame_only(
         window.leave()
 
 
-def test_one_can_leave_a_terminal_that_takes_nothing(shared_cluster: Cluster, trio: Trio) -> None:
+def test_quitting_works_while_the_terminal_is_blocked(shared_cluster: Cluster, trio: Trio) -> None:
     with dashboard(shared_cluster, trio[0], "--interval", "0.1") as window:
         window.until_shown("gary", "inside")
-        for number in range(200):  # Each is a frame of 4 KB that nobody reads.
+        for number in range(200):  # Each causes a 4 KB frame that is not read.
             window.resize(80 + number % 2, 24)
             time.sleep(0.005)
         window.type(b"q")
@@ -282,7 +282,7 @@ def test_one_can_leave_a_terminal_that_takes_nothing(shared_cluster: Cluster, tr
         assert termios.tcgetattr(window.leader) == window.settings
 
 
-def test_without_colours_or_with_an_ascii_locale_it_still_says_everything(
+def test_no_information_is_lost_without_colours_or_in_an_ascii_locale(
     shared_cluster: Cluster,
     trio: Trio,
 ) -> None:
@@ -295,7 +295,7 @@ def test_without_colours_or_with_an_ascii_locale_it_still_says_everything(
 
 
 @pytest.mark.parametrize("term", ["dumb", ""])
-def test_a_terminal_without_a_cursor_is_told_what_to_do(
+def test_a_terminal_without_cursor_movement_gets_a_hint(
     shared_cluster: Cluster, trio: Trio, term: str
 ) -> None:
     with dashboard(shared_cluster, trio[0], TERM=term) as window:
@@ -311,14 +311,14 @@ def ctl(cluster: Cluster, daemon: Daemon, *words: str, **environment: str) -> An
     return cluster.ctl_process(*words, "--control", f"ipc://{daemon.control}", **environment)
 
 
-def test_what_is_no_terminal_is_sent_to_once(shared_cluster: Cluster, trio: Trio) -> None:
+def test_output_that_is_not_a_terminal_gets_a_hint_to_use_once(shared_cluster: Cluster, trio: Trio) -> None:
     answer = ctl(shared_cluster, trio[0], "top")
     assert (answer.status, answer.out) == (2, "")
     assert "top needs a terminal" in answer.err
     assert "top --once" in answer.err
 
 
-def test_once_prints_one_plain_frame_and_leaves(shared_cluster: Cluster, trio: Trio) -> None:
+def test_once_prints_one_plain_frame_and_exits(shared_cluster: Cluster, trio: Trio) -> None:
     trio[0].wait_for("gates=4")
     for _ in range(10):  # In their first seconds the nodes record levels and move gates.
         answer = ctl(shared_cluster, trio[0], "top", "--once", COLUMNS="120")
@@ -331,7 +331,7 @@ def test_once_prints_one_plain_frame_and_leaves(shared_cluster: Cluster, trio: T
     assert max(map(len, answer.out.splitlines())) <= 120
 
 
-def test_a_picture_is_written_of_a_real_daemon_too(
+def test_an_svg_picture_can_be_written_of_a_real_daemon(
     shared_cluster: Cluster, trio: Trio, tmp_path: Path
 ) -> None:
     picture = tmp_path / "top.svg"
@@ -339,7 +339,7 @@ def test_a_picture_is_written_of_a_real_daemon_too(
     assert ">gary<" in picture.read_text()
 
 
-def test_without_a_daemon_it_says_so_at_once(cluster: Cluster) -> None:
+def test_without_a_daemon_top_fails_at_once(cluster: Cluster) -> None:
     answer = cluster.ctl_process("top", "--once", "--name", "nobody")
     assert (answer.status, answer.out) == (3, "")
     assert "no daemon named nobody" in answer.err

@@ -1,4 +1,4 @@
-"""The gate and the search: together they run every test, and the gate draws nothing at random."""
+"""The gate and the search: together they run every test, and the gate is deterministic."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ TEST_FILES = {path.relative_to(ROOT) for path in (ROOT / "tests").rglob("test_*.
 
 
 def code_of(script: Path) -> str:
-    """Without comments, and with continued lines joined."""
+    """The script without comments, and with continued lines joined."""
     return re.sub(r"(?m)^\s*#.*\n", "", script.read_text()).replace("\\\n", "")
 
 

@@ -1,4 +1,4 @@
-"""The pages say what is there: commands, flags, variables, files, modules and tests."""
+"""The manual matches the program: commands, flags, variables, files, modules and tests."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ PAGES = (*MANUAL, CHANGELOG)
 FENCE = re.compile(r"^```(\w*)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 SETTINGS = {option.environment for option in OPTIONS} | set(OTHER_VARIABLES)
 OF_EVENTS = {EVENT_VARIABLE, *map(variable_of, HOOK_FIELDS)}
-"""What configures parkingd and parkingd-ctl; what a program that `watch` runs is told."""
+"""The variables that configure the programs, and those that `watch` passes to a command."""
 
 PROGRAMS = ("parkingd", "parkingd-ctl", "python")
 BLANK = re.compile(r"\s+")
@@ -62,7 +62,7 @@ def inline(page: Path) -> list[str]:
 
 
 def words(line: str) -> list[str]:
-    """A shell line without its prompt, and without where the program lies."""
+    """Split a shell line, without its prompt and the program's directory."""
     found = typed(line.removeprefix("$ "))
     if found and found[0] == "sudo":
         found = found[3:] if found[1] == "-u" else found[1:]
@@ -76,7 +76,7 @@ def shell_lines(page: Path) -> Iterator[str]:
 
 
 def commands(*pages: Path) -> list[list[str]]:
-    """Every command of ours that a page tells people to type."""
+    """Every command of this project that the pages show."""
     found = []
     for page in pages:
         typed = [part for line in shell_lines(page) for part in line.split(" && ")]
@@ -104,7 +104,7 @@ def known_flags() -> set[str]:
 
 
 @pytest.mark.parametrize("arguments", called("parkingd-ctl"), ids=" ".join)
-def test_a_ctl_command_that_a_page_shows_is_understood(arguments: list[str]) -> None:
+def test_a_documented_ctl_command_parses(arguments: list[str]) -> None:
     if arguments[0] == "COMMAND":
         arguments = ["lot", *arguments[1:]]
     command, _ = parsing.parse(arguments)
@@ -115,20 +115,20 @@ SCRIPTS = [(page, body) for page in MANUAL for body in blocks(page, "bash")]
 
 
 @pytest.mark.parametrize(("page", "script"), SCRIPTS, ids=lambda what: getattr(what, "name", ""))
-def test_a_script_that_a_page_shows_is_sound(page: Path, script: str) -> None:
+def test_a_documented_shell_script_parses(page: Path, script: str) -> None:
     subprocess.run(["bash", "-n"], input=script, text=True, check=True)
     for arguments in calls(script, "parkingd-ctl"):
         assert parsing.parse(arguments)[0] in COMMANDS
 
 
 @pytest.mark.parametrize("arguments", called("parkingd"), ids=" ".join)
-def test_a_daemon_command_that_a_page_shows_is_valid(
+def test_a_documented_daemon_command_is_valid(
     arguments: list[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("HOME", str(tmp_path))
     monkeypatch.setenv("XDG_RUNTIME_DIR", "/tmp/x")
     monkeypatch.chdir(tmp_path)
-    # Files that the page has told people to make.
+    # Files that the page tells the reader to create.
     for flag, text in (("--config", ""), ("--api-tokens", "lane 0123456789abcdef")):
         if flag in arguments:
             Path(arguments[arguments.index(flag) + 1]).write_text(text)
@@ -142,7 +142,7 @@ def test_a_daemon_command_that_a_page_shows_is_valid(
 
 
 @pytest.mark.parametrize("arguments", called("python"), ids=" ".join)
-def test_a_script_that_a_page_shows_is_there_and_knows_its_flags(arguments: list[str]) -> None:
+def test_a_documented_python_script_exists_and_has_its_flags(arguments: list[str]) -> None:
     if arguments[:2] == ["-m", "venv"]:
         return
     if arguments[0] == "-m":
@@ -160,7 +160,7 @@ def test_a_script_that_a_page_shows_is_there_and_knows_its_flags(arguments: list
         assert f'"{flag}"' in code, f"{source} knows no {flag}"
 
 
-def test_the_pages_show_commands_at_all() -> None:
+def test_commands_are_found_in_the_pages() -> None:
     assert len(called("parkingd-ctl")) > 20
     assert len(called("parkingd")) > 5
     assert len(called("python")) > 8
@@ -168,7 +168,7 @@ def test_the_pages_show_commands_at_all() -> None:
 
 @pytest.mark.parametrize("page", MANUAL, ids=lambda page: page.name)
 def test_every_flag_that_a_page_names_alone_exists(page: Path) -> None:
-    """A bare `--flag`; those in a command are tried above."""
+    """Checks a bare `--flag`; flags within a command are checked above."""
     scripts = "".join(text_of(path) for path in ROOT.glob("tests/*/__main__.py"))
     scripts += "".join(text_of(path) for path in ROOT.glob("examples/*.py"))
     named = {code.split(" ")[0].split("=")[0] for code in inline(page) if re.match("--[a-z]", code)}
@@ -181,7 +181,7 @@ def test_every_variable_that_a_page_names_exists(page: Path) -> None:
     assert set(re.findall(r"PARKINGD_[A-Z_]+", text_of(page))) <= variables
 
 
-def test_a_program_that_watch_runs_finds_what_the_reference_says_and_no_setting() -> None:
+def test_the_variables_of_watch_match_the_reference_and_are_not_settings() -> None:
     told = set(re.findall(r"`(PARKINGD_[A-Z]+)`", text_of(EVENT_PAGE)))
     assert told == OF_EVENTS | {"PARKINGD_CONTROL"}
     assert not OF_EVENTS & SETTINGS
@@ -203,12 +203,12 @@ def test_the_configuration_that_the_reference_shows_can_be_loaded(tmp_path: Path
     assert (config.name, config.spaces, len(config.peers)) == ("north", 400, 2)
 
 
-# --- what is made from the program ---------------------------------------------------------------
+# --- generated pages -----------------------------------------------------------------------------
 
 
 @pytest.mark.parametrize("path", MADE)
-def test_what_is_made_from_the_program_is_current(path: str) -> None:
-    """If not: `python -m tests.docs` writes it anew."""
+def test_generated_files_are_current(path: str) -> None:
+    """If this fails, run `python -m tests.docs`."""
     assert text_of(ROOT / path) == MADE[path](), "not current: run python -m tests.docs"
 
 
@@ -220,7 +220,7 @@ def test_the_index_links_every_page() -> None:
 
 
 @pytest.mark.parametrize("page", [path for path in MADE if path.endswith(".1")])
-def test_a_manual_page_is_sound(page: str) -> None:
+def test_a_manual_page_passes_the_mandoc_lint(page: str) -> None:
     mandoc = shutil.which("mandoc")
     if mandoc is None:
         pytest.skip("mandoc is not installed here")
@@ -271,7 +271,7 @@ def test_every_file_that_a_page_links_or_names_exists(page: Path) -> None:
 
 
 def anchors(page: Path) -> set[str]:
-    """What GitHub calls the headings of a page in links."""
+    """The anchors that GitHub generates for the headings of a page."""
     headings = re.findall(r"^#+ (.*)$", FENCE.sub("", text_of(page)), re.MULTILINE)
     return {re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-") for heading in headings}
 
@@ -315,8 +315,8 @@ def test_every_folder_of_tests_is_explained() -> None:
     assert folders <= set(re.findall(r"^\| `tests/(\w+)`", text_of(TESTING), re.MULTILINE))
 
 
-def test_the_changelog_names_this_version_and_the_formats_of_today() -> None:
-    """A part that changes a format names all four again."""
+def test_the_changelog_names_the_current_version_and_formats() -> None:
+    """A release that changes one format lists all four again."""
     text = text_of(CHANGELOG)
     heading = "Unreleased" if ".dev" in __version__ else __version__
     assert f"\n## [{heading}]" in text
@@ -328,6 +328,6 @@ def test_the_changelog_names_this_version_and_the_formats_of_today() -> None:
 
 
 @pytest.mark.parametrize("page", PAGES, ids=lambda page: page.name)
-def test_no_line_of_a_page_is_trailed_by_spaces_or_holds_a_tab(page: Path) -> None:
+def test_no_line_of_a_page_has_trailing_spaces_or_a_tab(page: Path) -> None:
     lines = text_of(page).splitlines()
     assert [line for line in lines if line != line.rstrip() or "\t" in line] == []

@@ -55,7 +55,7 @@ def shown() -> dict[str, set[str]]:
 
 
 def expressions() -> list[str]:
-    """Of every panel, every variable and every alert."""
+    """The expressions of every panel, variable and alert."""
     dashboard = json.loads(DASHBOARD.read_text())
     found = [target["expr"] for panel in dashboard["panels"] for target in panel.get("targets", [])]
     found += [each["query"] for each in dashboard["templating"]["list"]]
@@ -74,7 +74,7 @@ def test_every_metric_of_an_expression_exists(shown: dict[str, set[str]]) -> Non
     assert len(named) > 30
 
 
-def test_every_label_of_an_expression_is_one_of_its_metrics(shown: dict[str, set[str]]) -> None:
+def test_every_label_of_an_expression_belongs_to_one_of_its_metrics(shown: dict[str, set[str]]) -> None:
     for text in expressions():
         known = set().union(*(shown[name] for name in metrics_in(text))) | TARGET_LABELS
         used = {
@@ -90,7 +90,7 @@ def test_every_label_of_an_expression_is_one_of_its_metrics(shown: dict[str, set
         assert used <= known, text
 
 
-def test_every_alert_has_an_expression_a_severity_and_words_for_people() -> None:
+def test_every_alert_has_an_expression_a_severity_and_annotations() -> None:
     text = ALERTS.read_text()
     names = re.findall(r"^ +- alert: (\w+)$", text, re.MULTILINE)
     assert len(set(names)) == len(names)
@@ -129,13 +129,13 @@ def test_the_page_names_every_degradation() -> None:
 
 
 def test_the_picture_shows_every_panel_and_no_other() -> None:
-    """Drawn by tests/deploy/picture.py from a real run; drawn anew when the dashboard changes."""
+    """When the dashboard changes, redraw the picture with tests/deploy/picture.py."""
     bold = r'font-weight="bold">(.*?)</text>'
     shown = [unescape(title) for title in re.findall(bold, PICTURE.read_text())]
     assert shown == [panel["title"] for panel in json.loads(DASHBOARD.read_text())["panels"]]
 
 
-def test_the_dashboard_is_bound_to_no_installation() -> None:
+def test_the_dashboard_is_independent_of_the_installation() -> None:
     dashboard = json.loads(DASHBOARD.read_text())
     assert "id" not in dashboard
     panels = [panel for panel in dashboard["panels"] if panel["type"] != "row"]

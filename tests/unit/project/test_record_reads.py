@@ -100,10 +100,10 @@ def test_no_record_is_read_by_number_and_no_time_is_shifted_by_a_literal() -> No
         "before_ms << 16",
     ],
 )
-def test_the_check_finds(source: str) -> None:
+def test_the_check_reports_a_violation(source: str) -> None:
     assert len(violations(source)) == 1
 
 
 @pytest.mark.parametrize("source", ["stay[CAUSE]", "stays[0][PLATE]", "words[0]", "1 << 16"])
-def test_the_check_allows(source: str) -> None:
+def test_the_check_accepts_valid_code(source: str) -> None:
     assert violations(source) == []

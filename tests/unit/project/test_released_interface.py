@@ -1,4 +1,4 @@
-"""What people and programs know of version 0.1.0 is still there.
+"""The public interface of version 0.1.0 still exists.
 
 ``tests/golden/0.1.0/interface.json`` was made by the program of 0.1.0: the configuration that it
 read from a file, from variables and from flags; the flags and examples of each command; the codes
@@ -33,7 +33,7 @@ FLAG: Final = re.compile(r"(?<![\w-])--?[a-z][\w-]*")
 
 
 @pytest.mark.parametrize("layer", ["file", "environment", "flags"])
-def test_a_configuration_of_the_release_means_the_same(
+def test_a_configuration_of_the_release_keeps_its_meaning(
     layer: str, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], tmp_path: Path
 ) -> None:
     for variable in [name for name in os.environ if name.startswith(("PARKINGD_", "XDG_"))]:
@@ -59,7 +59,7 @@ def flags_of(page: HelpPage) -> set[str]:
     return {flag for entry in entries for flag in FLAG.findall(entry.flags)}
 
 
-def test_every_flag_of_the_release_is_there() -> None:
+def test_every_flag_of_the_release_still_exists() -> None:
     today = {f"parkingd-ctl {name}": flags_of(parser_of(name).page()) for name in COMMANDS}
     today["parkingd"] = flags_of(help_page())
     missing = {
@@ -71,7 +71,7 @@ def test_every_flag_of_the_release_is_there() -> None:
 
 
 @pytest.mark.parametrize("line", RELEASED["examples"])
-def test_an_example_of_the_release_can_be_typed(line: str) -> None:
+def test_an_example_of_the_release_still_parses(line: str) -> None:
     for command in commands_in(shlex.split(line)):
         parsing.parse(command)
 
@@ -92,11 +92,11 @@ def commands_in(words: Iterable[str]) -> list[list[str]]:
     return found
 
 
-def test_exit_statuses_mean_what_they_meant() -> None:
+def test_exit_statuses_keep_their_meaning() -> None:
     assert {code: exit_status(code) for code in RELEASED["codes"]} == RELEASED["codes"]
     (section,) = (each for each in overview_page().sections if each.title == "Exit status")
     assert set(RELEASED["exit_statuses"]) <= {int(entry.flags) for entry in section.entries}
 
 
-def test_every_type_of_event_is_there() -> None:
+def test_every_event_type_of_the_release_still_exists() -> None:
     assert set(RELEASED["event_types"]) <= set(EVENT_TYPES)
