@@ -235,7 +235,9 @@ def test_an_event_stream_resumes_after_a_disconnection(gary: Daemon) -> None:
     track("FLOW2")
     assert next_plate(follow("?types=entered", **{"Last-Event-ID": seen}))[1] == "FLOW2"
     assert next_plate(follow("?types=entered", **{"Last-Event-ID": now}))[1] == "FLOW1"
-    other = f"{'0' * 16}-{now.partition('-')[2]}"  # An unknown journal: start from the oldest event.
+    other = (
+        f"{'0' * 16}-{now.partition('-')[2]}"  # An unknown journal: start from the oldest event.
+    )
     first = next(event for _, event in follow("", **{"Last-Event-ID": other}) if event)
     assert first["seq"] == 1
     assert api.ask("GET", "/v1/events", None, Last_Event_ID="7")[0] == 400

@@ -75,7 +75,9 @@ def reads_like(old: Any, new: Any, where: str) -> None:
         assert isinstance(new, type(old)), (where, old, new)
 
 
-def test_parkingd_ctl_of_0_1_0_works_with_a_current_daemon(cluster: Cluster, tmp_path: Path) -> None:
+def test_parkingd_ctl_of_0_1_0_works_with_a_current_daemon(
+    cluster: Cluster, tmp_path: Path
+) -> None:
     gary = cluster.start("gary")
     reply: Frame = {}
     with zmq.Context() as context, context.socket(zmq.DEALER) as lane:

@@ -194,7 +194,9 @@ def test_a_request_id_reused_for_another_request_is_refused(
     assert gary.ctl("where", "REUSED1").status == 0
 
 
-def test_a_setting_changes_at_run_time_and_every_node_shows_where_it_was_changed(trio: Trio) -> None:
+def test_a_setting_changes_at_run_time_and_every_node_shows_where_it_was_changed(
+    trio: Trio,
+) -> None:
     gary, diane, _ = trio
     spaces = gary.read("lot")["spaces"]
     try:
@@ -255,9 +257,7 @@ def test_an_import_reports_bad_lines_and_continues(trio: Trio, tmp_path: Path) -
     assert (again["accepted"], again["skipped"]) == (0, 2)
 
 
-def test_an_export_can_be_imported_elsewhere(
-    trio: Trio, tmp_path: Path, cluster: Cluster
-) -> None:
+def test_an_export_can_be_imported_elsewhere(trio: Trio, tmp_path: Path, cluster: Cluster) -> None:
     gary = trio[0]
     gary.read("track", "EXP001", 3)
     exported = gary.ctl("export", "--format", "jsonl")

@@ -103,7 +103,9 @@ def test_a_configuration_file_that_is_not_text_is_one_line(tmp_path: Path) -> No
 
 
 @pytest.mark.parametrize("home", ["", "/nowhere/home"])
-def test_without_a_usable_home_the_error_names_the_flags_to_give(cluster: Cluster, home: str) -> None:
+def test_without_a_usable_home_the_error_names_the_flags_to_give(
+    cluster: Cluster, home: str
+) -> None:
     ended = cluster.run("--name", "gary", "--no-mdns", environment={"HOME": home})
     assert ended.status == 2
     assert "PARKINGD_COOKIE" in ended.complaint or home in ended.complaint.split()

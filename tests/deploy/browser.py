@@ -1,4 +1,4 @@
-"""A real Chromium without a window, steered through a pair of pipes.
+"""Drives a headless Chromium through a pair of pipes.
 
 It speaks the DevTools protocol: one JSON object and a zero byte for each message.
 """
@@ -19,7 +19,7 @@ from tests.polling import until
 PROGRAM: Final = "chromium"
 FLAGS: Final = (
     "--headless=new",
-    "--no-sandbox",  # Root has no other way, and the only page is our own.
+    "--no-sandbox",  # Required as root, and the only page is our own.
     "--disable-gpu",
     "--disable-dev-shm-usage",
     "--no-first-run",
@@ -73,7 +73,7 @@ class Browser:
         shutil.rmtree(self._folder, ignore_errors=True)
 
     def do(self, method: str, **params: Any) -> dict[str, Any]:
-        """One command, and its result."""
+        """Send one command, and return its result."""
         self._last += 1
         message: dict[str, Any] = {"id": self._last, "method": method, "params": params}
         if self._session is not None:
@@ -99,14 +99,14 @@ class Browser:
         return found["result"].get("value")
 
     def look_like(self, width: int, height: int, *, dark: bool = False, scale: float = 1) -> None:
-        """A screen of this size, with light or dark colours."""
+        """Emulate a screen of this size, with a light or dark theme."""
         size = {"width": width, "height": height, "deviceScaleFactor": scale}
         self.do("Emulation.setDeviceMetricsOverride", mobile=width < 600, **size)
         scheme = {"name": "prefers-color-scheme", "value": "dark" if dark else "light"}
         self.do("Emulation.setEmulatedMedia", features=[scheme])
 
     def open(self, url: str) -> None:
-        """Go there."""
+        """Navigate to this URL."""
         self.do("Page.navigate", url=url)
 
     def until(self, script: str, what: str) -> Any:
@@ -114,7 +114,7 @@ class Browser:
         return until(lambda: self.evaluate(script), what)
 
     def text(self) -> str:
-        """What a person can read on the page."""
+        """The visible text of the page."""
         return str(self.evaluate("document.body.innerText"))
 
     def picture(self, file: Path, *, whole: bool = False) -> None:

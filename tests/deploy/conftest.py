@@ -1,4 +1,4 @@
-"""The engine and the image that all tests of a run share; without them those tests are skipped."""
+"""The shared Docker Engine and image. Tests that need them are skipped if they are missing."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ def engine() -> Iterator[Engine]:
 
 @pytest.fixture(scope="session")
 def base(engine: Engine) -> str:
-    """What the image is built on."""
+    """The base image."""
     return engine.base()
 
 
@@ -39,7 +39,7 @@ def image(engine: Engine, base: str, tmp_path_factory: pytest.TempPathFactory) -
 @pytest.fixture
 def pods(engine: Engine, image: str, tmp_path: Path) -> Iterator[Pods]:
     """A network without any node."""
-    # A container's root may not pass through the folder that pytest makes, mode 0700.
+    # A container's root may not be able to traverse pytest's folder, which has mode 0700.
     with tempfile.TemporaryDirectory(prefix="pk-", dir="/tmp") as folder:
         Path(folder).chmod(0o755)
         with Pods(engine, image, Path(folder)) as pods:

@@ -1,10 +1,9 @@
-"""Docker Engine for tests: the one that answers here or one of their own, and the image it builds.
+"""Docker Engine for tests, either the running one or a private one, and the image it builds.
 
-An engine of their own keeps everything in memory and in a folder that goes with it, makes no
-bridge, and leaves the machine's packet filter alone. No registry of images is asked for anything:
-the base is made from Debian's packages, as `python:slim` is, and given to the Dockerfile as its
-ARG. What pip wants is downloaded beforehand, by the hashes of requirements.lock, and served as an
-index on loopback.
+A private engine keeps its data in memory and in a temporary folder, creates no bridge, and leaves
+the machine's packet filter alone. No image registry is used: the base is built from Debian's
+packages, as `python:slim` is, and passed to the Dockerfile as an ARG. The wheels of
+requirements.lock are downloaded beforehand, checked by hash, and served as an index on loopback.
 """
 
 from __future__ import annotations
@@ -29,21 +28,21 @@ from tests.polling import until
 ROOT: Final = Path(__file__).parents[2]
 LOCK: Final = ROOT / "requirements.lock"
 BASE_VARIABLE: Final = "PARKINGD_TEST_BASE"
-"""Names an image that is there already, to be used as the base."""
+"""The variable that names an existing image to use as the base."""
 BASE_TAG: Final = "parkingd-test-base"
 IMAGE_TAG: Final = "parkingd-test"
 
 ENGINE_START_S: Final = 30.0
 FOLDER_SIZE: Final = "4g"
-"""Of memory, at most; a base and two images take 1 GB."""
+"""The memory limit of the engine's storage; a base and two images take 1 GB."""
 COMMAND_S: Final = 60.0
 BUILD_S: Final = 600.0
 DOWNLOAD_RETRIES: Final = 3
-"""Of a package that does not come at the first time; pip's own number is 5."""
+"""Retries of a failed package download; pip's default is 5."""
 
 NOT_IN_SLIM: Final = ("usr/share/doc", "usr/share/man", "usr/share/locale", "usr/share/perl",
                       "usr/lib/*-linux-gnu/perl", "var/lib/apt/lists/*")  # fmt: skip
-"""What Debian's packages bring and a slim image has not."""
+"""Files of Debian's packages that a slim image omits."""
 
 
 def tool(name: str) -> str:
@@ -75,14 +74,14 @@ def _answers(host: str | None) -> bool:
 
 
 class Engine:
-    """Runs `docker`. AssertionError when a command fails that may not."""
+    """Runs `docker`. Raises AssertionError when a required command fails."""
 
     def __init__(self, folder: Path) -> None:
-        """``folder``: an empty one. An engine of our own, if there has to be one, lives there."""
+        """``folder``: an empty folder for a private engine, if one is needed."""
         self._folder = folder
         self._daemon: subprocess.Popen[bytes] | None = None
         self._environ = dict(os.environ)
-        # BuildKit is another program that need not be there.
+        # BuildKit is a separate program that may be missing.
         self._environ["DOCKER_BUILDKIT"] = "0"
         if not _answers(os.environ.get("DOCKER_HOST")):
             self._start()
@@ -118,7 +117,7 @@ class Engine:
             raise AssertionError(f"the engine does not answer; its log ends so:\n{said}") from None
 
     def close(self) -> None:
-        """End an engine of our own; its containers are gone by then. It leaves mounts behind."""
+        """Stop the private engine, whose containers are gone by now. It leaves mounts behind."""
         if self._daemon is None:
             return
         self._daemon.terminate()
@@ -146,7 +145,7 @@ class Engine:
     def run(
         self, *words: str | Path, stdin: str | None = None, timeout_s: float = COMMAND_S
     ) -> str:
-        """Run a command; what it wrote to standard output."""
+        """Run a command, and return its standard output."""
         ended = self.attempt(*words, stdin=stdin, timeout_s=timeout_s)
         assert ended.returncode == 0, (words, ended.stdout[-2000:], ended.stderr[-2000:])
         return ended.stdout.strip()
@@ -180,7 +179,7 @@ class Engine:
         return BASE_TAG
 
     def build(self, base: str, folder: Path) -> str:
-        """The Dockerfile of this tree, as it stands, on a base; the tag."""
+        """Build the Dockerfile of this tree on a base image, and return the tag."""
         python = self.run(
             "run", "--rm", "--network=none", base, "python3", "-c",
             "import sys; print('%d.%d' % sys.version_info[:2])",
@@ -196,7 +195,7 @@ class Engine:
 
 
 def download(folder: Path, *flags: str) -> list[str]:
-    """What the lock names, by its hashes, as wheels; the names of the files."""
+    """Download the wheels of the lock, checked by hash, and return their file names."""
     folder.mkdir(parents=True, exist_ok=True)
     wanted = ["--no-deps", "--only-binary=:all:", "--require-hashes", "--dest", str(folder)]
     subprocess.run(
@@ -209,7 +208,7 @@ def download(folder: Path, *flags: str) -> list[str]:
 
 @contextlib.contextmanager
 def index(wheels: Path) -> Iterator[str]:
-    """Serve a folder of wheels as pip expects an index to be; the address of it."""
+    """Serve a folder of wheels as a package index, and yield its URL."""
     for wheel in wheels.glob("*.whl"):
         project = wheels / "simple" / wheel.name.split("-")[0].lower().replace("_", "-")
         project.mkdir(parents=True, exist_ok=True)

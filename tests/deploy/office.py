@@ -1,7 +1,7 @@
-"""A car park with a day behind it, for the page in the browser.
+"""A car park with one day of history, for the web page.
 
-``python -m tests.deploy.office FOLDER`` saves pictures of the page: for a phone and a wall, light
-and dark. ``docs/page.png`` is the wall in the light.
+``python -m tests.deploy.office FOLDER`` saves screenshots of the page for a phone and a wall
+display, in light and dark themes. ``docs/page.png`` is the wall display in the light theme.
 """
 
 from __future__ import annotations
@@ -48,7 +48,7 @@ def day_of_cars(now_s: float, seed: int = 7) -> str:
 
 
 def open_office(cluster: Cluster) -> list[Daemon]:
-    """Three nodes and their day."""
+    """Start three nodes, and import their day."""
     daemons = [
         cluster.start(name, "--ops", 0, "--spaces", SPACES)
         for name in ("lane-1", "lane-2", "office")
@@ -64,7 +64,7 @@ def open_office(cluster: Cluster) -> list[Daemon]:
 
 
 def url(daemon: Daemon) -> str:
-    """Of the page that this daemon serves."""
+    """The URL of the page that this daemon serves."""
     host, port = ops_address(daemon)
     return f"http://{host}:{port}/"
 
@@ -82,7 +82,7 @@ def main(folder: Path) -> None:
         for name, (width, height, scale) in SCREENS.items():
             for is_dark in (False, True):
                 browser.look_like(width, height, dark=is_dark, scale=scale)
-                time.sleep(2.5)  # The page draws itself anew every two seconds.
+                time.sleep(2.5)  # The page refreshes every two seconds.
                 file = folder / f"{name}-{'dark' if is_dark else 'light'}.png"
                 browser.picture(file, whole=name == "phone")
 

@@ -1,9 +1,9 @@
 """The dashboard as a picture: ``python -m tests.deploy.picture docs/monitoring/dashboard.svg``.
 
-Takes a real run of three minutes, asks a real Prometheus what Grafana would ask it for each panel
-of docs/monitoring/grafana-dashboard.json, and draws the answers where the dashboard puts them. It
-stands in for Grafana, which is in no registry that this project is built from: queries, places,
-titles, units and legends are the dashboard's own, the strokes are not.
+Runs real nodes for three minutes, sends a real Prometheus the queries of each panel in
+docs/monitoring/grafana-dashboard.json, and plots the results in the dashboard's layout. This module
+stands in for Grafana, which the project's package registries do not offer: queries, positions,
+titles, units and legends come from the dashboard, but the rendering is its own.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ COLUMNS: Final = 24
 LEGEND_ROWS: Final = 2
 STEP_S: Final = 3
 GAP_S: Final = 2 * STEP_S
-"""Over more than this without a value no line is drawn."""
+"""A longer gap between two values breaks the line."""
 
 COLOURS: Final = ("#73bf69", "#f2cc0c", "#5794f2", "#ff780a", "#e02f44", "#b877d9", "#8ab8ff",
                   "#37872d", "#fa6400", "#c4162a", "#1f60c4", "#8f3bb8")  # fmt: skip
@@ -33,11 +33,11 @@ VARIABLES: Final = {
 }
 
 Series = tuple[str, list[tuple[float, float]]]
-"""Its legend and its points."""
+"""One series: its legend and its points."""
 
 
 def main(path: Path) -> None:
-    """Run, ask, draw."""
+    """Run the nodes, query Prometheus, and write the picture."""
     panels = json.loads(DASHBOARD.read_text())["panels"]
     with day() as (prometheus, began_s, ended_s):
         shown = [_drawn(panel, prometheus, began_s, ended_s) for panel in panels]

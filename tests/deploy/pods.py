@@ -1,8 +1,8 @@
 """Nodes in containers, as a StatefulSet runs them: a read-only root, no capability, no privilege.
 
-All are on a private network from which nothing leads out. A name server in a container of its own
-says which pods there are, and each pod finds it where containers find theirs, in `resolv.conf`. A
-pod has a volume of its own and a control socket in memory, and parkingd-ctl is run inside it.
+All pods are on an isolated network. A name server in its own container lists the pods, and each pod
+finds that server through `resolv.conf`. A pod has its own volume and a control socket in memory,
+and parkingd-ctl runs inside it.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ SUBNET: Final = "10.78.0.0/24"
 NAME_SERVER: Final = "10.78.0.253"
 USER: Final = "10001:10001"
 CTL_S: Final = 30
-"""For one command in a container, beside whatever else this machine does."""
+"""The timeout of one command in a container, with a margin for a busy machine."""
 READY_S: Final = 60.0
 CLUSTER: Final = "parking.parkingd"
 
@@ -32,7 +32,7 @@ _numbers = itertools.count(1)
 
 
 class Pods:
-    """A network, its name server, and the pods on it; all gone at the end."""
+    """A network, its name server, and its pods; all are removed at the end."""
 
     def __init__(self, engine: Engine, image: str, folder: Path) -> None:
         self.engine = engine
@@ -73,13 +73,13 @@ class Pods:
             assert '"level": "critical"' not in log, (name, log)
 
     def container(self, name: str, *flags: str, words: tuple[str, ...] = ()) -> None:
-        """Start one on the network."""
+        """Start a container on the network."""
         self._made.append(("container", name))
         network = ("--network", self.prefix)
         self.engine.run("run", "--detach", "--name", name, *network, *flags, self.image, *words)
 
     def start(self, pod: str, *flags: str) -> Pod:
-        """A new pod, or a successor with the volume of one that was removed; in DNS at once."""
+        """Start a pod, with its earlier volume if it had one, and publish it in DNS."""
         volume = f"{self.prefix}-{pod}"
         if ("volume", volume) not in self._made:
             self.engine.run("volume", "create", volume)
@@ -109,20 +109,20 @@ class Pods:
         return made
 
     def start_all(self, *pods: str, flags: tuple[str, ...] = ()) -> list[Pod]:
-        """Together, as a StatefulSet with parallel pod management does; in one lot and in sync."""
+        """Start pods in parallel, as a StatefulSet does, and wait until they are in sync."""
         started = [self.start(pod, *flags) for pod in pods]
         for pod in started:
             pod.wait_for(f"members={len(pods)}", "synced", "ready")
         return started
 
     def lose_volume(self, pod: str) -> None:
-        """What the volume held is gone; the pod has been removed before."""
+        """Delete the volume of a pod that was removed."""
         volume = f"{self.prefix}-{pod}"
         self.engine.run("volume", "rm", volume)
         self._made.remove(("volume", volume))
 
     def forget(self, pod: Pod) -> None:
-        """It is not in DNS any more."""
+        """Remove the pod from DNS."""
         del self._pods[pod.name]
         self._made.remove(("container", pod.container))
         self._publish()
@@ -130,7 +130,7 @@ class Pods:
     def _publish(self) -> None:
         addresses = {pod.name: pod.address for pod in self._pods.values()}
         records = self._folder / "zone/records.json"
-        # In place of the old one at once: the folder is what the container sees.
+        # Replace the file atomically; the container mounts the folder, not the file.
         draft = records.with_suffix(".draft")
         draft.write_text(json.dumps(addresses))
         draft.replace(records)
@@ -147,44 +147,44 @@ class Pod:
         self.address = self.inspect(f'(index .NetworkSettings.Networks "{pods.prefix}").IPAddress')
 
     def inspect(self, path: str) -> str:
-        """A field of what the engine knows of the container."""
+        """A field of `docker inspect` for the container."""
         return self._engine.run("inspect", "--format", f"{{{{{path}}}}}", self.container)
 
     def log(self) -> str:
-        """Everything it has written."""
+        """The container's log."""
         said = self._engine.attempt("logs", self.container)
         return said.stdout + said.stderr
 
     def ctl(self, *words: str | int, stdin: str | None = None) -> dict[str, Any]:
-        """parkingd-ctl inside, without a word about which daemon is meant; its JSON."""
+        """Run parkingd-ctl in the container without naming a daemon, and return its JSON."""
         flags = ("--interactive",) if stdin is not None else ()
         command = ("parkingd-ctl", *map(str, words), "--json", "--timeout", str(CTL_S))
         said = self._engine.run("exec", *flags, self.container, *command, stdin=stdin)
         return dict(json.loads(said))
 
     def wait_for(self, *conditions: str) -> None:
-        """`wait --for` each of them."""
+        """Run `wait --for` with each condition."""
         until(self.answers, f"{self.name} answers", READY_S)
         words = [word for condition in conditions for word in ("--for", condition)]
         self.ctl("wait", *words)
 
     def answers(self) -> bool:
-        """Whether its control socket does."""
+        """Whether its control socket responds."""
         state = self.inspect(".State.Status")
         assert state == "running", (state, self.log())
         asked = self._engine.attempt("exec", self.container, "parkingd-ctl", "status")
         return asked.returncode == 0
 
     def plates(self) -> list[str]:
-        """One for each stay, sorted."""
+        """The plate of each stay, sorted."""
         return sorted(item["plate"] for item in self.ctl("vehicles")["items"])
 
     def kill(self) -> None:
-        """SIGKILL, as when the machine's power goes."""
+        """Send SIGKILL, to simulate a power failure."""
         self._engine.run("kill", self.container)
 
     def stop(self) -> float:
-        """SIGTERM and ten seconds, as `docker stop` has it; how long it took."""
+        """Run `docker stop` (SIGTERM, ten seconds of grace), and return its duration."""
         began_s = time.monotonic()
         self._engine.run("stop", self.container)
         took_s = time.monotonic() - began_s
@@ -193,10 +193,10 @@ class Pod:
         return took_s
 
     def start_again(self) -> None:
-        """The same container, as after a crash in a pod."""
+        """Restart the same container, as after a crash in a pod."""
         self._engine.run("start", self.container)
 
     def remove(self) -> None:
-        """The container is gone, its volume is not."""
+        """Remove the container, and keep its volume."""
         self._engine.run("rm", "--force", self.container)
         self._pods.forget(self)

@@ -1,4 +1,4 @@
-"""What kustomize and Helm make of k8s/, as data."""
+"""Renders k8s/ with kustomize and Helm, and parses the manifests."""
 
 from __future__ import annotations
 
@@ -19,14 +19,13 @@ K8S: Final = ROOT / "k8s"
 CHART: Final = K8S / "chart/parkingd"
 OVERLAYS: Final = ("minikube", "production")
 SECRET: Final = "parkingd-cookie"
-"""The one that has to be there already."""
+"""The Secret that must exist before the installation."""
 
 Manifest = dict[str, Any]
 
 
 def kustomize(path: str, component: str | None = None) -> list[Manifest]:
-    """What `kubectl apply -k` would apply, in order. The cookie that minikube wants is given.
-    ``component``: one that the overlay has besides."""
+    """The objects that `kubectl apply -k` would apply, in order, with a cookie file supplied."""
     if shutil.which("kubectl") is not None:
         command = ["kubectl", "kustomize"]
     else:
@@ -45,7 +44,7 @@ def kustomize(path: str, component: str | None = None) -> list[Manifest]:
 
 
 def helm(*flags: str, values: str = "") -> list[Manifest]:
-    """What `helm template` makes of the chart; ``values``: a values file."""
+    """The output of `helm template`. ``values``: the text of a values file."""
     words = ["helm", "template", "parkingd", str(CHART), "--namespace=parking", "--values=-"]
     made = _run([*words, *flags], stdin=values)
     return [found for found in yaml.safe_load_all(made) if found]
@@ -62,7 +61,7 @@ def _with_secret(values: dict[str, object]) -> str:
 
 
 def helm_refusal(*flags: str, release: str = "parkingd") -> str:
-    """Why Helm renders nothing; it must not."""
+    """The error of a rendering that must fail."""
     ended = subprocess.run(
         ["helm", "template", release, str(CHART), "--namespace=parking", *flags],
         capture_output=True,
@@ -75,7 +74,7 @@ def helm_refusal(*flags: str, release: str = "parkingd") -> str:
 
 
 def helm_notes(**values: object) -> str:
-    """What NOTES.txt says."""
+    """The rendered NOTES.txt."""
     flags = ("--dry-run=client", "--namespace=parking", "--values=-")
     words = ["helm", "install", "parkingd", str(CHART), *flags]
     said = _run(words, stdin=_with_secret(values))
@@ -91,12 +90,12 @@ def _run(command: list[str], stdin: str = "") -> str:
 
 
 def _environ() -> dict[str, str]:
-    """No cluster is asked, whichever this user has."""
+    """An environment that hides any Kubernetes cluster of this user."""
     return os.environ | {"KUBECONFIG": "/dev/null"}
 
 
 def named(manifests: list[Manifest], kind: str, name: str | None = None) -> Manifest:
-    """The one of this kind, or of this kind and name."""
+    """The only manifest of this kind, or of this kind and name."""
     found = [m for m in manifests if m["kind"] == kind]
     if name is not None:
         found = [m for m in found if m["metadata"]["name"] == name]
@@ -105,7 +104,7 @@ def named(manifests: list[Manifest], kind: str, name: str | None = None) -> Mani
 
 
 def pod_spec(manifests: list[Manifest]) -> Manifest:
-    """Of the nodes."""
+    """The pod spec of the nodes."""
     nodes = named(manifests, "StatefulSet", "parkingd")
     return cast(Manifest, nodes["spec"]["template"]["spec"])
 
@@ -150,4 +149,4 @@ STRONG: Final[dict[str, Callable[[], list[Manifest]]]] = {
     "chart-strong": lambda: helm_set(etcd={"enabled": True}),
     "chart-strong-everything": lambda: helm_set(**EVERYTHING, etcd={"enabled": True}),
 }
-"""The same with an etcd beside the nodes."""
+"""The same sources with an etcd beside the nodes."""

@@ -28,7 +28,7 @@ NAMES: Final = ("lane-1", "lane-2", "lane-3")
 VICTIM: Final = "lane-2"
 LENGTH_S: Final = 180.0
 KILLED_S, BACK_S, FULL_S = 60.0, 100.0, 130.0
-"""When it dies, is back, and when more cars come than go."""
+"""The times at which the node dies, returns, and entries begin to exceed exits."""
 PAUSE_S: Final = 0.1
 ENTERS_S: Final = 5.0
 JOIN_S: Final = 30.0
@@ -49,7 +49,7 @@ TARGET: Final = (
 
 
 class Prometheus:
-    """A server of our own."""
+    """A private Prometheus server."""
 
     def __init__(self, folder: Path, nodes: dict[str, str]) -> None:
         """``nodes``: name -> address of the ops port."""
@@ -66,14 +66,14 @@ class Prometheus:
             self._process = subprocess.Popen(["prometheus", *words], stdout=log, stderr=log)
 
     def ask(self, path: str, **arguments: object) -> Any:
-        """The data of an answer of its API. Raises OSError when there is none."""
+        """Query its API, and return the data. Raises OSError on failure."""
         query = urllib.parse.urlencode(arguments)
         url = f"http://{self._address}/api/v1/{path}?{query}"
         with urllib.request.urlopen(url, timeout=ANSWER_S) as answer:
             return json.load(answer)["data"]
 
     def wait(self) -> None:
-        """Until it answers. Raises OSError when it does not in time."""
+        """Wait until it responds. Raises OSError on timeout."""
         until_s = time.monotonic() + START_S
         while True:
             try:
@@ -86,14 +86,14 @@ class Prometheus:
                 return
 
     def close(self) -> None:
-        """End it."""
+        """Stop the server."""
         self._process.terminate()
         self._process.wait(START_S)
 
 
 @contextmanager
 def day() -> Iterator[tuple[Prometheus, float, float]]:
-    """The Prometheus that has watched the day, and the day's beginning and end as `time.time`."""
+    """Yield the Prometheus that scraped the run, and the run's start and end as `time.time`."""
     with Lot("--ops", "0", "--spaces", "60") as lot:
         nodes = lot.start_all(*NAMES)
         ports = {node.name: node.value_of("ops_listening", "address") for node in nodes}
@@ -125,7 +125,7 @@ def _cars(lot: Lot, ports: dict[str, str]) -> None:
 
 
 def _back(lot: Lot, ports: dict[str, str]) -> Node:
-    """On the ports that it had, so that Prometheus finds it."""
+    """Restart the node on its old ports, so that Prometheus finds it."""
     flags = lot.flags
     lot.flags = ("--ops", ports[VICTIM], "--spaces", "60")
     try:
@@ -137,7 +137,7 @@ def _back(lot: Lot, ports: dict[str, str]) -> Node:
 def _car(
     client: ControlClient, dice: random.Random, inside: deque[str], number: int, *, is_rush: bool
 ) -> None:
-    """One arrives, and from the fortieth on one leaves."""
+    """Record one entry and, from the fortieth car on, one exit."""
     plate, gate = f"CAR{number:04d}", dice.randint(1, GATES)
     car = {"plate": plate, "gate": gate, "request": dice.randbytes(16)}
     if number % 3:

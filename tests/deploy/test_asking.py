@@ -1,4 +1,4 @@
-"""What `helm test` runs: it asks every node, and is content only if all say the same."""
+"""The script of `helm test`, which passes only if all nodes report the same state."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ STATUS = {"kind": "Status", "members": {"alive": 3, "dead": 0}, "root": "7ce8"}
 
 @contextmanager
 def node(body: bytes) -> Iterator[str]:
-    """Something that answers /v1/status with these bytes; its address."""
+    """Serve these bytes at /v1/status, and yield the URL."""
 
     class Handler(http.server.BaseHTTPRequestHandler):
         def do_GET(self) -> None:
@@ -45,7 +45,7 @@ def node(body: bytes) -> Iterator[str]:
 
 
 def ask(*nodes: str) -> tuple[int, str]:
-    """As the pod does, with less patience."""
+    """Run the script as the test pod does, with a shorter timeout."""
     code = SCRIPT.read_text()
     for before, after in QUICK:
         assert before in code
@@ -62,7 +62,7 @@ def answers(*statuses: object) -> tuple[int, str]:
         return ask(*(stack.enter_context(node(json.dumps(s).encode())) for s in statuses))
 
 
-def test_three_that_say_the_same_are_well() -> None:
+def test_three_nodes_that_agree_pass() -> None:
     status, said = answers(STATUS, STATUS, STATUS)
     assert (status, said.splitlines()[-1]) == (
         0,
@@ -81,7 +81,7 @@ def test_three_that_say_the_same_are_well() -> None:
     ],
     ids=str,
 )
-def test_one_that_says_something_else_is_named(other: object) -> None:
+def test_a_node_that_disagrees_is_named(other: object) -> None:
     status, said = answers(STATUS, STATUS, other)
     assert status == 1
     assert len(said.splitlines()) == 4
@@ -92,7 +92,7 @@ def test_fewer_members_than_pods_is_a_failure_even_if_all_agree() -> None:
     assert (status, said.count("2 members, root 7ce8")) == (1, 3)
 
 
-def test_a_pod_that_does_not_answer_or_talks_nonsense_is_a_failure_with_its_reason() -> None:
+def test_a_missing_or_malformed_response_fails_with_its_reason() -> None:
     with node(b"\xff nonsense") as broken, node(json.dumps(STATUS).encode()) as sound:
         status, said = ask(sound, broken, "http://127.0.0.1:1")
     assert status == 1
@@ -100,7 +100,7 @@ def test_a_pod_that_does_not_answer_or_talks_nonsense_is_a_failure_with_its_reas
     assert "Connection refused" in said
 
 
-def test_the_pod_of_helm_test_asks_each_pod_by_its_own_name() -> None:
+def test_the_helm_test_pod_queries_each_pod_by_name() -> None:
     why = refusal()
     if why is not None:
         pytest.skip(why)

@@ -1,4 +1,4 @@
-"""The chart: it refuses what makes no sense, documents every value, and warns of what it brings."""
+"""The chart rejects invalid values, documents every value, and warns about risky ones."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ why = refusal()
 pytestmark = pytest.mark.skipif(why is not None, reason=why or "")
 
 
-def test_the_chart_never_invents_a_cookie() -> None:
+def test_the_chart_never_generates_a_cookie() -> None:
     said = helm_refusal()
     assert "cookie.existingSecret is not set" in said
     assert "kubectl --namespace parking create secret generic parkingd-cookie" in said
@@ -47,21 +47,21 @@ def test_the_chart_never_invents_a_cookie() -> None:
         ("networkPolicy.enabled=maybe", "enabled"),
     ],
 )
-def test_a_value_that_makes_no_sense_is_refused_by_name(flag: str, said: str) -> None:
+def test_an_invalid_value_is_refused_by_name(flag: str, said: str) -> None:
     message = helm_refusal("--set", f"cookie.existingSecret={SECRET}", "--set", flag)
     assert "schema" in message
     assert said in message
 
 
 def test_the_values_of_the_release_are_accepted() -> None:
-    """Values that the chart does not know are refused, so each value of 0.1.0 is there."""
+    """The chart refuses unknown values, so this proves that each value of 0.1.0 still exists."""
     values = json.loads((ROOT / "tests/golden/0.1.0/interface.json").read_text())["chart"]
     values["cookie"]["existingSecret"] = SECRET
     values["image"]["tag"] = "0.1.0"
     assert pod_spec(helm(values=json.dumps(values)))["containers"][0]["image"] == "parkingd:0.1.0"
 
 
-def test_a_name_for_which_the_control_socket_has_no_room_is_refused() -> None:
+def test_a_name_too_long_for_the_control_socket_path_is_refused() -> None:
     long = ("--set", f"cookie.existingSecret={SECRET}", "--set", f"cluster.name={'x' * 63}")
     assert pod_spec(helm(*long))
     assert "is too long: give a shorter one as cluster.name" in helm_refusal(
@@ -88,7 +88,7 @@ def test_every_value_is_documented_and_in_the_schema() -> None:
     check(yaml.safe_load(text), schema, "")
 
 
-def test_what_the_schema_lets_into_the_configuration_file_is_a_setting() -> None:
+def test_every_config_key_in_the_schema_is_a_daemon_setting() -> None:
     schema = json.loads((CHART / "values.schema.json").read_text())
     allowed = schema["properties"]["config"]["properties"].keys()
     keys = {option.key for option in OPTIONS}
@@ -108,9 +108,7 @@ def test_what_the_schema_lets_into_the_configuration_file_is_a_setting() -> None
         ({"resources": {"limits": {"cpu": "1"}}}, ["resources.limits.cpu is set"]),
     ],
 )
-def test_the_notes_warn_of_what_the_values_bring_about(
-    values: dict[str, Any], warned: list[str]
-) -> None:
+def test_the_notes_warn_about_risky_values(values: dict[str, Any], warned: list[str]) -> None:
     notes = helm_notes(**values)
     assert "kubectl --namespace parking exec -it parkingd-0 -- parkingd-ctl top" in notes
     for warning in warned:

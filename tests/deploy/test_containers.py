@@ -1,4 +1,4 @@
-"""Nodes in containers: they meet through DNS, lose nothing, and leave in good order."""
+"""Nodes in containers find each other through DNS, lose no data, and stop gracefully."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ DOCKER_STOP_S = 10.0
 
 
 class Load:
-    """Cars that enter, one after the other, wherever a node answers."""
+    """Continuous entries, sent to any node that responds."""
 
     def __init__(self, engine: Engine, targets: list[Pod]) -> None:
         self._engine = engine
@@ -53,7 +53,7 @@ class Load:
 
 
 def all_gates_served(*pods: Pod) -> None:
-    """A gate may be on its way to a node that has come back, so the states are awaited."""
+    """Polls, because a gate may be moving to a node that has come back."""
     for pod in pods:
         pod.wait_for("gates=4")
     until(
@@ -71,15 +71,15 @@ def same_root(*pods: Pod) -> None:
     )
 
 
-def test_three_that_start_together_find_each_other_by_the_names_service(pods: Pods) -> None:
-    """Nobody is told any address: the SRV records of the headless service are all there is."""
+def test_three_pods_that_start_together_find_each_other_through_dns(pods: Pods) -> None:
+    """No address is configured; there are only the SRV records of the headless Service."""
     trio = pods.start_all(*TRIO)
     sources = set()
     for pod in trio:
         found = [item for item in pod.ctl("discover")["items"] if item["state"] == "connected"]
         assert {item["name"] for item in found} == set(TRIO) - {pod.name}, found
         sources |= {item["source"] for item in found}
-    # A node that was found by the records says hello, and tells the others which nodes it knows.
+    # A node that was found through the records lists the nodes that it knows in its hello.
     assert "srv" in sources
     assert sources <= {"srv", "hello", *(f"from {name}" for name in TRIO)}
     first, second, third = trio
@@ -91,7 +91,7 @@ def test_three_that_start_together_find_each_other_by_the_names_service(pods: Po
     same_root(*trio)
 
 
-def test_a_killed_one_is_replaced_by_the_others_and_comes_back_with_its_volume(
+def test_a_killed_pod_loses_its_gates_to_the_others_and_returns_with_its_volume(
     pods: Pods,
 ) -> None:
     first, second, third = pods.start_all(*TRIO)
@@ -115,7 +115,7 @@ def test_a_pod_that_moves_keeps_its_name_and_its_record_at_another_address(pods:
     replica, address = second.ctl("status")["replica"], second.address
     second.stop()
     second.remove()
-    # Somebody else has the address now.
+    # Another container has the old address now.
     third = pods.start(TRIO[2])
     assert third.address == address
     third.wait_for("members=2", "synced")
@@ -149,7 +149,7 @@ def test_scaling_down_to_one_loses_no_car_and_no_gate(pods: Pods) -> None:
     for number, pod in enumerate(trio):
         pod.ctl("track", f"CAR{number}", 1)
     for pod in reversed(trio[1:]):  # As a StatefulSet does: the highest number first.
-        print(f"docker stop took {pod.stop():.2f} s")  # It insists on exit status 0.
+        print(f"docker stop took {pod.stop():.2f} s")  # `stop` asserts exit status 0.
         log = pod.log()
         assert '"event": "left"' in log
         assert "safe_with" in log
@@ -160,7 +160,7 @@ def test_scaling_down_to_one_loses_no_car_and_no_gate(pods: Pods) -> None:
 
 
 def test_a_rolling_restart_under_load_loses_no_acknowledged_car(pods: Pods, engine: Engine) -> None:
-    """As a StatefulSet rolls: from the highest number down, each after the last is ready."""
+    """In the order of a StatefulSet: highest number first, each after the last is ready."""
     trio = pods.start_all(*TRIO, flags=("--env", "PARKINGD_SPACES=100000"))
     running = {pod.name: pod for pod in trio}
     with Load(engine, trio) as load:

@@ -1,4 +1,4 @@
-"""What the Dockerfile says, and what the image made of it is."""
+"""Checks the Dockerfile, and the image that it builds."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ NOTHING = ("--rm", "--network=none", "--read-only", "--cap-drop=ALL")
 
 @pytest.fixture(scope="session")
 def settings(engine: Engine, image: str) -> dict[str, Any]:
-    """What the image tells a container engine."""
+    """The configuration of the image, from `docker inspect`."""
     (found,) = json.loads(engine.run("image", "inspect", image))
     return dict(found)
 
@@ -40,20 +40,20 @@ def test_hadolint_finds_nothing() -> None:
 
 
 @pytest.mark.parametrize("word", ["# syntax", "--mount", "--chmod", "--link", "<<", "# escape"])
-def test_nothing_in_it_needs_buildkit(word: str) -> None:
+def test_the_dockerfile_does_not_need_buildkit(word: str) -> None:
     assert word not in DOCKERFILE.read_text()
 
 
-def test_both_stages_start_from_one_base_that_can_be_chosen() -> None:
+def test_both_stages_start_from_one_configurable_base() -> None:
     text = DOCKERFILE.read_text()
     assert re.findall(r"^FROM (\S+)", text, re.MULTILINE) == ["${BASE}", "${BASE}"]
     assert re.search(r"^ARG BASE=python:3\.\d+-slim$", text, re.MULTILINE)
 
 
-def test_only_what_the_image_needs_is_sent_to_the_engine() -> None:
+def test_the_build_context_has_only_what_the_image_needs() -> None:
     kept = [line[1:] for line in (ROOT / ".dockerignore").read_text().split() if line[0] == "!"]
     copied = re.findall(r"^COPY (?!--from)(.*) \S+$", DOCKERFILE.read_text(), re.MULTILINE)
-    # `minikube image build` sends what this file lets through, and nothing beside it.
+    # `minikube image build` sends only the files that this ignore file allows.
     assert sorted(kept) == sorted(["Dockerfile", *" ".join(copied).split()])
 
 
@@ -66,7 +66,7 @@ def locked() -> dict[str, Version]:
 
 
 def declared() -> list[Requirement]:
-    """What the package and its operations port want, and what builds it."""
+    """The requirements of the package, of its operations port, and of its build."""
     setup = configparser.ConfigParser()
     setup.read(ROOT / "setup.cfg", encoding="utf-8")
     lines = setup["options"]["install_requires"] + setup["options.extras_require"]["ops"]
@@ -74,7 +74,7 @@ def declared() -> list[Requirement]:
 
 
 @pytest.mark.parametrize("wanted", declared(), ids=str)
-def test_the_lock_has_what_is_declared_in_a_version_that_will_do(wanted: Requirement) -> None:
+def test_the_lock_satisfies_every_declared_requirement(wanted: Requirement) -> None:
     name = wanted.name.lower().replace("_", "-")
     assert locked()[name] in wanted.specifier
 
@@ -86,9 +86,7 @@ def test_everything_in_the_lock_has_hashes() -> None:
 
 
 @pytest.mark.parametrize("machine", ["x86_64", "aarch64"])
-def test_for_each_machine_there_is_a_wheel_of_everything_with_a_hash_in_the_lock(
-    machine: str, tmp_path: Path
-) -> None:
+def test_each_platform_has_a_locked_wheel_of_every_package(machine: str, tmp_path: Path) -> None:
     # glibc 2.26 and later: what slim images of Debian 12 and 13 have.
     platforms = [f"manylinux{glibc}_{machine}" for glibc in ("2014", "_2_26", "_2_28")]
     flags = [word for name in platforms for word in ("--platform", name)]
@@ -100,12 +98,12 @@ def test_for_each_machine_there_is_a_wheel_of_everything_with_a_hash_in_the_lock
 # --- the image -----------------------------------------------------------------------------------
 
 
-def test_it_is_smaller_than_200_mb(settings: dict[str, Any]) -> None:
+def test_the_image_is_smaller_than_200_mb(settings: dict[str, Any]) -> None:
     print(f"{settings['Size'] / 1e6:.0f} MB")
     assert settings["Size"] < IMAGE_BYTES_MAX
 
 
-def test_it_runs_as_a_numeric_user_that_is_not_root_and_stops_by_sigterm(
+def test_the_image_runs_as_a_numeric_non_root_user_and_stops_on_sigterm(
     settings: dict[str, Any],
 ) -> None:
     config = settings["Config"]
@@ -118,12 +116,12 @@ def test_it_runs_as_a_numeric_user_that_is_not_root_and_stops_by_sigterm(
     assert config["Labels"]["org.opencontainers.image.version"] == "1.2.3"
 
 
-def test_its_health_is_asked_by_parkingd_ctl(settings: dict[str, Any]) -> None:
+def test_the_health_check_uses_parkingd_ctl(settings: dict[str, Any]) -> None:
     kind, program, *words = settings["Config"]["Healthcheck"]["Test"]
     assert (kind, program, words[-1]) == ("CMD", "parkingd-ctl", "status")
 
 
-def test_what_builds_is_left_behind(engine: Engine, image: str) -> None:
+def test_the_image_contains_no_build_tools(engine: Engine, image: str) -> None:
     listed = engine.run(
         "run", *NOTHING, "--entrypoint", "/opt/parkingd/bin/python3", image, "-c",
         "import importlib.metadata as m, sys; path = [p for p in sys.path if p[:4] == '/opt'];"
@@ -134,7 +132,7 @@ def test_what_builds_is_left_behind(engine: Engine, image: str) -> None:
     assert set(listed) - {"parkingd"} == locked().keys() - {"setuptools"}
 
 
-def test_the_daemon_that_lives_is_healthy(engine: Engine, image: str) -> None:
+def test_a_running_daemon_is_healthy(engine: Engine, image: str) -> None:
     name = engine.run(
         "run", "--detach", "--network=none", "--read-only", "--cap-drop=ALL",
         "--tmpfs", "/run/parkingd", "--env", "PARKINGD_COOKIE=x", "--health-interval=1s", image,
@@ -157,7 +155,7 @@ def test_the_daemon_that_lives_is_healthy(engine: Engine, image: str) -> None:
         (("--no-such-flag",), "unknown flag --no-such-flag"),
     ],
 )
-def test_what_cannot_work_ends_with_one_line_and_status_2(
+def test_a_bad_configuration_exits_with_one_line_and_status_2(
     words: tuple[str, ...], said: str, engine: Engine, image: str
 ) -> None:
     ended = engine.attempt("run", *NOTHING, "--tmpfs", "/run/parkingd", image, *words)

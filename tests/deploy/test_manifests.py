@@ -1,4 +1,4 @@
-"""What would be applied: valid for every supported Kubernetes, and as strict as we say it is."""
+"""The rendered manifests are valid for every supported Kubernetes, and as strict as documented."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ pytestmark = pytest.mark.skipif(why is not None, reason=why or "")
 OLDEST, NEWEST = "1.27", "1.37"
 """The versions of Kubernetes that are supported."""
 CUSTOM = ("ServiceMonitor", "PrometheusRule")
-"""Kinds that are not Kubernetes' own: there is no schema of them here."""
+"""Custom resources, for which no schema is available here."""
 
 
 @pytest.fixture(scope="module", params=SOURCES)
@@ -46,7 +46,9 @@ def manifests(request: pytest.FixtureRequest) -> list[Manifest]:
 
 
 @pytest.mark.parametrize("version", [OLDEST, NEWEST])
-def test_every_object_is_what_kubernetes_expects(manifests: list[Manifest], version: str) -> None:
+def test_every_object_matches_the_kubernetes_schema(
+    manifests: list[Manifest], version: str
+) -> None:
     for manifest in manifests:
         if manifest["kind"] not in CUSTOM:
             kubernetes_validate.validate(manifest, version, strict=True)
@@ -59,7 +61,7 @@ def test_the_validator_finds_a_misspelt_field(manifests: list[Manifest]) -> None
         kubernetes_validate.validate(spec, NEWEST, strict=True)
 
 
-def test_the_chart_wants_at_least_the_oldest_version() -> None:
+def test_the_chart_requires_the_oldest_supported_version() -> None:
     chart = yaml.safe_load((CHART / "Chart.yaml").read_text())
     assert chart["kubeVersion"] == f">={OLDEST}.0-0"
 
@@ -104,7 +106,7 @@ def test_a_pod_has_no_privilege_at_all(manifests: list[Manifest]) -> None:
     }
 
 
-def test_nobody_gets_a_token_for_the_api(manifests: list[Manifest]) -> None:
+def test_no_pod_gets_a_kubernetes_api_token(manifests: list[Manifest]) -> None:
     assert named(manifests, "ServiceAccount")["automountServiceAccountToken"] is False
     assert pod_spec(manifests)["automountServiceAccountToken"] is False
     assert [m["kind"] for m in manifests if "Role" in m["kind"]] == []
@@ -114,7 +116,7 @@ def test_no_variable_comes_from_a_service_of_the_same_name(manifests: list[Manif
     assert pod_spec(manifests)["enableServiceLinks"] is False
 
 
-def test_the_processor_has_no_limit_and_the_memory_has(manifests: list[Manifest]) -> None:
+def test_memory_is_limited_and_cpu_is_not(manifests: list[Manifest]) -> None:
     (container,) = pod_spec(manifests)["containers"]
     assert "cpu" not in container["resources"]["limits"]
     assert {"cpu", "memory"} <= container["resources"]["requests"].keys()
@@ -153,7 +155,7 @@ def test_the_cookie_is_a_file_and_in_no_variable_and_no_configmap(
             assert "cookie" not in tomllib.loads(manifest["data"]["parkingd.toml"])
 
 
-# --- how nodes find each other, and how they are asked -------------------------------------------
+# --- how nodes find each other, and how they are probed -------------------------------------------
 
 
 def test_the_headless_service_names_the_port_and_publishes_pods_that_are_not_ready(
@@ -175,7 +177,7 @@ def test_the_other_service_offers_the_read_only_port_and_nothing_else(
     assert "publishNotReadyAddresses" not in service
 
 
-def test_a_service_selects_the_nodes_and_nobody_else(manifests: list[Manifest]) -> None:
+def test_a_service_selects_only_the_nodes(manifests: list[Manifest]) -> None:
     nodes = named(manifests, "StatefulSet")["spec"]
     labels = nodes["template"]["metadata"]["labels"]
     for manifest in manifests:
@@ -191,15 +193,17 @@ def test_a_service_selects_the_nodes_and_nobody_else(manifests: list[Manifest]) 
     assert (budget["maxUnavailable"], budget["unhealthyPodEvictionPolicy"]) == (1, "AlwaysAllow")
 
 
-def test_all_start_at_once_and_one_after_the_other_is_replaced(manifests: list[Manifest]) -> None:
+def test_pods_start_in_parallel_and_are_replaced_one_at_a_time(manifests: list[Manifest]) -> None:
     spec = named(manifests, "StatefulSet")["spec"]
     assert spec["podManagementPolicy"] == "Parallel"
     assert spec["updateStrategy"] == {"type": "RollingUpdate"}
-    assert spec["minReadySeconds"] >= 3  # The life of a joiner before it gets gates.
+    assert spec["minReadySeconds"] >= 3  # The time before a new node gets gates.
     assert spec["template"]["spec"]["terminationGracePeriodSeconds"] > 10
 
 
-def test_life_and_readiness_are_asked_apart_on_the_named_port(manifests: list[Manifest]) -> None:
+def test_liveness_and_readiness_are_separate_probes_on_the_named_port(
+    manifests: list[Manifest],
+) -> None:
     (container,) = pod_spec(manifests)["containers"]
     asked = {name: container[f"{name}Probe"] for name in ("startup", "liveness", "readiness")}
     paths = {name: (p["httpGet"]["path"], p["httpGet"]["port"]) for name, p in asked.items()}
@@ -217,7 +221,7 @@ def test_life_and_readiness_are_asked_apart_on_the_named_port(manifests: list[Ma
 
 
 def configuration(manifests: list[Manifest], tmp_path: Path, pod: str = "parkingd-0") -> Any:
-    """What the daemon makes of the file and the variables of a pod."""
+    """The configuration that the daemon loads from the file and the variables of a pod."""
     (container,) = pod_spec(manifests)["containers"]
     (config,) = [m for m in manifests if m["kind"] == "ConfigMap" and "parkingd.toml" in m["data"]]
     file = tmp_path / "parkingd.toml"
@@ -236,17 +240,19 @@ def configuration(manifests: list[Manifest], tmp_path: Path, pod: str = "parking
     return load_config({}, environ | image, config_file=str(file))
 
 
-def test_the_daemon_understands_what_it_is_told(manifests: list[Manifest], tmp_path: Path) -> None:
+def test_the_daemon_accepts_the_rendered_configuration(
+    manifests: list[Manifest], tmp_path: Path
+) -> None:
     config = configuration(manifests, tmp_path)
     assert config.warnings == ()
     assert (config.name, config.cluster) == ("parkingd-0", "parking.parkingd")
-    # Short: the search domains of a pod's resolv.conf complete it, whatever the cluster is called.
+    # A short name, completed by the search domains of the pod's resolv.conf in any cluster.
     assert config.srv == "_gossip._tcp.parkingd-gossip"
     assert zone.SERVICE.startswith(f"{config.srv}.parking.svc.")
     assert (config.port, config.mdns) == (7744, False)
 
 
-def test_a_domain_that_the_values_name_is_used(tmp_path: Path) -> None:
+def test_a_cluster_domain_from_the_values_is_used(tmp_path: Path) -> None:
     named_domain = helm_set(cluster={"domain": "cluster.local"})
     assert configuration(named_domain, tmp_path).srv == zone.SERVICE.removesuffix(".")
 
@@ -293,8 +299,8 @@ def test_the_namespace_itself_refuses_privileged_pods() -> None:
     assert labels["pod-security.kubernetes.io/enforce"] == "restricted"
 
 
-def test_what_is_deleted_with_an_overlay_leaves_the_volumes(manifests: list[Manifest]) -> None:
-    """A namespace that is deleted takes the volumes in it along."""
+def test_deleting_an_overlay_keeps_the_volumes(manifests: list[Manifest]) -> None:
+    """Deleting a namespace would delete its volumes."""
     kinds = {manifest["kind"] for manifest in manifests}
     assert kinds.isdisjoint({"Namespace", "PersistentVolumeClaim", "PersistentVolume"})
     retention = {"whenDeleted": "Retain", "whenScaled": "Retain"}
@@ -304,13 +310,13 @@ def test_what_is_deleted_with_an_overlay_leaves_the_volumes(manifests: list[Mani
 
 
 @pytest.mark.parametrize("source", ["production", "chart-everything"])
-def test_an_operator_of_the_usual_stack_takes_the_monitoring_objects(source: str) -> None:
+def test_the_operator_of_kube_prometheus_stack_selects_the_monitoring_objects(source: str) -> None:
     for kind in CUSTOM:
         labels = named(SOURCES[source](), kind)["metadata"]["labels"]
         assert labels["release"] == "kube-prometheus-stack"
 
 
-def test_the_label_that_an_operator_looks_for_can_be_another_one() -> None:
+def test_the_operator_label_is_configurable() -> None:
     monitoring = {"serviceMonitor": True, "labels": {"release": "prom"}}
     monitor = named(helm_set(monitoring=monitoring), "ServiceMonitor")
     assert monitor["metadata"]["labels"]["release"] == "prom"
@@ -322,7 +328,7 @@ def test_the_cookie_of_minikube_is_not_kept_in_git() -> None:
 
 
 def test_the_pod_of_helm_test_stays_until_its_log_was_read() -> None:
-    """Helm 3 deletes a pod that succeeded before it reads the log for which `--logs` asks."""
+    """Helm 3 deletes a successful pod before it reads the log for `--logs`."""
     pod = named(SOURCES["chart"](), "Pod")
     policy = pod["metadata"]["annotations"]["helm.sh/hook-delete-policy"]
     assert policy == "before-hook-creation"
@@ -332,7 +338,7 @@ def test_the_pod_of_helm_test_stays_until_its_log_was_read() -> None:
 
 
 def plain(manifest: Manifest) -> Manifest:
-    """Without what only one of the two ways of deploying has: provenance, hashes, versions."""
+    """The manifest without the fields that differ by tool: provenance, hashes, versions."""
     text = re.sub(r"parkingd-[0-9a-z]{10}\b", "parkingd", json.dumps(manifest))
     found: Manifest = json.loads(text)
     for part in (found["metadata"], found["spec"]["template"]["metadata"] if "template" in
@@ -357,7 +363,7 @@ def plain(manifest: Manifest) -> Manifest:
     return found
 
 
-def test_the_chart_with_its_defaults_says_what_the_base_says_field_by_field() -> None:
+def test_the_chart_defaults_match_the_base_field_by_field() -> None:
     base = {(m["kind"], plain(m)["metadata"]["name"]): plain(m) for m in SOURCES["base"]()}
     chart = {
         (m["kind"], m["metadata"]["name"]): plain(m)
@@ -382,7 +388,7 @@ def test_alerts_and_dashboard_are_those_of_the_docs(source: str) -> None:
     assert (CHART / "files/alerts.yaml").read_text() == (docs / "alerts.yaml").read_text()
 
 
-def test_the_service_monitor_reads_every_node_once() -> None:
+def test_the_service_monitor_scrapes_every_node_once() -> None:
     for source in ("production", "chart-everything"):
         manifests = SOURCES[source]()
         wanted = named(manifests, "ServiceMonitor")["spec"]["selector"]["matchLabels"]

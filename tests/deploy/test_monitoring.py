@@ -1,4 +1,4 @@
-"""What Prometheus's own tool thinks of the metrics, the alerting rules and their tests."""
+"""Checks the metrics, the alerting rules and their tests with promtool."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ pytestmark = pytest.mark.skipif(
 
 
 def promtool(*words: str | Path, stdin: bytes = b"") -> str:
-    """What it says; it must find nothing wrong."""
+    """Run promtool, assert success, and return its output."""
     done = subprocess.run(
         ["promtool", *map(str, words)],
         input=stdin,
@@ -35,7 +35,7 @@ def promtool(*words: str | Path, stdin: bytes = b"") -> str:
     return said
 
 
-def test_it_accepts_the_metrics_of_a_node_that_has_seen_everything() -> None:
+def test_promtool_accepts_every_metric_of_a_node() -> None:
     gary, diane = Stage().found("gary", "diane", gates=2)
     with OpsOnStage(gary) as ops:
         gary.track("A1")
@@ -51,14 +51,14 @@ def test_it_accepts_the_metrics_of_a_node_that_has_seen_everything() -> None:
     assert promtool("check", "metrics", stdin=text) == ""
 
 
-def test_it_would_find_a_name_that_breaks_the_rules() -> None:
+def test_promtool_rejects_an_invalid_metric_name() -> None:
     with pytest.raises(AssertionError, match="_total"):
         promtool(
             "check", "metrics", stdin=b"# HELP x_count Bad.\n# TYPE x_count counter\nx_count 1\n"
         )
 
 
-def test_it_accepts_the_rules() -> None:
+def test_promtool_accepts_the_rules() -> None:
     assert "SUCCESS" in promtool("check", "rules", MONITORING / "alerts.yaml")
 
 
@@ -77,7 +77,7 @@ def test_the_alerts_fire_when_they_should_and_only_then() -> None:
 def test_the_tests_of_the_alerts_can_fail(
     right: str, wrong: str, alert: str, tmp_path: Path
 ) -> None:
-    """A rule whose threshold is off by one, or that takes a failed scrape for a lost gate."""
+    """Mutations: a threshold that is off by one, or a failed scrape taken for a lost gate."""
     for file in MONITORING.glob("*.yaml"):
         (tmp_path / file.name).write_text(file.read_text().replace(right, wrong))
     with pytest.raises(AssertionError, match=alert):

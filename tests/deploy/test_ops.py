@@ -40,12 +40,12 @@ def trio(pods: Pods) -> list[Pod]:
 
 
 def url(pod: Pod) -> str:
-    """Of a pod, by its name in the DNS."""
+    """The URL of a pod, by its DNS name."""
     return f"http://{pod.name}.{ZONE.removesuffix('.')}:{PORT}"
 
 
 def fetch(engine: Engine, asker: Pod, asked: Pod, path: str) -> tuple[int, str]:
-    """What one pod gets from another; status and body."""
+    """Request a path of one pod from another, and return status and body."""
     said = engine.run("exec", asker.container, PYTHON, "-c", FETCH, url(asked) + path)
     status, _, body = said.partition("\n")
     return int(status), body
@@ -58,19 +58,19 @@ def document(engine: Engine, asker: Pod, asked: Pod, path: str) -> dict[str, Any
 
 
 def named_by_alerts_and_dashboard() -> set[str]:
-    """Names of samples, as they stand in the expressions."""
+    """The sample names that the expressions use."""
     docs = ROOT / "docs/monitoring"
     texts = [(docs / name).read_text() for name in ("alerts.yaml", "grafana-dashboard.json")]
     return {name for text in texts for name in re.findall(r"\bparkingd_[a-z_]+", text)}
 
 
 def promised(metrics: str) -> set[str]:
-    """Names of samples that the types announce; there may be none of them yet."""
+    """The sample names that the TYPE lines declare, which may have no samples yet."""
     typed = re.findall(r"^# TYPE (\S+) (\w+)$", metrics, re.MULTILINE)
     return {name + suffix for name, kind in typed for suffix in SUFFIXES[kind]}
 
 
-def test_probes_readers_prometheus_and_helm_test_get_what_they_want(
+def test_the_ops_port_serves_probes_readers_prometheus_and_helm_test(
     trio: list[Pod], engine: Engine
 ) -> None:
     first, second, third = trio
@@ -95,7 +95,7 @@ def test_probes_readers_prometheus_and_helm_test_get_what_they_want(
     second.wait_for("members=1")
     hasty = script.replace("PATIENCE_S = 60.0", "PATIENCE_S = 0.0")
     assert engine.attempt(*words, hasty, *nodes, timeout_s=90).returncode == 1
-    # The last node goes on serving: it does not become unready because others died.
+    # The last node keeps serving, and stays ready although the others died.
     for path in ("/livez", "/readyz"):
         assert fetch(engine, second, second, path)[0] == 200
 
@@ -103,7 +103,7 @@ def test_probes_readers_prometheus_and_helm_test_get_what_they_want(
 def test_a_fourth_joins_and_the_gates_of_a_killed_one_are_served_by_the_others(
     trio: list[Pod], pods: Pods, engine: Engine
 ) -> None:
-    """All of it seen through /v1/status, by name, as whoever operates it sees it."""
+    """Observed only through /v1/status and DNS names, as an operator would."""
     fourth = pods.start("parkingd-3", *OPS)
     fourth.wait_for("members=4", "synced", "ready")
     everybody = [*trio, fourth]

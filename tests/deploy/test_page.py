@@ -1,4 +1,4 @@
-"""The page for browsers in a real one: what a person reads there, on a phone and on a wall."""
+"""The web page in a real browser, at the sizes of a phone and a wall display."""
 
 from __future__ import annotations
 
@@ -68,7 +68,7 @@ def test_the_page_shows_the_car_park_live(page: Browser, office: list[Daemon]) -
     assert not re.search(r"SECRET|KA\d", page.evaluate("document.documentElement.outerHTML"))
 
 
-def test_texts_of_users_stay_texts(page: Browser, office: list[Daemon]) -> None:
+def test_user_text_is_not_interpreted_as_html(page: Browser, office: list[Daemon]) -> None:
     office[0].read("set", "gate-name", 4, MARKUP)
     page.until(f"document.body.innerText.includes({MARKUP!r})", "the name is shown as it is")
     assert page.evaluate("document.images.length") == 0
@@ -86,7 +86,7 @@ def test_the_page_fits_the_screen(page: Browser, tmp_path: Path, screen: str, da
     assert (tmp_path / "page.png").stat().st_size > 20_000
 
 
-def test_a_page_whose_node_is_gone_says_so_and_goes_on_when_it_is_back(tmp_path: Path) -> None:
+def test_the_page_reports_a_lost_node_and_resumes_when_it_is_back(tmp_path: Path) -> None:
     with Cluster(tmp_path) as cluster, Browser() as browser:
         gary = cluster.start("gary", "--ops", 0)
         port = url(gary).rstrip("/").rpartition(":")[2]

@@ -1,4 +1,4 @@
-"""What the pages about deploying tell people to type is understood, and what they name is there."""
+"""The commands of the deployment pages parse, and the names that they use exist."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ def typed() -> list[str]:
 
 
 def inner_commands() -> list[list[str]]:
-    """Of parkingd-ctl, in a pod or as root."""
+    """The parkingd-ctl commands that run in a pod or as root."""
     found = []
     for line in typed():
         words = line.removeprefix("$ ").replace(" > ", " ").split()
@@ -37,17 +37,17 @@ def inner_commands() -> list[list[str]]:
 
 
 @pytest.mark.parametrize("arguments", inner_commands(), ids=" ".join)
-def test_a_ctl_command_that_a_page_shows_is_understood(arguments: list[str]) -> None:
+def test_a_documented_ctl_command_parses(arguments: list[str]) -> None:
     command, _ = parsing.parse(arguments)
     assert command in commands.COMMANDS
 
 
-def test_the_pages_show_commands_at_all() -> None:
+def test_commands_are_found_in_the_pages() -> None:
     assert len(inner_commands()) > 10
 
 
 @pytest.mark.parametrize("page", PAGES, ids=lambda page: page.name)
-def test_what_is_typed_is_sound_shell(page: Path) -> None:
+def test_the_documented_shell_commands_parse(page: Path) -> None:
     script = "\n".join(documentation.blocks(page, "sh"))
     found = subprocess.run(
         [tool("shellcheck"), "--shell=sh", "-"],
@@ -80,7 +80,7 @@ def test_every_value_of_the_chart_is_in_the_table() -> None:
 
 
 @pytest.mark.parametrize("page", PAGES, ids=lambda page: page.name)
-def test_every_variable_and_file_that_a_page_names_is_there(page: Path) -> None:
+def test_every_variable_and_file_that_a_page_names_exists(page: Path) -> None:
     text = documentation.text_of(page)
     variables = {option.environment for option in OPTIONS} | set(OTHER_VARIABLES)
     assert set(re.findall(r"PARKINGD_[A-Z_]+", text)) <= variables

@@ -37,13 +37,17 @@ def variables(manifests: list[Manifest]) -> dict[str, Any]:
 
 
 @pytest.mark.parametrize("version", [OLDEST, NEWEST])
-def test_every_object_is_what_kubernetes_expects(manifests: list[Manifest], version: str) -> None:
+def test_every_object_matches_the_kubernetes_schema(
+    manifests: list[Manifest], version: str
+) -> None:
     for manifest in manifests:
         if manifest["apiVersion"] != "monitoring.coreos.com/v1":
             kubernetes_validate.validate(manifest, version, strict=True)
 
 
-def test_the_nodes_are_told_every_member(manifests: list[Manifest], tmp_path: Path) -> None:
+def test_the_nodes_are_configured_with_every_etcd_member(
+    manifests: list[Manifest], tmp_path: Path
+) -> None:
     config = configuration(manifests, tmp_path)
     assert (config.admission, config.warnings) == ("strong", ())
     spec = named(manifests, "StatefulSet", ETCD)["spec"]
@@ -60,7 +64,7 @@ def test_members_find_each_other_before_they_are_ready(manifests: list[Manifest]
     assert named(manifests, "StatefulSet", ETCD)["spec"]["podManagementPolicy"] == "Parallel"
 
 
-def test_whatever_selects_nodes_selects_no_member_of_etcd(manifests: list[Manifest]) -> None:
+def test_no_node_selector_matches_an_etcd_member(manifests: list[Manifest]) -> None:
     both = {
         name: named(manifests, "StatefulSet", name)["spec"]["template"]["metadata"]["labels"]
         for name in ("parkingd", ETCD)
@@ -97,7 +101,7 @@ def test_a_member_has_no_privilege_at_all(manifests: list[Manifest]) -> None:
     assert "cpu" not in theirs["resources"]["limits"]
 
 
-def test_a_network_policy_of_the_nodes_lets_them_ask_etcd() -> None:
+def test_the_network_policy_of_the_nodes_allows_etcd() -> None:
     rules = [
         named(STRONG[name](), "NetworkPolicy", "parkingd")["spec"]
         for name in ("production-strong", "chart-strong-everything")
@@ -114,7 +118,7 @@ def test_kustomize_and_helm_make_the_same_etcd() -> None:
         assert ours == theirs, kind
 
 
-def test_an_etcd_that_is_there_is_used_by_its_address(tmp_path: Path) -> None:
+def test_an_existing_etcd_is_used_by_its_address(tmp_path: Path) -> None:
     config = {"admission": "strong", "etcd": ["http://etcd.etcd.svc:2379"]}
     made = helm_set(config=config, networkPolicy={"enabled": True})
     assert [str(each) for each in configuration(made, tmp_path).etcd] == config["etcd"]
@@ -130,6 +134,6 @@ def test_an_etcd_that_is_there_is_used_by_its_address(tmp_path: Path) -> None:
         (["etcd.enabled=true", "config.etcd={http://e:2379}"], "choose one of them"),
     ],
 )
-def test_the_chart_wants_one_etcd(flags: list[str], said: str) -> None:
+def test_the_chart_requires_exactly_one_etcd(flags: list[str], said: str) -> None:
     given = [word for flag in flags for word in ("--set", flag)]
     assert said in helm_refusal("--set", f"cookie.existingSecret={SECRET}", *given)

@@ -1,4 +1,4 @@
-"""The unit: verified, as closed as we say, and run by a real systemd, as init in a container."""
+"""The systemd unit: verified, checked for its sandboxing, and run by systemd in a container."""
 
 from __future__ import annotations
 
@@ -19,10 +19,10 @@ pytestmark = pytest.mark.timeout(900)
 UNIT = ROOT / "examples/systemd/parkingd.service"
 PAGE = ROOT / "docs/howto-systemd.md"
 EXPOSURE_MAX = 1.5
-"""Of systemd-analyze; 10 is a service without any restriction."""
+"""The exposure score of systemd-analyze; 10 is a service without any restriction."""
 START_S = 60.0
 WATCHDOG_S = 60.0
-"""Six times what the unit gives the daemon."""
+"""Six times the daemon's timeout in the unit."""
 
 INIT = """\
 #!/bin/sh
@@ -42,7 +42,7 @@ NOT_OURS = (
     "systemd-sysctl systemd-udevd systemd-modules-load systemd-logind systemd-timesyncd "
     "systemd-networkd systemd-resolved console-getty getty.target"
 )
-"""The machine is not the container's to change."""
+"""The container must not change the host."""
 
 DOCKERFILE = f"""\
 ARG BASE
@@ -73,7 +73,7 @@ UNCONFINED = ("seccomp", "apparmor", "systempaths")
 
 @pytest.fixture
 def installed(tmp_path: Path) -> Path:
-    """The unit, as if parkingd were in its place."""
+    """A copy of the unit that behaves as if parkingd were installed."""
     if shutil.which("systemd-analyze") is None:
         pytest.skip("needs `systemd-analyze` (Debian package systemd)")
     program = tmp_path / "parkingd"
@@ -90,7 +90,7 @@ def test_systemd_finds_nothing_wrong_with_the_unit(installed: Path) -> None:
     assert (found.returncode, found.stderr) == (0, "")
 
 
-def test_the_unit_is_as_closed_as_the_page_says(installed: Path) -> None:
+def test_the_unit_has_the_documented_exposure_score(installed: Path) -> None:
     words = ["systemd-analyze", "security", "--offline=true", "--no-pager", str(installed)]
     said = subprocess.run(words, capture_output=True, text=True, check=True).stdout
     (level,) = re.findall(r"Overall exposure level for \S+: ([0-9.]+)", said)
@@ -116,7 +116,7 @@ class Machine:
         self.name = name
 
     def run(self, command: str) -> str:
-        """A shell command; what it wrote."""
+        """Run a shell command, and return its output."""
         return self._engine.run("exec", self.name, "sh", "-c", command)
 
     def shown(self, setting: str) -> str:
@@ -124,12 +124,12 @@ class Machine:
         return self.run(f"systemctl show --value --property={setting} parkingd")
 
     def log(self) -> str:
-        """What the service and systemd said of it."""
+        """The journal of the service, with the messages of systemd."""
         return self.run("journalctl --sync; journalctl --unit=parkingd --output=cat --no-pager")
 
 
 def remove_cgroups(name: str) -> None:
-    """What INIT made and no process is in any more; a name of a container is its host name."""
+    """Remove the empty cgroups that INIT created. A container's name is its host name."""
     for line in Path("/proc/mounts").read_text().splitlines():
         _, mount, kind, *_ = line.split()
         if kind == "cgroup2":
@@ -166,18 +166,18 @@ def machine(
         remove_cgroups(name[:12])
 
 
-def test_it_is_active_when_it_is_bound_and_shows_how_it_is(machine: Machine) -> None:
+def test_the_service_is_active_once_bound_and_reports_its_status(machine: Machine) -> None:
     machine.run("parkingd-ctl wait --for ready --for gates=4 --timeout 30")
     status = "ready; members: 1 alive; gates here: 1, 2, 3, 4 of 4; 0 of 100 spaces taken"
     until(lambda: machine.shown("StatusText") == status, "the status line", START_S)
     assert machine.shown("NRestarts") == "0"
 
 
-def test_its_user_owns_its_two_directories_and_reads_the_cookie_as_a_credential(
+def test_the_service_user_owns_two_directories_and_reads_the_cookie_as_a_credential(
     machine: Machine,
 ) -> None:
     user = machine.run("stat --format=%u /proc/$(systemctl show --value -p MainPID parkingd)")
-    assert int(user) >= 61184  # Of systemd's range of dynamic users.
+    assert int(user) >= 61184  # The start of systemd's range of dynamic users.
     owned = machine.run("stat --format='%u %a' /var/lib/private/parkingd /run/parkingd")
     assert owned.split("\n") == [f"{user} 700"] * 2
     log = machine.log()
@@ -185,7 +185,7 @@ def test_its_user_owns_its_two_directories_and_reads_the_cookie_as_a_credential(
     assert '"level": "warning"' not in log
 
 
-def test_a_loop_that_hangs_is_ended_and_started_anew_with_its_record(machine: Machine) -> None:
+def test_the_watchdog_restarts_a_hung_daemon_with_its_record(machine: Machine) -> None:
     machine.run("parkingd-ctl wait --for ready --timeout 30")
     machine.run("parkingd-ctl track ABC123 1")
     before = machine.shown("NRestarts")
@@ -196,7 +196,7 @@ def test_a_loop_that_hangs_is_ended_and_started_anew_with_its_record(machine: Ma
     machine.run("parkingd-ctl wait --for ready --for inside=1 --timeout 30")
 
 
-def test_a_stop_is_a_leave_in_good_order(machine: Machine) -> None:
+def test_stopping_the_service_leaves_the_cluster_gracefully(machine: Machine) -> None:
     machine.run("systemctl start parkingd && parkingd-ctl wait --for ready --timeout 30")
     before = machine.log().count('"event": "left"')
     machine.run("systemctl stop parkingd")
@@ -205,7 +205,7 @@ def test_a_stop_is_a_leave_in_good_order(machine: Machine) -> None:
     assert machine.log().count('"event": "left"') == before + 1
 
 
-def test_what_cannot_run_as_it_is_configured_is_not_tried_again(machine: Machine) -> None:
+def test_a_configuration_error_is_not_restarted(machine: Machine) -> None:
     machine.run("systemctl stop parkingd; echo PARKINGD_PORT=none >> /etc/parkingd/environment")
     machine.run("systemctl start parkingd || true")
     assert machine.shown("ActiveState") == "failed"

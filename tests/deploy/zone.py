@@ -1,7 +1,7 @@
-"""The cluster's name server, run in a container of the image: SRV and A as a headless Service has.
+"""A name server for the test pods, with the SRV and A records of a headless Service.
 
-The records are read anew for every question, from a file beside this one: pod -> address. Run with
-the image's Python; needs nothing but what the image has.
+The records (pod -> address) are read for every query, from a file beside this one. The script runs
+in a container of the image, and needs only the image's Python and packages.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ TTL_S = 5
 
 
 def answer(query: dns.message.Message, pods: dict[str, str]) -> dns.message.Message:
-    """What CoreDNS would say."""
+    """The response that CoreDNS would give."""
     response = dns.message.make_response(query)
     response.flags |= dns.flags.AA
     question = query.question[0]
@@ -46,7 +46,7 @@ def answer(query: dns.message.Message, pods: dict[str, str]) -> dns.message.Mess
 
 
 def serve(records: Path) -> None:
-    """For ever, on port 53."""
+    """Serve on port 53 until the process is killed."""
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as server:
         server.bind(("0.0.0.0", 53))
         while True:

@@ -13,7 +13,7 @@ from tests.net.network import refusal
 
 @pytest.fixture(autouse=True, scope="session")
 def _networks() -> None:
-    """Skip where they cannot be made."""
+    """Skip the test if network namespaces cannot be created."""
     why = refusal()
     if why is not None:
         pytest.skip(why)
@@ -39,8 +39,8 @@ def _shared(_networks: None) -> Iterator[list[NetLab]]:
 def trio(_shared: list[NetLab], tmp_path_factory: pytest.TempPathFactory) -> Iterator[NetLab]:
     """Gary, Diane and Joe, each on a machine of one LAN, in one lot with six gates.
 
-    Tests share them: each has its own plates, mends what it cut and restarts what it ended. Where
-    one did not, the next gets others.
+    Tests share the lab: each uses its own plates, heals its partitions and restarts the daemons
+    that it stopped. After a test that did not, the next one gets a new lab.
     """
     if not _shared:
         _shared.append(NetLab(tmp_path_factory.mktemp("trio")))

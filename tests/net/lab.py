@@ -1,9 +1,8 @@
-"""A cluster of which every daemon has a machine of its own, and what tests ask of it.
+"""A cluster in which every daemon has its own network namespace, and queries for its tests.
 
-The daemons are those of `tests.daemon.harness`, observed through their control sockets only: these
-are files, so that a cut in the network never comes between a test and a daemon. Each has a home, a
-runtime directory and a data directory of its own; the cookie lies in every home, as if a person
-had copied it.
+The daemons are those of `tests.daemon.harness`, observed only through their control sockets. These
+are files, so a partition never separates a test from a daemon. Each daemon has its own home,
+runtime directory and data directory, and every home has a copy of the cookie.
 """
 
 from __future__ import annotations
@@ -22,7 +21,7 @@ from tests.polling import until
 
 COOKIE: Final = "one for all machines"
 PORT: Final = 7744
-"""Where a daemon that is told nothing listens first."""
+"""The first port that a daemon tries by default."""
 TRIO: Final = ("gary", "diane", "joe")
 GATES: Final = 6
 SPACES: Final = 100_000
@@ -45,7 +44,7 @@ class NetLab(Cluster):
         """The latest daemon of each name."""
 
     def home_of(self, name: str) -> Path:
-        """With the cookie in it."""
+        """The home directory of this daemon, with the cookie in it."""
         home = self.root / f"home-{name}"
         home.mkdir(exist_ok=True)
         cookie = home / ".parkingd.cookie"
@@ -55,7 +54,7 @@ class NetLab(Cluster):
         return home
 
     def machine(self, name: str) -> Machine:
-        """The machine of this daemon, new when it has none."""
+        """The machine of this daemon, created on first use."""
         if name not in self.machines:
             self.machines[name] = self.network.add_machine()
         return self.machines[name]
@@ -67,8 +66,7 @@ class NetLab(Cluster):
         machine: Machine | None = None,
         mdns: bool = True,
     ) -> Daemon:
-        """Start a daemon on its machine, or on another: then that is its from now on. Not waited
-        for."""
+        """Start a daemon on its machine, or move it to another one, without waiting for it."""
         if machine is not None:
             self.machines[name] = machine
         daemon = self.start(
@@ -94,7 +92,7 @@ class NetLab(Cluster):
         self.until_together()
 
     def until_together(self) -> None:
-        """Wait until all see all, and have what they have."""
+        """Wait until all nodes see each other and are in sync."""
         daemons = self.all()
         for daemon in daemons:
             until(daemon.answers, f"{daemon.name} answers", PATIENCE_S)
@@ -106,21 +104,21 @@ class NetLab(Cluster):
         return list(self.nodes.values())
 
     def others(self, *names: str) -> list[Daemon]:
-        """All but these."""
+        """All daemons except these."""
         return [daemon for name, daemon in self.nodes.items() if name not in names]
 
     def cut(self, ones: Iterable[str], others: Iterable[str]) -> None:
-        """Nothing passes between the machines of these and of those."""
+        """Partition the machines of ``ones`` from those of ``others``."""
         self.network.cut(
             [self.machines[name] for name in ones], [self.machines[name] for name in others]
         )
 
     def cut_one_way(self, sender: str, receiver: str) -> None:
-        """The one does not reach the other, and the other still reaches the one."""
+        """Drop traffic from ``sender`` to ``receiver``, but not in the other direction."""
         self.network.cut_one_way(self.machines[sender], self.machines[receiver])
 
     def close(self) -> None:
-        """End every daemon, remove the network, then insist that no log shows a traceback."""
+        """Stop every daemon, remove the network, then assert that no log has a traceback."""
         try:
             super().close()
         finally:
@@ -131,13 +129,13 @@ class NetLab(Cluster):
 
 
 def last(seconds: float) -> None:
-    """A misfortune lasts so long. Nothing is awaited by this."""
+    """Let a fault last for this time. Not for waiting on a condition."""
     time.sleep(seconds)
 
 
 @contextmanager
 def frozen(daemon: Daemon) -> Iterator[None]:
-    """It is stopped meanwhile, as by a stalled disk or a virtual machine that is moved."""
+    """Suspend the daemon during the block, as a stalled disk or a VM migration would."""
     daemon.process.send_signal(signal.SIGSTOP)
     try:
         yield
@@ -149,19 +147,19 @@ def frozen(daemon: Daemon) -> Iterator[None]:
 
 
 def admitted(daemon: Daemon, plate: str, gate: int) -> Document:
-    """Ask here for this car at this gate; it must be let in."""
+    """Send `enter` to this daemon, and assert that the car is admitted."""
     decision = daemon.read("enter", plate, gate)
     assert (decision["decision"], decision["reason"]) == ("admitted", "ok"), decision
     return decision
 
 
 def gates(daemon: Daemon) -> list[Document]:
-    """One for each gate, by number."""
+    """The row of each gate, in order of number."""
     return list(daemon.read("gates")["items"])
 
 
 def epochs(daemon: Daemon) -> dict[int, int]:
-    """Of each gate."""
+    """The epoch of each gate."""
     return {item["gate"]: item["epoch"] for item in gates(daemon)}
 
 
@@ -176,7 +174,7 @@ def shares(daemon: Daemon) -> Counter[str]:
 
 
 def served_once(daemons: Sequence[Daemon], count: int) -> list[tuple[int, str, int]]:
-    """Wait until each gate has one owner, the same for all; gate, owner and epoch of each."""
+    """Wait until all agree on one owner per gate; return gate, owner and epoch of each."""
     for daemon in daemons:
         daemon.wait_for(f"gates={count}", timeout_s=PATIENCE_S)
 
@@ -207,7 +205,7 @@ def taken_over(daemons: Sequence[Daemon], name: str, count: int) -> list[tuple[i
 
 
 def shared_out(daemons: Sequence[Daemon], count: int) -> list[tuple[int, str, int]]:
-    """Wait until each gate has one owner and no node serves two more than another."""
+    """Wait until each gate has one owner and the shares differ by at most one."""
 
     def is_fair() -> bool:
         loads = shares(daemons[0])
@@ -219,7 +217,7 @@ def shared_out(daemons: Sequence[Daemon], count: int) -> list[tuple[int, str, in
 
 
 def whole(daemons: Sequence[Daemon]) -> str:
-    """Wait until all see each other alive and have one root; it."""
+    """Wait until all see each other alive and have one root, and return it."""
     for daemon in daemons:
         daemon.wait_for(f"members={len(daemons)}", "synced", timeout_s=PATIENCE_S)
     return agree(daemons, PATIENCE_S)

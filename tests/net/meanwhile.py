@@ -1,7 +1,7 @@
-"""What goes on while something happens to a lab: daemons are watched, and cars drive up.
+"""Background work during a fault: polling the daemons, and sending cars.
 
-Both ask over the control sockets in threads of their own, because parkingd-ctl within the test's
-process is one at a time.
+Both use the control sockets from their own threads, because the in-process parkingd-ctl can run
+only one command at a time.
 """
 
 from __future__ import annotations
@@ -20,17 +20,17 @@ from tests.net.lab import PATIENCE_S, Document
 from tests.polling import until
 
 LOOK_S: Final = 0.05
-"""Between two looks of a watch."""
+"""The polling interval of a watch."""
 CAR_S: Final = 0.02
-"""Between two cars of a lane: some thirty a second."""
+"""The interval between the cars of a lane: about thirty per second."""
 ASK_S: Final = 5.0
 TRIES_MAX: Final = 20
 
 
 class Worker:
-    """A thread that takes one step after the other until it is told to end.
+    """A thread that runs the steps of a generator until it is stopped.
 
-    What a step raises is raised where the worker is ended.
+    An exception of a step is raised again by `end`.
     """
 
     def __init__(self, steps: Generator[None, None, None]) -> None:
@@ -42,11 +42,11 @@ class Worker:
 
     @property
     def has_failed(self) -> bool:
-        """It has ended by itself."""
+        """Whether the thread has exited by itself."""
         return self._error is not None
 
     def end(self) -> None:
-        """Let it finish the step that it is at."""
+        """Stop the thread after its current step."""
         self._is_over.set()
         self._thread.join()
         if self._error is not None:
@@ -63,7 +63,7 @@ class Worker:
 
 
 class Workers:
-    """Several, until the block is left."""
+    """A group of workers that run until the `with` block ends."""
 
     def __init__(self, steps: Iterable[Generator[None, None, None]]) -> None:
         self._workers = [Worker(each) for each in steps]
@@ -78,19 +78,19 @@ class Workers:
 
     @property
     def have_failed(self) -> bool:
-        """Any of them; leaving the block tells why."""
+        """Whether any worker has failed; leaving the block raises its exception."""
         return any(worker.has_failed for worker in self._workers)
 
 
 class Watch(Workers):
-    """Reads a document of each daemon over and over: for what must never be seen, or once."""
+    """Polls a document of each daemon, to check for states that must never, or once, occur."""
 
     def __init__(self, daemons: Iterable[Daemon], verb: str) -> None:
         self.seen: list[Document] = []
         super().__init__(self._read(daemon, verb) for daemon in daemons)
 
     def items(self, key: str) -> set[Any]:
-        """Every value of this field, of any item that anybody showed."""
+        """Every value of this field in any item of any daemon."""
         return {item[key] for document in self.seen for item in document["items"]}
 
     def _read(self, daemon: Daemon, verb: str) -> Generator[None, None, None]:
@@ -104,10 +104,10 @@ class Watch(Workers):
 
 
 class Load(Workers):
-    """Cars that drive up at every gate in turn and ask to enter.
+    """Sends `enter` requests for every gate in turn.
 
-    Each daemon has a lane, where it is asked; while it does not answer the next one is, with the
-    same request id.
+    Each daemon has a lane. If the daemon does not respond, the lane retries on the next one with
+    the same request id.
     """
 
     def __init__(self, daemons: Sequence[Daemon], gate_count: int, prefix: str) -> None:
@@ -118,7 +118,7 @@ class Load(Workers):
         super().__init__(self._lane(number, prefix) for number in range(len(daemons)))
 
     def passed(self, more: int) -> None:
-        """Wait until so many more cars were answered."""
+        """Wait until ``more`` further requests have completed."""
         wanted = len(self.decisions) + more
 
         def is_enough() -> bool:
@@ -127,7 +127,7 @@ class Load(Workers):
         until(is_enough, f"{more} more cars", PATIENCE_S)
 
     def plates(self) -> list[str]:
-        """Of all cars that were admitted, sorted."""
+        """The plates of all admitted cars, sorted."""
         return sorted(doc["plate"] for doc in self.decisions if doc["decision"] == "admitted")
 
     def refusals(self) -> list[tuple[str, int, str]]:
@@ -147,22 +147,22 @@ class Load(Workers):
 
 
 class Caller:
-    """Asks one daemon, and while it does not answer the next one, under the same request id."""
+    """A client that fails over to the next daemon, and retries with the same request id."""
 
     def __init__(self, controls: Sequence[Path], first: int, troubles: list[Trouble]) -> None:
-        """``first``: place of the control socket that is asked first. ``troubles``: gets each
-        answer that was none."""
+        """``first``: the index of the control socket to try first. ``troubles``: collects each
+        failed attempt."""
         self._controls = [*controls[first:], *controls[:first]]
         self._troubles = troubles
         self._clients: dict[Path, ControlClient] = {}
 
     def close(self) -> None:
-        """End all connections."""
+        """Close all connections."""
         for client in self._clients.values():
             client.close()
 
     def ask(self, verb: str, plate: str, gate: int) -> Document:
-        """The first answer that any daemon gives."""
+        """Return the first response of any daemon."""
         args = {"plate": plate, "gate": gate, "request": os.urandom(16)}
         for attempt in range(TRIES_MAX):
             answer = self._try(self._controls[attempt % len(self._controls)], verb, args)
@@ -173,7 +173,7 @@ class Caller:
         raise AssertionError(f"nobody answers {verb} {plate}: {self._troubles[-3:]}")
 
     def _try(self, control: Path, verb: str, args: dict[str, Any]) -> Document | Trouble:
-        """Over the connection that there is, else over a new one."""
+        """Send the request on the existing connection, or on a new one."""
         client = self._clients.get(control)
         if client is None:
             made = ControlClient.connect(control, ASK_S)

@@ -1,7 +1,7 @@
-"""A name server on a machine of its own: dnsmasq, with records that change and answers that fail.
+"""A dnsmasq server on its own machine, whose records can change and whose queries can fail.
 
-It answers only for the domain `parkingd.test` and asks nobody else. Its records are given when it
-starts, so a change ends it and starts another, a few milliseconds later.
+It serves only the domain `parkingd.test`, and forwards nothing. Its records are fixed at startup,
+so a change restarts it, which takes a few milliseconds.
 """
 
 from __future__ import annotations
@@ -23,12 +23,12 @@ END_S: Final = 5.0
 
 
 def is_installed() -> bool:
-    """Whether there is such a program here."""
+    """Whether dnsmasq is installed."""
     return shutil.which(PROGRAM) is not None
 
 
 class NameServer:
-    """Ended with `stop`, also when it has not been started."""
+    """One dnsmasq process. `stop` is safe even if it was never started."""
 
     def __init__(self, machine: Machine, folder: Path) -> None:
         self.machine = machine
@@ -49,11 +49,11 @@ class NameServer:
         self._start(f"--local=/{DOMAIN}/")
 
     def serve_no_records(self) -> None:
-        """The name is there, and has no SRV record."""
+        """NODATA: the name exists, but has no SRV record."""
         self._start(f"--local=/{DOMAIN}/", f"--txt-record={SERVICE},nobody")
 
     def stop(self) -> None:
-        """Nobody listens there any more."""
+        """Stop the server."""
         if self._process is not None:
             self._process.kill()
             self._process.wait(END_S)

@@ -1,11 +1,10 @@
 """Machines of one LAN: network namespaces, plugged into a bridge that has a namespace of its own.
 
-Whatever one machine says to another is forwarded by the bridge, and there nftables cuts it, by the
-ports through which a frame comes in and goes out. So a cut is silent, as a pulled cable is, takes
-ARP and multicast with it, and can be made in one direction only.
+The bridge forwards all traffic between machines, and nftables drops frames there by their input and
+output port. So a partition is silent, includes ARP and multicast, and can be one-way.
 
-The names of the namespaces carry the process that made them. What the machine still has of a
-process that is gone was left by an interrupted run: it is removed before the first network is made.
+The name of each namespace contains the id of the process that created it. Namespaces of dead
+processes are left over from interrupted runs, and are removed before the first network is created.
 """
 
 from __future__ import annotations
@@ -23,7 +22,7 @@ from dataclasses import dataclass, field
 from typing import Final
 
 PREFIX: Final = "pknet"
-"""Of every namespace made here; what follows is the process's number."""
+"""The prefix of every namespace created here; the process id follows it."""
 NEEDED: Final = "needs root and network namespaces"
 SUBNET: Final = "10.77.0"
 MACHINES_MAX: Final = 254
@@ -37,7 +36,7 @@ table bridge cuts {
     }
 }
 """
-"""What is in `pairs` does not pass; it is empty at first."""
+"""Frames between the ports in `pairs` are dropped. The set is empty at first."""
 
 _counter = itertools.count(1)
 _open: list[Network] = []
@@ -45,7 +44,7 @@ _open: list[Network] = []
 
 @functools.cache
 def refusal() -> str | None:
-    """Why there can be no networks here; None when there can."""
+    """Why network namespaces cannot be used here; None if they can."""
     if os.geteuid() != 0:
         return NEEDED
     for tool, package in (("ip", "iproute2"), ("nft", "nftables")):
@@ -65,19 +64,19 @@ class Machine:
 
     namespace: str
     address: str | None
-    """On the LAN; None: it is not plugged in."""
+    """Its address on the LAN; None if it is not plugged in."""
     port: str = ""
-    """Of the bridge, where it is plugged in."""
+    """The bridge port that it is plugged into."""
 
     @property
     def prefix(self) -> tuple[str, ...]:
-        """The words that run a command there."""
+        """The command prefix that runs a program in this namespace."""
         return ("ip", "netns", "exec", self.namespace)
 
 
 @dataclass(slots=True, eq=False)
 class Network:
-    """A bridge and the machines on it. RuntimeError when the system refuses one."""
+    """A bridge and its machines. Raises RuntimeError when a system command fails."""
 
     _name: str = field(default_factory=lambda: f"{PREFIX}{os.getpid()}-{next(_counter)}")
     _namespaces: list[str] = field(default_factory=list)
@@ -99,7 +98,7 @@ class Network:
         return self._namespaces[0]
 
     def add_machine(self, *, plugged: bool = True) -> Machine:
-        """A machine with an address nobody else had, or, not ``plugged`` in, only with itself."""
+        """Add a machine with a fresh address, or with loopback only if not ``plugged``."""
         number = len(self._namespaces)
         assert number <= MACHINES_MAX
         name = self._add_namespace(str(number))
@@ -110,7 +109,7 @@ class Network:
         return machine
 
     def replug(self, machine: Machine) -> None:
-        """Its network adapter is pulled out, and another is there at once with the same address."""
+        """Replace the machine's network adapter with a new one that has the same address."""
         run("ip", "-n", machine.namespace, "link", "delete", "eth0")
         self._plug(machine)
 
@@ -123,24 +122,24 @@ class Network:
         run("ip", "-n", name, "link", "set", "eth0", "up")
 
     def cut(self, ones: Collection[Machine], others: Iterable[Machine]) -> None:
-        """From now on nothing passes between these and those."""
+        """Partition ``ones`` from ``others``."""
         for other in others:
             for one in ones:
                 self._cuts |= {(one.port, other.port), (other.port, one.port)}
         self._apply()
 
     def cut_one_way(self, sender: Machine, receiver: Machine) -> None:
-        """From now on the one does not reach the other, and the other still reaches the one."""
+        """Drop traffic from ``sender`` to ``receiver``, but not in the other direction."""
         self._cuts.add((sender.port, receiver.port))
         self._apply()
 
     def cut_only(self, pairs: Iterable[tuple[Machine, Machine]]) -> None:
-        """From now on the first of each pair does not reach the second, and all else passes."""
+        """Drop traffic from the first to the second machine of each pair, and no other."""
         self._cuts = {(sender.port, receiver.port) for sender, receiver in pairs}
         self._apply()
 
     def mend(self) -> None:
-        """From now on everything passes."""
+        """Heal all partitions."""
         self._cuts.clear()
         self._apply()
 
@@ -159,7 +158,7 @@ class Network:
         return namespace
 
     def _apply(self) -> None:
-        """In one transaction: no frame sees half of it."""
+        """Apply the rules atomically."""
         lines = ["flush set bridge cuts pairs"]
         lines += [f'add element bridge cuts pairs {{ "{a}" . "{b}" }}' for a, b in self._cuts]
         self._nft("\n".join(lines))
@@ -169,7 +168,7 @@ class Network:
 
 
 def run(*words: str, stdin: str = "") -> str:
-    """What a command of the system says. RuntimeError, with its own words, when it fails."""
+    """Run a command, and return its output. Raises RuntimeError with its error text."""
     ended = subprocess.run(words, input=stdin, capture_output=True, text=True, check=False)
     if ended.returncode != 0:
         raise RuntimeError(f"{' '.join(words)}: {ended.stderr.strip()}")
@@ -177,7 +176,7 @@ def run(*words: str, stdin: str = "") -> str:
 
 
 def _remove(namespaces: Iterable[str]) -> None:
-    """Another process may be at it too: that a name is gone already is fine."""
+    """Remove namespaces, ignoring those that another process has already removed."""
     for name in namespaces:
         for pid in _quietly("ip", "netns", "pids", name).split():
             with suppress(ProcessLookupError):
@@ -186,7 +185,7 @@ def _remove(namespaces: Iterable[str]) -> None:
 
 
 def _remove_leftovers() -> None:
-    """Called before this process has made any: what carries its number is old too."""
+    """Runs before this process creates any namespace, so those with its id are stale too."""
     names = [line.split()[0] for line in _quietly("ip", "netns", "list").splitlines() if line]
     for name in names:
         maker = name.removeprefix(PREFIX).partition("-")[0]

@@ -1,4 +1,4 @@
-"""Cables that are pulled, cables that pass one way only, and cables that flap."""
+"""Full partitions, one-way partitions and flapping links."""
 
 from __future__ import annotations
 
@@ -30,11 +30,11 @@ CONTESTED = f"gates {', '.join(map(str, range(1, GATES + 1)))} "
 PARTITION_S = 15.0
 ONE_WAY_S = 8.0
 FLAPS = ((0.4, 0.4),) * 6 + ((1.5, 0.5),) * 2 + ((3.0, 1.0),) * 2
-"""For how long the link is down and then up, seconds: some unnoticed, some taken for a death."""
+"""Seconds for which the link is down and then up. Only some outages exceed the timeout."""
 
 
 def tells_of_all_gates(daemon: Daemon) -> None:
-    """Each gate had two owners: its status says so, and its journal with one line for each."""
+    """Assert that the status and the journal report every gate as contested, once each."""
     daemon.until_status(
         lambda status: any(
             code == "gates_were_contested" and CONTESTED in text
@@ -51,7 +51,7 @@ def tells_of_all_gates(daemon: Daemon) -> None:
 
 
 @pytest.mark.gate
-def test_both_sides_of_a_partition_serve_and_when_it_heals_every_car_is_there(
+def test_both_sides_of_a_partition_serve_and_no_car_is_lost_when_it_heals(
     lab: NetLab,
 ) -> None:
     lab.boot_all(*TRIO, flags=("--gates", GATES))
@@ -96,8 +96,8 @@ def test_both_sides_of_a_partition_serve_and_when_it_heals_every_car_is_there(
     shared_out(lab.all(), GATES)
 
 
-def test_a_cable_that_passes_one_way_only_costs_no_car_and_nobody_else(trio: NetLab) -> None:
-    """What gary says reaches diane no more. Joe hears both, and carries what they record."""
+def test_a_one_way_partition_loses_no_car_and_affects_no_other_node(trio: NetLab) -> None:
+    """Gary's traffic to diane is dropped. Joe is connected to both, and relays their events."""
     gary, diane, joe = (trio.nodes[name] for name in ("gary", "diane", "joe"))
     before = shared_out(trio.all(), GATES)
     with Watch([joe], "members") as at_joe:
@@ -117,8 +117,8 @@ def test_a_cable_that_passes_one_way_only_costs_no_car_and_nobody_else(trio: Net
     assert served_once(trio.all(), GATES) == before
 
 
-def test_a_node_that_hears_and_is_not_heard_is_replaced_and_comes_back(trio: NetLab) -> None:
-    """Nothing of diane reaches anybody, and everybody reaches diane."""
+def test_a_node_that_can_receive_but_not_send_is_replaced_and_comes_back(trio: NetLab) -> None:
+    """Diane's outgoing traffic is dropped, and its incoming traffic passes."""
     diane, rest = trio.nodes["diane"], trio.others("diane")
     shared_out(trio.all(), GATES)
     for daemon in rest:

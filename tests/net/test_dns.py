@@ -1,4 +1,4 @@
-"""Pods without multicast, and a name server whose answers change, fail or never come."""
+"""Pods without multicast, and a name server whose responses change, fail or time out."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ UNUSED = "pod-9"
 
 @pytest.fixture
 def name_server(lab: NetLab, tmp_path: Path) -> Iterator[Callable[[], NameServer]]:
-    """Makes name servers, each on a machine of its own, not started."""
+    """A factory of name servers, each on its own machine and not started."""
     if not is_installed():
         pytest.skip(f"needs the Debian package {PACKAGE}")
     with ExitStack() as stops:
@@ -41,7 +41,7 @@ def flags(server: NameServer) -> tuple[str, ...]:
 
 
 def serve(server: NameServer, lab: NetLab, *pods: str) -> None:
-    """The records of these pods, and of no other."""
+    """Publish the records of exactly these pods."""
     server.serve({pod: lab.machine(pod) for pod in pods}, PORT)
 
 
@@ -77,7 +77,7 @@ def test_pods_find_each_other_by_srv_records_at_once_late_and_at_another_address
     whole(lab.all())
     served_once(lab.all(), GATES)
 
-    # An address that one pod gave up is another's now.
+    # The address of one pod now belongs to another.
     lab.nodes.pop("pod-2").end(signal.SIGKILL)
     lab.boot("pod-4", *flags(server), machine=lab.machines.pop("pod-2"), mdns=False)
     serve(server, lab, "pod-0", "pod-1", "pod-3", "pod-4")
@@ -88,11 +88,10 @@ def test_pods_find_each_other_by_srv_records_at_once_late_and_at_another_address
         assert daemon.plates() == ["POD1"]
 
 
-def test_no_answer_of_a_name_server_removes_a_living_member(
+def test_no_dns_response_removes_a_living_member(
     lab: NetLab, name_server: Callable[[], NameServer]
 ) -> None:
-    """One pod's says that there is no such name, one's that it has no records, one's names only an
-    address where nobody is, and one's is dead."""
+    """The four pods get NXDOMAIN, no records, only a dead address, and no response."""
     servers = {pod: name_server() for pod in (*PODS, "pod-3")}
     for pod in servers:
         lab.machine(pod)
@@ -128,7 +127,7 @@ def test_no_answer_of_a_name_server_removes_a_living_member(
     assert served_once(lab.all(), GATES) == table
 
 
-def test_pods_whose_name_server_is_dead_serve_alone_and_meet_when_it_answers(
+def test_pods_without_a_name_server_serve_alone_and_connect_when_it_responds(
     lab: NetLab, name_server: Callable[[], NameServer]
 ) -> None:
     server, pods = name_server(), PODS[:2]

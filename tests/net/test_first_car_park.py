@@ -1,4 +1,4 @@
-"""docs/tutorial-two-machines.md, as it stands: its file, its commands and its camera's message."""
+"""Runs docs/tutorial-two-machines.md verbatim: its file, commands and camera message."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ def typed(machine: Machine, folder: Path, script: str) -> str:
 
 
 def start(lab: NetLab, name: str, *flags: str) -> Daemon:
-    """As a person does, in the folder where the files are."""
+    """Start a daemon as the reader would, in the folder with the files."""
     home = lab.home_of(name)
     (home / DEFAULT_FILE).unlink()
     prefix = (*lab.machine(name).prefix, "env", "-C", str(home))

@@ -1,4 +1,4 @@
-"""A second machine becomes a member by one line, which the first machine prints."""
+"""A second machine joins with the one command that the first machine prints."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ def invited(host: Daemon, *words: str) -> list[str]:
     return flags
 
 
-def test_a_second_machine_joins_by_the_line_that_the_first_prints(strangers: NetLab) -> None:
+def test_a_second_machine_joins_with_the_invitation_of_the_first(strangers: NetLab) -> None:
     first = strangers.boot("lane-1", "--spaces", 42, mdns=False)
     until(first.is_ready, "lane-1 is ready", PATIENCE_S)
     first.read("track", "ABC123", 1)
@@ -62,7 +62,7 @@ def test_a_second_machine_joins_by_the_line_that_the_first_prints(strangers: Net
     strangers.until_together()
 
 
-def test_a_machine_with_a_record_and_a_cookie_of_its_own_is_told_and_joins(
+def test_a_machine_with_its_own_record_and_cookie_gets_a_warning_and_joins(
     strangers: NetLab,
 ) -> None:
     first = strangers.boot("lane-1", mdns=False)

@@ -1,4 +1,4 @@
-"""Machines of one LAN that were told nothing of each other."""
+"""Machines of one LAN without any configured peer."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ def test_ten_nodes_that_start_at_once_are_one_lot_and_share_its_gates(lab: NetLa
     shared_out(daemons, 10)
 
 
-def test_a_newcomer_under_the_name_of_a_living_node_on_another_machine_ends(trio: NetLab) -> None:
+def test_a_new_node_with_the_name_of_a_living_node_on_another_machine_exits(trio: NetLab) -> None:
     holder = trio.nodes["gary"]
     replica = holder.read("status")["replica"]
     newcomer = trio.start(

@@ -1,4 +1,4 @@
-"""Nodes that leave, in good order or not, while cars drive up."""
+"""Nodes that leave, gracefully or not, under load."""
 
 from __future__ import annotations
 
@@ -18,11 +18,11 @@ from tests.net.lab import (
 from tests.net.meanwhile import Load, Watch
 
 CARS = 60
-"""So many drive up before, during and after each change."""
+"""The number of cars before, during and after each change."""
 
 
 @pytest.mark.gate
-def test_a_node_that_leaves_hands_its_gates_over_and_no_car_finds_one_without_an_owner(
+def test_a_leaving_node_hands_over_its_gates_and_no_car_finds_a_gate_unowned(
     trio: NetLab,
 ) -> None:
     shared_out(trio.all(), GATES)
@@ -48,10 +48,10 @@ def test_a_node_that_leaves_hands_its_gates_over_and_no_car_finds_one_without_an
 
 
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGKILL])
-def test_a_restart_of_every_node_in_turn_under_load_loses_no_admitted_car(
+def test_a_rolling_restart_under_load_loses_no_admitted_car(
     trio: NetLab, number: signal.Signals
 ) -> None:
-    """Nor does one come twice: a car that got no answer asks elsewhere under the same request."""
+    """No car is admitted twice either, because retries use the same request id."""
     shared_out(trio.all(), GATES)
     with Load(trio.all(), GATES, number.name[3:]) as load:
         load.passed(CARS)

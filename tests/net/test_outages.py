@@ -1,4 +1,4 @@
-"""Machines that lose power, freeze for a while, or merely stutter."""
+"""Machines that lose power, freeze for a while, or stall briefly."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ from tests.net.meanwhile import Watch
 from tests.polling import until
 
 FREEZE_S = 3.5
-"""Longer than any time after which a silent member is given up."""
+"""Longer than every timeout after which a silent member is declared dead."""
 STUTTERS_S = (0.5, 0.9, 1.5)
 
 
@@ -62,10 +62,10 @@ def test_the_gates_of_a_killed_node_are_served_by_others_and_it_gets_its_share_b
 
 
 @pytest.mark.parametrize("sleeper_hears", [True, False])
-def test_a_frozen_node_holds_up_nobody_and_when_it_wakes_each_gate_has_one_owner(
+def test_a_frozen_node_blocks_no_other_node_and_each_gate_has_one_owner_when_it_resumes(
     trio: NetLab, sleeper_hears: bool
 ) -> None:
-    """Where its cable is out meanwhile it wakes without any news of the others in its sockets."""
+    """If it is also partitioned meanwhile, it resumes with no queued messages from the others."""
     shared_out(trio.all(), GATES)
     mark = "H" if sleeper_hears else "U"
     sleeper, asker = trio.nodes["diane"], trio.nodes["gary"]
@@ -76,11 +76,11 @@ def test_a_frozen_node_holds_up_nobody_and_when_it_wakes_each_gate_has_one_owner
     inside = asker.read("lot")["inside"]
     deaths = len(sleeper.events("member_dead"))
     with closing(sleeper.client(PATIENCE_S)) as client:
-        client.call("lot", {})  # It is connected: what is asked below waits in its socket.
+        client.call("lot", {})  # Connect first, so that the request below is queued.
         with frozen(sleeper):
             if not sleeper_hears:
                 trio.cut(["diane"], ["gary", "joe"])
-            # Nobody has noticed yet, and everything that does not need the sleeper goes on.
+            # Before the failure is detected, requests that do not need the frozen node succeed.
             assert asker.read("lot")["inside"] == inside
             for number, owner in enumerate(rest):
                 admitted(asker, f"FROZEN{mark}{number}", gates_of(asker, owner.name)[0])
@@ -103,8 +103,8 @@ def test_a_frozen_node_holds_up_nobody_and_when_it_wakes_each_gate_has_one_owner
     for answer in answers:
         assert not isinstance(answer, Trouble), answer
         decision = answer.body
-        # It may have asked which node serves the gate now. Under its old claim it admits nobody,
-        # unless its connections are back so late that it has judged all others dead.
+        # It may have forwarded the request to the new owner. It admits no car under its old claim,
+        # unless its connections return so late that it has declared all others dead.
         if decision["decision"] == "admitted" and decision["epoch"] < during[decision["gate"]]:
             assert not sleeper_hears, decision
             judged = sleeper.told("member_dead", deaths + len(rest))[deaths:]
@@ -118,7 +118,7 @@ def test_a_frozen_node_holds_up_nobody_and_when_it_wakes_each_gate_has_one_owner
     shared_out(trio.all(), GATES)
 
 
-def test_a_node_that_stutters_is_declared_dead_by_nobody_and_keeps_its_gates(
+def test_a_node_that_stalls_briefly_is_not_declared_dead_and_keeps_its_gates(
     trio: NetLab,
 ) -> None:
     before = shared_out(trio.all(), GATES)
@@ -133,7 +133,7 @@ def test_a_node_that_stutters_is_declared_dead_by_nobody_and_keeps_its_gates(
     assert served_once(trio.all(), GATES) == before
 
 
-def test_a_node_that_was_frozen_for_long_accuses_nobody_when_it_wakes(trio: NetLab) -> None:
+def test_a_node_that_was_frozen_for_long_suspects_no_member_when_it_resumes(trio: NetLab) -> None:
     sleeper = trio.nodes["gary"]
     with Watch([sleeper], "members") as members:
         with frozen(sleeper):

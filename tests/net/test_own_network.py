@@ -1,6 +1,6 @@
-"""What happens to a machine's own network while its daemon runs.
+"""A machine's own network changes while its daemon runs.
 
-Nothing but multicast tells these nodes of each other.
+These nodes find each other only by multicast.
 """
 
 from __future__ import annotations
@@ -15,10 +15,10 @@ from tests.net.network import Machine, run
 from tests.polling import until
 
 Setup = Callable[[Machine, int], None]
-"""Gives the machine with this number its network."""
+"""Configures the network of the machine with this number."""
 
 LATE_S = 16.0
-"""Later than the last of the questions that multicast DNS asks at the start."""
+"""Later than the last of the multicast DNS queries at startup."""
 
 
 def ip(machine: Machine, *words: str) -> None:
@@ -68,7 +68,7 @@ def pair(lab: NetLab) -> list[Machine]:
 
 
 def answering(lab: NetLab) -> list[Daemon]:
-    """Both daemons, as soon as they answer."""
+    """Both daemons, as soon as they respond."""
     daemons = [lab.boot("gary"), lab.boot("diane")]
     for daemon in daemons:
         until(daemon.answers, f"{daemon.name} answers", PATIENCE_S)
@@ -78,7 +78,7 @@ def answering(lab: NetLab) -> list[Daemon]:
 @pytest.mark.parametrize(
     "setup", [a_lease, no_address_server, ipv6_only, only_a_cable, ten_networks]
 )
-def test_nodes_meet_when_their_network_comes_after_them(
+def test_nodes_connect_when_their_network_comes_up_after_they_start(
     lab: NetLab, pair: list[Machine], setup: Setup
 ) -> None:
     daemons = answering(lab)
@@ -90,7 +90,7 @@ def test_nodes_meet_when_their_network_comes_after_them(
         assert not own["address"].startswith("127."), own
 
 
-def test_a_switch_that_starts_later_than_the_nodes_is_enough(lab: NetLab) -> None:
+def test_nodes_connect_when_the_switch_starts_after_them(lab: NetLab) -> None:
     for name in ("gary", "diane"):
         lab.machine(name)
     lab.cut(["gary"], ["diane"])

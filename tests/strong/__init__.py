@@ -1,1 +1,1 @@
-"""Daemons that ask a real etcd. They need Debian's etcd-server."""
+"""Daemons with a real etcd. These tests need Debian's etcd-server."""

@@ -1,7 +1,7 @@
-"""Cars that ask at several daemons at once, and repeat what has had no answer.
+"""Concurrent clients of several daemons, with retries.
 
-A client repeats a request with its id, at the next daemon, until it is told whether the car may
-come in. That is what a camera or a barrier has to do, too.
+A client retries a request with its id on the next daemon until it gets a decision, as a camera or a
+barrier has to.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ GIVE_UP_S = 60.0
 
 
 class Told(NamedTuple):
-    """What the client of one car was told in the end."""
+    """The final decision for one car."""
 
     plate: str
     answer: dict[str, Any]
@@ -34,7 +34,7 @@ def persist(
     args: dict[str, Any],
     answer_s: float = ANSWER_S,
 ) -> dict[str, Any]:
-    """The answer. The first question goes to the daemon ``first``."""
+    """Retry until there is a response, starting at the daemon ``first``."""
     if verb in ("enter", "exit"):
         args = {"request": uuid4().bytes} | args
     started_s = time.monotonic()
@@ -55,7 +55,7 @@ def persist(
 
 
 UNDECIDED = ("no_owner", "not_ready", "draining")
-"""Denials that say nothing of the lot."""
+"""Denials which mean that no node has decided."""
 
 
 def rush(
@@ -65,8 +65,8 @@ def rush(
     clients: int = 24,
     before: Callable[[str], None] = lambda plate: None,
 ) -> list[Told]:
-    """All these cars want to come in, at once. The client of each car calls ``before`` first,
-    while the other clients go on asking."""
+    """Request admission for all these cars concurrently. Each car's client calls ``before`` first,
+    while the other clients keep sending."""
     told: list[Told] = []
     waiting = list(enumerate(plates))[::-1]
     failures: list[BaseException] = []

@@ -16,7 +16,7 @@ from tests.polling import until
 from tests.ports import free_port
 
 ELECTION_S = 40.0
-"""On a busy machine etcd may need several elections, and it repeats a lost read after 7 s."""
+"""On a busy machine etcd may need several elections, and it retries a lost read after 7 s."""
 
 _living: set[subprocess.Popen[bytes]] = set()
 
@@ -75,7 +75,7 @@ class EtcdMember:
             return dict(json.load(answer))
 
     def answers(self) -> bool:
-        """Whether it hears a majority."""
+        """Whether it reaches a quorum."""
         try:
             self.post("/v3/kv/range", {"key": b64encode(b"?").decode()})
         except OSError:
@@ -121,7 +121,7 @@ class EtcdCluster:
             member.send(signal.SIGKILL)
 
     def start(self) -> None:
-        """Start the members that do not run, and wait until every member answers."""
+        """Start the members that are not running, and wait until every member responds."""
         for member in self.members:
             if member.process is None or member.process.poll() is not None:
                 member.start(self.members)
@@ -130,14 +130,14 @@ class EtcdCluster:
 
     @property
     def flags(self) -> tuple[str, ...]:
-        """What a daemon is given, each with another member first."""
+        """The flags for a daemon, each time with another member first."""
         return tuple(word for each in self.members for word in ("--etcd", each.url))
 
     def leader(self) -> EtcdMember:
         return until(lambda: [each for each in self.members if each.is_leader()], "a leader")[0]
 
     def delete(self, prefix: str) -> None:
-        """Every key that begins so."""
+        """Delete every key with this prefix."""
         last = prefix[:-1] + chr(ord(prefix[-1]) + 1)
         first, last = (b64encode(text.encode()).decode() for text in (prefix, last))
         self.members[0].post("/v3/kv/deleterange", {"key": first, "range_end": last})

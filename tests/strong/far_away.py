@@ -1,4 +1,4 @@
-"""A slow way to a member of etcd: a forwarder on loopback that holds every block back."""
+"""A loopback proxy that adds latency to a member of etcd."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from contextlib import contextmanager, suppress
 
 @contextmanager
 def far_away(member, round_trip_s):
-    """An address of this member at which each answer takes so much longer."""
+    """A URL of this member with ``round_trip_s`` of added latency."""
 
     def pump(source, target):
         target.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)

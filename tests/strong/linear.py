@@ -1,9 +1,10 @@
-"""Whether a history of a car park can be told as one order of events.
+"""A linearizability checker for the history of a car park.
 
-A history has what clients asked, what they were told, and when, by one clock. It is *linearizable*
-if each request can be given one moment between its question and its answer, so that every answer is
-right at its moment. That is searched for here, answer by answer: what is kept are all the states in
-which the car park may be, each with the requests that have had their moment and no answer yet.
+A history has the requests of all clients, their responses, and their times by one clock. It is
+*linearizable* if each request can be given a linearization point between its invocation and its
+response, so that every response is correct at that point. The search advances response by response.
+It keeps every possible state of the car park, each with the requests that are linearized but have
+no response yet.
 """
 
 from __future__ import annotations
@@ -13,23 +14,23 @@ from typing import NamedTuple
 
 
 class Told(NamedTuple):
-    """One request with all its repeats: from the first question to the last answer."""
+    """One request with all its retries, from the first attempt to the last response."""
 
     verb: str
     """``enter``, ``exit``, ``where`` or ``count``."""
     plate: str
     answer: object
-    """None: it was never answered, so it may have had its effect at any time, or never."""
+    """None: there was no response, so it may have taken effect at any time, or never."""
     asked: int
     told: int
 
 
 Moment = tuple[frozenset[str], frozenset[int]]
-"""The cars inside, and the places of requests that have had their moment before their answer."""
+"""The cars inside, and the indexes of the linearized requests that have no response yet."""
 
 
 def after(inside: frozenset[str], told: Told, spaces: int) -> frozenset[str] | None:
-    """The cars inside after this request; None: its answer would be wrong now."""
+    """The cars inside after this request; None if its response is wrong in this state."""
     verb, plate, answer = told.verb, told.plate, told.answer
     is_inside = plate in inside
     right: bool
@@ -42,7 +43,7 @@ def after(inside: frozenset[str], told: Told, spaces: int) -> frozenset[str] | N
         case "enter", "already_inside":
             right = is_inside
         case "exit", "exact" | "none" | None:
-            # An exit without an answer and without a car is as good as none.
+            # An unanswered exit of a car that is not inside has no effect.
             right = is_inside == (answer != "none")
             inside = inside - {plate}
         case "where", bool():
@@ -55,7 +56,7 @@ def after(inside: frozenset[str], told: Told, spaces: int) -> frozenset[str] | N
 
 
 def first_wrong(history: Iterable[Told], spaces: int) -> Told | None:
-    """The first answer for which there is no order of events; None: the history is linearizable."""
+    """The first response that cannot be linearized; None if the history is linearizable."""
     requests = sorted(history, key=lambda told: told.asked)
     steps = [(told.asked, 0, place) for place, told in enumerate(requests)]
     steps += [(t.told, 1, place) for place, t in enumerate(requests) if t.answer is not None]
@@ -75,7 +76,7 @@ def first_wrong(history: Iterable[Told], spaces: int) -> Told | None:
 
 
 def _sparing(moments: Iterable[Moment], unanswered: frozenset[int]) -> set[Moment]:
-    """Without the moments that equal another, but have used up more requests without an answer."""
+    """Drop each state that equals another one but has used more unanswered requests."""
     least: dict[Moment, list[frozenset[int]]] = {}
     for inside, done in sorted(moments, key=lambda moment: len(moment[1])):
         others = least.setdefault((inside, done - unanswered), [])
@@ -85,10 +86,10 @@ def _sparing(moments: Iterable[Moment], unanswered: frozenset[int]) -> set[Momen
 
 
 def _twins(requests: list[Told]) -> dict[int, int]:
-    """For each request without an answer the one before it that would do the same.
+    """For each unanswered request, the previous one with the same effect.
 
-    It is all the same which of them has had its effect, so the earlier one comes first. Otherwise
-    the search would try them in every order.
+    Such requests are interchangeable, so the earlier one is always linearized first. Otherwise the
+    search would try them in every order.
     """
     twins: dict[int, int] = {}
     last: dict[tuple[str, str], int] = {}
@@ -108,11 +109,11 @@ def _with(
     twins: dict[int, int],
     spaces: int,
 ) -> Iterator[Moment]:
-    """Every way in which this request, too, has had its moment."""
+    """Every state in which this request is linearized too."""
     seen, waiting = set(moments), list(moments)
     while waiting:
         inside, done = waiting.pop()
-        # A request that changes nothing loses nothing by having its moment as soon as it can.
+        # A request that changes nothing can safely be linearized as early as possible.
         done |= {it for it in pending - done if after(inside, requests[it], spaces) == inside}
         if place in done:
             yield inside, done - {place}

@@ -1,4 +1,4 @@
-"""Three machines with a member of etcd and a daemon each, and a cable that is cut."""
+"""Three machines with a member of etcd and a daemon each, one of which is partitioned."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ def boxes(tmp_path):
 
 
 def cut_off(lab, etcd, role):
-    """Pull the cable of the machine whose member of etcd has this role. Returns its daemon."""
+    """Partition the machine whose member of etcd has this role, and return its daemon."""
     leader = etcd.leader().name
     name = leader if role == "leader" else lab.others(leader)[0].name
     lab.cut([name], set(NAMES) - {name})
@@ -46,7 +46,7 @@ def cut_off(lab, etcd, role):
 
 
 @pytest.mark.parametrize("role", ["leader", "follower"])
-def test_what_clients_are_told_has_one_order_while_a_machine_is_cut_off(boxes, role):
+def test_responses_are_linearizable_while_a_machine_is_partitioned(boxes, role):
     lab, etcd = boxes
 
     def trouble():
@@ -93,6 +93,6 @@ def test_a_partition_under_200_arrivals_on_each_side_ends_with_exactly_100_cars(
         assert sorted(item["plate"] for item in listed["items"]) == admitted(told)
 
     persist(lab.all(), 0, "exit", {"plate": admitted(told)[0], "gate": 1})
-    for place in range(len(NAMES)):  # The first car that was refused asks again, everywhere.
+    for place in range(len(NAMES)):  # Retry the first refused car on every node.
         assert persist(lab.all(), place, "enter", cars[0])["decision"] == "admitted"
     assert persist(lab.all(), 0, "lot", {})["inside"] == SPACES

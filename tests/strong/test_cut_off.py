@@ -1,4 +1,4 @@
-"""A node that hears no majority, and one that stood still."""
+"""A node without a quorum, and a node that was paused."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ def until_heard(daemon: Daemon) -> None:
     until(lambda: daemon.ctl("lot").status == 0, f"{daemon.name} hears a majority", ELECTION_S)
 
 
-def test_a_minority_says_nothing_of_cars_and_lets_them_out(
+def test_a_minority_serves_no_reads_of_cars_but_lets_cars_out(
     cluster: Cluster, three: EtcdCluster
 ) -> None:
     """Each daemon knows the member of its own machine only."""
@@ -65,7 +65,7 @@ def test_a_minority_says_nothing_of_cars_and_lets_them_out(
 
 
 @pytest.mark.gate
-def test_a_car_that_was_denied_is_not_let_in_by_a_node_that_wakes_up(
+def test_a_denied_car_is_not_admitted_by_a_node_that_resumes(
     cluster: Cluster, one: EtcdCluster
 ) -> None:
     larry, gary = (start(cluster, name, one) for name in NAMES[:2])

@@ -1,4 +1,4 @@
-"""An engine that wants certificates or a password, that is full, or that has lost everything."""
+"""An etcd that requires certificates or a password, is full, or has lost its data."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from tests.strong.test_rush import start, start_all
 
 
 def etcdctl(member: EtcdMember, *words: str) -> str:
-    """As the manual has it."""
+    """Run etcdctl as the manual shows."""
     command = ["etcdctl", "--endpoints", member.url, *words]
     ended = subprocess.run(
         command,
@@ -39,7 +39,7 @@ def warnings(daemon: Daemon) -> dict[str, str]:
 
 
 def certificate(folder: Path, name: str) -> tuple[Path, Path]:
-    """Signed by the authority in that folder, which is made when it is missing."""
+    """A certificate signed by the CA in that folder, which is created on first use."""
     ca, ca_key = folder / "ca.crt", folder / "ca.key"
     cert, key, request = (folder / f"{name}.{end}" for end in ("crt", "key", "csr"))
     new = ("openssl", "req", "-newkey", "rsa:2048", "-nodes")
@@ -75,7 +75,7 @@ def certificate(folder: Path, name: str) -> tuple[Path, Path]:
     return cert, key
 
 
-def test_an_engine_that_wants_to_see_a_certificate(cluster: Cluster, tmp_path: Path) -> None:
+def test_a_node_authenticates_to_etcd_with_a_certificate(cluster: Cluster, tmp_path: Path) -> None:
     folder = tmp_path / "certificates"
     folder.mkdir()
     cert, key = certificate(folder, "etcd")
@@ -105,7 +105,7 @@ def test_an_engine_that_wants_to_see_a_certificate(cluster: Cluster, tmp_path: P
         member.send(signal.SIGKILL)
 
 
-def test_an_engine_that_wants_a_password(
+def test_a_node_authenticates_to_etcd_with_a_password(
     cluster: Cluster, one: EtcdCluster, tmp_path: Path
 ) -> None:
     (member,) = one.members
@@ -129,10 +129,10 @@ def test_an_engine_that_wants_a_password(
     assert "user name is empty" in warnings(stranger)["no_quorum"]
 
 
-def test_a_new_engine_takes_up_the_log_after_the_old_one_is_lost(
+def test_a_new_etcd_continues_the_log_after_the_old_one_is_lost(
     cluster: Cluster, three: EtcdCluster, tmp_path: Path
 ) -> None:
-    """What docs/howto-strong.md says for a majority that is lost for good."""
+    """The procedure of docs/howto-strong.md for a permanently lost quorum."""
     daemons = start_all(cluster, three)
     for number in range(9):
         persist(daemons, number, "enter", {"plate": f"KA{number}", "gate": 1})
@@ -154,7 +154,7 @@ def test_a_new_engine_takes_up_the_log_after_the_old_one_is_lost(
         assert [len(daemon.plates()) for daemon in daemons] == [12] * 4
 
 
-def test_nodes_get_from_each_other_what_the_engine_has_deleted(cluster, one):
+def test_nodes_get_from_each_other_the_events_that_etcd_has_deleted(cluster, one):
     larry, gary = start(cluster, "larry", one), start(cluster, "gary", one)
     gary.stop()
     for plate in ("B1", "M22"):
@@ -164,7 +164,7 @@ def test_nodes_get_from_each_other_what_the_engine_has_deleted(cluster, one):
         assert start(cluster, name, one).plates() == ["B1", "M22"]
 
 
-def test_an_engine_that_was_put_back_from_a_backup_is_not_used(cluster, one, tmp_path):
+def test_an_etcd_that_was_restored_from_a_backup_is_not_used(cluster, one, tmp_path):
     (member,) = one.members
     data, backup = member.root / member.name, tmp_path / "backup"
     larry = start(cluster, "larry", one)
@@ -181,7 +181,7 @@ def test_an_engine_that_was_put_back_from_a_backup_is_not_used(cluster, one, tmp
     assert larry.read("status")["lot"]["inside"] == 2
 
 
-def test_the_engine_of_another_car_park_is_not_used(cluster, one, tmp_path):
+def test_the_etcd_of_another_car_park_is_not_used(cluster, one, tmp_path):
     larry = start(cluster, "larry", one)
     larry.read("enter", "KA1", 1)
     larry.stop()
@@ -197,7 +197,7 @@ def test_the_engine_of_another_car_park_is_not_used(cluster, one, tmp_path):
 
 
 def is_full(etcd: EtcdCluster) -> bool:
-    """Whether etcd refuses a large value; if not, it has one more."""
+    """Try to write one more large value, and return whether etcd refuses it."""
     try:
         etcd.put("filler", "x" * 1_000_000)
     except urllib.error.HTTPError:
@@ -207,7 +207,9 @@ def is_full(etcd: EtcdCluster) -> bool:
     return False
 
 
-def test_an_engine_without_space_is_put_right(cluster: Cluster, tmp_path: Path) -> None:
+def test_a_full_etcd_is_recovered_by_the_documented_procedure(
+    cluster: Cluster, tmp_path: Path
+) -> None:
     more = ("--quota-backend-bytes", str(16 * 1024 * 1024))
     with EtcdCluster(tmp_path / "small", more=more) as etcd:
         (member,) = etcd.members

@@ -1,4 +1,4 @@
-"""Eight clients at three daemons while something fails: what they are told has one order."""
+"""Eight clients of three daemons get linearizable responses during a fault."""
 
 from __future__ import annotations
 
@@ -25,9 +25,9 @@ CLIENTS = 8
 SPACES = 5
 PLATES = [f"KA{number}" for number in range(9)]
 ANSWER_S = 2.0
-"""Shorter than the trouble, so that clients give up and repeat their requests elsewhere."""
+"""Shorter than the fault, so that clients time out and retry on another node."""
 CALM_S = float(os.environ.get("HISTORY_CALM_S", "2"))
-"""For so long the clients ask before the trouble, and after it."""
+"""How long the clients run before the fault, and after it."""
 
 Trouble = Callable[[Cluster, list[Daemon], EtcdCluster], None]
 
@@ -50,7 +50,7 @@ def majority_frozen(cluster: Cluster, daemons: list[Daemon], etcd: EtcdCluster) 
 
 
 def daemons_killed_and_frozen(cluster: Cluster, daemons: list[Daemon], etcd: EtcdCluster) -> None:
-    """One comes back with its disk, and another stands still for longer than clients wait."""
+    """One daemon restarts with its disk, and another is paused beyond the clients' timeout."""
     daemons[0].end()
     daemons[1].process.send_signal(signal.SIGSTOP)
     daemons[0] = start(cluster, NAMES[0], etcd, answers=False)
@@ -59,7 +59,7 @@ def daemons_killed_and_frozen(cluster: Cluster, daemons: list[Daemon], etcd: Etc
 
 
 def disk_lost(cluster: Cluster, daemons: list[Daemon], etcd: EtcdCluster) -> None:
-    """Killed, and started again with an empty folder."""
+    """A daemon is killed, and restarted with an empty data directory."""
     daemons[0].end()
     daemons[0] = cluster.start(
         NAMES[0],
@@ -69,7 +69,7 @@ def disk_lost(cluster: Cluster, daemons: list[Daemon], etcd: EtcdCluster) -> Non
 
 
 def history_of(daemons: list[Daemon], seed: int, until: threading.Event) -> list[Told]:
-    """What eight clients are told until then."""
+    """Run eight clients until the event is set, and return their history."""
     history: list[Told] = []
     failures: list[BaseException] = []
 
@@ -98,7 +98,7 @@ def history_of(daemons: list[Daemon], seed: int, until: threading.Event) -> list
 
 
 def told_of(verb: str, plate: str, answer: dict[str, object], asked: int) -> Told:
-    """The answer as the judge wants it."""
+    """Convert a response to an operation for the checker."""
     said: object = {
         "enter": answer.get("reason") if answer.get("decision") == "denied" else "admitted",
         "exit": answer.get("matched") if answer.get("matched") != "later" else None,
@@ -111,14 +111,12 @@ def told_of(verb: str, plate: str, answer: dict[str, object], asked: int) -> Tol
 @pytest.mark.parametrize(
     "trouble", [leader_killed, leader_frozen, majority_frozen, daemons_killed_and_frozen, disk_lost]
 )
-def test_what_clients_are_told_has_one_order(
-    cluster: Cluster, three: EtcdCluster, trouble: Trouble
-) -> None:
+def test_responses_are_linearizable(cluster: Cluster, three: EtcdCluster, trouble: Trouble) -> None:
     daemons = start_all(cluster, three)
     check_history(daemons, lambda: trouble(cluster, daemons, three))
 
 
-def test_what_clients_are_told_has_one_order_while_clocks_are_an_hour_apart(cluster, one):
+def test_responses_are_linearizable_while_clocks_are_an_hour_apart(cluster, one):
     daemons = [
         start(cluster, name, one, command=with_clock_ahead(seconds))
         for name, seconds in zip(NAMES, (0, 3_600, -3_600), strict=True)
@@ -127,7 +125,7 @@ def test_what_clients_are_told_has_one_order_while_clocks_are_an_hour_apart(clus
     check_history(daemons, lambda: None)
 
 
-def test_a_node_that_is_60_ms_from_the_engine_gets_its_turn_beside_two_busy_nodes(cluster, one):
+def test_a_node_60_ms_from_etcd_is_not_starved_by_two_busy_nodes(cluster, one):
     near = [start(cluster, name, one) for name in NAMES[:2]]
     near[0].read("set", "spaces", 1_000_000)
     is_over = threading.Event()
@@ -153,7 +151,7 @@ def test_a_node_that_is_60_ms_from_the_engine_gets_its_turn_beside_two_busy_node
 
 
 def check_history(daemons: list[Daemon], trouble: Callable[[], None]) -> None:
-    """Let the clients ask before, during and after this trouble, and judge their answers."""
+    """Run the clients before, during and after this fault, and check their history."""
     for words in (("spaces", SPACES), ("reread-seconds", 0), ("policy", "strict")):
         daemons[0].read("set", *words)
     is_over = threading.Event()

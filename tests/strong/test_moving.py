@@ -31,7 +31,7 @@ def start_all(cluster: Cluster, folder: Path, *flags: str) -> list[Daemon]:
 
 
 def move(cluster: Cluster, daemons: list[Daemon], folder: Path, *flags: str) -> list[Daemon]:
-    """Take the cars along to nodes with other flags and empty folders."""
+    """Migrate the cars to nodes with other flags and empty folders."""
     first, *others = daemons
     for daemon in others:
         daemon.stop()

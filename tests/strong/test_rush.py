@@ -66,7 +66,7 @@ def daemon_killed(daemons: list[Daemon], etcd: EtcdCluster) -> None:
 
 
 @pytest.mark.parametrize("trouble", [leader_killed, all_killed, daemon_killed])
-def test_the_same_whatever_dies_meanwhile(
+def test_exactly_as_many_cars_as_spaces_come_in_whatever_dies_meanwhile(
     cluster: Cluster,
     three: EtcdCluster,
     trouble: Callable[[list[Daemon], EtcdCluster], None],
@@ -76,7 +76,7 @@ def test_the_same_whatever_dies_meanwhile(
     has_struck = threading.Event()
 
     def before(plate: str) -> None:
-        """The trouble begins among open requests, and the last free spaces go only after it."""
+        """Inject the fault with requests in flight, before the last spaces are taken."""
         if plate == CARS[40]:
             trouble(daemons, three)
             has_struck.set()

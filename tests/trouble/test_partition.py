@@ -25,9 +25,7 @@ def lot(daemon: Daemon) -> dict[str, Any]:
     return {key: shown[key] for key in ("inside", "conflicts", "conflict_plates")}
 
 
-def test_both_sides_have_all_writes_after_a_partition_heals(
-    cluster: Cluster, cable: Cable
-) -> None:
+def test_both_sides_have_all_writes_after_a_partition_heals(cluster: Cluster, cable: Cable) -> None:
     """A car that entered on one side and left on the other is gone. A car that left and came back
     is inside. A car that entered on both sides is a conflict, but a request that was retried on the
     other side is not."""

@@ -68,9 +68,7 @@ def test_the_daemon_notifies_readiness_with_its_address_then_status_and_watchdog
     until(lambda: heard.lines().count("WATCHDOG=1") > 3, "signs of life go on")
 
 
-def test_a_stalled_daemon_sends_no_watchdog_ping(
-    cluster: Cluster, heard: HeartbeatNews
-) -> None:
+def test_a_stalled_daemon_sends_no_watchdog_ping(cluster: Cluster, heard: HeartbeatNews) -> None:
     gary = start(cluster, heard)
     heard.until("WATCHDOG=1")
     gary.process.send_signal(signal.SIGSTOP)

@@ -126,7 +126,9 @@ def test_a_node_that_never_reached_its_configured_peers_reports_not_ready_everyw
     assert get(gary, "/readyz").status == 200
 
 
-def test_two_nodes_show_one_lot_and_readiness_does_not_depend_on_the_other(cluster: Cluster) -> None:
+def test_two_nodes_show_one_lot_and_readiness_does_not_depend_on_the_other(
+    cluster: Cluster,
+) -> None:
     gary, diane = (cluster.start(name, "--ops", 0) for name in ("gary", "diane"))
     gary.wait_for("members=2", "synced", "gates=4")
     gary.read("track", "SEEN1", 1)
@@ -159,7 +161,9 @@ def test_two_nodes_show_one_lot_and_readiness_does_not_depend_on_the_other(clust
 
 
 @pytest.mark.skipif(not hasattr(resource, "prlimit"), reason="only Linux limits other processes")
-def test_the_ops_port_waits_for_a_free_descriptor_and_shutdown_waits_for_no_client(cluster: Cluster) -> None:
+def test_the_ops_port_waits_for_a_free_descriptor_and_shutdown_waits_for_no_client(
+    cluster: Cluster,
+) -> None:
     gary = cluster.start("gary", "--ops", 0, lot=False)
     address = ops_address(gary)
     pid = gary.process.pid

@@ -217,7 +217,9 @@ def test_a_frozen_daemon_is_shown_as_stale_and_keys_still_work(cluster: Cluster)
         window.leave()
 
 
-def test_control_c_exits_with_130_and_restores_the_terminal(shared_cluster: Cluster, trio: Trio) -> None:
+def test_control_c_exits_with_130_and_restores_the_terminal(
+    shared_cluster: Cluster, trio: Trio
+) -> None:
     with dashboard(shared_cluster, trio[0]) as window:
         window.until_shown("gary", "inside")
         window.type(b"\x03")
@@ -311,7 +313,9 @@ def ctl(cluster: Cluster, daemon: Daemon, *words: str, **environment: str) -> An
     return cluster.ctl_process(*words, "--control", f"ipc://{daemon.control}", **environment)
 
 
-def test_output_that_is_not_a_terminal_gets_a_hint_to_use_once(shared_cluster: Cluster, trio: Trio) -> None:
+def test_output_that_is_not_a_terminal_gets_a_hint_to_use_once(
+    shared_cluster: Cluster, trio: Trio
+) -> None:
     answer = ctl(shared_cluster, trio[0], "top")
     assert (answer.status, answer.out) == (2, "")
     assert "top needs a terminal" in answer.err

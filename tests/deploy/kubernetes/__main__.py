@@ -1,8 +1,7 @@
 """``python -m tests.deploy.kubernetes``: start a Kubernetes and follow the manual.
 
 The first run builds Kubernetes (see `programs`). Each run builds the image, and needs the network.
-Then everything runs in namespaces of its own, from which nothing leads out, and is gone at the end.
-It needs root.
+The test itself runs in isolated namespaces, which are removed at the end. It needs root.
 """
 
 from __future__ import annotations
@@ -27,7 +26,7 @@ NAMESPACES = ("unshare", "--mount", "--pid", "--net", "--fork", "--mount-proc", 
 
 
 def main() -> int | str:
-    """The exit status, or why nothing could be done."""
+    """Return the exit status, or the reason why the test cannot run."""
     if sys.argv[1:2] == [INSIDE]:
         return _follow(Path(sys.argv[2]), sys.argv[3])
     parser = argparse.ArgumentParser(prog="python -m tests.deploy.kubernetes")
@@ -48,7 +47,7 @@ def main() -> int | str:
         return 0
     with tempfile.TemporaryDirectory(prefix="pk-", dir="/tmp") as name:
         folder = Path(name)
-        folder.chmod(0o755)  # A pod's user passes through it to its volume.
+        folder.chmod(0o755)  # A pod's user must traverse it to reach its volume.
         if not arguments.objects:
             print("building the image", flush=True)
             image.make(folder, with_etcd=arguments.strong)
@@ -61,7 +60,7 @@ def main() -> int | str:
 def _in_namespaces(folder: Path, what: str) -> int:
     words = [INSIDE, str(folder), what]
     again = [sys.executable, "-m", "tests.deploy.kubernetes", *words]
-    # The shell is the first process there and buries orphans, such as the shims of containerd.
+    # The shell is PID 1 there, and reaps orphans such as the shims of containerd.
     shell = ["bash", "-c", '"$@"; exit $?', "bash", *again]
     return subprocess.run([*NAMESPACES, *shell], check=False).returncode
 
@@ -73,7 +72,7 @@ def _follow(folder: Path, what: str) -> int:
     cluster = Cluster(folder)
     cluster.start()
     cluster.kubectl("apply", "-f", "k8s/namespace.yaml")
-    # A controller makes this account a little later, and no pod is accepted without it.
+    # A controller creates this account a little later, and no pod is accepted without it.
     account = ("serviceaccount/default", "--namespace=parking")
     cluster.kubectl("wait", "--for=create", *account, "--timeout=120s")
     every_object(cluster, STRONG if what == "strong" else SOURCES | STRONG)
@@ -100,14 +99,14 @@ def _follow(folder: Path, what: str) -> int:
 
 
 def _remove_groups(folder: Path) -> None:
-    """The cgroups of the machines, the innermost first; no process is left in them."""
+    """Remove the empty cgroups of the machines, the innermost first."""
     for top in CGROUPS.glob(f"*/{Cluster(folder).group}-*"):
         for path, _, _ in os.walk(top, topdown=False):
             os.rmdir(path)
 
 
 if __name__ == "__main__":
-    # Threads that ask pods for ever may still run.
+    # Threads that poll the pods may still be running.
     status = main()
     if isinstance(status, str):
         sys.exit(status)

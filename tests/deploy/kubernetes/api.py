@@ -1,4 +1,4 @@
-"""Objects of the API server, read and written by the few verbs that the tests themselves need."""
+"""A minimal client of the Kubernetes API, with only the verbs that the tests need."""
 
 from __future__ import annotations
 
@@ -15,16 +15,16 @@ Object = dict[str, Any]
 
 
 class Api:
-    """One API server, as its administrator."""
+    """A client of one API server, with administrator rights."""
 
     def __init__(self, url: str, token: str) -> None:
         self._url = url
         self._token = token
-        # The server made its certificate itself; nobody else is on this network.
+        # The server's certificate is self-signed, and the network is isolated.
         self._context = ssl._create_unverified_context()
 
     def ask(self, method: str, path: str, body: Object | None = None) -> Object:
-        """The answer. Raises OSError when there is none, or when it is a refusal."""
+        """Send a request, and return the response. Raises OSError on any failure."""
         request = urllib.request.Request(
             self._url + path,
             method=method,
@@ -44,7 +44,7 @@ class Api:
         return list(self.ask("GET", path)["items"])
 
     def is_ready(self) -> bool:
-        """Whether the server answers and has begun to serve."""
+        """Whether the server is ready."""
         try:
             return bool(self.ask("GET", "/readyz")["text"] == "ok")
         except OSError:

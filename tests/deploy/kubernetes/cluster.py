@@ -1,10 +1,9 @@
 """A Kubernetes of two machines: the real programs, in network namespaces of one machine.
 
-Runs in namespaces of its own for mounts, processes and networks, which `__main__` makes:
-everything here ends with them, and nothing leads out of the network. The control plane, the name
-server and the tests are at 10.250.0.1, the machines at 10.250.0.11 and 10.250.0.12, their pods in
-10.244.1.0/24 and 10.244.2.0/24. There is no kube-proxy, because nothing in a pod uses the address
-of a Service.
+Runs in the mount, process and network namespaces that `__main__` creates: all processes end with
+them, and the network is isolated. The control plane, the name server and the tests are at
+10.250.0.1, the machines at 10.250.0.11 and 10.250.0.12, their pods in 10.244.1.0/24 and
+10.244.2.0/24. There is no kube-proxy, because nothing in a pod uses the address of a Service.
 """
 
 from __future__ import annotations
@@ -27,12 +26,12 @@ from tests.polling import until
 
 HERE: Final = "10.250.0.1"
 NODES: Final = ("minikube", "minikube-m02")
-"""As minikube calls the machines of one cluster."""
+"""The machine names that minikube uses."""
 DOMAIN: Final = "lanes.test"
-"""Of the cluster. Not cluster.local, which nothing may rely on."""
+"""The cluster domain. It is not cluster.local, so that nothing can rely on that default."""
 CGROUPS: Final = Path("/sys/fs/cgroup")
 START_S: Final = 300.0
-"""For one program, on a machine that does other things too."""
+"""The start timeout of one program, with a margin for a busy machine."""
 
 USERS: Final = {
     "admin": ("admin", "system:masters"),
@@ -40,7 +39,7 @@ USERS: Final = {
     "scheduler": ("system:kube-scheduler", ""),
     **{node: (f"system:node:{node}", "system:nodes") for node in NODES},
 }
-"""For each client with a token: the name and the group behind it."""
+"""The user and group of each client that has a token."""
 
 COREFILE: Final = f"""
 .:53 {{
@@ -60,7 +59,7 @@ COREFILE: Final = f"""
     loadbalance
 }}
 """
-"""As kubeadm writes it, without a way to other name servers."""
+"""The configuration that kubeadm writes, without forwarding to other name servers."""
 
 MACHINE: Final = """
 mkdir -p $D/run $D/log $D/kubelet $D/cni /var/lib/kubelet /var/lib/cni
@@ -87,7 +86,7 @@ class Cluster:
         """``folder``: for everything that it writes."""
         self.folder = folder
         self.group = f"parkingd-test-{folder.name}"
-        """The cgroup of each machine begins so."""
+        """The prefix of each machine's cgroup."""
         self._tokens = {user: secrets.token_hex(16) for user in USERS}
         self.api = Api(f"https://{HERE}:6443", self._tokens["admin"])
         self._running: dict[str, subprocess.Popen[bytes]] = {}
@@ -98,7 +97,7 @@ class Cluster:
         return os.environ | {"KUBECONFIG": str(self.folder / "admin.conf")}
 
     def kubectl(self, *words: str) -> str:
-        """What a command says; AssertionError when it fails."""
+        """Run kubectl, and return its output. Raises AssertionError when it fails."""
         ended = subprocess.run(
             ["kubectl", *words], env=self.environ, capture_output=True, text=True, check=False
         )
@@ -106,7 +105,7 @@ class Cluster:
         return ended.stdout
 
     def state(self) -> str:
-        """What somebody looks at when something does not go on."""
+        """Diagnostic output for a cluster that is stuck."""
         pods = "pods=$(kubectl -n parking get pods -o name)"
         logs = "for pod in $pods; do kubectl -n parking logs $pod --tail=20; done"
         looks = (
@@ -127,7 +126,7 @@ class Cluster:
     # --- control plane -------------------------------------------------------------------
 
     def start(self) -> None:
-        """Everything but the machines."""
+        """Start the control plane and the name server."""
         _run("mount -t tmpfs tmpfs /run && mkdir /run/netns")
         _run(f"ip link set lo up; ip link add br0 type bridge; ip addr add {HERE}/24 dev br0")
         _run("ip link set br0 up; sysctl -qw net.ipv4.ip_forward=1")
@@ -209,7 +208,7 @@ class Cluster:
     # --- machines ------------------------------------------------------------------------
 
     def start_machines(self, archive: Path) -> None:
-        """All of them, with the images in ``archive``, until each is ready for pods."""
+        """Start all machines with the images in ``archive``, and wait until they are ready."""
         for number, node in enumerate(NODES, start=1):
             self._start_machine(number, node)
         for node in NODES:
@@ -271,7 +270,7 @@ class Cluster:
             )
 
     def power_off(self, node: str) -> None:
-        """The machine is gone with all its pods. Its volumes are on the disk that all share."""
+        """Kill the machine with all its pods. Its volumes remain on the shared disk."""
         _run(f"ip link set v{NODES.index(node) + 1} down")
         self._running[node].send_signal(signal.SIGSTOP)
         group = f"{self.group}-{node}"
@@ -282,7 +281,7 @@ class Cluster:
                         os.kill(int(process), signal.SIGKILL)
 
     def repair(self, node: str) -> None:
-        """The machine is back."""
+        """Start the machine again."""
         self._running[node].send_signal(signal.SIGCONT)
         _run(f"ip link set v{NODES.index(node) + 1} up")
 
@@ -296,7 +295,7 @@ class Cluster:
         )
 
     def name_image(self, name: str) -> None:
-        """The image has this name too, on every machine, as if it had been built or fetched."""
+        """Tag the image with this name on every machine, as if it had been built or pulled."""
         for node in NODES:
             self.ctr(node, "images", "tag", "--force", IMAGE, name)
 
@@ -308,7 +307,7 @@ def _run(script: str) -> None:
 
 
 def _make_groups(group: str) -> None:
-    """With cgroup v1 the kubelet finds its own group only if somebody has made it."""
+    """With cgroup v1 the kubelet needs its group to exist already."""
     if (CGROUPS / "cgroup.controllers").exists():
         return
     for controller in CGROUPS.iterdir():

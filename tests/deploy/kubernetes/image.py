@@ -1,4 +1,4 @@
-"""The image of this tree and the one of a pod's sandbox, as archives that containerd imports."""
+"""The image of this tree and the pod sandbox image, as archives that containerd imports."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ MEMBERS: Final = K8S / "components/strong/statefulset.yaml"
 
 
 def make(folder: Path, *, with_etcd: bool = False) -> Path:
-    """Build the Dockerfile of this tree; the archive with all images."""
+    """Build the Dockerfile of this tree, and return the archive with all images."""
     archive = folder / "images.tar"
     with tempfile.TemporaryDirectory(prefix="pk-", dir="/tmp") as scratch:
         engine = Engine(Path(scratch))
@@ -41,7 +41,7 @@ def make(folder: Path, *, with_etcd: bool = False) -> Path:
 
 
 def _etcd(engine: Engine, folder: Path) -> str:
-    """Debian's etcd, under the name of the image that the manifests want."""
+    """An image of Debian's etcd, under the name that the manifests use."""
     (container,) = yaml.safe_load(MEMBERS.read_text())["spec"]["template"]["spec"]["containers"]
     found = {f"/usr/local/bin/{name}": programs.FOLDER / "debian/usr/bin" / name for name in ETCD}
     needed = subprocess.run(["ldd", *found.values()], check=True, capture_output=True, text=True)
@@ -55,7 +55,7 @@ def _etcd(engine: Engine, folder: Path) -> str:
 
 
 def _base(engine: Engine) -> str:
-    """What the image is built on, made once and kept beside the programs."""
+    """The base image, built once and cached beside the programs."""
     kept = programs.FOLDER / "base.tar"
     if kept.exists():
         engine.run("import", kept, BASE_TAG, timeout_s=BUILD_S)

@@ -1,7 +1,7 @@
-"""Cars at the gates while pods come and go, each with the promise that it is inside or has left.
+"""Traffic at the gates while pods come and go, which tracks the cars that must be inside.
 
-A lane computer asks the control socket of one pod, as ``kubectl exec ... parkingd-ctl`` would, and
-goes to another pod when that one is gone. What got no answer is repeated under the same request id.
+A lane uses the control socket of one pod, as ``kubectl exec ... parkingd-ctl`` would, and fails
+over to another pod when that one is gone. Unanswered requests are retried with the same request id.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ GATES: Final = (1, 2, 3, 4)
 PAUSE_S: Final = 0.3
 ANSWER_S: Final = 3.0
 INSIDE_MAX: Final = 10
-"""Of one lane; then its first car leaves."""
+"""The number of cars that a lane keeps inside; beyond it, the oldest leaves."""
 SETTLE_S: Final = 120.0
 
 
@@ -39,7 +39,7 @@ def pods() -> dict[str, Path]:
 
 
 def ask(pod: str, verb: str) -> dict[str, Any]:
-    """What one pod says. Raises OSError when it says nothing."""
+    """Send a request to one pod. Raises OSError when it does not respond."""
     socket = pods().get(pod)
     client = None if socket is None else ControlClient.connect(socket, ANSWER_S)
     if not isinstance(client, ControlClient):
@@ -65,12 +65,12 @@ class Load:
         self._resting.wait()
 
     def go_on(self) -> None:
-        """Cars come."""
+        """Resume the traffic."""
         self.longest_s = 0.0
         self._drives.set()
 
     def rest(self) -> None:
-        """No car comes until `go_on`. The cars that wait at a gate are answered first."""
+        """Pause the traffic until `resume`, after the requests in flight have completed."""
         self._drives.clear()
         self._resting.wait()
 
@@ -97,7 +97,7 @@ class Load:
             time.sleep(PAUSE_S)
 
     def _ask(self, client: ControlClient | None, verb: str, plate: str, gate: int) -> ControlClient:
-        """Until the answer is yes; the client that got it."""
+        """Retry until the request succeeds, and return the client that was used."""
         args = {"plate": plate, "gate": gate, "request": random.randbytes(16)}
         began_s = time.monotonic()
         while True:
@@ -125,7 +125,7 @@ def _connect() -> ControlClient | None:
 
 
 def wait_for_one_record(names: list[str], inside: set[str]) -> None:
-    """Until each of these pods knows the others and holds the same, and these cars are inside."""
+    """Wait until these pods see each other and hold the same record, with these cars inside."""
     seen: dict[str, object] = {}
 
     def is_one() -> bool:

@@ -1,4 +1,4 @@
-"""The commands of k8s/README.md, typed as they stand there, in a clone of this tree."""
+"""Runs the commands of k8s/README.md verbatim, in a clone of this tree."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from tests.unit.project.test_documentation import FENCE, text_of
 PAGE: Final = ROOT / "k8s/README.md"
 BLOCK_S: Final = 600.0
 LOOK_S: Final = 6.0
-"""For how long somebody looks at the dashboard before `q`."""
+"""How long the dashboard runs before `q` is sent."""
 
 MINIKUBE: Final = """#!/bin/sh
 # Stands in for minikube: the machines run already, and the image of this tree was built by its
@@ -39,7 +39,7 @@ class Manual:
         """``folder``: for the clone and the stand-in."""
         self.clone = folder / "clone"
         self.names = folder / "image-name"
-        """Where the stand-in for minikube says which name an image was built under."""
+        """The file in which the minikube stand-in records the name of a built image."""
         self.done: set[tuple[str, int]] = set()
         self._blocks = _sections()
         _copy(self.clone)
@@ -51,11 +51,11 @@ class Manual:
         self._environ = environ | {"PATH": path, "IMAGE_NAMES": str(self.names), "TERM": "xterm"}
 
     def use(self, tool: Path) -> None:
-        """This folder comes first among the programs."""
+        """Put this folder first in the PATH."""
         self._environ["PATH"] = f"{tool}:{self._environ['PATH']}"
 
     def follow(self, section: str, number: int = 0, *changed: tuple[str, str]) -> str:
-        """Type a block of a section; what was shown. ``changed``: what a reader fills in."""
+        """Run a block of a section, and return its output. ``changed``: the reader's edits."""
         block = self._blocks[section][number]
         self.done.add((section, number))
         for there, here in changed:
@@ -64,14 +64,14 @@ class Manual:
         return self.type(block)
 
     def left_out(self) -> list[tuple[str, int]]:
-        """Every block that nobody has followed."""
+        """The blocks that have not been run."""
         every = [
             (name, number) for name, found in self._blocks.items() for number in range(len(found))
         ]
         return [each for each in every if each not in self.done]
 
     def type(self, commands: str) -> str:
-        """Run commands on a terminal; the first that fails is an AssertionError."""
+        """Run commands on a terminal. Raises AssertionError at the first that fails."""
         for line in commands.splitlines():
             print(f"    $ {line}", flush=True)
         pid, terminal = pty.fork()
@@ -114,7 +114,7 @@ def _sections() -> dict[str, list[str]]:
 
 
 def _copy(clone: Path) -> None:
-    """This tree as it would be cloned, with what is not committed yet."""
+    """Copy this tree as a clone would have it, including uncommitted changes."""
     listed = subprocess.run(
         ["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"],
         cwd=ROOT,

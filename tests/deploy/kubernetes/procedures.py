@@ -1,4 +1,4 @@
-"""Everything that k8s/README.md tells people to do, in an order in which it makes sense.
+"""Every procedure of k8s/README.md, in dependency order.
 
 After each procedure every pod has to hold the same record, with every car that was let in.
 """
@@ -59,10 +59,10 @@ class Procedures:
             self._back_up, self._drain, self._lose_a_pod, self._lose_a_volume, self._take_away,
             self._lose_everything, self._strangers, self._helm_4, self._helm_3,
         )  # fmt: skip
-        """In an order in which each finds what it needs."""
+        """Each step sets up the state that the next one needs."""
 
     def _name_images(self) -> None:
-        """Do what the stand-in for minikube asks for."""
+        """Tag the images that the minikube stand-in has requested."""
         while True:
             if self._manual.names.exists():
                 self._cluster.name_image(
@@ -72,7 +72,7 @@ class Procedures:
             time.sleep(0.1)
 
     def run(self) -> None:
-        """Follow the manual. AssertionError at the first procedure that goes otherwise."""
+        """Follow the manual. Raises AssertionError at the first procedure that fails."""
         for step in self.steps:
             name = step.__name__.strip("_").replace("_", " ")
             print(f"\n-- {name}", flush=True)
@@ -89,7 +89,7 @@ class Procedures:
     # --- what holds in between -----------------------------------------------------------
 
     def _is_whole(self, nodes: int = 3) -> None:
-        """The load rests, and every pod has every car."""
+        """Pause the load, and assert that every pod has every car."""
         self._load.rest()
         print(f"   longest wait at a gate: {self._load.longest_s:.2f} s", flush=True)
         self._holds(nodes, self._load.inside)
@@ -162,7 +162,7 @@ class Procedures:
         self._is_whole()
 
     def _somebody_on(self, machine: str) -> tuple[str, str]:
-        """A pod there; the StatefulSet is asked to move one if there is none."""
+        """A pod on this machine; if there is none, one is moved there."""
         for pod in self._cluster.api.items(PODS):
             if pod["spec"]["nodeName"] == machine:
                 return pod["metadata"]["name"], machine
@@ -189,7 +189,7 @@ class Procedures:
         self._holds(3, self._load.inside | {"ABC123"})
 
     def _lose_everything(self) -> None:
-        """Every volume goes with the namespace, and a list of the cars is what is left."""
+        """Deleting the namespace deletes every volume, so only an export of the cars remains."""
         self._manual.follow("Back up and restore", 1)
         self._manual.type("kubectl delete namespace parking")
         until(
@@ -226,7 +226,7 @@ class Procedures:
         self._manual.type("kubectl -n parking delete secret parkingd-cookie")
 
     def _strangers(self) -> None:
-        """Pods that cannot find each other: the rollout does not end, and they say why."""
+        """If pods cannot find each other, the rollout stalls and the pods report why."""
         self._manual.follow("Take it all away and keep the cars")
         default = yaml.safe_load((CHART / "Chart.yaml").read_text())["appVersion"]
         for tag in (default, "0.3.0"):
@@ -236,12 +236,12 @@ class Procedures:
 
 
 def assert_said(shown: str, *words: str) -> None:
-    """Each of these words is among what a terminal showed."""
+    """Assert that the terminal output contains each of these words."""
     assert [word for word in words if word not in shown] == [], shown
 
 
 def every_object(cluster: Cluster, sources: dict[str, Callable[[], list[dict[str, Any]]]]) -> None:
-    """What kustomize and Helm make, as the API server takes it: nothing is stored."""
+    """Validate the objects of kustomize and Helm with a dry run on the API server."""
     for name, render in sources.items():
         objects = [each for each in render() if each["apiVersion"] != "monitoring.coreos.com/v1"]
         for each in objects:

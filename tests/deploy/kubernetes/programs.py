@@ -1,6 +1,6 @@
-"""The programs that a Kubernetes is made of: built or fetched once, and kept.
+"""Builds or downloads the programs of a Kubernetes cluster, and caches them.
 
-Kubernetes and CoreDNS are built from their Go modules, whose versions and hashes stand in
+Kubernetes and CoreDNS are built from their Go modules, whose versions and hashes are in
 ``programs/go.mod`` and ``go.sum``. That takes some fifteen minutes of CPU time and 2 GB in the
 build cache of Go. etcd and the CNI plugins are Debian's, unpacked and not installed. containerd and
 runc come with Debian's docker.io. kubectl and Helm come from conda-forge.
@@ -22,9 +22,9 @@ from typing import Final
 SOURCES: Final = Path(__file__).with_name("programs")
 FOLDER: Final = Path(os.environ.get("PARKINGD_TEST_KUBERNETES", "/var/cache/parkingd-kubernetes"))
 WORKSHOP: Final = FOLDER / "workshop"
-"""Modules and what was made of them, until everything is built."""
+"""Go's module and build caches, kept until everything is built."""
 PARTS: Final = ("kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubelet")
-"""Names of the one program ``kubernetes``, which looks by which name it is called."""
+"""The names of the multi-call binary ``kubernetes``, which dispatches on its own name."""
 BUILT: Final = ("pause", "kubernetes", "coredns")
 
 VERSION: Final = "1.36.2"
@@ -34,7 +34,7 @@ _UNOPTIMISED: Final = "-gcflags=k8s.io/...=-N -l -dwarf=false"
 
 DEBIAN: Final = ("etcd-server", "etcd-client", "containernetworking-plugins")
 DEBIAN_LAST: Final = "debian/usr/bin/etcdctl"
-"""Not there when an earlier version of this list was fetched."""
+"""A file that is missing if the cache was filled from an earlier version of this list."""
 TOOLS: Final = {
     "helm4": ("helm", "kubernetes-helm=4.2.0"),
     "helm3": ("helm", "kubernetes-helm=3.19.0"),

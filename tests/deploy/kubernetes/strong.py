@@ -1,4 +1,4 @@
-"""What k8s/README.md says of the admission mode `strong`: an etcd beside the nodes, and a loss."""
+"""The procedures of k8s/README.md for the admission mode `strong`, with a lost etcd member."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ MEMBER = "parkingd-etcd-1"
 
 
 class StrongProcedures(Procedures):
-    """A run of its own: a car park has one admission mode."""
+    """A separate run, because a car park has one admission mode."""
 
     def __init__(self, cluster: Cluster, folder: Path) -> None:
         super().__init__(cluster, folder)
@@ -35,7 +35,7 @@ class StrongProcedures(Procedures):
         return section == MAJORITY
 
     def _first_start(self) -> None:
-        """The six commands, but for the last two, which come again with the component."""
+        """Run the six commands except the last two, which are run with the component."""
         self._manual.follow(MINIKUBE, 0, *((command, "true") for command in APPLY))
         shown = self._manual.follow(MAJORITY)
         assert_said(shown, "majority")
@@ -46,7 +46,7 @@ class StrongProcedures(Procedures):
         self._under_load(lambda: self._manual.type(f"kubectl -n parking delete pod {MEMBER}"))
 
     def _lose_its_volume(self) -> None:
-        """The member is refused, and comes back as the manual says."""
+        """The member is rejected, and rejoins by the documented procedure."""
         self._load.go_on()
         shutil.rmtree(self._volumes / "parking" / f"data-{MEMBER}" / "member")
         self._manual.type(f"kubectl -n parking delete pod {MEMBER}")
@@ -55,7 +55,7 @@ class StrongProcedures(Procedures):
         self._is_whole()
 
     def _is_refused(self) -> bool:
-        """Whether the member has ended since it began anew."""
+        """Whether the member has exited since it restarted empty."""
         return any(
             container["restartCount"]
             for pod in self._cluster.api.items(PODS)

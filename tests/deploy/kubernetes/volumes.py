@@ -1,7 +1,7 @@
 """Volumes as minikube's provisioner makes them: one folder of the machine for each claim.
 
-The folder has the name of the claim and not of the volume. So a claim that is made anew while its
-old volume is still there finds the old folder, which is then deleted under it.
+The folder is named after the claim, not the volume. So a claim that is recreated while its old
+volume still exists gets the old folder, which is then deleted under it.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ VOLUMES: Final = "/api/v1/persistentvolumes"
 
 
 class Provisioner:
-    """Gives each claim a volume, and deletes the volumes that nobody claims any more."""
+    """Gives each claim a volume, and deletes released volumes."""
 
     def __init__(self, api: Api, folder: Path) -> None:
         self._api = api
@@ -39,13 +39,13 @@ class Provisioner:
         self._thread.start()
 
     def stop(self) -> None:
-        """Leave everything as it is."""
+        """Stop provisioning, and keep the existing volumes."""
         self._ended.set()
         self._thread.join()
 
     def _run(self) -> None:
         while not self._ended.wait(LOOK_S):
-            # What fails is tried again at the next look: a conflict, or a busy server.
+            # After a conflict or a busy server, the next poll retries.
             with contextlib.suppress(OSError):
                 self._look()
 

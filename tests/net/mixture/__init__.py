@@ -1,1 +1,1 @@
-"""Cars and misfortune for real daemons, drawn from one seed: see `__main__`."""
+"""Randomised traffic and faults for real daemons, drawn from one seed: see `__main__`."""

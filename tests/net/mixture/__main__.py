@@ -2,10 +2,10 @@
 
     python -m tests.net.mixture --seed 17
 
-Three to five nodes, each on a machine and a disk of its own, record cars while processes are killed
-and frozen, cables are cut, and disks are full, hang and are set back. Then everything is mended,
-and what the nodes show is held against what happened. The same seed draws the same cars and the
-same faults; threads and daemons take their own time, so a failure may need a few runs to come back.
+Three to five nodes, each with its own machine and disk, record cars while processes are killed and
+frozen, the network is partitioned, and disks fill up, hang and are rolled back. Then every fault is
+repaired, and the state of the nodes is checked against the history. The same seed draws the same
+cars and faults, but timing varies, so a failure may need a few runs to recur.
 
 The exit status is 0 when every promise was kept, and 1 when one was broken.
 """
@@ -33,11 +33,11 @@ from tests.net.network import refusal
 NAMES: Final = ("anna", "bert", "carl", "dora", "emil")
 SPACES: Final = 100_000
 ANSWERS_S: Final = 20.0
-"""After the last fault a driver insists for this long on an answer."""
+"""How long a driver keeps retrying after the last fault."""
 
 
 def main() -> int:
-    """See the module."""
+    """Run one seed, and return the exit status."""
     parser = argparse.ArgumentParser(prog="tests.net.mixture", description=__doc__)
     parser.add_argument("--seed", type=int, required=True)
     parser.add_argument("--seconds", type=float, default=60.0, help="how long things go wrong")
@@ -100,12 +100,12 @@ def play(seed: int, lasts_s: float, folder: Path) -> tuple[list[Finding], Histor
 
 
 def data_of(disk: Disk) -> tuple[str, Path]:
-    """The flag for it."""
+    """The flag that puts the data directory on this disk."""
     return "--data-dir", disk.data
 
 
 def read(node: Daemon) -> Reading:
-    """What this node shows just now."""
+    """The current state of this node."""
     shown = (node.read(verb)["items"] for verb in ("vehicles", "gates", "settings"))
     return Reading(*shown)
 

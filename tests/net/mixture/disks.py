@@ -1,7 +1,7 @@
-"""A disk for each machine: a file system in a file, so that it can be full, hang, and be set back.
+"""A file-backed file system for each machine, which can fill up, hang, and be rolled back.
 
-Setting it back is what happens to a virtual machine whose snapshot is restored: every file is as it
-was, down to its number, and nothing on the disk shows it.
+A rollback is like restoring the snapshot of a virtual machine: every file is as it was, including
+its inode number, and nothing on the disk reveals it.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ SIZE: Final = 24 << 20
 
 
 class Disk:
-    """One file system. RuntimeError when the system refuses it."""
+    """One file system. Raises RuntimeError when it cannot be created."""
 
     def __init__(self, folder: Path) -> None:
         folder.mkdir(parents=True)
@@ -36,14 +36,14 @@ class Disk:
 
     @property
     def has_copy(self) -> bool:
-        """`keep_copy` was called."""
+        """Whether `keep_copy` was called."""
         return self._copy.exists()
 
     def _mount(self) -> None:
         run("mount", "-o", "loop", str(self._image), str(self._at))
 
     def fill(self) -> None:
-        """Not one more byte fits."""
+        """Fill the disk completely."""
         with (self._at / "ballast").open("ab", buffering=0) as file, suppress(OSError):
             for size in (1 << 20, 4_096, 1):
                 with suppress(OSError):
@@ -51,22 +51,22 @@ class Disk:
                         pass
 
     def free(self) -> None:
-        """There is room again."""
+        """Free the space again."""
         (self._at / "ballast").unlink(missing_ok=True)
 
     def hang(self) -> None:
-        """Whatever is written waits until `go_on`."""
+        """Block all writes until `resume`."""
         run("fsfreeze", "--freeze", str(self._at))
         self._is_hanging = True
 
     def go_on(self) -> None:
-        """The disk answers again."""
+        """Unblock writes."""
         if self._is_hanging:
             run("fsfreeze", "--unfreeze", str(self._at))
             self._is_hanging = False
 
     def keep_copy(self) -> None:
-        """Remember this state; a daemon may run meanwhile."""
+        """Take a snapshot of the disk; a daemon may be running."""
         self.hang()
         try:
             shutil.copyfile(self._image, self._copy)
@@ -74,13 +74,13 @@ class Disk:
             self.go_on()
 
     def set_back(self) -> None:
-        """Everything is as it was when the copy was made. No daemon may run."""
+        """Restore the snapshot. No daemon may be running."""
         run("umount", str(self._at))
         shutil.copyfile(self._copy, self._image)
         self._mount()
 
     def close(self) -> None:
-        """Remove it. What hangs is let go first: a process that writes there cannot be killed."""
+        """Remove the disk. Unblock it first, because a blocked writer cannot be killed."""
         self.go_on()
         run("umount", "-l", str(self._at))
         self._image.unlink()

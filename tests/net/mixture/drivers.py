@@ -1,7 +1,7 @@
-"""Cars that come and go, as docs/howto-camera.md and docs/howto-scripts.md tell people to do it.
+"""Clients that record cars as docs/howto-camera.md and docs/howto-scripts.md recommend.
 
-A request is repeated under its id, here or at another node, until a node has decided. So it is
-never in doubt where a car is; what may be in doubt is whether the record was told.
+A request is retried with its id, on any node, until a node has decided. So the real position of a
+car is always known; only whether it was recorded may be uncertain.
 """
 
 from __future__ import annotations
@@ -25,26 +25,25 @@ LANES: Final = 6
 CARS: Final = 10
 """Of each lane."""
 GAP_S: Final = 3.0
-"""A car needs so long to park, or to come back: two acts that lie closer together and did not know
-of each other are put in the order of their times."""
+"""The minimum time between two moves of one car. Concurrent events that are closer together are
+ordered by their timestamps."""
 ANSWERS_S: Final = (1.0, 2.0, 6.0)
-"""For so long a driver waits for one answer."""
+"""The timeout of one attempt."""
 UNDECIDED: Final = frozenset({"no_owner"})
-"""Reasons of a decision which say that no node has decided."""
+"""Denial reasons which mean that no node has decided."""
 FINAL: Final = frozenset({"usage", "not_permitted", "request_reused", "unknown_gate"})
-"""Errors after which it makes no sense to repeat a request. No request of these drivers earns one.
-"""
+"""Errors that a retry cannot fix. No request of these drivers should get one."""
 
 
 class Barriers:
-    """What stands at the gates: it opens for the greatest fence that it has seen, or a greater."""
+    """The barriers of all gates. Each rejects a fencing token below the greatest it has seen."""
 
     def __init__(self) -> None:
         self._seen: dict[int, Fence] = {}
         self._lock = threading.Lock()
 
     def refuses(self, gate: int, fence: Fence) -> Fence | None:
-        """The greater fence that this barrier has seen; None: it opens."""
+        """The greater token that this barrier has seen, or None if it opens."""
         with self._lock:
             seen = self._seen.get(gate)
             if seen is not None and fence < seen:
@@ -54,10 +53,10 @@ class Barriers:
 
 
 class Drivers(Workers):
-    """All lanes, until the block is left.
+    """All lanes. They run until the `with` block ends.
 
-    ``controls``: the control socket of each node, by its name. Its lanes go on until they are told
-    to `stop`; then each finishes what it has begun.
+    ``controls``: the control socket of each node, by name. After `stop`, each lane finishes its
+    current request.
     """
 
     def __init__(
@@ -70,13 +69,13 @@ class Drivers(Workers):
         self._stopped = threading.Event()
         self._give_up_s = float("inf")
         self._ended: set[int] = set()
-        """Lanes that have nothing under way any more."""
+        """Lanes with no request in flight."""
         super().__init__(
             self._lane(lane, random.Random(f"{seed}/lane {lane}")) for lane in range(LANES)
         )
 
     def stop(self, patience_s: float) -> bool:
-        """No car begins anything new. Whether every request had its answer within this time."""
+        """Start no new requests, and return whether all pending ones completed in time."""
         self._give_up_s = time.monotonic() + patience_s
         self._stopped.set()
         while len(self._ended) < LANES and not self.have_failed:
@@ -112,7 +111,7 @@ class Drivers(Workers):
         while True:
             answer = client.insist("enter", args, self._is_over)
             if answer is None or answer["decision"] != "admitted":
-                # It turns round. An attempt that had no answer may be on record.
+                # The car turns round. An attempt without a response may have been recorded.
                 self._history.acted(plate, is_inside=False, vouchers=frozenset())
                 return False
             epoch, score, owner = answer["fence"]
@@ -135,14 +134,14 @@ class Drivers(Workers):
 
 
 def vouchers(answer: Document | None) -> frozenset[str]:
-    """The nodes that have this on their disks, as the answer says."""
+    """The nodes that have stored this event, according to the response."""
     if answer is None:
         return frozenset()
     return frozenset(str(answer[key]) for key in ("node", "owner") if answer.get(key))
 
 
 class Client:
-    """Asks one node after the other. Some connections are kept, some are made for one question."""
+    """Tries the nodes in turn. Some connections are reused, and some serve one request."""
 
     def __init__(self, controls: Mapping[str, Path], dice: random.Random, history: History) -> None:
         self._controls = controls
@@ -151,12 +150,12 @@ class Client:
         self._kept: dict[str, ControlClient] = {}
 
     def close(self) -> None:
-        """End all connections."""
+        """Close all connections."""
         for client in self._kept.values():
             client.close()
 
     def insist(self, verb: str, args: Document, is_over: Callable[[], bool]) -> Document | None:
-        """What the first node says that decides; None when it ``is_over`` before."""
+        """Retry until a node decides, and return its response; None if ``is_over`` first."""
         plate, args = args["plate"], {"request": self._dice.randbytes(16), **args}
         node = self._dice.choice(sorted(self._controls))
         while not is_over():

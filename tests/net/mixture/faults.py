@@ -1,7 +1,7 @@
-"""What goes wrong, drawn from the seed: a few kinds in each run, two faults at a time.
+"""Fault injection, drawn from the seed: a few kinds in each run, two faults at a time.
 
-Every fault is over when `Faults.play` returns: the processes run, the cables are in, the disks have
-room and answer.
+Every fault is over when `Faults.play` returns: the processes run, the network is healed, and the
+disks have free space and respond.
 """
 
 from __future__ import annotations
@@ -24,14 +24,14 @@ KINDS_MIN: Final = 3
 KINDS_MAX: Final = 5
 STEP_S: Final = 0.2
 PAUSE_S: Final = 3.0
-"""Between two faults of one chain passes at most this time."""
+"""The maximum pause between two faults of one chain."""
 
 Pairs = set[tuple[str, str]]
 """(sender, receiver): by name."""
 
 
 class Faults:
-    """The misfortune of one lab. ``disks``: by the name of the node."""
+    """Injects faults into one lab. ``disks``: by node name."""
 
     def __init__(self, seed: int, lab: NetLab, disks: Mapping[str, Disk], history: History) -> None:
         self._seed = seed
@@ -40,7 +40,7 @@ class Faults:
         self._history = history
         self._lock = threading.Lock()
         self._taken: set[str] = set()
-        """Nodes whose process or disk something is done to."""
+        """Nodes with an active process or disk fault."""
         self._cuts: list[Pairs] = []
         self._end_s = 0.0
         kinds: dict[str, Callable[[random.Random], None]] = {
@@ -59,14 +59,14 @@ class Faults:
         self._faults = [kinds[kind] for kind in self.kinds]
 
     def play(self, lasts_s: float) -> None:
-        """One fault after the other, `AT_ONCE` side by side."""
+        """Run `AT_ONCE` chains of faults in parallel."""
         self._end_s = time.monotonic() + lasts_s
         with Workers(self._chain(number) for number in range(AT_ONCE)) as chains:
             while time.monotonic() < self._end_s and not chains.have_failed:
                 time.sleep(STEP_S)
 
     def _chain(self, number: int) -> Generator[None, None, None]:
-        """Each step is a whole fault, so whoever ends this chain waits for the fault's end."""
+        """Each step is a whole fault, so stopping the chain waits for the fault to end."""
         dice = random.Random(f"{self._seed}/chain {number}")
         while time.monotonic() < self._end_s:
             dice.choice(self._faults)(dice)
@@ -77,12 +77,12 @@ class Faults:
         self._history.say(FAULT, text)
 
     def _last(self, seconds: float) -> None:
-        """Wait so long, or until all faults have to end."""
+        """Wait for this time, or until all faults have to end."""
         time.sleep(max(0.0, min(seconds, self._end_s - time.monotonic())))
 
     @contextmanager
     def _take(self, dice: random.Random, count: int = 1) -> Iterator[list[str]]:
-        """Nodes that nothing else is done to meanwhile; at most ``count``, perhaps none."""
+        """Reserve up to ``count`` nodes that have no other fault; possibly none."""
         with self._lock:
             free = sorted(self._lab.nodes.keys() - self._taken)
             names = dice.sample(free, min(count, len(free)))
@@ -100,7 +100,7 @@ class Faults:
             self._lab.nodes[name].wait()
 
     def _start(self, name: str) -> None:
-        """Nobody tells the node where the others are, and no multicast does."""
+        """Start the node without configured peers and without multicast."""
         self._say(f"{name} starts")
         self._lab.boot(name, "--data-dir", self._disks[name].data, mdns=False)
 
@@ -153,13 +153,13 @@ class Faults:
         self._cut(self._between(dice, len(self._lab.nodes) // 2), dice.uniform(1.0, 15.0))
 
     def _one_way(self, dice: random.Random) -> None:
-        """One node is not heard by some others, or by none, and still hears them all."""
+        """Drop one node's traffic to some or all others, while it still receives theirs."""
         name, *others = dice.sample(sorted(self._lab.nodes), len(self._lab.nodes))
         deaf = others[: dice.randint(1, len(others))]
         self._cut({(name, other) for other in deaf}, dice.uniform(1.0, 15.0))
 
     def _between(self, dice: random.Random, count: int) -> Pairs:
-        """Both ways between some nodes and the others."""
+        """The pairs of a two-way partition between some nodes and the others."""
         names = dice.sample(sorted(self._lab.nodes), len(self._lab.nodes))
         ones, others = names[:count], names[count:]
         pairs = {(one, other) for one in ones for other in others}
@@ -168,7 +168,7 @@ class Faults:
     # --- disks -----------------------------------------------------------------------------------
 
     def _fill(self, dice: random.Random) -> None:
-        """The disk is full; sometimes the node is started again meanwhile."""
+        """Fill a disk, and sometimes restart its node meanwhile."""
         with self._take(dice) as names:
             for name in names:
                 self._say(f"the disk of {name} is full")
@@ -191,7 +191,7 @@ class Faults:
                 self._say(f"the disk of {name} answers")
 
     def _set_back(self, dice: random.Random) -> None:
-        """As with the snapshot of a virtual machine; sometimes nobody can be asked at first."""
+        """Roll a disk back, as a VM snapshot would; sometimes the node restarts isolated."""
         with self._take(dice) as names:
             for name in names:
                 since_s = self._history.now_s()

@@ -1,7 +1,7 @@
-"""What happened in one run, in the words of the people who were there.
+"""The history of one run, as its clients and its fault injector observed it.
 
-Drivers write down what they did and which answer they got. Code that breaks something writes down
-what. Nothing here, and nothing in `judge`, knows how the daemons work.
+Drivers log their requests and responses, and the injector logs its faults. Neither this module nor
+`checker` knows how the daemons work.
 """
 
 from __future__ import annotations
@@ -11,11 +11,11 @@ import time
 from typing import Final, NamedTuple
 
 FAULT: Final = "-"
-"""Stands where the plate of a car would stand, in the lines about faults."""
+"""Replaces the plate in lines about faults."""
 
 
 class Line(NamedTuple):
-    """One line of the story."""
+    """One line of the history."""
 
     at_s: float
     about: str
@@ -27,34 +27,34 @@ class Line(NamedTuple):
 
 
 class Act(NamedTuple):
-    """A car has come in or gone out, and somebody has told the record."""
+    """A car has entered or left, and a client has reported it."""
 
     at_s: float
     plate: str
     is_inside: bool
-    """Afterwards."""
+    """Whether the car is inside afterwards."""
     vouchers: frozenset[str]
-    """The nodes that said that it is recorded; empty when none did."""
+    """The nodes that acknowledged it; empty if none did."""
 
 
 class SetBack(NamedTuple):
-    """The disk of a node is as it was some time ago."""
+    """The disk of a node was rolled back."""
 
     node: str
     since_s: float
-    """From then on..."""
+    """The start of the period whose writes were lost."""
     until_s: float
-    """...until then the node has recorded what its disk does not know."""
+    """The end of that period."""
 
 
 class History:
-    """Written by many threads."""
+    """The history of a run. It is written by many threads."""
 
     def __init__(self) -> None:
         self.acts: list[Act] = []
         self.set_back: list[SetBack] = []
         self.refusals: list[Line] = []
-        """Requests that a node refused for good, though nothing is wrong with them."""
+        """Valid requests that a node refused permanently."""
         self.lines: list[Line] = []
         self._lock = threading.Lock()
         self._began_s = time.monotonic()
@@ -64,26 +64,26 @@ class History:
         return time.monotonic() - self._began_s
 
     def say(self, about: str, text: str) -> Line:
-        """Add a line to the story."""
+        """Add a line to the history."""
         with self._lock:
             line = Line(self.now_s(), about, text)
             self.lines.append(line)
             return line
 
     def acted(self, plate: str, *, is_inside: bool, vouchers: frozenset[str]) -> None:
-        """A car has come or gone."""
+        """Record that a car has entered or left."""
         with self._lock:
             self.acts.append(Act(self.now_s(), plate, is_inside, vouchers))
         known = f"known to {', '.join(sorted(vouchers))}" if vouchers else "perhaps on record"
         self.say(plate, f"is {'inside' if is_inside else 'outside'}, {known}")
 
     def refused(self, plate: str, text: str) -> None:
-        """A node says that a request can never be carried out."""
+        """Record that a node has refused a request permanently."""
         line = self.say(plate, text)
         with self._lock:
             self.refusals.append(line)
 
     def story_of(self, plate: str) -> list[Line]:
-        """All about this car, and what went wrong meanwhile."""
+        """The lines about this car, and the faults at that time."""
         with self._lock:
             return [line for line in self.lines if line.about in (plate, FAULT)]

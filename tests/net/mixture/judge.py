@@ -1,14 +1,14 @@
-"""Holds what the nodes show against what happened, by docs/promises.md alone.
+"""Checks the final state of the nodes against the history, using only docs/promises.md.
 
-Everything works again and the nodes have had their time. Then
+After all faults are repaired and the nodes have had time to converge:
 
   P1  all nodes show the same cars, gates and settings
-  P2  what a node has acknowledged is on record, unless the only disk that had it was set back
+  P2  what a node has acknowledged is on record, unless the only disk that had it was rolled back
   P3  a car that left is outside, and a car that came back is inside
   P4  no car is inside twice, since here each plate belongs to one car; but a car that was on record
       when it turned round may be, until it leaves
   P5  each gate has one owner, and all nodes name the same one
-  P9  a request that is repeated is never taken for another one
+  P9  a retried request is never mistaken for another one
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from tests.net.mixture.history import Act, History, SetBack
 Document = dict[str, Any]
 
 WRITTEN_S: Final = 1.0
-"""An answer is written down a moment after the node has given it."""
+"""A response is logged slightly after the node has sent it."""
 
 
 class Finding(NamedTuple):
@@ -37,7 +37,7 @@ class Finding(NamedTuple):
 
 
 class Reading(NamedTuple):
-    """What one node shows."""
+    """The state that one node reports."""
 
     vehicles: list[Document]
     gates: list[Document]
@@ -52,7 +52,7 @@ def judge(history: History, readings: Mapping[str, Reading]) -> Iterator[Finding
     yield from _compare(readings)
     last: dict[str, Act] = {}
     unsettled = set[str]()
-    """Cars whose act before the last one may have left an entry that nobody ended."""
+    """Cars whose previous move may have left an entry that no exit ended."""
     for act in history.acts:
         before = last.get(act.plate)
         unsettled.discard(act.plate)
@@ -72,7 +72,7 @@ def judge(history: History, readings: Mapping[str, Reading]) -> Iterator[Finding
 
 
 def is_certain(act: Act, set_back: Sequence[SetBack]) -> bool:
-    """Whether the act is on record for sure: nodes vouch for it, and none of their disks was set
+    """Whether the act must be on record: nodes acknowledged it, and none of their disks was rolled
     back to a time before it."""
     return bool(act.vouchers) and not any(
         disk.node in act.vouchers

@@ -74,7 +74,9 @@ def test_every_metric_of_an_expression_exists(shown: dict[str, set[str]]) -> Non
     assert len(named) > 30
 
 
-def test_every_label_of_an_expression_belongs_to_one_of_its_metrics(shown: dict[str, set[str]]) -> None:
+def test_every_label_of_an_expression_belongs_to_one_of_its_metrics(
+    shown: dict[str, set[str]],
+) -> None:
     for text in expressions():
         known = set().union(*(shown[name] for name in metrics_in(text))) | TARGET_LABELS
         used = {
