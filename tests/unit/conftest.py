@@ -1,4 +1,4 @@
-"""A stage, and two nodes on it, for tests that drive nodes by hand."""
+"""Fixtures for scripted tests: an empty cluster, and two nodes in it."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ def stage() -> Stage:
 
 @pytest.fixture
 def pair(stage: Stage) -> tuple[Box, Box]:
-    """Two nodes of one lot, in sync. Their gates stand still."""
+    """Two synced nodes of one lot, with a stable gate assignment."""
     a, b = stage.found("a", "b")
     stage.pass_ms(5_000)
     return a, b

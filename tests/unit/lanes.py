@@ -1,8 +1,8 @@
-"""Lanes without a network: replica, record and settings as a node has them, and two that meet.
+"""Lane computers without a network, for tests of how the settings of two lots are merged.
 
-A lane is much cheaper than a scripted node, so that a test can try one situation in many orders and
-with many clocks. What happens at a meeting is here what `Reactions` does: both notice each other's
-hello, both take the smaller lot id, events go both ways, and both look at what the meeting changed.
+A lane is much cheaper than a scripted node, so a test can try one scenario in many orders and with
+many clocks. A merge follows the steps of `Reactions`: both lanes process the other's hello, adopt
+the smaller lot id, exchange events, and apply the merge rules.
 """
 
 from __future__ import annotations
@@ -36,7 +36,7 @@ DAY_MS = 24 * 3_600_000
 
 @dataclass
 class Clock:
-    """One time for all lanes of a test."""
+    """The clock that all lanes of a test share."""
 
     ms: int = START_MS
 
@@ -45,7 +45,7 @@ class Lane:
     """One lane computer."""
 
     def __init__(self, clock: Clock, name: str, replica: ReplicaId, **configured: int) -> None:
-        """``configured``: founding values that its configuration names."""
+        """``configured``: founding values that are set in its configuration."""
         self.clock = clock
         self.skew_ms = 0
         settings = NodeSettings(name=name, **configured)  # type: ignore[arg-type]
@@ -55,7 +55,7 @@ class Lane:
         self.founding = Founding(self.shared)
         self.lot_merge = LotMerge(self.shared, may_write=lambda _: True)
         rereads = Rereads(self.shared, may_mint=lambda _: True, may_lack_events=lambda: False)
-        # No time passes for it here, so it asks no majority.
+        # Recounting is never ticked here, so it needs no quorum.
         recounting = Recounting(self.shared, None, lambda _: True, lambda: False)
         self._recording = Recording(self.shared, rereads, recounting)
         self._settings = LotSettings(self.shared)
@@ -73,7 +73,7 @@ class Lane:
         return self.replica.state.context
 
     def found(self) -> Lane:
-        """Nobody is there."""
+        """Found a lot, as a node does that discovers no peer."""
         self.founding.discovery_ready(DiscoveryReady(has_peers=False), self.now)
         self.clock.ms += 2_000
         self.founding.tick(self.now, is_receiving=False)
@@ -86,7 +86,7 @@ class Lane:
             self.replica.persisted(batch.token, batch.own_seq)
 
     def park(self, cars: int) -> None:
-        """So many cars come and leave, one after the other."""
+        """Let this many cars enter and leave, one after the other."""
         for number in range(cars):
             plate = f"{self.shared.settings.name}{number}"
             assert isinstance(self._recording.perform(Track(plate, 1, None), self.now), Entry)
@@ -95,7 +95,7 @@ class Lane:
         self.commit()
 
     def type(self, *commands: SetLot) -> None:
-        """An operator changes settings here."""
+        """Change settings on this lane, as an operator would."""
         for command in commands:
             assert isinstance(self._settings.perform(command, self.now), Change)
         self.commit()
@@ -110,7 +110,7 @@ class Lane:
 
 
 def take(lane: Lane, source: Lane) -> None:
-    """Everything that the source has arrives at the lane."""
+    """Replicate all events of the source to the lane."""
     more = True
     while more:
         runs, more, behind = source.replica.log.missing_runs(
@@ -123,7 +123,7 @@ def take(lane: Lane, source: Lane) -> None:
 
 
 def greet(one: Lane, other: Lane) -> None:
-    """Each hears the hello of the other."""
+    """Exchange hellos between two lanes."""
     for lane, sender, hello in (
         (one, other.sender, other.hello()),
         (other, one.sender, one.hello()),
@@ -133,7 +133,7 @@ def greet(one: Lane, other: Lane) -> None:
 
 
 def exchange(one: Lane, other: Lane) -> None:
-    """Both have what one of them had, and look at it, one after the other."""
+    """Exchange all events, then apply the merge rules on each lane in turn."""
     take(one, other)
     take(other, one)
     for lane in (one, other):
@@ -142,7 +142,7 @@ def exchange(one: Lane, other: Lane) -> None:
 
 
 def settle(lanes: Sequence[Lane]) -> None:
-    """Everybody exchanges with everybody until no event is missing anywhere."""
+    """Exchange between all pairs until the lanes have converged."""
     while any(lane.context != lanes[0].context for lane in lanes):
         for number, one in enumerate(lanes):
             for other in lanes[number + 1 :]:
@@ -152,7 +152,7 @@ def settle(lanes: Sequence[Lane]) -> None:
 def record(
     clock: Clock, names: Iterable[str], replica: ReplicaId, *, skew_ms: int = 0, **configured: int
 ) -> list[Lane]:
-    """Lanes of one record that the first of them founded."""
+    """Create the lanes of one lot, which the first of them founds."""
     lanes = [Lane(clock, name, replica + n, **configured) for n, name in enumerate(names)]
     for lane in lanes:
         lane.skew_ms = skew_ms

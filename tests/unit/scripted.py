@@ -1,12 +1,11 @@
-"""A few nodes driven by hand: every message, every commit and every millisecond is the test's.
+"""A scripted cluster: the test controls every message, every commit and the clock.
 
-While the stage *flows* (its default) letters are delivered at once and in order, which is how a
-test gets to its beginning. With ``stage.flows = False`` they pile up in ``stage.letters`` for the
-test to deliver, repeat or drop, and so do the kinds in ``stage.holds``, whatever the rest does;
-`Box.give` hands over single events whatever was sent. A box with
-``commits = False`` has a disk that takes batches and keeps them waiting until `Box.persist`.
-`Box.stop` is a power cut, of which others hear nothing; after `Box.kill` the machine goes on and
-refuses connections. A paused box does nothing, its letters wait, and `Box.wake` finds it late.
+By default messages are delivered at once and in order, which a test uses for its setup. With
+``stage.flows = False`` they queue up in ``stage.letters`` for the test to deliver, duplicate or
+drop. The message kinds in ``stage.holds`` always queue up. `Box.give` delivers chosen events,
+whatever was sent. With ``commits = False`` a machine's disk queues its batches until `Box.persist`.
+`Box.stop` is a power cut, which peers see only as silence. After `Box.kill` the machine stays up
+and refuses connections. A paused node does nothing, and its messages queue up until `Box.wake`.
 Every message is encoded when it is sent and decoded when it arrives.
 """
 
@@ -60,15 +59,15 @@ O = TypeVar("O", bound=Outcome)  # noqa: E741 - an outcome
 
 @dataclass(frozen=True)
 class Letter:
-    """A message on its way: the frame, and the way it goes."""
+    """A message in flight: its frame, source and target."""
 
     source: str
     target: str
     process: int
-    """Of the target; 0: whichever runs."""
+    """The number of the target's process; 0: whichever process is running."""
     sender: Sender
     kind: type[Message]
-    """Known from when it was posted: a test that looks for letters does not open them all."""
+    """Recorded at sending, so that tests can filter messages without decoding them."""
     frame: bytes
 
     @property
@@ -78,12 +77,12 @@ class Letter:
 
 @lru_cache(maxsize=1)
 def decoded(frame: bytes) -> Message:
-    """A frame that is published is opened once for all its readers."""
+    """Decode a published frame once for all its subscribers."""
     return codec.decode_untrusted(frame, cluster=CLUSTER).message
 
 
 class Box:
-    """One machine: a disk, and a process that runs or not."""
+    """One machine: a disk, and a node process that may be running."""
 
     def __init__(self, stage: Stage, name: str, replica: ReplicaId, settings: NodeSettings) -> None:
         self.stage = stage
@@ -100,7 +99,7 @@ class Box:
         self.subscribed: set[str] = set()
         self.hears_engine = True
         self.consults: list[Consult] = []
-        """Questions to the engine that wait; see `ask_engine`."""
+        """Pending requests to etcd: see `ask_engine`."""
         self.replies: dict[int, list[Outcome]] = {}
         self.notices: list[Notice] = []
         self.told: list[Occurrence] = []
@@ -113,7 +112,7 @@ class Box:
     # --- process -------------------------------------------------------------------------
 
     def start(self, *, knows: Iterable[str] = (), has_peers: bool = False) -> Box:
-        """Load the disk, make the node, and end its first round of discovery."""
+        """Load the disk, create the node, and finish its first round of discovery."""
         self.stop()
         now = self.now
         stored = self.disk.load(now.wall_ms)
@@ -133,13 +132,13 @@ class Box:
         return self
 
     def stop(self, *, keep: bool = True) -> None:
-        """The process dies; what waits for the disk is lost."""
+        """Cut the power. Uncommitted batches are lost."""
         self.runs = False
         self.subscribed.clear()
         self.disk.crash(random.Random(0), keep=keep, torn=False)
 
     def kill(self) -> None:
-        """The process dies alone: its links break, and whoever had one tries to connect again."""
+        """Kill only the process. Its connections break, and its subscribers try to reconnect."""
         self.stop()
         self.stage.knocks += [
             (box, self.address) for box in self.stage.boxes.values() if self.name in box.subscribed
@@ -147,11 +146,11 @@ class Box:
         self.stage.flow()
 
     def pause(self) -> None:
-        """From here on it stands still."""
+        """Pause the process, as SIGSTOP does."""
         self.is_paused = True
 
     def wake(self, *, sockets_first: bool) -> None:
-        """It goes on: with all that has arrived meanwhile, or with the timer that is overdue."""
+        """Resume the process, starting with either its queued messages or its overdue timer."""
         self.is_paused = False
         if sockets_first:
             self.stage.flow()
@@ -159,7 +158,7 @@ class Box:
 
     @property
     def replica(self) -> ReplicaId:
-        """The id under which the node records now; of a box without a node, as it was given."""
+        """The node's current replica id; before the first start, the configured one."""
         return self.node.replica_id if self.process else self._replica
 
     @replica.setter
@@ -174,7 +173,7 @@ class Box:
         return Now(stage.mono_ms, WALL_MS + stage.mono_ms + self.skew_ms)
 
     def submit(self, command: Command, wait_ms: int = 5_000) -> int:
-        """The handle of a request; its answers are in ``replies``."""
+        """Submit a request and return its handle. Its responses appear in ``replies``."""
         self._handles += 1
         now = self.now
         self.node.submit(self._handles, command, now.mono_ms + wait_ms, now)
@@ -182,23 +181,23 @@ class Box:
         return self._handles
 
     def ask(self, command: Command, kind: type[O], wait_ms: int = 5_000) -> O:
-        """The one answer of a request that is answered within this call."""
+        """Submit a request that is answered at once, and return its response."""
         outcome = self.answer(self.submit(command, wait_ms))
         assert isinstance(outcome, kind), outcome
         return outcome
 
     def answer(self, handle: int) -> Outcome | None:
-        """The answer to this request, if there is one."""
+        """The response to this request, if there is one."""
         replies = self.replies.get(handle, [])
         assert len(replies) <= 1, replies
         return replies[0] if replies else None
 
     def track(self, plate: str, request: bytes | None = None, gate: int = 1) -> Dot:
-        """The dot of an entry recorded here and now."""
+        """Record an entry on this node and return its dot."""
         return self.ask(Track(plate, gate, request), Entry).dot
 
     def exit(self, plate: str, request: bytes | None = None, gate: int = 1) -> Dot:
-        """The dot of an exit recorded here and now."""
+        """Record an exit on this node and return its dot."""
         return self.ask(RecordExit(plate, gate, request), Exit).dot
 
     def observe(self, fact: Fact) -> None:
@@ -214,22 +213,22 @@ class Box:
         self.take()
 
     def persist(self) -> None:
-        """The disk commits everything that waits, or fails to."""
+        """Commit all queued batches, or report the failure of the disk."""
         for fact in self.disk.commit_next():
             if self.runs:
                 self.observe(fact)
 
     def give(self, source: Box, *dots: Dot) -> None:
-        """Exactly these events arrive here, in this order, each in a delta of its own."""
+        """Deliver exactly these events, in this order, each in its own delta."""
         for origin, seq in dots:
             packed = self.stage.packed(origin, seq)
             delta = Delta((Run(origin, seq, (packed,)),))
             self.receive(source.sender(None), decoded(source.encode(delta)))
 
-    # --- what a verb asked for -----------------------------------------------------------
+    # --- effects -------------------------------------------------------------------------
 
     def take(self) -> None:
-        """Carry out the effects, in their order."""
+        """Execute the node's effects in order."""
         if not self.runs:
             return
         effects: Effects = self.node.take_effects()
@@ -259,13 +258,13 @@ class Box:
         self.stage.flow()
 
     def ask_engine(self) -> None:
-        """The engine answers the questions that wait."""
+        """Let etcd answer all pending requests."""
         while self.consults:
             asked = self.consults.pop(0)
             self.observe(self.stage.engine.answer(asked))
 
     def ask_engine_once(self) -> None:
-        """The engine answers the question that has waited for the longest."""
+        """Let etcd answer the oldest pending request."""
         if self.consults:
             self.observe(self.stage.engine.answer(self.consults.pop(0)))
 
@@ -316,27 +315,27 @@ class Box:
             case _:
                 pass
 
-    # --- what a test looks at ------------------------------------------------------------
+    # --- inspection ----------------------------------------------------------------------
 
     def shown(self, plate: str) -> set[Dot]:
         """The dots of the stays that count as inside."""
         return {(stay[ORIGIN], stay[SEQ]) for stay in self.node.state.stays.visible(plate)}
 
     def heard(self, name: str) -> bool:
-        """Whether a notice of this name was given."""
+        """Whether the node has logged an event of this name."""
         return any(notice.event == name for notice in self.notices)
 
     def lines(self, *types: str) -> list[Occurrence]:
-        """What the journal told of these types; of all where none is named."""
+        """The published journal lines of these types; all lines if no type is given."""
         return [line for line in self.told if not types or line.type in types]
 
     def has_sent(self, kind: type[M]) -> list[M]:
-        """Every message of this kind sent so far, arrived or not."""
+        """Every message of this kind sent so far, delivered or not."""
         return [message for message in self.sent if isinstance(message, kind)]
 
 
 class Stage:
-    """The boxes, the letters between them, and the time."""
+    """The machines, the network between them, and the clock."""
 
     def __init__(self) -> None:
         self.mono_ms = 1_000_000
@@ -347,23 +346,23 @@ class Stage:
         self.holds: tuple[type[Message], ...] = ()
         self.cuts: set[frozenset[str]] = set()
         self.deaf: set[tuple[str, str]] = set()
-        """(source, target): the target hears nothing of the source."""
+        """One-way partitions, as (source, target)."""
         self.knocks: list[tuple[Box, Address]] = []
-        """Connections on their way: the box that tries, and the address."""
+        """Pending connection attempts: the dialling machine, and the address."""
         self._is_flowing = False
 
     def box(self, name: str, replica: ReplicaId, **settings: object) -> Box:
-        """Another machine, off."""
+        """Add a machine, without starting it."""
         base = NodeSettings(name=name, cluster=CLUSTER, port=PORT, pub_port=PUB_PORT)
         box = Box(self, name, replica, replace(base, **settings))  # type: ignore[arg-type]
         self.boxes[name] = box
         return box
 
     def found(self, *names: str, **settings: object) -> list[Box]:
-        """These nodes, with ascending replica ids, in one lot founded by the first; in sync.
+        """Start these nodes, with ascending replica ids, and wait until they are synced in one lot.
 
-        The gates are shared out and stand still. With ``gates=1`` the first has the only one, and
-        nobody mints anything by himself while all live.
+        The first node founds the lot, and the gates are assigned and stable. With ``gates=1`` the
+        first node owns the only gate, and no node mints events unprompted while all are alive.
         """
         boxes = [self.box(name, place, **settings) for place, name in enumerate(names, start=1)]
         for box in boxes:
@@ -374,7 +373,7 @@ class Stage:
         return boxes
 
     def at(self, address: Address) -> Box | None:
-        """The box that listens there, else the one that did."""
+        """The machine that listens at this address, or else one that did."""
         there = [box for box in self.boxes.values() if box.address == address]
         return next((box for box in there if box.runs), there[0] if there else None)
 
@@ -395,12 +394,12 @@ class Stage:
             self.letters.append(letter)
 
     def cut(self, *names: str) -> None:
-        """Nothing passes between these and the others, until `heal`."""
+        """Partition these nodes from the others until `heal`."""
         others = [name for name in self.boxes if name not in names]
         self.cuts |= {frozenset((one, other)) for one in names for other in others}
 
     def cut_one_way(self, source: Box, *targets: Box) -> None:
-        """These hear nothing of the source, until `heal`; it still hears them."""
+        """Drop all messages from the source to these targets until `heal`."""
         self.deaf |= {(source.name, target.name) for target in targets}
 
     def heal(self) -> None:
@@ -412,27 +411,27 @@ class Stage:
         return not is_cut and (source.name, target.name) not in self.deaf
 
     def flow(self) -> None:
-        """Deliver everything, and what that brings about, if the stage flows."""
+        """Deliver messages until none are left, if automatic delivery is on."""
         if self._is_flowing or not (self.letters or self.knocks):
             return
         self._is_flowing = True
         while self.flows:
-            letter = next(filter(self._is_free, self.letters), None)
+            letter = next(filter(self._is_deliverable, self.letters), None)
             if letter is not None:
                 self.deliver(letter)
             elif self.knocks:
-                self._answer_knock(*self.knocks.pop(0))
+                self._answer_connection(*self.knocks.pop(0))
             else:
                 break
         self._is_flowing = False
 
-    def _is_free(self, letter: Letter) -> bool:
+    def _is_deliverable(self, letter: Letter) -> bool:
         if self.boxes[letter.target].is_paused:
             return False
         return letter.kind not in self.holds
 
-    def _answer_knock(self, box: Box, address: Address) -> None:
-        """A machine without the process refuses. A machine that cannot be reached is silent."""
+    def _answer_connection(self, box: Box, address: Address) -> None:
+        """A machine without a process refuses the connection. An unreachable machine is silent."""
         there = self.at(address)
         if there is None or there.runs or not box.runs or box.is_paused:
             return
@@ -440,12 +439,12 @@ class Stage:
             box.observe(ConnectionFailed(address, LinkFailure.REFUSED))
 
     def release(self, *holds: type[Message]) -> None:
-        """Deliver what was held, in its order; from here on only these kinds are held."""
+        """Deliver the held messages in order, and from now on hold only these kinds."""
         self.holds = holds
         self.flow()
 
     def deliver(self, letter: Letter, *, keep: bool = False) -> None:
-        """One letter arrives; ``keep``: and is still on its way, so that it comes twice."""
+        """Deliver one message. ``keep``: leave it in the queue, so that it arrives twice."""
         if not keep:
             self.letters.remove(letter)
         target = self.boxes[letter.target]
@@ -453,7 +452,7 @@ class Stage:
             target.receive(letter.sender, letter.message)
 
     def waiting(self, kind: type[Message], target: Box | None = None) -> list[Letter]:
-        """Letters of this kind on their way."""
+        """The messages of this kind that are in flight."""
         return [
             letter
             for letter in self.letters
@@ -461,7 +460,7 @@ class Stage:
         ]
 
     def pass_ms(self, ms: int) -> None:
-        """Time passes; every node is called when it wants to be."""
+        """Advance the clock, and tick every node at its deadlines."""
         end_ms = self.mono_ms + ms
         while self.mono_ms < end_ms:
             running = [box for box in self.boxes.values() if box.runs and not box.is_paused]

@@ -1,8 +1,8 @@
-"""Replicas at the level of the state: they act on what they see, and hear what they are told.
+"""Bare replicas for tests of the CRDT, without a node or a network.
 
-A `Site` is a `LotState` with the log of everything it applied. It mints as the desk does: what it
-lists as covered is what it holds. Nothing passes between sites by itself: `take` applies events,
-`hear` takes another's durable vector, `freeze` and `thaw` are the two ends of a snapshot.
+A `Site` is a `LotState` with a log of the events that it applied. It mints as a node does: an event
+covers the records that the site holds. The test does all replication: `take` applies events, `hear`
+learns durable vectors, `freeze` creates a snapshot and `thaw` joins one.
 
 Time is counted in steps of ten seconds, one for each operation anywhere; ``skew`` shifts one site's
 clock by as many steps.
@@ -50,14 +50,14 @@ START_MS = 1_700_000_000_000
 
 
 class Clock:
-    """The steps that all sites share."""
+    """The step counter that all sites share."""
 
     def __init__(self) -> None:
         self.steps = 0
 
 
 class Frozen(NamedTuple):
-    """A snapshot: what its header and its chunks carry."""
+    """A snapshot: the content of its header and chunks."""
 
     context: CausalContext
     records: list[Record]
@@ -148,26 +148,26 @@ class Site:
         ]
         return stays.causes_of([stay for stay in known if stay[CAUSE] is not None])
 
-    # --- hearing of others ---------------------------------------------------------------
+    # --- replication ---------------------------------------------------------------------
 
     def take(self, *events: Event) -> Site:
-        """Apply these events, in this order; those known change nothing."""
+        """Apply these events, in this order; duplicates have no effect."""
         for event in events:
             applied = self.state.apply(event)
             if applied is Applied.NEW:
                 self.log[dot(event)] = event
-            if self.id % 2:  # To pack stays changes nothing, on some replicas or on all.
+            if self.id % 2:  # Pack on some replicas only: that must change nothing.
                 self.state.stays.pack()
         return self
 
     def hear(self, *others: Site) -> Site:
-        """Their disks hold all that they hold; and so does the own disk."""
+        """Learn that these sites and this one have all their events on disk."""
         for other in (self, *others):
             self.state.roster.heard(other.id, other.state.context.vector)
         return self
 
     def collect(self) -> int:
-        """Drop every mark that hides nothing and that every disk heard of holds."""
+        """Collect every mark that hides no stay and is durable on every known replica."""
         state = self.state
         held = state.roster.settled(state.context.vector, state.metadata.released)
         marks = oldest_marks(state.stays, HYBRID_MAX, 1_000)
@@ -192,7 +192,7 @@ class Site:
         )
 
     def thaw(self, frozen: Frozen) -> Site:
-        """The causal join, in the order in which `protocol.snapshots` takes its steps."""
+        """The causal join, in the same steps as `protocol.replication.snapshots`."""
         state = self.state
         own = state.records()
         state.join_records(frozen.records)
@@ -203,7 +203,7 @@ class Site:
         state.join_context(frozen.context, frozen.early, frozen.hybrid_high, frozen.metadata)
         return self
 
-    # --- what a test looks at ------------------------------------------------------------
+    # --- inspection ----------------------------------------------------------------------
 
     def shown(self, plate: str = "P") -> set[Dot]:
         return {(stay[ORIGIN], stay[SEQ]) for stay in self.state.stays.visible(plate)}

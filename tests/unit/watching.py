@@ -1,4 +1,4 @@
-"""What a box shows of its members and gates, in few words."""
+"""Shorthands for reading the members, gates and warnings of a scripted node."""
 
 from __future__ import annotations
 
@@ -17,27 +17,27 @@ REQUEST = bytes(range(16))
 
 
 def member(box: Box, name: str) -> Member:
-    """What this box knows of this member."""
+    """This node's entry for this member."""
     return next(each for each in box.node.members if each.name == name)
 
 
 def state(box: Box, name: str) -> str:
-    """Of a member, as this box judges it."""
+    """The state of a member in this node's view."""
     return member(box, name).state.value
 
 
 def states(box: Box) -> dict[str, str]:
-    """Of every member, by name."""
+    """The state of every member, by name."""
     return {each.name: each.state.value for each in box.node.members}
 
 
 def status(box: Box) -> Status:
-    """As `parkingd-ctl status` shows it."""
+    """The node's response to `parkingd-ctl status`."""
     return box.ask(ReadStatus(), Status)
 
 
 def warnings(box: Box, kind: WarningKind) -> list[dict[str, Value]]:
-    """The values of each warning of this kind that the status of the box shows."""
+    """The values of each warning of this kind that the status of the node shows."""
     shown, reports = status(box), box.node._reports
     active = reports.warnings(reports._gates.rows(box.now), box.now)
     found = [warning for warning in active if warning.kind is kind]
@@ -47,12 +47,12 @@ def warnings(box: Box, kind: WarningKind) -> list[dict[str, Value]]:
 
 
 def warns(box: Box, kind: WarningKind, **values: Value) -> bool:
-    """Whether the box shows a warning of this kind that has these values."""
+    """Whether the node shows a warning of this kind that has these values."""
     return any(values.items() <= each.items() for each in warnings(box, kind))
 
 
 def beats(box: Box) -> list[Heartbeat]:
-    """Every heartbeat so far."""
+    """Every heartbeat that the node has sent."""
     return box.has_sent(Heartbeat)
 
 
@@ -62,33 +62,33 @@ def accused(beat: Heartbeat) -> set[str]:
 
 
 def say(source: Box, target: Box, beat: int, *suspicions: Suspicion) -> None:
-    """The target hears this heartbeat as the source's, whatever that says itself."""
+    """Deliver a forged heartbeat from the source to the target."""
     head, wall_ms = source.node.durable_seq, source.now.wall_ms
     target.receive(source.sender(None), Heartbeat(beat, head, wall_ms, 0, False, suspicions, ()))
 
 
 def rows(box: Box) -> dict[int, GateRow]:
-    """Every gate as this box shows it."""
+    """Every gate as this node shows it."""
     return {row.gate: row for row in box.ask(ReadGates(), GateList).items}
 
 
 def owners(box: Box) -> dict[int, str | None]:
-    """Gate -> the node that serves it, as this box shows it."""
+    """Gate -> the node that serves it, as this node shows it."""
     return {gate: row.owner for gate, row in rows(box).items()}
 
 
 def gate_states(box: Box) -> set[str]:
-    """The states of all gates, as this box shows them."""
+    """The states of all gates, as this node shows them."""
     return {row.state for row in rows(box).values()}
 
 
 def serves(box: Box) -> set[int]:
-    """The gates that this box believes to serve."""
+    """The gates that this node serves in its own view."""
     return {gate for gate, row in rows(box).items() if box.settings.name in row.claims}
 
 
 def claim(box: Box, gate: int) -> Claim:
-    """The greatest claim that it knows."""
+    """The winning claim to this gate that the node knows."""
     greatest = box.node.state.metadata.claim(gate)
     assert greatest is not None
     return greatest
@@ -101,7 +101,7 @@ def claims(box: Box) -> dict[int, tuple[int, str]]:
 
 
 def is_whole(boxes: list[Box]) -> bool:
-    """They agree, and each gate is served by exactly the one of them that they name."""
+    """Whether the nodes agree on the owners, and each gate is served by exactly its owner."""
     first = owners(boxes[0])
     return (
         all(owners(box) == first and gate_states(box) == {"served"} for box in boxes)
@@ -113,26 +113,26 @@ def is_whole(boxes: list[Box]) -> bool:
 def ask_in(
     box: Box, plate: str, gate: int = 1, request: bytes | None = None, wait_ms: int = 5_000
 ) -> int:
-    """The handle of a car that asks to be let in."""
+    """Submit an `enter` request and return its handle."""
     return box.submit(AskToEnter(plate, gate, request), wait_ms)
 
 
 def decision(box: Box, handle: int) -> Decision:
-    """The one answer that it got."""
+    """The decision for this request."""
     outcome = box.answer(handle)
     assert isinstance(outcome, Decision), outcome
     return outcome
 
 
 def enter(box: Box, plate: str, gate: int = 1, request: bytes | None = None) -> Decision:
-    """The answer to a car that is answered within this call."""
+    """Submit an `enter` request that is decided at once, and return the decision."""
     return decision(box, ask_in(box, plate, gate, request))
 
 
 def wait_until(stage: Stage, holds: Callable[[], bool], limit_ms: int = 30_000) -> int:
-    """Let time pass until this holds; returns how many milliseconds that took."""
+    """Advance the clock until the condition holds. Returns the elapsed milliseconds."""
     start_ms = stage.mono_ms
     while not holds():
-        assert stage.mono_ms - start_ms < limit_ms, "it never came to that"
+        assert stage.mono_ms - start_ms < limit_ms, "timed out waiting for the condition"
         stage.pass_ms(5)
     return stage.mono_ms - start_ms

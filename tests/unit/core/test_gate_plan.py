@@ -1,7 +1,7 @@
-"""Which node serves which gate: what the plan moves and leaves, and the order of the tokens.
+"""Gate assignment: which gates the plan moves, and the order of fencing tokens.
 
 The rules are those of docs/protocol-membership.md#gates. The plan is a pure function, so they are
-stated for all shares of gates and all sets of living nodes.
+stated for all assignments and all sets of live nodes.
 """
 
 from __future__ import annotations
@@ -38,7 +38,7 @@ live_nodes = st.lists(st.sampled_from(NAMES), min_size=1, unique=True)
 
 @st.composite
 def sites(draw: st.DrawFn) -> tuple[dict[int, str | None], list[str]]:
-    """Any owners of some gates, alive or not or none at all, and who is alive."""
+    """An arbitrary assignment (owners may be live, dead or absent), and the live nodes."""
     live = draw(live_nodes)
     owner = st.sampled_from(live) | st.sampled_from((None, *NAMES, *GONE))
     few = st.sampled_from(draw(st.lists(owner, min_size=1, max_size=4)))  # Some have many gates.
@@ -46,14 +46,14 @@ def sites(draw: st.DrawFn) -> tuple[dict[int, str | None], list[str]]:
 
 
 @st.composite
-def shared_out(draw: st.DrawFn) -> tuple[dict[int, str], list[str]]:
-    """Gates in even shares, however it came about, and who is alive."""
+def balanced_sites(draw: st.DrawFn) -> tuple[dict[int, str], list[str]]:
+    """A balanced assignment, and the live nodes."""
     owners, live = draw(sites())
     return plan(owners, live), live
 
 
 def loads(assigned: Mapping[int, str], live: Collection[str]) -> list[int]:
-    """How many gates each living node has, fewest first."""
+    """How many gates each live node has, fewest first."""
     counts = Counter(assigned.values())
     assert counts.keys() <= set(live)
     return sorted(counts[name] for name in live)
@@ -69,7 +69,7 @@ def moved(before: Owners, after: Mapping[int, str]) -> set[int]:
 
 
 @given(sites())
-def test_every_gate_has_a_living_owner_and_shares_differ_by_one_at_most(
+def test_every_gate_has_a_live_owner_and_loads_differ_by_at_most_one(
     site: tuple[Owners, list[str]],
 ) -> None:
     owners, live = site
@@ -80,38 +80,38 @@ def test_every_gate_has_a_living_owner_and_shares_differ_by_one_at_most(
 
 
 @given(sites())
-def test_with_more_nodes_than_gates_nobody_has_two(site: tuple[Owners, list[str]]) -> None:
+def test_with_more_nodes_than_gates_no_node_has_two_gates(site: tuple[Owners, list[str]]) -> None:
     owners, live = site
     few = {gate: owners[gate] for gate in sorted(owners)[: len(live) - 1]}
     assert loads(plan(few, live), live)[-1] <= 1
 
 
 @given(st.dictionaries(st.integers(1, 60), st.none() | st.sampled_from(GONE)))
-def test_where_nobody_lives_nobody_has_a_gate(owners: Owners) -> None:
+def test_without_live_nodes_no_gate_is_assigned(owners: Owners) -> None:
     assert plan(owners, ()) == {}
     assert assign_orphans(owners, ()) == {}
     assert balance({}, ()) == {}
 
 
 @given(sites(), st.randoms())
-def test_the_order_in_which_things_are_named_does_not_matter(
-    site: tuple[Owners, list[str]], dice: Random
+def test_the_plan_does_not_depend_on_the_input_order(
+    site: tuple[Owners, list[str]], rng: Random
 ) -> None:
     owners, live = site
     other_owners, other_live = list(owners.items()), list(live)
-    dice.shuffle(other_owners)
-    dice.shuffle(other_live)
+    rng.shuffle(other_owners)
+    rng.shuffle(other_live)
     assert plan(dict(other_owners), other_live) == plan(owners, live)
     assert plan(owners, frozenset(live)) == plan(owners, dict.fromkeys(live))
 
 
-@given(shared_out())
-def test_even_shares_stay_as_they_are(site: tuple[dict[int, str], list[str]]) -> None:
+@given(balanced_sites())
+def test_a_balanced_assignment_is_unchanged(site: tuple[dict[int, str], list[str]]) -> None:
     assigned, live = site
     assert plan(assigned, live) == assigned
 
 
-@given(shared_out(), st.sampled_from(NAMES))
+@given(balanced_sites(), st.sampled_from(NAMES))
 def test_a_join_moves_the_joiners_share_and_nothing_else(
     site: tuple[dict[int, str], list[str]], joiner: str
 ) -> None:
@@ -124,7 +124,7 @@ def test_a_join_moves_the_joiners_share_and_nothing_else(
     assert {after[gate] for gate in gates} <= {joiner}
 
 
-@given(shared_out(), st.sampled_from(NAMES))
+@given(balanced_sites(), st.sampled_from(NAMES))
 def test_a_leave_moves_the_leavers_gates_and_nothing_else(
     site: tuple[dict[int, str], list[str]], leaver: str
 ) -> None:
@@ -141,7 +141,7 @@ def test_a_leave_moves_the_leavers_gates_and_nothing_else(
 
 
 @given(sites())
-def test_living_owners_keep_their_gates_while_orphans_are_claimed(
+def test_live_owners_keep_their_gates_when_orphaned_gates_are_assigned(
     site: tuple[Owners, list[str]],
 ) -> None:
     owners, live = site
@@ -151,13 +151,13 @@ def test_living_owners_keep_their_gates_while_orphans_are_claimed(
 
 
 @given(sites())
-def test_orphans_go_to_the_nodes_that_have_fewest(site: tuple[Owners, list[str]]) -> None:
+def test_orphaned_gates_go_to_the_least_loaded_nodes(site: tuple[Owners, list[str]]) -> None:
     owners, live = site
     had = Counter(owner for owner in owners.values() if owner in live)
     counts = Counter(assign_orphans(owners, live).values())
-    heirs = [name for name in live if counts[name] > had[name]]
+    recipients = [name for name in live if counts[name] > had[name]]
     fewest = min(counts[name] for name in live)
-    assert all(counts[name] - fewest <= 1 for name in heirs)
+    assert all(counts[name] - fewest <= 1 for name in recipients)
 
 
 @given(sites(), st.sets(st.sampled_from(NAMES)))
@@ -206,14 +206,16 @@ def test_the_greater_epoch_wins_whichever_node_claims(one: Claim, other: Claim) 
 
 
 @given(claims, claims)
-def test_a_fence_at_one_gate_belongs_to_one_incarnation_and_epoch(one: Claim, other: Claim) -> None:
+def test_a_fencing_token_identifies_one_incarnation_and_epoch_at_a_gate(
+    one: Claim, other: Claim
+) -> None:
     other = other._replace(gate=one.gate)
     is_same = (one.epoch, claimant(one)) == (other.epoch, claimant(other))
     assert (fence_of(one) == fence_of(other)) == is_same
 
 
 @given(claims, claims, claims)
-def test_fences_are_in_one_order(one: Claim, two: Claim, three: Claim) -> None:
+def test_fencing_tokens_are_totally_ordered(one: Claim, two: Claim, three: Claim) -> None:
     a, b, c = sorted((fence_of(one), fence_of(two), fence_of(three)))
     assert a <= c
     for less, more in ((a, b), (b, c), (a, c)):
@@ -222,13 +224,13 @@ def test_fences_are_in_one_order(one: Claim, two: Claim, three: Claim) -> None:
 
 
 @given(claims, st.sampled_from(NAMES))
-def test_a_release_has_the_fence_of_its_owner_not_of_its_target(claim: Claim, target: str) -> None:
+def test_a_release_has_the_token_of_its_owner_not_of_its_target(claim: Claim, target: str) -> None:
     released = claim._replace(phase=PHASE_RELEASED, target=target)
     assert fence_of(released) == fence_of(claim)
 
 
 @given(st.lists(claims, max_size=30))
-def test_a_barrier_never_lets_the_fence_fall(actions: list[Claim]) -> None:
+def test_a_barrier_rejects_exactly_the_stale_fencing_tokens(actions: list[Claim]) -> None:
     barrier = Barrier()
     highest: dict[int, FencingToken] = {}
     for action in actions:
@@ -242,15 +244,15 @@ def test_a_barrier_never_lets_the_fence_fall(actions: list[Claim]) -> None:
 
 
 @dataclass(frozen=True)
-class Made:
-    """Claims as events, and another order of them, some twice."""
+class ClaimEvents:
+    """Claim events, and a permutation of them with duplicates."""
 
     events: list[Event]
     again: list[Event]
 
 
 @st.composite
-def minted(draw: st.DrawFn) -> Made:
+def minted(draw: st.DrawFn) -> ClaimEvents:
     events: list[Event] = []
     heads: Counter[int] = Counter()
     for body in draw(st.lists(claims, min_size=1, max_size=12)):
@@ -259,10 +261,10 @@ def minted(draw: st.DrawFn) -> Made:
         # Times of one replica ascend; times of two replicas may be equal.
         events.append(Event(origin, heads[origin], heads[origin], body))
     twice = draw(st.lists(st.sampled_from(events), max_size=6))
-    return Made(events, draw(st.permutations([*events, *twice])))
+    return ClaimEvents(events, draw(st.permutations([*events, *twice])))
 
 
-def record_of(events: list[Event]) -> LotMetadata:
+def metadata_of(events: list[Event]) -> LotMetadata:
     record = LotMetadata()
     for event in events:
         record.absorb(event)
@@ -270,8 +272,8 @@ def record_of(events: list[Event]) -> LotMetadata:
 
 
 @given(minted())
-def test_the_record_keeps_the_greatest_claim_in_whatever_order_they_come(made: Made) -> None:
-    record, other = record_of(made.events), record_of(made.again)
+def test_the_greatest_claim_wins_in_any_delivery_order(made: ClaimEvents) -> None:
+    record, other = metadata_of(made.events), metadata_of(made.again)
     assert record.digest() == other.digest()
     assert record.events == other.events
     for gate in {event.body.gate for event in made.events if isinstance(event.body, Claim)}:
@@ -287,8 +289,8 @@ def test_the_record_keeps_the_greatest_claim_in_whatever_order_they_come(made: M
         assert fence_of(greatest) == max(map(fence_of, rivals))
 
 
-def test_a_gate_that_nobody_has_claimed_has_no_claim() -> None:
-    record = record_of([Event(1, 1, 1, Claim(2, 1, "a", 1, PHASE_OWNED, None))])
+def test_an_unclaimed_gate_has_no_claim() -> None:
+    record = metadata_of([Event(1, 1, 1, Claim(2, 1, "a", 1, PHASE_OWNED, None))])
     assert record.claim(1) is None
     assert record.claim(2) is not None
 
@@ -297,7 +299,7 @@ def test_a_gate_that_nobody_has_claimed_has_no_claim() -> None:
 
 
 def test_every_version_computes_the_same_scores_and_the_same_plan() -> None:
-    """Each node computes them for itself: another result is another wire version."""
+    """Each node computes them locally, so a different result would be a wire format change."""
     claim = Claim(1, 2, "a", 3, PHASE_OWNED, None)
     assert fence_of(claim) == FencingToken(2, 2_522_238_791_580_885_194, "a")
     for owner, planned in ((None, "cabbcaac"), ("a", "ccababab")):

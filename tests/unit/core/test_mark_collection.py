@@ -1,8 +1,8 @@
-"""Early events and the collection of marks: the shortest traces that break a weaker rule.
+"""Out-of-order events and tombstone collection: the shortest traces that break a weaker rule.
 
 Each trace was found by exhaustive exploration of a model; operations are numbered as they happen:
-E0@A is an entry at A, X1@B an exit at B. The simulator hardly ever meets them, as marks hide what
-goes wrong, so each is written down here.
+E0@A is an entry at A, X1@B an exit at B. The simulator rarely reaches them, because marks mask the
+errors, so each is written down here.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ def kept(site: Site) -> list[Record]:
 # --- covers and early events -------------------------------------------------------------------
 
 
-def test_a_stay_covered_before_it_arrived_never_shows() -> None:
+def test_a_stay_covered_before_it_arrived_is_never_visible() -> None:
     """E0, E1 covers 0 at A; B gets 1, then 0."""
     a, b = sites(2)
     zero, one = a.enter(), a.enter()
@@ -46,7 +46,7 @@ def test_the_covers_of_an_early_event_still_count() -> None:
     assert b.state.root() == a.state.root()
 
 
-def test_every_exit_leaves_a_mark_also_one_that_saw_a_stay() -> None:
+def test_every_exit_leaves_a_mark_even_if_it_covered_a_stay() -> None:
     """E0@A; E1@B; X2@A covers 0; A gets 1."""
     a, b = sites(2)
     a.enter()
@@ -60,7 +60,7 @@ def test_every_exit_leaves_a_mark_also_one_that_saw_a_stay() -> None:
 
 
 def test_a_mark_that_hides_a_stay_is_kept_until_that_stay_is_closed() -> None:
-    """E0@A; X1@B; A, C get 1; A must not drop 1 before a removal of 0 has reached everybody."""
+    """E0@A; X1@B; A, C get 1; A must not drop 1 before a removal of 0 has reached all replicas."""
     a, b, c = sites(3)
     zero, one = a.enter(), b.exit()
     a.take(one)
@@ -86,7 +86,7 @@ def test_a_mark_also_hides_a_stay_of_a_closed_cause_on_another_plate() -> None:
     assert hidden_by(a.state.stays, mark) == {"Q": [dot(corrected)]}
 
 
-def test_an_exit_that_covers_a_mark_replaces_it_and_the_earlier_one_is_no_hindrance() -> None:
+def test_an_exit_replaces_the_mark_that_it_covers_and_can_be_collected() -> None:
     a, b = sites(2)
     a.exit()
     a.exit()
@@ -97,8 +97,8 @@ def test_an_exit_that_covers_a_mark_replaces_it_and_the_earlier_one_is_no_hindra
         assert site.state.stays.mark_count == 0
 
 
-def test_a_vector_that_a_disk_does_not_hold_yet_collects_nothing() -> None:
-    """What is heard must be durable vectors: memory that crashes forgets the mark."""
+def test_a_mark_is_collected_only_when_it_is_durable_on_every_replica() -> None:
+    """Collection must use durable vectors, because a crash loses a mark that is only in memory."""
     a, b, c = sites(3)
     before = dict(c.state.context.vector)
     one = b.exit()
@@ -114,8 +114,8 @@ def test_a_vector_that_a_disk_does_not_hold_yet_collects_nothing() -> None:
 # --- the roster --------------------------------------------------------------------------------
 
 
-def test_silence_never_shortens_the_roster() -> None:
-    """E0@B unsent; X1@A: whatever happens, A keeps 1 until B has told that it holds it."""
+def test_a_silent_replica_stays_in_the_roster() -> None:
+    """E0@B unsent; X1@A: whatever happens, A keeps 1 until B has reported that it holds it."""
     a, b, c = sites(3)
     zero, one = b.enter(), a.exit()
     c.take(one)
@@ -127,7 +127,7 @@ def test_silence_never_shortens_the_roster() -> None:
 
 
 def test_a_replica_named_in_any_vector_heard_must_have_seen_the_mark() -> None:
-    """C joined at B, and A has never heard of it but by name: E0@C; X1@A; B gets 1."""
+    """C joined at B, and A has seen it only in B's vector: E0@C; X1@A; B gets 1."""
     a, b = sites(2)
     c = Site(3, a.clock)
     c.take(*b.log.values())
@@ -142,7 +142,7 @@ def test_a_replica_named_in_any_vector_heard_must_have_seen_the_mark() -> None:
     assert a.shown() == set()
 
 
-def test_a_roster_of_which_one_has_not_spoken_covers_nothing() -> None:
+def test_a_roster_covers_nothing_until_every_replica_has_reported() -> None:
     roster = Roster()
     roster.heard(1, {1: 5, 2: 5})
     assert roster.members({1: 5, 2: 5}, frozenset()) == [1, 2]
@@ -158,14 +158,14 @@ def test_a_released_replica_is_not_waited_for() -> None:
     assert roster.covered_by_all({1: 5, 2: 3}, frozenset({2})) == {1: 5, 2: 3}
 
 
-def test_hearing_an_older_vector_late_takes_nothing_back() -> None:
+def test_a_stale_vector_does_not_lower_the_durable_vector() -> None:
     roster = Roster()
     roster.heard(1, {1: 5})
     roster.heard(1, {1: 3})
     assert roster.durable[1] == {1: 5}
 
 
-def test_what_has_arrived_once_is_not_applied_again_after_collection() -> None:
+def test_a_duplicate_event_is_not_applied_again_after_collection() -> None:
     a, b = sites(2)
     zero = a.enter()
     b.take(zero)
@@ -177,7 +177,7 @@ def test_what_has_arrived_once_is_not_applied_again_after_collection() -> None:
     assert dot(zero) in a.log
 
 
-def test_requests_are_forgotten_in_parts_from_the_oldest_on_and_not_held_up_by_the_future() -> None:
+def test_requests_expire_oldest_first_in_slices_and_a_future_one_does_not_block_them() -> None:
     stays = Stays()
     ids = [number.to_bytes(16, "big") for number in range(2 * FORGOTTEN_MAX + 2)]
     for time, request in enumerate(ids):

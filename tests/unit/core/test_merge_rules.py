@@ -1,7 +1,7 @@
-"""Which settings hold where two records meet that have no event in common.
+"""Which settings win when two lots without a common event are merged.
 
-Every situation is tried in several orders of meeting, and with the clock of the lighter record
-right, ten years behind and ten years ahead until shortly before the meeting.
+Every scenario is tried with several merge orders, and with the clock of the less used lot correct,
+ten years behind, and ten years ahead until shortly before the merge.
 """
 
 from __future__ import annotations
@@ -24,12 +24,12 @@ from tests.unit.lanes import DAY_MS, Clock, Lane, exchange, greet, record, settl
 YEARS_MS = 10 * 365 * DAY_MS
 CLOCKS = {"right": 0, "behind": -YEARS_MS, "ahead": YEARS_MS}
 ORDERS = ("at once", 0, 1, 2)
-"""Either all have greeted each other before any event passes, or one pair meets after the other,
-beginning with another pair each time."""
+"""Either all lanes exchange hellos before any event, or the pairs merge one after the other,
+starting with a different pair each time."""
 
 Lanes: TypeAlias = list[Lane]
 Situation: TypeAlias = Callable[[Clock, int], list[Lanes]]
-"""Makes the records; the number is how far the clock of the lighter one is off, in milliseconds."""
+"""Creates the lots. The number is the clock skew of the less used lot, in milliseconds."""
 
 LANES = ("lane-1", "lane-2", "lane-3")
 
@@ -48,7 +48,7 @@ def in_use(clock: Clock, cars: int = 100) -> Lanes:
 
 
 def tried(clock: Clock, skew_ms: int, cars: int, *typed: SetSpaces | SetMode) -> Lanes:
-    """A spare machine that somebody has tried on a desk."""
+    """A spare machine that was used for a bench test."""
     spare = record(clock, ["spare"], 10, skew_ms=skew_ms, spaces=100)
     spare[0].park(cars)
     spare[0].type(*typed)
@@ -141,7 +141,7 @@ def demonstration(clock: Clock, skew_ms: int) -> list[Lanes]:
 
 
 def one_lane_and_two_spares(clock: Clock, skew_ms: int) -> list[Lanes]:
-    """The car park grows by two machines that were tried together."""
+    """The car park grows by two machines that were tested together."""
     lane = record(clock, LANES[:1], 500, spaces=400)
     lane[0].park(1_000)
     lane[0].type(SetSpaces(350, None))
@@ -171,7 +171,7 @@ def newcomer_configured_otherwise(clock: Clock, skew_ms: int) -> list[Lanes]:
 
 
 def configured_lane_was_alone(clock: Clock, skew_ms: int) -> list[Lanes]:
-    """Only one lane was configured, and on the first morning only that one was out of reach."""
+    """Only one lane was configured, and on the first morning only that one was unreachable."""
     lanes = record(clock, LANES, 500)
     lanes[0].park(30)
     lane = record(clock, ["lane-4"], 10, skew_ms=skew_ms, spaces=400, gates=6)
@@ -210,11 +210,11 @@ EXPECTED: dict[Situation, dict[str, int | str]] = {
 }
 
 
-# --- what holds ----------------------------------------------------------------------------------
+# --- what wins -----------------------------------------------------------------------------------
 
 
-def meet(records: list[Lanes], order: int | str) -> Lanes:
-    """Every clock is right again, and the lanes find each other."""
+def merge(records: list[Lanes], order: int | str) -> Lanes:
+    """Correct every clock, and merge the lots."""
     for each in records:
         settle(each)
     lanes = [lane for each in records for lane in each]
@@ -238,18 +238,20 @@ def meet(records: list[Lanes], order: int | str) -> Lanes:
 @pytest.mark.parametrize("order", ORDERS)
 @pytest.mark.parametrize("clock", CLOCKS)
 @pytest.mark.parametrize("situation", EXPECTED, ids=lambda it: it.__name__)
-def test_what_holds_after_a_meeting(situation: Situation, clock: str, order: int | str) -> None:
-    lanes = meet(situation(Clock(), CLOCKS[clock]), order)
+def test_the_expected_settings_win_after_a_merge(
+    situation: Situation, clock: str, order: int | str
+) -> None:
+    lanes = merge(situation(Clock(), CLOCKS[clock]), order)
     shown = [{key: value_of(lane.metadata, key) for key in EXPECTED[situation]} for lane in lanes]
     assert shown == [EXPECTED[situation]] * len(lanes)
     assert len({lane.replica.state.root() for lane in lanes}) == 1
 
 
 @pytest.mark.parametrize("seed", range(8))
-def test_a_car_park_keeps_its_settings_when_several_machines_come_at_once(seed: int) -> None:
-    """Some meet each other before they meet the car park, in any order."""
-    dice, clock = Random(seed), Clock()
-    skews = [dice.choice(list(CLOCKS.values())) for _ in range(3)]
+def test_a_car_park_keeps_its_settings_when_several_machines_join_at_once(seed: int) -> None:
+    """Some machines merge with each other before they merge with the car park, in any order."""
+    rng, clock = Random(seed), Clock()
+    skews = [rng.choice(list(CLOCKS.values())) for _ in range(3)]
     spare = tried(clock, skews[0], 4, SetSpaces(50, None), closed(1))
     other = record(clock, ["spare-2"], 20, skew_ms=skews[1], spaces=100)
     other[0].park(6)
@@ -260,13 +262,13 @@ def test_a_car_park_keeps_its_settings_when_several_machines_come_at_once(seed: 
         lane.skew_ms = 0
     clock.ms += 30 * DAY_MS
     pairs = list(combinations(lanes, 2))
-    dice.shuffle(pairs)
-    for pair in dice.sample(pairs, dice.randrange(len(pairs))):
+    rng.shuffle(pairs)
+    for pair in rng.sample(pairs, rng.randrange(len(pairs))):
         greet(*pair)
     for pair in pairs:
         greet(*pair)
         exchange(*pair)
-        clock.ms += dice.choice((0, 100, 600))
+        clock.ms += rng.choice((0, 100, 600))
     settle(lanes)
     for lane in lanes:
         assert lane.metadata.spaces == 400
@@ -274,20 +276,20 @@ def test_a_car_park_keeps_its_settings_when_several_machines_come_at_once(seed: 
 
 
 @pytest.mark.parametrize("first", range(3))
-def test_of_three_wishes_the_heaviest_holds_whichever_nodes_meet_first(first: int) -> None:
+def test_of_three_values_that_of_the_busiest_lot_wins_in_any_merge_order(first: int) -> None:
     clock = Clock()
     lanes = [record(clock, [name], 10 * n, spaces=400)[0] for n, name in enumerate(LANES, start=1)]
     for lane, cars, spaces in zip(lanes, (20, 40, 30), (300, 320, 340), strict=True):
         lane.park(cars)
         lane.type(SetSpaces(spaces, None))
-    meet([[lane] for lane in lanes], first)
+    merge([[lane] for lane in lanes], first)
     for lane in lanes:
         assert lane.metadata.spaces == 320
         commands = [values["command"] for values in warned(lane)]
         assert commands.count("set spaces 300") == commands.count("set spaces 340") == 1
 
 
-# --- what people are told ------------------------------------------------------------------------
+# --- warnings ------------------------------------------------------------------------------------
 
 
 def warned(lane: Lane) -> list[dict[str, Value]]:
@@ -295,8 +297,8 @@ def warned(lane: Lane) -> list[dict[str, Value]]:
     return [warning.values for warning in DroppedSettings(lane.shared).warnings(lane.now)]
 
 
-def test_all_lanes_warn_of_what_was_dropped_and_say_how_to_bring_it_back() -> None:
-    lanes = meet(spare_tried_a_month_before(Clock(), 0), "at once")
+def test_all_lanes_warn_about_a_dropped_setting_and_show_how_to_restore_it() -> None:
+    lanes = merge(spare_tried_a_month_before(Clock(), 0), "at once")
     assert [warned(lane) for lane in lanes] == len(lanes) * [
         [
             {
@@ -317,8 +319,8 @@ def test_all_lanes_warn_of_what_was_dropped_and_say_how_to_bring_it_back() -> No
     ]
 
 
-def test_a_threshold_is_brought_back_with_both_its_numbers() -> None:
-    lanes = meet(thresholds_in_both_halves(Clock(), 0), 0)
+def test_the_restore_command_for_a_threshold_has_both_its_numbers() -> None:
+    lanes = merge(thresholds_in_both_halves(Clock(), 0), 0)
     (values,) = warned(lanes[0])
     assert (values["key"], values["value"]) == ("almost-full", "80, clear at 60")
     assert values["old"] == "95, clear at 90"
@@ -327,26 +329,30 @@ def test_a_threshold_is_brought_back_with_both_its_numbers() -> None:
 
 @pytest.mark.parametrize("clock", CLOCKS)
 @pytest.mark.parametrize("situation", EXPECTED, ids=lambda it: it.__name__)
-def test_no_wish_of_a_person_is_dropped_in_silence(situation: Situation, clock: str) -> None:
+def test_no_value_set_by_an_operator_is_dropped_without_a_warning(
+    situation: Situation, clock: str
+) -> None:
     records = situation(Clock(), CLOCKS[clock])
     for lanes in records:
         settle(lanes)
-    wishes = {
+    operator_values = {
         (keys, it.values)
         for lane, *_ in records
         for keys in keys_of(lane.metadata)
         if (it := held(lane.metadata, keys)).note.source is Source.TYPED
     }
-    lanes = meet(records, "at once")
-    dropped = [(keys, was) for keys, was in wishes if held(lanes[0].metadata, keys).values != was]
+    lanes = merge(records, "at once")
+    dropped = [
+        (keys, was) for keys, was in operator_values if held(lanes[0].metadata, keys).values != was
+    ]
     for lane in lanes:
         shown = {values["old"] for values in warned(lane)}
         assert all(", clear at ".join(map(str, was)) in shown for _, was in dropped)
         assert len(warned(lane)) >= len(dropped)
 
 
-def test_a_warning_ends_when_somebody_sets_the_value_again() -> None:
-    lanes = meet(spare_tried_a_month_before(Clock(), 0), 0)
+def test_a_warning_ends_when_the_value_is_set_again() -> None:
+    lanes = merge(spare_tried_a_month_before(Clock(), 0), 0)
     lanes[1].type(SetSpaces(50, None), SetMode(1, "auto", None))
     settle(lanes)
     assert [warned(lane) for lane in lanes] == [[]] * len(lanes)
@@ -354,7 +360,7 @@ def test_a_warning_ends_when_somebody_sets_the_value_again() -> None:
 
 @pytest.mark.parametrize("clock", CLOCKS)
 def test_a_warning_ends_after_a_day_also_if_a_clock_was_years_ahead(clock: str) -> None:
-    lanes = meet(spare_tried_a_month_before(Clock(), CLOCKS[clock]), 0)
+    lanes = merge(spare_tried_a_month_before(Clock(), CLOCKS[clock]), 0)
     dropped = DroppedSettings(lanes[0].shared)
     assert len(list(dropped.warnings(lanes[0].now))) == 2
     lanes[0].clock.ms += DAY_MS - 60_000
@@ -363,13 +369,13 @@ def test_a_warning_ends_after_a_day_also_if_a_clock_was_years_ahead(clock: str) 
     assert not list(dropped.warnings(lanes[0].now))
 
 
-def test_the_words_of_an_operator_outlast_a_meeting() -> None:
-    lanes = meet(halves(Clock(), 0), 0)
+def test_the_reason_for_a_gate_mode_survives_a_merge() -> None:
+    lanes = merge(halves(Clock(), 0), 0)
     reasons = {gate: {lane.metadata.mode_reason(gate) for lane in lanes} for gate in (1, 3)}
     assert all("snow" in each for each in reasons[1])
     assert all("barrier is broken" in each for each in reasons[3])
 
 
-def test_a_machine_that_never_had_a_member_adopts_what_it_meets_in_silence() -> None:
-    lanes = meet(newcomer_configured_otherwise(Clock(), 0), 0)
+def test_a_machine_that_never_had_a_peer_adopts_the_settings_without_a_warning() -> None:
+    lanes = merge(newcomer_configured_otherwise(Clock(), 0), 0)
     assert [warned(lane) for lane in lanes] == [[]] * len(lanes)

@@ -1,4 +1,4 @@
-"""Packed stays: found by their causes, whatever the causes look like."""
+"""Packed stays round-trip, and can be looked up by any cause."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ class Table:
 @pytest.mark.parametrize("extra", [None, IMPORTED, FLAGS_ONLY_EXTRAS[(None, None, 15)]])
 @pytest.mark.parametrize("gate", [0, 1, GATES_MAX])
 @pytest.mark.parametrize(("seq", "time"), [(1, 0), (SEQ_MAX, 2**63 - 1)])
-def test_an_unpacked_stay_is_the_one_that_was_packed(
+def test_a_packed_stay_round_trips(
     extra: tuple[None, None, int] | None, gate: int, seq: int, time: int
 ) -> None:
     table = Table()
@@ -55,7 +55,7 @@ def test_unusual_stays_are_not_packed() -> None:
     assert not table.put((2, 7, 1, "KA2", 1, CAUSE, None)), "another stay has this cause"
 
 
-def test_stays_of_further_replicas_are_not_packed() -> None:
+def test_stays_beyond_the_limit_of_origins_are_not_packed() -> None:
     table = Table()
     stays = [
         (1, n + 1, 1, f"KA{n}", 1, n.to_bytes(16, "big"), None) for n in range(ORIGINS_MAX + 1)
@@ -64,11 +64,11 @@ def test_stays_of_further_replicas_are_not_packed() -> None:
 
 
 @pytest.mark.parametrize("ending", [b"\n" * TAG_BYTES, b"AAAAA", b"\x00" * TAG_BYTES, b"A\nAA\n"])
-def test_causes_that_end_alike_and_look_like_plates_are_told_apart(ending: bytes) -> None:
-    table, dice = Table(), Random(1)
+def test_causes_with_equal_tags_that_resemble_plates_are_distinguished(ending: bytes) -> None:
+    table, rng = Table(), Random(1)
     known: dict[bytes, str] = {}
     for step in range(30_000):
-        number = dice.randrange(4_000)
+        number = rng.randrange(4_000)
         cause, plate = number.to_bytes(16 - TAG_BYTES, "big") + ending, "A" * (1 + number % 7)
         plate += str(number)
         assert table.packed.plate_of(cause) == known.get(cause), step

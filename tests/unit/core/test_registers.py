@@ -1,4 +1,4 @@
-"""The settings of a lot: what is believed of them, and what an almost full lot remembers."""
+"""The settings of a lot: clamping of replicated values, and the hysteresis of its states."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ def record(*settings: tuple[str, int | str]) -> LotMetadata:
 
 
 @given(st.lists(st.tuples(st.sampled_from([*KNOWN_KEYS, "gate1", "gate7", "x"]), setting_values)))
-def test_whatever_a_peer_sets_is_believed_within_its_range_only(
+def test_any_value_from_a_peer_is_clamped_to_its_range(
     settings: list[tuple[str, int | str]],
 ) -> None:
     lot = record(*settings)
@@ -37,7 +37,7 @@ def test_whatever_a_peer_sets_is_believed_within_its_range_only(
     assert lot.state_word(50) in ("open", "almost_full", "full", "closed")
 
 
-def test_what_is_no_number_leaves_what_the_founding_said() -> None:
+def test_a_non_numeric_value_falls_back_to_the_founding_value() -> None:
     lot = record(("spaces", "many"), ("gates", "few"), ("almostfull", "soon"))
     assert (lot.spaces, lot.gates, lot.thresholds) == (100, 4, Thresholds())
     assert record(("gates", 2**62)).gates == GATES_MAX
@@ -54,17 +54,17 @@ def test_what_is_no_number_leaves_what_the_founding_said() -> None:
         (401, Band(361, 353), Band(401, 401)),
     ],
 )
-def test_a_part_of_a_space_counts_as_one(spaces: int, almost: Band, full: Band) -> None:
+def test_thresholds_are_rounded_up_to_whole_cars(spaces: int, almost: Band, full: Band) -> None:
     assert Thresholds().bands(spaces) == (almost, full)
 
 
-def test_a_state_holds_from_its_threshold_until_below_where_it_is_clear() -> None:
+def test_a_state_holds_from_its_threshold_until_the_count_falls_below_clear() -> None:
     band = Band(90, 88)
     assert [band.holds(inside, False) for inside in (87, 88, 89, 90)] == [False] * 3 + [True]
     assert [band.holds(inside, True) for inside in (87, 88, 89, 90)] == [False] + [True] * 3
 
 
-def test_the_memory_is_part_of_the_state_and_so_of_the_root() -> None:
+def test_the_hysteresis_state_is_replicated_and_part_of_the_root() -> None:
     lot, other = record(), record((HELD_KEYS[0], 1))
     assert (lot.state_word(89), other.state_word(89)) == ("open", "almost_full")
     assert lot.digest() != other.digest()
@@ -77,7 +77,7 @@ def test_full_can_begin_below_the_last_space() -> None:
 
 
 def test_a_clear_above_its_threshold_counts_as_equal() -> None:
-    """Two operators at two nodes, or a peer that says anything."""
+    """Concurrent writes on two nodes, or a faulty peer, can cause this."""
     assert record(("almostfull", 50), ("almostfullclear", 80)).bands[0] == Band(50, 50)
 
 
@@ -106,5 +106,5 @@ def test_a_setting_of_an_earlier_version_has_the_same_root_as_one_with_a_reason(
         *((key, None) for key in ("gate1001", "gate0", "gate01", "gates", "Gate1", "gate")),
     ],
 )
-def test_only_a_number_there_can_be_is_a_gate(key: str, gate: int | None) -> None:
+def test_only_a_valid_gate_number_makes_a_gate_key(key: str, gate: int | None) -> None:
     assert gate_of(key) == gate

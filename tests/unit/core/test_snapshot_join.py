@@ -1,4 +1,4 @@
-"""The causal join with a frozen state: the traces in which a simpler transfer makes ghosts."""
+"""The causal join of a snapshot: traces in which a simpler transfer would resurrect stays."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from tests.unit.sites import Site, dot, dots, sites
 
 
 def empty(site: Site, replica: int = 9, skew: int = 0) -> Site:
-    """A replica that holds nothing but its own join, which the other one has."""
+    """A replica that holds nothing but its own join, which ``site`` has applied."""
     joiner = Site(replica, site.clock, skew)
     site.take(joiner.join())
     return joiner
@@ -96,7 +96,7 @@ def test_the_highest_hybrid_time_travels_with_the_snapshot() -> None:
     c = empty(a, 3)
     frozen = a.freeze()
     assert frozen.hybrid_high >= zero.time
-    assert all(record[TIME] < zero.time for record in frozen.records), "no record tells of it"
+    assert all(record[TIME] < zero.time for record in frozen.records), "no record has that time"
     c.thaw(frozen)
     one = c.enter()
     b.take(one)
@@ -105,7 +105,8 @@ def test_the_highest_hybrid_time_travels_with_the_snapshot() -> None:
 
 
 def test_the_join_of_the_receiver_is_in_the_senders_context_before_it_freezes() -> None:
-    """Else whoever joins from the snapshot could collect marks that the joiner has not seen."""
+    """Otherwise a node that joins from the snapshot could collect marks that the joiner has not
+    seen."""
     a, b = sites(2)
     c = empty(a, 3)
     c.thaw(a.freeze())
@@ -117,7 +118,7 @@ def test_the_join_of_the_receiver_is_in_the_senders_context_before_it_freezes() 
     assert a.shown() == set()
 
 
-def test_a_snapshot_names_every_replica_of_the_sender_to_the_receivers_roster() -> None:
+def test_a_snapshot_adds_every_replica_of_the_sender_to_the_receivers_roster() -> None:
     a, b = sites(2)
     c = empty(a, 3)
     c.thaw(a.freeze())
@@ -126,7 +127,7 @@ def test_a_snapshot_names_every_replica_of_the_sender_to_the_receivers_roster() 
     assert c.hear(a).collect() == 0
 
 
-def test_a_context_with_holes_travels_with_its_holes() -> None:
+def test_a_snapshot_preserves_the_gaps_of_its_context() -> None:
     a, b, c = sites(3)
     zero, one = a.enter("P"), a.enter("Q")
     b.take(one)
@@ -137,7 +138,7 @@ def test_a_context_with_holes_travels_with_its_holes() -> None:
     assert c.shown("P") == dots(zero)
 
 
-def test_a_join_of_two_states_is_the_union_whichever_way() -> None:
+def test_the_join_of_two_states_is_commutative() -> None:
     a, b = sites(2)
     a.enter("P")
     b.enter("P")
@@ -165,7 +166,7 @@ def test_a_snapshot_joined_twice_changes_nothing() -> None:
     assert before == after
 
 
-def test_an_older_snapshot_takes_nothing_back() -> None:
+def test_an_older_snapshot_does_not_revert_newer_state() -> None:
     a, b = sites(2)
     frozen = b.freeze()
     one = a.enter()
@@ -175,7 +176,7 @@ def test_an_older_snapshot_takes_nothing_back() -> None:
     assert a.state.context == context
 
 
-def test_remembered_requests_come_with_the_snapshot() -> None:
+def test_a_snapshot_includes_the_effects_of_requests() -> None:
     a, b = sites(2)
     request = b"r" * 16
     leave = a.exit(request=request)
@@ -185,9 +186,7 @@ def test_remembered_requests_come_with_the_snapshot() -> None:
     assert (effect[EFFECT_ORIGIN], effect[EFFECT_SEQ]) == (leave.origin, leave.seq)
 
 
-def test_the_request_of_a_stay_that_was_covered_early_is_remembered_when_a_snapshot_brings_it() -> (
-    None
-):
+def test_a_snapshot_brings_the_request_of_a_stay_that_was_covered_early() -> None:
     """E0@A; B gets 0; E1@A covers 0; C gets 1; snapshot B -> C: the retry of 0 is known to C."""
     a, b, c = sites(3)
     request = b"r" * 16

@@ -1,7 +1,7 @@
-"""Which cars are inside: each pair of entry, exit and repair, seen and not seen by each other.
+"""Which cars are inside after each pair of entry, exit and correction, ordered or concurrent.
 
-The rules are those of docs/protocol-cars.md#stays-and-exit-marks. ``a -> b`` is written as one
-site doing both, ``a || b`` as two sites that hear of each other afterwards.
+The rules are those of docs/protocol-cars.md#stays-and-exit-marks. ``a -> b`` is written as one site
+doing both, ``a || b`` as two sites that exchange events afterwards.
 """
 
 from __future__ import annotations
@@ -19,14 +19,14 @@ CAUSE = bytes(range(16))
 
 
 def exchange(*members: Site) -> None:
-    """Everybody takes everything, each in an order of its own."""
+    """Deliver all events to all sites, in different orders."""
     events = [event for site in members for event in site.log.values()]
     for place, site in enumerate(members):
         site.take(*(events if place % 2 else reversed(events)))
 
 
 def shown_everywhere(*members: Site, plate: str = "P") -> set[tuple[int, int]]:
-    """What all show; fails if they differ."""
+    """The visible stays after an exchange. Fails if the sites have not converged."""
     exchange(*members)
     views = [site.shown(plate) for site in members]
     assert all(view == views[0] for view in views)
@@ -38,10 +38,10 @@ def conflicts(*members: Site) -> list[list[str]]:
     return [sorted(site.state.stays.conflicts) for site in members]
 
 
-# --- one plate, two acts ---------------------------------------------------------------------
+# --- one plate, two operations ---------------------------------------------------------------
 
 
-def test_an_exit_that_saw_the_entry_removes_it_and_no_late_copy_brings_it_back() -> None:
+def test_an_exit_removes_the_entry_that_it_saw_and_a_late_duplicate_does_not_revive_it() -> None:
     a, b = sites(2)
     enter = a.enter()
     leave = a.exit()
@@ -59,28 +59,28 @@ def test_an_entry_after_an_exit_it_saw_is_inside_whatever_the_clocks_say() -> No
     assert shown_everywhere(a, b) == dots(enter)
 
 
-def test_an_exit_later_than_an_entry_it_did_not_see_explains_it() -> None:
+def test_a_later_concurrent_exit_hides_an_entry() -> None:
     a, b = sites(2)
     a.enter()
     b.exit()
     assert shown_everywhere(a, b) == set()
 
 
-def test_an_entry_later_than_an_exit_that_did_not_see_it_is_a_return() -> None:
+def test_an_entry_later_than_a_concurrent_exit_is_inside() -> None:
     a, b = sites(2)
     b.exit()
     enter = a.enter()
     assert shown_everywhere(a, b) == dots(enter)
 
 
-def test_an_entry_and_an_exit_at_the_same_time_are_ordered_alike_by_all() -> None:
+def test_an_entry_and_an_exit_with_equal_times_are_ordered_the_same_everywhere() -> None:
     a, b = sites(2, skews=(0, -1))
     enter, leave = a.enter(), b.exit()
     assert enter.time == leave.time
     assert shown_everywhere(a, b) == set()
 
 
-def test_two_entries_that_did_not_see_each_other_are_a_conflict_and_count_twice() -> None:
+def test_two_concurrent_entries_are_a_conflict_and_count_twice() -> None:
     a, b = sites(2)
     first, second = a.enter(), b.enter()
     assert shown_everywhere(a, b) == dots(first, second)
@@ -88,7 +88,7 @@ def test_two_entries_that_did_not_see_each_other_are_a_conflict_and_count_twice(
     assert a.state.stays.visible_count == 2
 
 
-def test_of_two_unseen_entries_with_an_exit_between_only_the_later_is_inside() -> None:
+def test_of_two_concurrent_entries_with_an_exit_between_only_the_later_is_inside() -> None:
     a, b = sites(2)
     a.enter()
     b.exit()
@@ -105,7 +105,7 @@ def test_an_entry_supersedes_the_stay_that_it_saw() -> None:
     assert conflicts(a, b) == [[], []]
 
 
-def test_two_unseen_exits_of_one_stay_are_one() -> None:
+def test_two_concurrent_exits_of_one_stay_converge() -> None:
     a, b, c = sites(3)
     enter = a.enter()
     b.take(enter)
@@ -172,7 +172,7 @@ def test_an_exit_that_saw_one_stay_of_a_cause_closes_the_later_ones_it_did_not_s
     assert shown_everywhere(a, b) == set()
 
 
-def test_two_unseen_corrections_of_one_stay_are_one_car() -> None:
+def test_two_concurrent_corrections_of_one_stay_are_one_car() -> None:
     a, b = sites(2)
     b.take(a.enter("P"))
     _, second = a.correct("P", "Q"), b.correct("P", "R")
@@ -202,8 +202,8 @@ def test_an_exit_under_one_of_two_corrected_plates_closes_the_car_under_both() -
     assert shown_everywhere(a, b, plate="R") == set()
 
 
-def test_a_car_that_has_left_stays_outside_where_its_request_is_recorded_again() -> None:
-    """C stood still with the request in its socket, and knows neither the entry nor the exit."""
+def test_a_car_that_has_left_stays_outside_when_its_request_is_recorded_again() -> None:
+    """C was paused with the request in its socket, and knows neither the entry nor the exit."""
     a, b, c = sites(3)
     a.enter(cause=b"r" * 16)
     b.exit()
@@ -243,7 +243,7 @@ def test_a_corrected_car_that_left_at_another_node_is_not_inside_under_the_misre
     assert shown_everywhere(a, b, plate="Q") == set()
 
 
-def test_what_was_removed_at_one_node_is_gone_where_its_request_was_repeated() -> None:
+def test_a_removal_also_removes_the_duplicate_of_its_request_on_another_node() -> None:
     a, b = sites(2)
     a.enter(cause=CAUSE)
     b.enter(cause=CAUSE)
@@ -251,7 +251,7 @@ def test_what_was_removed_at_one_node_is_gone_where_its_request_was_repeated() -
     assert shown_everywhere(a, b) == set()
 
 
-def test_a_removal_does_not_end_what_another_node_has_corrected() -> None:
+def test_a_removal_does_not_close_a_concurrent_correction() -> None:
     a, b = sites(2)
     b.take(a.enter("P", cause=CAUSE))
     a.remove("P")
@@ -270,8 +270,8 @@ def test_a_corrected_car_that_comes_again_leaves_no_misread_plate_behind() -> No
 
 
 @pytest.mark.parametrize("site", [0, 1])
-def test_another_car_that_has_the_misread_plate_comes_and_leaves_alone(site: int) -> None:
-    """Also at the node that recorded the misread plate, and has not heard of the correction."""
+def test_another_car_with_the_misread_plate_does_not_affect_the_corrected_car(site: int) -> None:
+    """Also at the node that recorded the misread plate, and has not received the correction."""
     a, b = sites(2)
     a.enter("P", cause=CAUSE)
     b.enter("P", cause=CAUSE)
@@ -282,7 +282,7 @@ def test_another_car_that_has_the_misread_plate_comes_and_leaves_alone(site: int
     assert shown_everywhere(a, b, plate="Q") == dots(corrected)
 
 
-def test_another_car_of_the_misread_plate_leaves_where_both_records_have_met() -> None:
+def test_an_exit_of_the_misread_plate_after_an_exchange_keeps_the_corrected_car() -> None:
     a, b = sites(2)
     a.enter("P", cause=CAUSE)
     b.enter("P", cause=CAUSE)
@@ -296,7 +296,7 @@ def test_another_car_of_the_misread_plate_leaves_where_both_records_have_met() -
 
 
 def at_once(site: Site, act: str) -> Event:
-    """This act in the same step of the clock as the one before, a second later."""
+    """Perform this operation in the same clock step as the previous one."""
     site.clock.steps -= 1
     event = getattr(site, act)()
     assert isinstance(event, Event)
@@ -304,7 +304,7 @@ def at_once(site: Site, act: str) -> Event:
 
 
 @pytest.mark.parametrize(("first", "second"), [("enter", "exit"), ("exit", "enter")])
-def test_an_entry_and_an_exit_that_did_not_see_each_other_are_reported_if_close(
+def test_a_concurrent_entry_and_exit_close_in_time_are_reported_as_ambiguous(
     first: str, second: str
 ) -> None:
     a, b = sites(2)
@@ -336,21 +336,21 @@ def test_an_entry_and_an_exit_ten_seconds_apart_are_not_ambiguous() -> None:
 
 
 def test_a_record_restored_in_place_of_a_damaged_one_stays_on_the_disk() -> None:
-    """A batch drops after it keeps: the dot must not be in both."""
+    """A batch applies deletions after insertions, so the dot must not be in both."""
     a, _ = sites(2)
     sound = a.enter(cause=CAUSE)
     stays = a.state.stays
     (stay,) = stays.visible("P")
     stays.discard(stay)
     assert dot(sound) in stays.unsaved.dropped
-    assert stays.request_effect(CAUSE) is None, "what was damaged tells of no effect"
+    assert stays.request_effect(CAUSE) is None, "a discarded record leaves no request effect"
     stays.restore(stay)
     assert dot(sound) not in stays.unsaved.dropped
     assert a.shown() == dots(sound)
     assert stays.request_effect(CAUSE) is not None
 
 
-# --- what an event is, it is once --------------------------------------------------------------
+# --- idempotence -------------------------------------------------------------------------------
 
 
 def test_applying_any_event_again_changes_nothing() -> None:
@@ -367,27 +367,27 @@ def test_applying_any_event_again_changes_nothing() -> None:
     assert dot(next(iter(b.log.values()))) in a.log
 
 
-# --- what is asked of all stays ----------------------------------------------------------------
+# --- queries -----------------------------------------------------------------------------------
 
 
-def test_the_oldest_stays_are_known_whatever_came_and_left_since_they_were_asked_for() -> None:
+def test_the_cached_oldest_stays_remain_correct_as_cars_enter_and_leave() -> None:
     (a,) = sites(1)
-    dice = Random(1)
+    rng = Random(1)
     inside: dict[str, int] = {}
     for step in range(3_000):
-        plate = f"P{dice.randrange(1_500)}"
+        plate = f"P{rng.randrange(1_500)}"
         if plate in inside:
             a.exit(plate)
             del inside[plate]
         else:
             inside[plate] = a.enter(plate).time
         if step % 97 == 0:
-            count = dice.choice((1, 5, 400, 2_000))
+            count = rng.choice((1, 5, 400, 2_000))
             oldest = [stay[PLATE] for stay in a.state.stays.oldest(count)]
             assert oldest == sorted(inside, key=inside.__getitem__)[:count]
 
 
-def test_a_stay_that_a_list_tells_of_afterwards_is_among_the_oldest() -> None:
+def test_a_backdated_stay_is_among_the_oldest() -> None:
     (a,) = sites(1)
     for number in range(2_000):
         a.enter(f"P{number}")

@@ -1,4 +1,4 @@
-"""What waits for the disk: nothing of an own event leaves a node before its commit."""
+"""Durability: a local event is exposed to no peer or client before its commit."""
 
 from __future__ import annotations
 
@@ -49,8 +49,8 @@ from tests.unit.watching import warns
 REQUEST = b"r" * 16
 
 
-def named(box: Box) -> int:
-    """The highest own seq that any message sent since names."""
+def highest_sent_seq(box: Box) -> int:
+    """The highest local seq that appears in any message in ``box.sent``."""
     highest = 0
     for message in box.sent:
         match message:
@@ -72,7 +72,7 @@ def named(box: Box) -> int:
     return highest
 
 
-def with_a_waiting_entry() -> tuple[Stage, Box, Box, int]:
+def with_an_uncommitted_entry() -> tuple[Stage, Box, Box, int]:
     """Two nodes; the first has an entry that its disk does not have yet."""
     stage = Stage()
     a, b = stage.found("a", "b")
@@ -83,8 +83,8 @@ def with_a_waiting_entry() -> tuple[Stage, Box, Box, int]:
     return stage, a, b, handle
 
 
-def test_an_own_event_is_in_no_message_before_the_disk_has_it() -> None:
-    stage, a, b, _ = with_a_waiting_entry()
+def test_a_local_event_appears_in_no_message_before_its_commit() -> None:
+    stage, a, b, _ = with_an_uncommitted_entry()
     before = a.node.durable_seq
     assert a.node.own_seq == before + 1
     route = b.sender(b.route)
@@ -98,16 +98,16 @@ def test_an_own_event_is_in_no_message_before_the_disk_has_it() -> None:
     kinds = {type(message) for message in a.sent}
     assert {Heartbeat, Hello, Pull, PullReply, Delta} <= kinds
     assert not {RootAnswer, SnapshotHeader} & kinds, "these need the whole state"
-    assert named(a) == before
+    assert highest_sent_seq(a) == before
     assert b.shown("KA1") == set()
     a.persist()
     assert SnapshotHeader in {type(message) for message in a.sent}
-    assert named(a) == before + 1
+    assert highest_sent_seq(a) == before + 1
     assert b.shown("KA1") == {(a.replica, before + 1)}
 
 
-def test_the_root_of_a_state_that_is_ahead_of_its_disk_is_not_told() -> None:
-    stage, a, b, _ = with_a_waiting_entry()
+def test_the_root_is_not_sent_while_local_events_are_uncommitted() -> None:
+    stage, a, b, _ = with_an_uncommitted_entry()
     stage.pass_ms(3_000)
     assert [pull.root for pull in a.has_sent(Pull)] == [None] * len(a.has_sent(Pull))
     assert all(reply.root is None for reply in a.has_sent(PullReply))
@@ -115,7 +115,7 @@ def test_the_root_of_a_state_that_is_ahead_of_its_disk_is_not_told() -> None:
 
 
 def test_a_reply_and_every_read_that_depends_on_it_wait_for_the_commit() -> None:
-    _, a, _, handle = with_a_waiting_entry()
+    _, a, _, handle = with_an_uncommitted_entry()
     reads = [a.submit(command) for command in (ReadLot(), Where("KA1"), ReadVehicles())]
     assert [a.answer(each) for each in (handle, *reads)] == [None] * 4
     a.persist()
@@ -132,8 +132,8 @@ def test_a_reply_and_every_read_that_depends_on_it_wait_for_the_commit() -> None
     assert [row[ROW_PLATE] for row in vehicles.rows] == ["KA0", "KA1"]
 
 
-def test_the_next_decision_sees_an_event_that_waits_for_the_disk() -> None:
-    _, a, _, first = with_a_waiting_entry()
+def test_the_next_decision_sees_an_uncommitted_event() -> None:
+    _, a, _, first = with_an_uncommitted_entry()
     second = a.submit(RecordExit("KA1", 1, None))
     third = a.submit(Track("KA1", 1, REQUEST))
     a.persist()
@@ -145,8 +145,8 @@ def test_the_next_decision_sees_an_event_that_waits_for_the_disk() -> None:
     assert a.shown("KA1") == set()
 
 
-def test_replies_come_in_the_order_in_which_the_disk_took_their_events() -> None:
-    _, a, _, first = with_a_waiting_entry()
+def test_replies_are_sent_in_commit_order() -> None:
+    _, a, _, first = with_an_uncommitted_entry()
     second = a.submit(Track("KA2", 1, None))
     assert a.disk.queued == 2
     a.persist()
@@ -154,12 +154,12 @@ def test_replies_come_in_the_order_in_which_the_disk_took_their_events() -> None
 
 
 def test_a_heartbeat_does_not_wait_for_the_disk() -> None:
-    stage, a, _, _ = with_a_waiting_entry()
+    stage, a, _, _ = with_an_uncommitted_entry()
     stage.pass_ms(2_000)
     assert len(a.has_sent(Heartbeat)) >= 6
 
 
-def test_a_remote_event_counts_at_once_and_its_vector_only_when_it_is_on_disk() -> None:
+def test_a_remote_event_applies_at_once_but_enters_the_durable_vector_only_on_commit() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     a.commits = False
@@ -179,7 +179,7 @@ def test_a_remote_event_counts_at_once_and_its_vector_only_when_it_is_on_disk() 
     assert all(pull.durable is None for pull in a.has_sent(Pull))
 
 
-def test_a_mark_is_not_collected_on_the_word_of_a_memory(
+def test_a_mark_is_not_collected_until_it_is_durable_on_every_member(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(exit_marks, "MARKS_MS", 1_000)
@@ -196,7 +196,7 @@ def test_a_mark_is_not_collected_on_the_word_of_a_memory(
     assert a.node.state.stays.mark_count == b.node.state.stays.mark_count == 0
 
 
-def test_a_repeated_request_waits_until_the_remote_event_is_on_the_own_disk() -> None:
+def test_a_retry_waits_until_the_remote_event_is_on_the_local_disk() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     a.commits = False
@@ -214,8 +214,8 @@ def test_a_repeated_request_waits_until_the_remote_event_is_on_the_own_disk() ->
 # --- a failing disk ----------------------------------------------------------------------------
 
 
-def test_a_failed_commit_answers_waiting_clients_and_refuses_new_writes_while_reads_go_on() -> None:
-    _, a, _, handle = with_a_waiting_entry()
+def test_a_failed_commit_fails_waiting_and_new_writes_but_not_reads() -> None:
+    _, a, _, handle = with_an_uncommitted_entry()
     reading = a.submit(ReadLot())
     a.disk.fail("disk full")
     a.persist()
@@ -238,8 +238,8 @@ def test_a_failed_commit_answers_waiting_clients_and_refuses_new_writes_while_re
     assert vehicles.warnings == lot.warnings
 
 
-def test_a_disk_that_takes_seconds_keeps_entries_waiting_and_no_reader() -> None:
-    _, a, _, handle = with_a_waiting_entry()
+def test_a_stalled_disk_delays_writes_but_not_reads() -> None:
+    _, a, _, handle = with_an_uncommitted_entry()
     early = a.submit(ReadLot())
     assert a.answer(early) is None
     a.observe(StorageSlow(4_000))
@@ -255,18 +255,18 @@ def test_a_disk_that_takes_seconds_keeps_entries_waiting_and_no_reader() -> None
     assert a.ask(ReadStatus(), Status).warnings == ()
 
 
-def test_a_failed_commit_still_shows_its_events_to_nobody_else() -> None:
-    stage, a, b, _ = with_a_waiting_entry()
+def test_the_events_of_a_failed_commit_are_not_replicated() -> None:
+    stage, a, b, _ = with_an_uncommitted_entry()
     before = a.node.durable_seq
     a.disk.fail("disk full")
     a.persist()
     stage.pass_ms(3_000)
-    assert named(a) == before
+    assert highest_sent_seq(a) == before
     assert b.shown("KA1") == set()
 
 
-def test_after_recovery_the_repeated_request_has_had_one_effect() -> None:
-    stage, a, b, _ = with_a_waiting_entry()
+def test_a_request_retried_after_disk_recovery_takes_effect_once() -> None:
+    stage, a, b, _ = with_an_uncommitted_entry()
     a.disk.fail("disk full")
     a.persist()
     assert a.ask(Track("KA1", 1, REQUEST), Failure).code == ErrorCode.STORAGE_FAILED
@@ -281,8 +281,8 @@ def test_after_recovery_the_repeated_request_has_had_one_effect() -> None:
     assert a.ask(ReadLot(), Lot).warnings == ()
 
 
-def test_a_failed_request_repeated_elsewhere_is_one_car_when_the_disk_recovers() -> None:
-    stage, a, b, _ = with_a_waiting_entry()
+def test_a_failed_request_retried_on_another_node_counts_once_after_disk_recovery() -> None:
+    stage, a, b, _ = with_an_uncommitted_entry()
     a.disk.fail("disk full")
     a.persist()
     stage.pass_ms(100)
@@ -297,8 +297,8 @@ def test_a_failed_request_repeated_elsewhere_is_one_car_when_the_disk_recovers()
         assert len(box.node.state.stays.stays_of("KA1")) == 2
 
 
-def test_a_crash_with_an_uncommitted_entry_reuses_its_dot_for_nobody_has_seen_it() -> None:
-    stage, a, b, _ = with_a_waiting_entry()
+def test_an_uncommitted_entry_is_lost_in_a_crash_and_later_entries_replicate() -> None:
+    stage, a, b, _ = with_an_uncommitted_entry()
     a.stop()
     a.commits = True
     a.start(knows=["b"])
@@ -308,7 +308,7 @@ def test_a_crash_with_an_uncommitted_entry_reuses_its_dot_for_nobody_has_seen_it
     assert b.shown("KA2") == {entry}
 
 
-def test_an_import_that_the_disk_refuses_says_that_it_may_be_recorded() -> None:
+def test_an_import_whose_commit_fails_takes_effect_once_after_disk_recovery() -> None:
     stage = Stage()
     (a,) = stage.found("a")
     a.commits = False

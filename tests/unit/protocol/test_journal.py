@@ -1,4 +1,4 @@
-"""The journal: what is noted of what happens, and when it is told."""
+"""The journal: which lines it records, and when it publishes them."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ def alone(**settings: object) -> tuple[Stage, Box]:
     return stage, a
 
 
-def noted(box: Box, since: int = 0) -> list[str]:
+def line_types(box: Box, since: int = 0) -> list[str]:
     return [line.type for line in box.told[since:]]
 
 
@@ -39,10 +39,10 @@ def detail(box: Box, type_: str) -> list[dict[str, object]]:
     return [dict(line.detail) for line in box.lines(type_)]
 
 
-# --- what is noted ---------------------------------------------------------------------------
+# --- what is recorded ------------------------------------------------------------------------
 
 
-def test_a_day_at_the_gates_with_cars_gates_times_and_reasons() -> None:
+def test_lines_have_the_plate_gate_time_and_reason_of_each_request() -> None:
     stage, a = alone(spaces=2)
     before = len(a.told)
     a.ask(AskToEnter("ka 1", 1, REQUEST), Decision)
@@ -56,7 +56,7 @@ def test_a_day_at_the_gates_with_cars_gates_times_and_reasons() -> None:
     a.exit("KA1", gate=2)
     a.exit("XX9")
     told = a.told[before:]
-    assert noted(a, before) == [
+    assert line_types(a, before) == [
         *("admitted", "denied", "entered", "denied", "entered", "overbooked"),
         *("corrected", "removed", "overbooking_ended", "exited", "unmatched_exit"),
     ]
@@ -71,10 +71,10 @@ def test_a_day_at_the_gates_with_cars_gates_times_and_reasons() -> None:
     assert detail(a, "overbooked") == [{"inside": 3, "spaces": 2}]
     assert detail(a, "corrected") == [{"was": "KD4"}]
     assert detail(a, "exited") == [{"matched": "exact", "stay_s": 7}]
-    assert set(noted(a)) <= set(EVENT_TYPES)
+    assert set(line_types(a)) <= set(EVENT_TYPES)
 
 
-def test_the_lines_add_up_to_the_cars_that_are_inside() -> None:
+def test_the_lines_sum_to_the_number_of_cars_inside() -> None:
     stage, a = alone()
     a.track("KA1")
     a.track("KB2")
@@ -97,7 +97,7 @@ def test_the_same_event_has_the_same_dot_and_time_in_every_journal() -> None:
         assert line.at_ms == b.now.wall_ms
 
 
-def test_the_clock_of_another_that_runs_ahead_dates_no_line() -> None:
+def test_a_remote_event_from_the_future_gets_its_arrival_time() -> None:
     stage = Stage()
     a, b = stage.found("a", "b", gates=1)
     stage.cut("b")
@@ -113,7 +113,7 @@ def test_the_clock_of_another_that_runs_ahead_dates_no_line() -> None:
     assert own.at_ms > a.now.wall_ms + 39 * DAY_MS
 
 
-def test_a_conflict_is_noted_when_it_begins_and_when_it_is_settled() -> None:
+def test_a_conflict_gets_a_line_when_it_begins_and_when_it_is_settled() -> None:
     stage = Stage()
     a, b = stage.found("a", "b", gates=2)
     stage.cut("b")
@@ -155,7 +155,7 @@ def test_a_setting_has_its_old_value_and_the_node_that_changed_it() -> None:
     ]
 
 
-def test_members_come_fall_silent_return_die_and_leave() -> None:
+def test_every_change_of_a_member_state_gets_a_line() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c", gates=3)
     before = len(a.told)
@@ -181,7 +181,7 @@ def test_members_come_fall_silent_return_die_and_leave() -> None:
     assert {line.replica for line in a.lines("member_dead")} == {b.replica}
 
 
-def test_gates_are_claimed_contested_and_left_without_an_owner() -> None:
+def test_claimed_contested_and_unowned_gates_get_lines() -> None:
     stage = Stage()
     a, b = stage.found("a", "b", gates=2)
     assert {"owner", "epoch"} == set(detail(a, "gate_claimed")[0])
@@ -219,7 +219,7 @@ def test_a_snapshot_is_one_line() -> None:
     assert [line.member for line in b.lines("snapshot_joined")] == ["a"]
 
 
-def test_a_warning_begins_and_ends_and_another_number_is_no_other_warning() -> None:
+def test_a_warning_gets_one_start_and_one_end_line_even_if_its_numbers_change() -> None:
     stage, a = alone(spaces=1)
     a.track("KA1")
     a.track("KB2")
@@ -233,7 +233,7 @@ def test_a_warning_begins_and_ends_and_another_number_is_no_other_warning() -> N
     stage.pass_ms(3_000)
     a.track("KD4")
     stage.pass_ms(DEBOUNCE_MS)
-    assert not a.lines("warning_ended"), "it came back within the calm"
+    assert not a.lines("warning_ended"), "the warning returned within the debounce time"
     a.exit("KD4")
     stage.pass_ms(DEBOUNCE_MS + 2_000)
     assert len(a.lines("warning")) == 1
@@ -241,10 +241,10 @@ def test_a_warning_begins_and_ends_and_another_number_is_no_other_warning() -> N
     assert ended.detail == (("text", "overbooked by 1"), ("code", "overbooked"))
 
 
-# --- when it is told -------------------------------------------------------------------------
+# --- when it is published --------------------------------------------------------------------
 
 
-def test_nothing_is_told_before_the_disk_has_it_and_it_travels_with_its_event() -> None:
+def test_a_line_is_committed_with_its_event_and_published_only_afterwards() -> None:
     _, a = alone()
     a.commits = False
     before = len(a.told)
@@ -255,10 +255,10 @@ def test_nothing_is_told_before_the_disk_has_it_and_it_travels_with_its_event() 
     batch = next(batch for batch in a.batches if any(run.last == dot for run in batch.runs))
     assert [line.type for line in batch.journal] == ["admitted"]
     a.persist()
-    assert noted(a, before) == ["admitted"]
+    assert line_types(a, before) == ["admitted"]
 
 
-def test_after_a_power_cut_the_numbers_go_on_and_nothing_is_told_twice() -> None:
+def test_seqs_continue_after_a_power_cut_and_no_line_is_published_twice() -> None:
     stage, a = alone()
     a.track("KA1")
     last = a.told[-1].seq
@@ -277,7 +277,7 @@ def test_after_a_power_cut_the_numbers_go_on_and_nothing_is_told_twice() -> None
     assert [line.plate for line in a.lines("entered", "admitted")] == ["KA1", "KC3"]
 
 
-def test_a_line_is_too_old_from_the_first_second_on_and_then_minute_by_minute() -> None:
+def test_retention_runs_in_the_first_second_and_then_once_a_minute() -> None:
     stage, a = alone(journal_ms=7 * DAY_MS)
     a.stop()
     a.batches.clear()
@@ -286,12 +286,12 @@ def test_a_line_is_too_old_from_the_first_second_on_and_then_minute_by_minute() 
     (first,) = [batch.journal_before for batch in a.batches if batch.journal_before is not None]
     assert a.now.wall_ms - 10_000 <= first + 7 * DAY_MS <= a.now.wall_ms
     stage.pass_ms(3 * EXPIRY_MS + 2_000)
-    told = [batch.journal_before for batch in a.batches if batch.journal_before is not None]
-    assert len(told) == 1 + 3
-    assert told == sorted(told)
+    cutoffs = [batch.journal_before for batch in a.batches if batch.journal_before is not None]
+    assert len(cutoffs) == 1 + 3
+    assert cutoffs == sorted(cutoffs)
 
 
-def test_a_late_repetition_of_an_event_is_not_noted_again() -> None:
+def test_a_duplicate_event_gets_no_second_line() -> None:
     stage = Stage()
     a, b = stage.found("a", "b", gates=1)
     dot = a.track("KA1")
@@ -303,7 +303,7 @@ def test_a_late_repetition_of_an_event_is_not_noted_again() -> None:
 # --- the page --------------------------------------------------------------------------------
 
 
-def test_the_page_explains_every_type_in_the_order_of_the_list() -> None:
+def test_the_reference_documents_every_event_type_in_order() -> None:
     headings = [
         row[4:] for row in PAGE.read_text(encoding="utf-8").splitlines() if row[:4] == "### "
     ]
@@ -311,7 +311,7 @@ def test_the_page_explains_every_type_in_the_order_of_the_list() -> None:
     assert explained == list(EVENT_TYPES)
 
 
-def test_a_correction_that_comes_late_is_told_with_the_time_at_which_it_was_made() -> None:
+def test_a_delayed_correction_keeps_the_time_at_which_it_was_made() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     a.track("KA1")

@@ -1,4 +1,4 @@
-"""Beside a member in trouble a restarted node works as it would work alone."""
+"""A restarted node whose peers are faulty works as if it were alone."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ def admits(box: Box, plate: str) -> bool:
     return isinstance(answer, Decision) and answer.decision == "admitted"
 
 
-def test_a_restarted_node_works_beside_a_member_whose_disk_fails() -> None:
+def test_a_restarted_node_works_while_the_disk_of_its_only_peer_fails() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c", gates=1)
     c.stop()
@@ -33,7 +33,7 @@ def test_a_restarted_node_works_beside_a_member_whose_disk_fails() -> None:
     assert a.node.is_ready()
 
 
-def test_a_node_that_worked_alone_goes_on_when_no_exchange_with_a_member_ends() -> None:
+def test_a_node_that_worked_alone_keeps_working_if_no_exchange_completes() -> None:
     """Seed 612250491."""
     stage = Stage()
     a, _ = stage.found("a", "b", gates=1)
@@ -51,7 +51,7 @@ def test_a_node_that_worked_alone_goes_on_when_no_exchange_with_a_member_ends() 
 
 
 @pytest.mark.parametrize("names", ["ab", "abc"])
-def test_restarted_nodes_serve_the_gates_when_none_of_their_exchanges_ends(names: str) -> None:
+def test_restarted_nodes_serve_the_gates_if_no_exchange_completes(names: str) -> None:
     stage = Stage()
     boxes = stage.found(*names, gates=1)
     stage.holds = (PullReply,)
@@ -74,7 +74,7 @@ def test_a_node_without_an_exchange_leaves_the_gates_to_a_member_that_can_serve(
 
 
 def test_a_node_that_serves_gates_without_an_exchange_claims_its_share_of_new_gates() -> None:
-    """Members count on a node whose heartbeats name gates."""
+    """Members rely on a node whose heartbeats list gates."""
     stage = Stage()
     a, b = stage.found("a", "b", gates=8)
     stage.cut("a")

@@ -1,4 +1,4 @@
-"""Faults that the simulator found, each told again by hand. `tests.sim.corpus` has the seeds."""
+"""Scripted reproductions of bugs that the simulator found. `tests.sim.corpus` has the seeds."""
 
 from __future__ import annotations
 
@@ -24,23 +24,23 @@ from tests.unit.protocol.clock.test_cluster_clock import clock_warnings, minted_
 from tests.unit.protocol.replication.test_snapshots import a_joiner, header
 from tests.unit.scripted import WALL_MS, Box, Stage
 
-# --- stays that were taken along -----------------------------------------------------------------
+# --- pending stays -------------------------------------------------------------------------------
 
 
 def orphan(stage: Stage, *records: bytes) -> Box:
-    """A node of version 0.1.0 gave up its lot, took along what it had seen, and was upgraded."""
+    """Start an upgraded node that abandoned its lot under 0.1.0 and kept these stays as pending."""
     box = stage.box("c", 3)
     box.disk.restore(Image(pending=dict(enumerate(records, start=1))), noticed=False)
     return box.start(knows=["a", "b"])
 
 
 @pytest.mark.parametrize("how", ["exit", "removal"])
-def test_a_stay_that_this_very_lot_has_closed_is_not_recorded_anew(
+def test_a_pending_stay_that_this_lot_has_closed_is_not_recorded_again(
     how: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Seed 40102: its mark was collected long ago, so nothing but its dot tells that it is known.
+    """Seed 40102: the mark was collected long ago, so only the dot shows that the stay is known.
 
-    It had no request id, so no effect of one is remembered either.
+    The stay had no request id, so no request effect is stored either.
     """
     monkeypatch.setattr(exit_marks, "MARKS_MS", 1_000)
     stage = Stage()
@@ -60,7 +60,7 @@ def test_a_stay_that_this_very_lot_has_closed_is_not_recorded_anew(
         assert box.shown("KA1") == set()
 
 
-def test_a_stay_that_this_very_lot_shows_is_not_recorded_anew() -> None:
+def test_a_pending_stay_that_this_lot_already_holds_is_not_recorded_again() -> None:
     stage = Stage()
     a, b = stage.found("a", "b", gates=1)
     entry = a.track("KA1")
@@ -75,9 +75,9 @@ def test_a_stay_that_this_very_lot_shows_is_not_recorded_anew() -> None:
 # --- clocks --------------------------------------------------------------------------------------
 
 
-def test_a_restarted_members_hello_that_comes_late_does_not_make_its_clock_look_slow() -> None:
-    """Seed 40338: all others restarted while this node stood still, and their first hellos had
-    waited in its sockets for a minute: it took itself for the one whose clock is wrong."""
+def test_a_delayed_hello_from_a_restarted_member_causes_no_clock_warning() -> None:
+    """Seed 40338: all peers restarted while this node was paused, and their first hellos waited in
+    its sockets for a minute. The node then concluded that its own clock was wrong."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c", gates=1)
     stage.flows = False
@@ -96,8 +96,8 @@ def test_a_restarted_members_hello_that_comes_late_does_not_make_its_clock_look_
     assert abs(minted_ms(a, "KA1") - (WALL_MS + stage.mono_ms)) < 1_000
 
 
-def test_a_minute_of_old_heartbeats_makes_no_clock_look_slow_while_they_come() -> None:
-    """Seed 867: as a node that stood still finds them in its sockets, before the newest."""
+def test_a_backlog_of_old_heartbeats_causes_no_clock_warning() -> None:
+    """Seed 867: a paused node reads the old heartbeats from its sockets before the newest one."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c", gates=1)
     stage.flows = False
@@ -109,11 +109,11 @@ def test_a_minute_of_old_heartbeats_makes_no_clock_look_slow_while_they_come() -
         assert abs(minted_ms(a, f"KA{late}") - (WALL_MS + stage.mono_ms)) < 1_000
 
 
-# --- one freeze to one transfer ------------------------------------------------------------------
+# --- one snapshot per transfer -------------------------------------------------------------------
 
 
-def test_a_snapshot_request_that_comes_twice_is_served_once() -> None:
-    """Seed 3303: the second freeze went on where the first had been, under the same nonce."""
+def test_a_duplicate_snapshot_request_is_served_once() -> None:
+    """Seed 3303: a second snapshot continued the transfer of the first, under the same nonce."""
     stage, a, c = a_joiner()
     (request,) = c.has_sent(SnapshotRequest)
     late = a.track("KB1")
@@ -128,7 +128,7 @@ def test_a_snapshot_request_that_comes_twice_is_served_once() -> None:
     assert c.node.state.root() == a.node.state.root()
 
 
-def test_another_process_may_use_a_nonce_again() -> None:
+def test_a_restarted_process_may_reuse_a_nonce() -> None:
     stage = Stage()
     a, b = stage.found("a", "b", gates=1)
     assert a.node.lot is not None
@@ -140,8 +140,8 @@ def test_another_process_may_use_a_nonce_again() -> None:
     assert len(a.has_sent(SnapshotHeader)) == 2
 
 
-def test_a_copy_of_the_header_is_ignored_and_another_header_ends_the_transfer() -> None:
-    """Seed 3303: chunks of the second freeze were joined under the context of the first."""
+def test_a_duplicate_header_is_ignored_and_a_different_header_aborts_the_transfer() -> None:
+    """Seed 3303: chunks of the second snapshot were joined under the context of the first."""
     stage, a, c = a_joiner()
     letter = header(stage)
     stage.deliver(letter, keep=True)
@@ -171,7 +171,7 @@ def test_a_snapshot_with_own_events_that_this_disk_lacks_is_not_joined() -> None
 # --- version 0.1.0 -------------------------------------------------------------------------------
 
 
-def test_a_node_that_version_0_1_0_has_let_go_takes_another_id_and_keeps_its_cars() -> None:
+def test_a_node_decommissioned_by_0_1_0_takes_a_new_id_and_keeps_its_cars() -> None:
     """A refusal that was meant for an earlier id is ignored."""
     stage = Stage()
     a, b = stage.found("a", "b", gates=1)

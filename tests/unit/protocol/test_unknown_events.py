@@ -1,7 +1,7 @@
-"""Events and fields of a later version: a node of this version keeps them and passes them on.
+"""Forward compatibility: a node stores and forwards events and fields of a later version.
 
 The later version is this one with one more kind of event. `mint_later` records such an event at a
-node that does not know the kind; `upgrade` starts a node again that does.
+node that does not know the kind; `upgrade` restarts a node with support for it.
 """
 
 from __future__ import annotations
@@ -27,13 +27,13 @@ from parkingd.protocol.wire.messages import SnapshotChunk, SnapshotTrailer
 from tests.unit.scripted import Box, Stage
 from tests.unit.watching import warns
 
-APART = event_arrays.KIND_MAX
+OUTSIDE_ROOT = event_arrays.KIND_MAX
 """A kind that changes nothing that the root covers."""
 IN_ROOT = KIND_OUTSIDE_ROOT_MIN - 1
 
 
 def mint_later(box: Box, kind: int, *fields: object) -> Dot:
-    """The dot of an event of this kind, recorded here and now."""
+    """Record an event of this kind on the node and return its dot."""
     replica, physical = box.node._shared.replica, box.now.wall_ms
     clock = HybridClock()
     clock.merge(replica.state.clock.last)
@@ -44,13 +44,13 @@ def mint_later(box: Box, kind: int, *fields: object) -> Dot:
 
 
 def know(patch: pytest.MonkeyPatch, kind: int, body: Callable[[Any, int], Body]) -> None:
-    """From here on every node that starts knows this kind of event."""
+    """Register this kind of event for every node that starts from now on."""
     one_field = layout(Capacity, 1, delta=SEQ)
     patch.setitem(event_arrays.LAYOUTS, kind, one_field._replace(unpack=body))
 
 
 def upgrade(box: Box) -> None:
-    """Start the node again, after `know`."""
+    """Restart the node, after `know`."""
     others = [name for name in box.stage.boxes if name != box.name]
     box.stop()
     box.start(knows=others)
@@ -65,34 +65,34 @@ def entry(fields: Any, _: int) -> Body:
     return Enter(fields[0], 1, None)
 
 
-def test_an_unknown_event_leaves_no_gap_and_reaches_every_node_as_it_came() -> None:
+def test_an_unknown_event_leaves_no_gap_and_reaches_every_node_unchanged() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c", gates=1)
     stage.cut("c")
-    dot = mint_later(a, APART, 7, "a text", ["an", b"array"])
+    dot = mint_later(a, OUTSIDE_ROOT, 7, "a text", ["an", b"array"])
     a.track("KA1")
     a.stop()
     stage.heal()
     stage.pass_ms(8_000)
     assert c.node.state.unknown.events == b.node.state.unknown.events
     (unread,) = c.node.state.unknown.events.values()
-    assert unread == (dot[DOT_SEQ], dot[DOT_ORIGIN], APART, stage.packed(*dot))
+    assert unread == (dot[DOT_SEQ], dot[DOT_ORIGIN], OUTSIDE_ROOT, stage.packed(*dot))
     assert c.shown("KA1") == {(dot[DOT_ORIGIN], dot[DOT_SEQ] + 1)}
     assert c.node.state.context == b.node.state.context
     assert not c.node.state.context.intervals
     assert warns(c, WarningKind.UNKNOWN_EVENTS, count=1)
 
 
-def test_an_unknown_event_outlives_a_restart_and_takes_effect_after_the_upgrade(
+def test_an_unknown_event_survives_a_restart_and_takes_effect_after_the_upgrade(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     stage = Stage()
     a, b = stage.found("a", "b", gates=1)
-    dot = mint_later(a, APART, 7)
+    dot = mint_later(a, OUTSIDE_ROOT, 7)
     upgrade(b)
     assert set(b.node.state.unknown.events) == {dot}
-    know(monkeypatch, APART, capacity)
-    for _ in range(2):  # The second start finds on disk what the first one has made of the event.
+    know(monkeypatch, OUTSIDE_ROOT, capacity)
+    for _ in range(2):  # The second start loads what the first one saved.
         upgrade(b)
         assert not b.node.state.unknown.events
         assert b.node.state.metadata.events["capacity", *dot].body == Capacity(7)
@@ -100,11 +100,11 @@ def test_an_unknown_event_outlives_a_restart_and_takes_effect_after_the_upgrade(
     assert set(a.node.state.unknown.events) == {dot}, "a has not been upgraded"
 
 
-def test_nodes_of_two_versions_have_one_root(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_nodes_of_two_versions_have_the_same_root(monkeypatch: pytest.MonkeyPatch) -> None:
     stage = Stage()
     a, b = stage.found("a", "b", gates=1)
-    mint_later(a, APART, 7)
-    know(monkeypatch, APART, capacity)
+    mint_later(a, OUTSIDE_ROOT, 7)
+    know(monkeypatch, OUTSIDE_ROOT, capacity)
     upgrade(b)
     a.track("KA1")
     stage.pass_ms(15_000)
@@ -115,7 +115,7 @@ def test_nodes_of_two_versions_have_one_root(monkeypatch: pytest.MonkeyPatch) ->
     assert [group.nodes for group in digest.items] == [("a", "b")]
 
 
-def test_a_node_that_lacks_what_an_event_does_to_the_root_compares_no_roots(
+def test_roots_are_not_compared_while_an_unknown_event_affects_them(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     stage = Stage()
@@ -125,7 +125,7 @@ def test_a_node_that_lacks_what_an_event_does_to_the_root_compares_no_roots(
     upgrade(c)
     stage.pass_ms(30_000)
     assert c.node.state.root() != b.node.state.root() == a.node.state.root()
-    assert c.shown("KA1"), "the majority of older nodes has not taken the car from the newer one"
+    assert c.shown("KA1"), "repair from the older nodes must not remove the car"
     for box in (a, b, c):
         assert not box.node.counters["divergences"]
 
@@ -153,7 +153,7 @@ def test_a_stay_that_was_ended_before_the_upgrade_does_not_come_back(
 def test_a_snapshot_brings_unknown_events_in_chunks_that_fit_into_frames() -> None:
     stage = Stage()
     a, b = stage.found("a", "b", gates=1)
-    dots = {mint_later(a, APART, bytes([number]) * 20_000) for number in range(40)}
+    dots = {mint_later(a, OUTSIDE_ROOT, bytes([number]) * 20_000) for number in range(40)}
     stage.pass_ms(8_000)
     assert not a.node._shared.replica.log.size(a.replica), "only a snapshot has the events"
     c = stage.box("c", 3)
@@ -167,7 +167,7 @@ def test_a_snapshot_brings_unknown_events_in_chunks_that_fit_into_frames() -> No
     assert all(len(chunk.records) < CHUNK_FRAME_BYTES_MAX for chunk in chunks)
 
 
-def test_a_later_field_of_an_entry_stays_with_the_car() -> None:
+def test_an_unknown_field_of_an_entry_survives_correction_and_snapshot() -> None:
     stage = Stage()
     a, b = stage.found("a", "b", gates=1)
     later = (42, "height", (1, None))

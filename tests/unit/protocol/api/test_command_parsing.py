@@ -261,21 +261,19 @@ def test_every_verb_becomes_its_command(
     assert parse_command(verb, args) == command
 
 
-def test_every_command_of_the_node_is_tried_above() -> None:
+def test_the_examples_cover_every_command_of_the_node() -> None:
     commands = {verb.command for verb in VERBS.values() if not issubclass(verb.command, Direct)}
     assert {type(command) for _, _, command in GOOD} == commands
 
 
 @pytest.mark.parametrize(("verb", "args"), BAD)
-def test_what_is_out_of_type_or_range_is_a_usage_error(
-    verb: str, args: dict[object, object]
-) -> None:
+def test_a_wrong_type_or_range_is_a_usage_error(verb: str, args: dict[object, object]) -> None:
     with pytest.raises(UsageError):
         parse_command(verb, args)
 
 
 @pytest.mark.parametrize("text", ["A" * 65, "A" + "-" * 64, "\u2026" * 60_000])
-def test_a_text_too_long_for_a_plate_goes_on_as_one_that_is_none(text: str) -> None:
+def test_an_overlong_plate_is_shortened_to_an_invalid_plate(text: str) -> None:
     command = parse_command("enter", {"plate": text, "gate": 1})
     assert isinstance(command, AskToEnter)
     assert len(command.plate) <= RAW_LENGTH_MAX
@@ -283,7 +281,7 @@ def test_a_text_too_long_for_a_plate_goes_on_as_one_that_is_none(text: str) -> N
     assert f"({len(text)} characters)" in command.plate
 
 
-def test_the_callers_map_is_left_alone() -> None:
+def test_parsing_does_not_modify_the_argument_map() -> None:
     args: dict[object, object] = {"plate": "A"}
     parse_command("where", args)
     assert args == {"plate": "A"}
@@ -314,7 +312,7 @@ def test_the_verbs_that_add_a_machine_are_parsed() -> None:
             parse_command(verb, args)
 
 
-def test_a_question_to_the_journal_is_parsed() -> None:
+def test_a_journal_query_is_parsed() -> None:
     nothing = ReadJournal(None, LINES_MAX, 0, LineFilter())
     assert parse_command("journal", {}) == nothing
     whole = {
@@ -331,7 +329,7 @@ def test_a_question_to_the_journal_is_parsed() -> None:
 
 
 @pytest.mark.parametrize(
-    ("args", "said"),
+    ("args", "message"),
     [
         ({"after": -1}, "after is not an integer"),
         ({"after": "7"}, "after is not an integer"),
@@ -347,10 +345,10 @@ def test_a_question_to_the_journal_is_parsed() -> None:
         ({"from": 7}, "unknown argument 'from'"),
     ],
 )
-def test_a_question_to_the_journal_that_makes_no_sense_is_refused_in_one_line(
-    args: dict[object, object], said: str
+def test_an_invalid_journal_query_is_rejected_with_a_one_line_error(
+    args: dict[object, object], message: str
 ) -> None:
-    with pytest.raises(UsageError, match="^journal: .*" + said) as refusal:
+    with pytest.raises(UsageError, match="^journal: .*" + message) as refusal:
         parse_command("journal", args)
     assert "\n" not in str(refusal.value)
 

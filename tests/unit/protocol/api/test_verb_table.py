@@ -35,14 +35,14 @@ def test_only_verbs_about_nodes_and_their_files_run_without_a_quorum() -> None:
 
 
 @pytest.mark.parametrize("name", EXAMPLES)
-def test_without_a_majority_a_verb_is_refused_exactly_if_it_needs_a_quorum(name: str) -> None:
+def test_without_a_quorum_a_verb_is_refused_exactly_if_it_needs_one(name: str) -> None:
     stage = Stage()
     a, _ = stage.found("a", "b", admission="strong")
     silence(stage, a)
     handle = a.submit(EXAMPLES[name], 1_000)
     silence(stage, a, ms=1_500)
     answer = a.answer(handle)
-    if isinstance(EXAMPLES[name], RecordExit):  # An exit is queued until a majority answers.
+    if isinstance(EXAMPLES[name], RecordExit):  # An exit is queued until there is a quorum.
         assert a.node._intake.late_exits.count == 1
         return
     is_refused = (isinstance(answer, Failure) and answer.code == ErrorCode.NO_MAJORITY) or (
@@ -52,7 +52,7 @@ def test_without_a_majority_a_verb_is_refused_exactly_if_it_needs_a_quorum(name:
 
 
 @pytest.mark.parametrize("name", [name for name in EXAMPLES if isinstance(EXAMPLES[name], Write)])
-def test_beside_an_old_member_a_write_is_refused_exactly_if_it_needs_a_level(
+def test_with_an_old_member_a_write_is_refused_exactly_if_it_needs_a_level(
     name: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     for module in ("lifecycle.own_level", "membership.peering"):
@@ -65,7 +65,7 @@ def test_beside_an_old_member_a_write_is_refused_exactly_if_it_needs_a_level(
 
 
 @pytest.mark.parametrize("name", VERBS)
-def test_the_columns_of_a_verb_agree(name: str) -> None:
+def test_the_fields_of_a_verb_are_consistent(name: str) -> None:
     verb = VERBS[name]
     same_command = VERB_OF_COMMAND[verb.command]
     assert (verb.needs_quorum, verb.level) == (same_command.needs_quorum, same_command.level)

@@ -1,4 +1,4 @@
-"""Time: a wall clock that deviates is not minted with, and everybody is told whose it is."""
+"""Cluster time: a skewed wall clock is not used for events, and every node warns about it."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ HOUR_MS = 3_600_000
 
 
 def wall_ms(stage: Stage) -> int:
-    """What the machines with sound clocks think."""
+    """The true wall time."""
     return WALL_MS + stage.mono_ms
 
 
@@ -31,11 +31,11 @@ def minted_ms(box: Box, plate: str) -> int:
 
 
 def clock_warnings(box: Box) -> dict[Value, Value]:
-    """The offset of each clock that the box warns of, in seconds, by node."""
+    """The offset of each clock that the node warns about, in seconds, by node."""
     return {each["name"]: each["offset_s"] for each in warnings(box, WarningKind.CLOCK_SKEW)}
 
 
-def test_a_deviating_clock_is_not_minted_with_and_named_on_all() -> None:
+def test_a_skewed_clock_is_not_used_for_events_and_all_nodes_warn_about_it() -> None:
     stage = Stage()
     boxes = stage.found("a", "b", "c")
     c = boxes[2]
@@ -54,7 +54,7 @@ def test_a_deviating_clock_is_not_minted_with_and_named_on_all() -> None:
     assert [clock_warnings(box) for box in boxes] == [{}, {}, {}]
 
 
-def test_a_clock_within_five_seconds_is_believed() -> None:
+def test_a_clock_within_five_seconds_is_accepted() -> None:
     stage = Stage()
     boxes = stage.found("a", "b", "c")
     boxes[2].skew_ms = 4_000
@@ -63,7 +63,7 @@ def test_a_clock_within_five_seconds_is_believed() -> None:
     assert [clock_warnings(box) for box in boxes] == [{}, {}, {}]
 
 
-def test_of_two_clocks_the_earlier_is_believed() -> None:
+def test_of_two_clocks_the_earlier_is_used() -> None:
     """One clock that runs ahead must not pull the only other one along."""
     stage = Stage()
     a, b = stage.found("a", "b")
@@ -74,7 +74,7 @@ def test_of_two_clocks_the_earlier_is_believed() -> None:
         assert clock_warnings(box) == {"b": 3600}
 
 
-def test_alone_the_own_clock_is_all_there_is() -> None:
+def test_a_lone_node_uses_its_own_clock() -> None:
     stage = Stage()
     (a,) = stage.found("a")
     a.skew_ms = HOUR_MS
@@ -82,7 +82,7 @@ def test_alone_the_own_clock_is_all_there_is() -> None:
     assert clock_warnings(a) == {}
 
 
-def test_a_substituted_clock_goes_on_with_the_own_monotonic_time() -> None:
+def test_the_substituted_time_advances_with_the_monotonic_clock() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     c.skew_ms = HOUR_MS
@@ -93,7 +93,7 @@ def test_a_substituted_clock_goes_on_with_the_own_monotonic_time() -> None:
     assert a.shown("KC2") == b.shown("KC2")
 
 
-def test_a_cut_off_node_goes_on_from_the_time_about_which_clocks_agreed() -> None:
+def test_a_partitioned_node_continues_from_the_last_agreed_time() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     stage.cut("b")
@@ -110,7 +110,7 @@ def test_a_cut_off_node_goes_on_from_the_time_about_which_clocks_agreed() -> Non
 
 
 @pytest.mark.parametrize("skew_ms", [-WALL_MS + HOUR_MS, HOUR_MS])
-def test_alone_a_node_goes_on_by_the_clock_that_it_believed_beside_a_member(skew_ms: int) -> None:
+def test_a_lone_node_keeps_the_offset_that_it_learned_from_a_member(skew_ms: int) -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     b.stop()
@@ -121,12 +121,12 @@ def test_alone_a_node_goes_on_by_the_clock_that_it_believed_beside_a_member(skew
     a.stop()
     stage.pass_ms(10_000)
     assert abs(minted_ms(b, "KB2") - wall_ms(stage)) < 1_000
-    b.skew_ms = -HOUR_MS // 2  # A person has set it.
+    b.skew_ms = -HOUR_MS // 2  # An operator sets the clock.
     stage.pass_ms(1_000)
     assert minted_ms(b, "KB3") == wall_ms(stage) - HOUR_MS // 2
 
 
-def test_a_new_node_that_is_alone_forgets_no_exit_by_its_own_clock() -> None:
+def test_a_new_lone_node_expires_no_exit_by_its_own_clock() -> None:
     stage = Stage()
     a = stage.box("a", 1)
     a.skew_ms = 10 * 365 * 24 * HOUR_MS
@@ -141,7 +141,7 @@ def test_a_new_node_that_is_alone_forgets_no_exit_by_its_own_clock() -> None:
     assert a.shown("KA1") == set()
 
 
-def test_two_machines_that_start_with_the_same_wrong_date_forget_no_exit_at_once() -> None:
+def test_two_nodes_with_the_same_wrong_date_do_not_expire_exits_at_once() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     c.exit("KB1")
@@ -154,7 +154,7 @@ def test_two_machines_that_start_with_the_same_wrong_date_forget_no_exit_at_once
     assert a.node.state.stays.marks_of("KB1")
 
 
-def test_after_a_day_without_a_jump_a_node_that_is_alone_believes_its_clock() -> None:
+def test_a_lone_node_trusts_its_clock_after_a_day_without_a_jump() -> None:
     stage = Stage()
     _, b = stage.found("a", "b")
     stage.boxes["a"].stop()
@@ -167,8 +167,8 @@ def test_after_a_day_without_a_jump_a_node_that_is_alone_believes_its_clock() ->
     assert minted_ms(b, "KB2") == wall_ms(stage) + HOUR_MS
 
 
-def test_a_clock_behind_its_own_record_is_not_believed() -> None:
-    """As that of a computer whose clock has no battery."""
+def test_a_clock_behind_the_stored_events_is_not_trusted() -> None:
+    """This happens on a computer whose clock has no battery."""
     stage = Stage()
     (a,) = stage.found("a")
     last_ms = minted_ms(a, "KA1")
@@ -185,8 +185,8 @@ def test_a_clock_behind_its_own_record_is_not_believed() -> None:
     assert clock_warnings(a) == {}
 
 
-def test_of_two_clocks_that_differ_neither_is_reason_to_forget_an_exit() -> None:
-    """The machine with the wrong date has been running for longer, so that date is believed."""
+def test_no_exit_expires_while_two_clocks_disagree() -> None:
+    """The machine with the wrong date has been running for longer, so that date is used."""
     stage = Stage()
     a, b = stage.found("a", "b")
     a.exit("KA1")
@@ -203,7 +203,7 @@ def test_of_two_clocks_that_differ_neither_is_reason_to_forget_an_exit() -> None
         assert box.node.state.stays.marks_of("KA1")
 
 
-def test_a_new_node_with_a_wrong_date_forgets_no_exit_of_the_record_that_it_meets() -> None:
+def test_a_new_node_with_a_wrong_date_expires_no_exit_of_the_lot_that_it_joins() -> None:
     """No clock has ever agreed with its own, and its own disk was empty."""
     stage = Stage()
     (a,) = stage.found("a")
@@ -223,8 +223,8 @@ def test_a_new_node_with_a_wrong_date_forgets_no_exit_of_the_record_that_it_meet
         assert box.node.state.stays.marks_of("KA1")
 
 
-def test_an_exit_of_just_now_is_not_old_when_a_slow_clock_is_put_right() -> None:
-    """Its mark still ends what another node may record of the same request."""
+def test_a_recent_exit_does_not_expire_when_a_slow_clock_is_corrected() -> None:
+    """Its mark must still close a duplicate of the same request from another node."""
     stage = Stage()
     boxes = [stage.box("a", 0xA), stage.box("b", 0xB)]
     for box in boxes:
@@ -242,7 +242,7 @@ def test_an_exit_of_just_now_is_not_old_when_a_slow_clock_is_put_right() -> None
     assert mark[CAUSES] == (b"r" * 16,)
 
 
-def test_a_time_from_the_future_moves_no_clock() -> None:
+def test_an_event_from_the_future_does_not_advance_the_local_clock() -> None:
     stage = Stage()
     a, b = stage.found("a", "b", gates=1)
     b.stop()
@@ -264,8 +264,8 @@ def test_a_time_from_the_future_moves_no_clock() -> None:
     assert a.shown("KC1") == {back.dot}
 
 
-def test_heartbeats_that_come_a_minute_late_do_not_make_a_clock_look_slow() -> None:
-    """As a node that was paused finds them in its sockets."""
+def test_heartbeats_delayed_by_a_minute_cause_no_clock_warning() -> None:
+    """A paused node finds such heartbeats in its sockets."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     stage.flows = False
@@ -279,7 +279,7 @@ def test_heartbeats_that_come_a_minute_late_do_not_make_a_clock_look_slow() -> N
 
 @pytest.fixture
 def behind() -> Box:
-    """A node that is alone, with a clock that has lost a year. A list tells of yesterday."""
+    """A lone node whose clock is a year slow. The tests import rows from yesterday."""
     stage = Stage()
     box = stage.found("a")[0]
     box.skew_ms = -365 * 24 * HOUR_MS
@@ -287,55 +287,55 @@ def behind() -> Box:
     return box
 
 
-def listed(box: Box, *, left: bool) -> None:
+def import_row(box: Box, *, left: bool) -> None:
     came_ms = wall_ms(box.stage) - 24 * HOUR_MS
     row = ImportRow(1, "KA1", 1, came_ms, b"l" * 16, came_ms + HOUR_MS if left else None)
     box.ask(ImportRows((row,)), ImportResult)
 
 
-def test_an_old_exit_of_a_list_ends_no_stay_that_a_slow_clock_has_dated(behind: Box) -> None:
+def test_an_old_imported_exit_does_not_close_a_stay_stamped_by_a_slow_clock(behind: Box) -> None:
     entered = behind.track("KA1")
-    listed(behind, left=True)
+    import_row(behind, left=True)
     assert behind.shown("KA1") == {entered}
 
 
 @pytest.mark.parametrize("left", [False, True])
-def test_a_list_brings_no_car_back_whose_exit_a_slow_clock_has_dated(
+def test_an_import_does_not_revive_a_car_whose_exit_was_stamped_by_a_slow_clock(
     behind: Box, left: bool
 ) -> None:
     behind.track("KA1")
     exited = behind.exit("KA1")
-    listed(behind, left=left)
+    import_row(behind, left=left)
     assert behind.shown("KA1") == set()
     assert [dot_of(mark) for mark in behind.node.state.stays.marks_of("KA1")] == [exited]
 
 
-def test_an_exit_of_a_list_from_before_the_last_one_is_known_already(behind: Box) -> None:
+def test_an_imported_exit_older_than_the_last_exit_is_skipped(behind: Box) -> None:
     behind.skew_ms = 0
     behind.stage.pass_ms(3_000)
     behind.track("KA1")
     exited = behind.exit("KA1")
     behind.skew_ms = -365 * 24 * HOUR_MS
     behind.stage.pass_ms(1_000)
-    listed(behind, left=True)
+    import_row(behind, left=True)
     assert [dot_of(mark) for mark in behind.node.state.stays.marks_of("KA1")] == [exited]
 
 
 @pytest.mark.parametrize("left", [False, True])
-def test_what_a_list_tells_has_its_own_time_when_a_slow_clock_is_put_right(
+def test_an_imported_row_gets_its_own_time_when_a_slow_clock_is_corrected(
     behind: Box, left: bool
 ) -> None:
-    listed(behind, left=left)
-    told_ms = wall_ms(behind.stage) - 24 * HOUR_MS
+    import_row(behind, left=left)
+    imported_ms = wall_ms(behind.stage) - 24 * HOUR_MS
     behind.stage.pass_ms(3_000)
     behind.skew_ms = 0
     behind.stage.pass_ms(5_000)
     stays = behind.node.state.stays
     (record,) = stays.marks_of("KA1") if left else stays.visible("KA1")
-    assert abs(physical_ms(record[TIME]) - told_ms - left * HOUR_MS) < 10_000
+    assert abs(physical_ms(record[TIME]) - imported_ms - left * HOUR_MS) < 10_000
 
 
-def test_a_car_of_a_list_that_a_slow_clock_has_dated_is_read_as_a_new_one(behind: Box) -> None:
-    listed(behind, left=False)
+def test_reading_an_imported_car_stamped_by_a_slow_clock_is_a_new_entry(behind: Box) -> None:
+    import_row(behind, left=False)
     behind.stage.pass_ms(500)
     assert behind.ask(Track("KA1", 1, None), Entry).warnings == ("missed_exit",)

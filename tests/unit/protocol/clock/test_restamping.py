@@ -1,4 +1,4 @@
-"""Entries and exits with the time of a wrong clock get the right one, and stay what they are."""
+"""Restamping: entries and exits from a wrong clock get the correct time and keep their meaning."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ REQUEST = b"r" * 16
 
 
 def wall_ms(stage: Stage) -> int:
-    """What a right clock shows."""
+    """The true wall time."""
     return WALL_MS + stage.mono_ms
 
 
@@ -46,7 +46,7 @@ def since_ms(box: Box, plate: str) -> int:
 def wrong_from_boot(
     stage: Stage, skew_ms: int, *, running_ms: int = 0, **settings: object
 ) -> tuple[Box, Box]:
-    """A node that has run for a while, and a new machine out of its reach whose clock is wrong."""
+    """A running node, and a new node with a wrong clock that is partitioned from it."""
     (a,) = stage.found("a", gates=1)
     stage.pass_ms(running_ms)
     b = stage.box("b", 2, gates=1, **settings)
@@ -57,13 +57,13 @@ def wrong_from_boot(
     return a, b
 
 
-def meet(stage: Stage) -> None:
+def heal_and_sync(stage: Stage) -> None:
     stage.heal()
     stage.pass_ms(10_000)
 
 
-def test_a_car_whose_client_asked_before_the_daemon_was_there_gets_its_right_time() -> None:
-    """It came eight seconds before, and the daemon recorded it by a wrong clock."""
+def test_a_request_made_before_the_daemon_started_is_restamped_to_its_true_time() -> None:
+    """The car entered eight seconds before the daemon recorded it with a wrong clock."""
     stage = Stage()
     (a,) = stage.found("a", gates=1)
     came_ms, asked_ms = wall_ms(stage), stage.mono_ms
@@ -76,12 +76,12 @@ def test_a_car_whose_client_asked_before_the_daemon_was_there_gets_its_right_tim
     stage.pass_ms(6_000)
     assert since_ms(b, "KB1") < came_ms - HOUR_MS // 2
     b.skew_ms = 0
-    meet(stage)
+    heal_and_sync(stage)
     assert 0 <= since_ms(b, "KB1") - came_ms <= LATE_MS
     assert since_ms(a, "KB1") == since_ms(b, "KB1")
 
 
-def test_a_clock_that_is_put_right_takes_its_entries_and_exits_along() -> None:
+def test_correcting_a_clock_restamps_its_entries_and_exits() -> None:
     for skew_ms in (TEN_YEARS_MS, HOUR_MS, -HOUR_MS, -21 * 24 * HOUR_MS):
         stage = Stage()
         a, b = wrong_from_boot(stage, skew_ms)
@@ -96,18 +96,18 @@ def test_a_clock_that_is_put_right_takes_its_entries_and_exits_along() -> None:
         assert b.shown("KB2") == set()
         again = b.ask(Track("KB1", 1, REQUEST), Entry)
         assert (again.dot, again.time) == (first.dot, came_ms)
-        meet(stage)
+        heal_and_sync(stage)
         assert since_ms(a, "KB1") == came_ms
         assert a.shown("KB2") == set()
         left = a.ask(RecordExit("KB1", 1, None), Exit)
         assert left.stay_s == (wall_ms(stage) - came_ms) / 1_000
         assert a.node.state.root() == b.node.state.root()
-        told = [(line.plate, dict(line.detail)["what"]) for line in b.lines("redated")]
-        assert sorted(told) == [("KB1", "entry"), ("KB2", "exit")]
+        restamped = [(line.plate, dict(line.detail)["what"]) for line in b.lines("redated")]
+        assert sorted(restamped) == [("KB1", "entry"), ("KB2", "exit")]
 
 
-def test_a_daemon_that_was_restarted_mends_what_it_recorded_before() -> None:
-    """Only the clock was wrong, and the machine has not been started again."""
+def test_a_restarted_daemon_restamps_the_events_of_its_earlier_run() -> None:
+    """The machine has not rebooted, so its monotonic clock is still valid."""
     for skew_ms in (TEN_YEARS_MS, HOUR_MS, -HOUR_MS, -21 * 24 * HOUR_MS):
         stage = Stage()
         a, b = wrong_from_boot(stage, skew_ms, boot="first")
@@ -128,13 +128,13 @@ def test_a_daemon_that_was_restarted_mends_what_it_recorded_before() -> None:
         assert b.shown("KB2") == set()
         moved = [lines for batch in b.batches for lines in batch.journal_moved]
         assert len(moved) == len({lines.first for lines in moved})
-        meet(stage)
+        heal_and_sync(stage)
         assert since_ms(a, "KB1") == came_ms
         assert a.node.state.root() == b.node.state.root()
 
 
-def test_what_was_recorded_before_the_machine_was_started_again_keeps_its_time() -> None:
-    """Its monotonic clock has begun anew, and says nothing of that time."""
+def test_events_from_before_a_reboot_keep_their_times() -> None:
+    """The monotonic clock was reset, so the true time of those events is unknown."""
     stage = Stage()
     _, b = wrong_from_boot(stage, HOUR_MS, boot="first")
     b.track("KB1")
@@ -148,8 +148,8 @@ def test_what_was_recorded_before_the_machine_was_started_again_keeps_its_time()
     assert since_ms(b, "KB1") == shown_ms
 
 
-def heard_from_the_future(stage: Stage) -> tuple[Box, Box]:
-    """The clock of a runs an hour behind. For a moment it hears b, which a car has left."""
+def with_an_exit_from_the_future(stage: Stage) -> tuple[Box, Box]:
+    """Node a's clock is an hour slow. It connects to b just long enough to receive an exit."""
     a = stage.box("a", 1, gates=1)
     a.skew_ms = -HOUR_MS
     a.start()
@@ -169,20 +169,20 @@ def heard_from_the_future(stage: Stage) -> tuple[Box, Box]:
     return a, b
 
 
-def test_a_list_brings_a_car_back_whose_exit_lies_ahead_of_the_wrong_clock() -> None:
+def test_an_import_reenters_a_car_whose_exit_is_ahead_of_the_slow_local_clock() -> None:
     stage = Stage()
-    a, b = heard_from_the_future(stage)
+    a, b = with_an_exit_from_the_future(stage)
     came_ms = wall_ms(stage) - 10_000
     a.ask(ImportRows((ImportRow(1, "KB1", 1, came_ms, REQUEST, None),)), ImportResult)
     stage.pass_ms(20_000)
     a.skew_ms = 0
     stage.pass_ms(5_000)
     assert since_ms(a, "KB1") == came_ms
-    meet(stage)
+    heal_and_sync(stage)
     assert since_ms(b, "KB1") == came_ms
 
 
-def test_an_exit_that_is_told_some_seconds_ahead_of_a_wrong_clock_gets_its_own_time() -> None:
+def test_an_exit_with_a_given_time_just_ahead_of_a_slow_clock_gets_that_time() -> None:
     """The car has come back at another node meanwhile."""
     stage = Stage()
     a, b = wrong_from_boot(stage, -30_000)
@@ -193,7 +193,7 @@ def test_an_exit_that_is_told_some_seconds_ahead_of_a_wrong_clock_gets_its_own_t
     stage.pass_ms(20_000)
     b.skew_ms = 0
     stage.pass_ms(5_000)
-    meet(stage)
+    heal_and_sync(stage)
     assert a.shown("KB1") == b.shown("KB1") == {came}
 
 
@@ -207,24 +207,24 @@ def test_an_exit_with_a_given_time_is_repaired_after_a_second_wrong_clock() -> N
     came = a.track("KB1")
     b.skew_ms = 0
     stage.pass_ms(20_000)
-    meet(stage)
+    heal_and_sync(stage)
     assert a.shown("KB1") == b.shown("KB1") == {came}
 
 
-def test_a_time_that_a_person_has_told_is_not_that_of_the_wrong_clock() -> None:
+def test_an_explicitly_given_time_is_not_restamped() -> None:
     stage = Stage()
     _, b = wrong_from_boot(stage, HOUR_MS)
-    told_ms = wall_ms(stage) - 2 * HOUR_MS
-    b.ask(Track("KB1", 1, None, told_ms), Entry)
+    given_ms = wall_ms(stage) - 2 * HOUR_MS
+    b.ask(Track("KB1", 1, None, given_ms), Entry)
     b.track("KB2")
     came_ms = wall_ms(stage)
     b.skew_ms = 0
     stage.pass_ms(5_000)
-    assert since_ms(b, "KB1") == told_ms
+    assert since_ms(b, "KB1") == given_ms
     assert since_ms(b, "KB2") == came_ms
 
 
-def test_a_new_machine_believes_the_others_and_mends_its_record_at_once() -> None:
+def test_a_new_node_adopts_the_cluster_time_and_restamps_its_events_at_once() -> None:
     """Its own clock is still wrong."""
     stage = Stage()
     a, b = wrong_from_boot(stage, TEN_YEARS_MS)
@@ -232,11 +232,11 @@ def test_a_new_machine_believes_the_others_and_mends_its_record_at_once() -> Non
     came_ms = wall_ms(stage)
     b.track("KB1")
     a.track("KA1")
-    meet(stage)
+    heal_and_sync(stage)
     assert since_ms(a, "KB1") == since_ms(b, "KB1") == came_ms
 
 
-def test_a_car_comes_back_although_its_exit_lies_in_the_future() -> None:
+def test_a_car_can_reenter_although_its_exit_is_dated_in_the_future() -> None:
     stage = Stage()
     a, b = wrong_from_boot(stage, TEN_YEARS_MS)
     b.track("KB1")
@@ -244,7 +244,7 @@ def test_a_car_comes_back_although_its_exit_lies_in_the_future() -> None:
     stage.heal()
     while not a.node.state.stays.marks_of("KB1"):
         stage.pass_ms(100)
-    b.stop()  # For good: no node will ever mend what it made.
+    b.stop()  # Permanently, so it never restamps its events.
     assert not b.lines("redated")
     assert a.node.state.stays.marks_of("KB1")
     back = a.ask(Track("KB1", 1, None), Entry)
@@ -257,7 +257,7 @@ def test_a_car_comes_back_although_its_exit_lies_in_the_future() -> None:
     assert a.shown("KB9")
 
 
-def test_a_plate_that_is_corrected_just_after_the_clock_keeps_the_time_of_its_car() -> None:
+def test_a_plate_corrected_just_after_a_clock_correction_keeps_its_entry_time() -> None:
     stage = Stage()
     _, b = wrong_from_boot(stage, 24 * HOUR_MS)
     came_ms = wall_ms(stage)
@@ -271,7 +271,7 @@ def test_a_plate_that_is_corrected_just_after_the_clock_keeps_the_time_of_its_ca
     assert abs(since_ms(b, "KB9") - came_ms) < 1_000
 
 
-def test_what_was_recorded_anew_by_a_wrong_clock_gets_its_own_time_back() -> None:
+def test_events_restamped_by_a_wrong_clock_are_restamped_back() -> None:
     stage = Stage()
     (a,) = stage.found("a")
     came_ms = wall_ms(stage)
@@ -289,7 +289,7 @@ def test_what_was_recorded_anew_by_a_wrong_clock_gets_its_own_time_back() -> Non
 
 
 @pytest.mark.parametrize("is_late", [False, True])
-def test_a_plate_that_another_node_corrects_gets_the_right_time_with_its_entry(
+def test_a_plate_corrected_on_another_node_is_restamped_with_its_entry(
     is_late: bool,
 ) -> None:
     stage = Stage()
@@ -311,8 +311,9 @@ def test_a_plate_that_another_node_corrects_gets_the_right_time_with_its_entry(
         assert abs(since_ms(box, "KA9") - came_ms) < 1_000
 
 
-def test_what_a_disk_that_was_set_back_gets_from_members_keeps_its_time() -> None:
-    """The machine starts in 1970. The exit has the old id of its node, but is of an earlier run."""
+def test_events_that_a_restored_disk_receives_from_members_keep_their_times() -> None:
+    """The machine starts in 1970. The exit has the old id of its node, but is from an earlier
+    run."""
     stage = Stage()
     a, b = stage.found("a", "b", gates=1)
     b.track("KB1")
@@ -328,15 +329,15 @@ def test_what_a_disk_that_was_set_back_gets_from_members_keeps_its_time() -> Non
     b.skew_ms = HOUR_MS - WALL_MS
     b.start(knows=["a"])
     stage.pass_ms(5_000)
-    meet(stage)
+    heal_and_sync(stage)
     assert a.shown("KB1") == b.shown("KB1") == {came}
 
 
 @pytest.mark.parametrize("skew_ms", [TEN_YEARS_MS, -HOUR_MS])
-def test_a_plate_that_is_corrected_beside_an_old_member_keeps_the_time_of_its_car(
+def test_a_plate_corrected_while_an_old_member_is_present_keeps_its_entry_time(
     skew_ms: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """The clock has just been put right, and the entry has not been recorded anew yet."""
+    """The clock has just been corrected, and the entry is not restamped yet."""
     monkeypatch.setattr(NodeContext, "common_level", lambda _: FIRST_LEVEL)
     stage = Stage()
     _, b = wrong_from_boot(stage, skew_ms)
@@ -349,8 +350,8 @@ def test_a_plate_that_is_corrected_beside_an_old_member_keeps_the_time_of_its_ca
     assert abs(since_ms(b, "KA9") - came_ms) < 1_000
 
 
-def test_a_removal_by_a_clock_that_was_behind_is_remembered_as_of_its_right_time() -> None:
-    """Else its mark goes at once, and no longer hides the same request in another record."""
+def test_a_removal_made_with_a_slow_clock_is_restamped() -> None:
+    """Otherwise its mark expires at once, and no longer hides a duplicate from another replica."""
     stage = Stage()
     _, b = wrong_from_boot(stage, -TEN_YEARS_MS)
     b.track("KB1", REQUEST)
@@ -361,9 +362,9 @@ def test_a_removal_by_a_clock_that_was_behind_is_remembered_as_of_its_right_time
     assert abs(physical_ms(max(map(marked_at, marks))) - wall_ms(stage)) <= 5_000
 
 
-def corrected_out_of_reach(skew_ms: int, **settings: object) -> tuple[Stage, Box, Box, int]:
-    """A car came in at b by a wrong clock. Then a was cut off, and has corrected the plate. Returns
-    the stage, both nodes, and the right time of the entry."""
+def corrected_in_a_partition(skew_ms: int, **settings: object) -> tuple[Stage, Box, Box, int]:
+    """A car enters at b, whose clock is wrong. Node a is then partitioned and corrects the plate.
+    Returns the cluster, both nodes, and the true time of the entry."""
     stage = Stage()
     a, b = wrong_from_boot(stage, skew_ms, running_ms=60_000, **settings)
     came_ms = wall_ms(stage)
@@ -382,10 +383,10 @@ def corrected_out_of_reach(skew_ms: int, **settings: object) -> tuple[Stage, Box
 @pytest.mark.parametrize("skew_ms", [HOUR_MS, -HOUR_MS])
 @pytest.mark.parametrize("is_corrected_twice", [False, True])
 @pytest.mark.parametrize("way", ["snapshot", "new id", "restart"])
-def test_a_corrected_plate_gets_the_right_time_however_its_node_hears_of_it(
+def test_a_corrected_plate_is_restamped_after_a_snapshot_a_new_id_or_a_restart(
     skew_ms: int, is_corrected_twice: bool, way: str
 ) -> None:
-    stage, a, b, came_ms = corrected_out_of_reach(skew_ms, log_events_max=20)
+    stage, a, b, came_ms = corrected_in_a_partition(skew_ms, log_events_max=20)
     if is_corrected_twice:
         b.ask(Correct("KB1", "KA9", None), Change)
     if way == "snapshot":
@@ -395,17 +396,17 @@ def test_a_corrected_plate_gets_the_right_time_however_its_node_hears_of_it(
     elif way == "new id":
         a.start()
         stage.pass_ms(5_000)
-    else:  # The node has the right entry on its disk, and ends before it has looked at it.
+    else:  # The node saves the restamped entry, and restarts before it has processed it.
         a.give(b, *sorted(b.minted))
         a.start()
-    meet(stage)
+    heal_and_sync(stage)
     assert a.heard("snapshot_joined") or way != "snapshot"
     for box in (a, b):
         assert abs(since_ms(box, "KA9") - came_ms) < 1_000
 
 
 def test_a_corrected_plate_follows_the_last_of_two_times_that_arrive_together() -> None:
-    """The node of the entry has believed a wrong clock for some seconds."""
+    """The node of the entry has used a wrong clock for some seconds."""
     stage = Stage()
     a, b = stage.found("a", "b", gates=1)
     came_ms = wall_ms(stage)
@@ -417,7 +418,7 @@ def test_a_corrected_plate_follows_the_last_of_two_times_that_arrive_together() 
         (stay,) = replica.state.stays.visible("KB1")
         replica.mint_at(restamped_entry(stay), from_ms(came_ms - skew_ms))
         b.tick()
-    meet(stage)
+    heal_and_sync(stage)
     for box in (a, b):
         assert abs(since_ms(box, "KA9") - came_ms) < 1_000
 
@@ -443,18 +444,18 @@ def test_an_unmatched_exit_is_listed_once_and_at_the_right_time() -> None:
     ]
 
 
-def test_a_setting_from_the_future_gives_way_to_the_next() -> None:
+def test_a_setting_dated_in_the_future_is_overridden_by_the_next_write() -> None:
     stage = Stage()
     a, b = wrong_from_boot(stage, TEN_YEARS_MS)
     b.ask(SetSpaces(50, None), Change)
-    meet(stage)
+    heal_and_sync(stage)
     a.ask(SetSpaces(70, None), Change)
     stage.pass_ms(1_000)
     assert a.node.state.metadata.spaces == b.node.state.metadata.spaces == 70
     assert a.ask(Track("KA1", 1, None), Entry).time == wall_ms(stage)
 
 
-def test_lines_of_the_journal_from_1970_get_their_right_times_before_old_lines_go() -> None:
+def test_journal_lines_from_1970_are_corrected_before_retention_deletes_old_lines() -> None:
     stage = Stage()
     (a,) = stage.found("a")
     a.stop(keep=False)
@@ -475,7 +476,7 @@ def test_lines_of_the_journal_from_1970_get_their_right_times_before_old_lines_g
     assert forgets.index(True) > [bool(move) for move in moves].index(True)
 
 
-def test_what_a_second_wrong_clock_has_dated_anew_is_mended_after_a_restart() -> None:
+def test_events_restamped_by_a_second_wrong_clock_are_corrected_after_a_restart() -> None:
     stage = Stage()
     _, b = wrong_from_boot(stage, HOUR_MS, boot="first")
     came_ms = wall_ms(stage)
@@ -490,7 +491,7 @@ def test_what_a_second_wrong_clock_has_dated_anew_is_mended_after_a_restart() ->
     assert since_ms(b, "KB1") == came_ms
 
 
-def test_a_late_entry_of_a_wrong_clock_gets_its_right_time_under_its_corrected_plate() -> None:
+def test_a_delayed_entry_from_a_wrong_clock_is_restamped_under_its_corrected_plate() -> None:
     stage = Stage()
     _, b = wrong_from_boot(stage, HOUR_MS)
     b.submit(Track("KB1", 1, b"r" * 16, None, b.now.mono_ms - 300_000))
@@ -501,7 +502,7 @@ def test_a_late_entry_of_a_wrong_clock_gets_its_right_time_under_its_corrected_p
     assert since_ms(b, "KB7") == came_ms
 
 
-def test_nothing_is_recorded_anew_when_members_agree_with_a_clock_before_and_after_a_step() -> None:
+def test_nothing_is_restamped_if_a_clock_is_within_tolerance_before_and_after_a_step() -> None:
     """The clock is 3 s ahead, and then 3 s behind: the entry would move before the exit."""
     stage = Stage()
     a, _, c = stage.found("a", "b", "c", gates=1)
