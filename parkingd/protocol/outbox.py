@@ -234,7 +234,7 @@ def _while_failing(outcome: Outcome, *, is_read: bool) -> Outcome:
 
 def draining() -> Failure:
     """The response to a write while this node is leaving."""
-    return Failure(ErrorCode.DRAINING, "this node is leaving", "ask another node")
+    return Failure(ErrorCode.DRAINING, "this node is leaving", "try another node")
 
 
 def storage_failure(*, recorded: bool) -> Failure:
@@ -244,5 +244,5 @@ def storage_failure(*, recorded: bool) -> Failure:
         reason += ": this will be recorded if it recovers"
     else:
         reason += ": nothing was recorded"
-    hint = "repeat it with the same --request-id, here or on another node"
+    hint = "retry with the same --request-id, here or on another node"
     return Failure(ErrorCode.STORAGE_FAILED, reason, hint)

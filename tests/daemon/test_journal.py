@@ -54,7 +54,7 @@ def test_a_reader_resumes_after_a_restart_and_expired_events_are_deleted_at_star
 
     for nonsense, said in (
         ({"after": "x"}, "after is not an integer"),
-        ({"types": ["parked"]}, "no event is of type 'parked'"),
+        ({"types": ["parked"]}, "unknown event type 'parked'"),
         ({"plate": "?"}, "plate is not a plate"),
         ({b"\xff": 1}, "unknown argument"),
     ):

@@ -76,21 +76,21 @@ COUNT: Final = "count"
 LIKELY: Final = "likely"
 
 RULES: Final = {rule.key: rule for rule in (
-    Rule(APART_KEY, "apart", "what nodes do that cannot hear each other",
+    Rule(APART_KEY, "apart", "how nodes admit cars during a partition",
          {"admit": "a node admits cars while it shows a free space",
-          SHARE: "it keeps a share of the free spaces for members that it cannot hear"},
+          SHARE: "it reserves a share of the free spaces for unreachable members"},
          default="admit"),
     # With half the default, a camera that corrects itself late makes a second entry. With double,
     # a car that turns round at once, and was not read when it left, is not seen to come back.
-    Rule(REREAD, "reread-seconds", "how long a second reading is the same car", range(3_600 + 1),
+    Rule(REREAD, "reread-seconds", "how long a reread counts as the same car", range(3_600 + 1),
          default=10, about_value="Seconds; 0: off"),
-    Rule(POLICY, "policy", "how misread plates are taken",
-         {"soft": "a car that is inside by the record is admitted if a similar plate has left",
+    Rule(POLICY, "policy", "how misread plates are handled",
+         {"soft": "a car that is recorded as inside is admitted if a similar plate has left",
           STRICT: "it is denied"},
          default="soft", about_value="The policy"),
-    Rule(COUNT, "count", "what the number of cars inside is made of",
-         {"listed": "the cars of the list",
-          LIKELY: "cars that left under a misread plate or none are gone"},
+    Rule(COUNT, "count", "how the cars inside are counted",
+         {"listed": "all cars that are recorded as inside",
+          LIKELY: "excludes cars that probably left with a misread or unread plate"},
          default="listed"),
 )}  # fmt: skip
 

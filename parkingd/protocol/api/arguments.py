@@ -38,7 +38,7 @@ class Number(NamedTuple):
     def check(self, value: object, where: str) -> int:
         """Raises UsageError."""
         if type(value) is not int or not self.low <= value <= self.high:
-            raise UsageError(f"{where} is not an integer of {self.low} to {self.high}")
+            raise UsageError(f"{where} is not an integer from {self.low} to {self.high}")
         return value
 
 
@@ -50,7 +50,7 @@ class Choice(NamedTuple):
     def check(self, value: object, where: str) -> str:
         """Raises UsageError."""
         if not isinstance(value, str) or value not in self.words:
-            raise UsageError(f"{where} is none of {', '.join(self.words)}")
+            raise UsageError(f"{where} is not one of {', '.join(self.words)}")
         return value
 
 
@@ -99,7 +99,7 @@ def nonempty_text(length_max: int) -> Text:
 
     def check(value: object, where: str) -> str:
         if not isinstance(value, str) or not 1 <= len(value) <= length_max:
-            raise UsageError(f"{where} is not a text of 1 to {length_max} characters")
+            raise UsageError(f"{where} is not a string of 1 to {length_max} characters")
         return value
 
     return Text(1, length_max, check)
@@ -108,14 +108,14 @@ def nonempty_text(length_max: int) -> Text:
 def check_text(value: object, where: str, length_max: int = RAW_LENGTH_MAX) -> str:
     """At most ``length_max`` characters."""
     if not isinstance(value, str) or len(value) > length_max:
-        raise UsageError(f"{where} is not a text of at most {length_max} characters")
+        raise UsageError(f"{where} is not a string of at most {length_max} characters")
     return value
 
 
 def check_list(value: object, length_max: int, where: str) -> list[object]:
     """At most ``length_max`` items, which are not checked yet."""
     if not isinstance(value, list) or len(value) > length_max:
-        raise UsageError(f"{where} is not a list of at most {length_max}")
+        raise UsageError(f"{where} is not a list of at most {length_max} items")
     return value
 
 
@@ -137,7 +137,7 @@ def _plate(value: object, where: str) -> str:
 def _normalised_plate(value: object, where: str) -> str:
     plate = normalise_plate(check_text(value, where))
     if plate is None:
-        raise UsageError(f"{where} is not a plate: 1 to 16 letters or digits")
+        raise UsageError(f"{where} is not a plate: expected 1 to 16 letters or digits")
     return plate
 
 
@@ -149,7 +149,7 @@ def _label(value: object, length_max: int, refusal: str) -> str:
     """Printable words with one space between them."""
     name = " ".join(value.split()) if isinstance(value, str) else None
     if name is None or len(name) > length_max or not name.isprintable():
-        raise UsageError(f"{refusal} of at most {length_max} letters")
+        raise UsageError(f"{refusal} of at most {length_max} printable characters")
     return name
 
 
@@ -160,12 +160,12 @@ def _group(value: object, where: str) -> str:
 def _named_group(value: object, where: str) -> str:
     group = _group(value, where)
     if not group:
-        raise UsageError(f"{where} has no letters", "name the group")
+        raise UsageError(f"{where} is empty", "name the group")
     return group
 
 
 def _gate_name(value: object, where: str) -> str:
-    name = _label(value, NAME_OF_GATE_MAX, f"{where} is not a text")
+    name = _label(value, NAME_OF_GATE_MAX, f"{where} is not a string")
     if name.isdecimal():
         raise UsageError(f"name_gate: {name} is a number", "add a word, as in 'Gate 1'")
     return name
@@ -198,7 +198,7 @@ def _fence(value: object, where: str) -> FencingToken:
     try:
         return FencingToken(epoch, score, checks.name(parts[2]))
     except WireError:
-        raise UsageError(f"{where} owner is not the name of a node") from None
+        raise UsageError(f"{where} owner is not a valid node name") from None
 
 
 def _event_types(value: object, where: str) -> tuple[str, ...]:
@@ -206,7 +206,7 @@ def _event_types(value: object, where: str) -> tuple[str, ...]:
     for word in words:
         if word not in EVENT_TYPES:
             raise UsageError(
-                f"journal: no event is of type {str(word)[:32]!r}",
+                f"journal: unknown event type {str(word)[:32]!r}",
                 f"the types are {', '.join(EVENT_TYPES)}",
             )
     return tuple(map(str, words))

@@ -36,7 +36,7 @@ def parse_command(
             return _READINGS[name](plate, gate, request, None, asked_ms)
     verb = VERBS.get(name)
     if verb is None:
-        raise UsageError(f"no verb {name!r}", f"this daemon knows: {', '.join(sorted(VERBS))}")
+        raise UsageError(f"unknown verb {name!r}", f"valid verbs: {', '.join(sorted(VERBS))}")
     unread = dict(args)
     fields: Fields = {}
     for argument in verb.arguments:

@@ -468,14 +468,14 @@ _REQUEST: Final = Argument("request", types.REQUEST_ID)
 _PLATE: Final = required("plate", types.PLATE, "The plate, in any spelling")
 _GATE: Final = required("gate", types.GATE, "The number of the gate")
 _READING: Final = (_PLATE._replace(type=types.PLATE._replace(length_min=0)), _GATE, _REQUEST)
-_TIME: Final = Argument("time_ms", types.TIME, "When it happened, if that was earlier")
-_REASON: Final = Argument("reason", types.REASON, "Why, for the record", default="")
+_TIME: Final = Argument("time_ms", types.TIME, "The time of the event, if it is in the past")
+_REASON: Final = Argument("reason", types.REASON, "The reason, for the journal", default="")
 _GROUP: Final = Argument("group", types.GROUP, "The group of known plates", default="")
 LINE_FILTERS: Final = (
     Argument("types", types.TYPES, "Only these types of events", default=()),
     Argument("plate", types.NORMALISED_PLATE, "Only lines about this plate"),
 )
-_LIST_LEVEL: Final = Level(2, "a member of version 0.1.0 does not know the list")
+_LIST_LEVEL: Final = Level(2, "a member of version 0.1.0 does not support the list")
 
 
 def _setting(
@@ -490,7 +490,7 @@ def _setting(
     register, if the command serves several."""
     value = arguments[-1].type
     old = value if isinstance(value, Choice) else Number(0, SPACES_MAX)
-    current = Argument("current", old, "Change it only if this is the value now")
+    current = Argument("current", old, "Change the setting only if it has this value")
     arguments = (*arguments, current, _REASON, _REQUEST)
     prepare = None if key is None else lambda fields: fields | {"key": key}
     return Verb(
@@ -508,8 +508,8 @@ def _setting(
 
 def _threshold(name: str, key: str, about: str) -> Verb:
     percent = Number(1, registers.PERCENT_MAX)
-    at = required("percent", percent, "From this part of the spaces on")
-    clear = Argument("clear", percent, "Until less than this part is taken")
+    at = required("percent", percent, "The occupancy, in percent, at which the state starts")
+    clear = Argument("clear", percent, "The percentage below which the state ends")
     return _setting(name, SetThreshold, about, at, clear, key=key)
 
 
@@ -522,7 +522,7 @@ def _rule(rule: registers.Rule) -> Verb:
 
 def _prepare_remove(fields: Fields) -> Fields:
     if fields["dot"] is not None and fields["exit"] is not None:
-        raise UsageError("remove: dot and exit exclude each other")
+        raise UsageError("remove: dot and exit are mutually exclusive")
     return fields
 
 
@@ -544,26 +544,26 @@ VERBS: Final = {verb.name: verb for verb in (
     Verb("enter", AskToEnter, "Ask whether a car may come in", "Decision", _LANES,
          (*_READING, Argument("seen", types.FENCE, "The greatest fence that the barrier has seen")),
          changes=True),
-    Verb("track", Track, "Record a car that came in; never refused for want of room", "Entry",
+    Verb("track", Track, "Record a car that came in; accepted even if the lot is full", "Entry",
          _LANES, (*_READING, _TIME), changes=True),
     Verb("exit", RecordExit, "Record a car that left", "Exit", _LANES, (*_READING, _TIME),
          changes=True),
-    Verb("import_rows", ImportRows, "Record cars of the past; a row that comes again is skipped",
+    Verb("import_rows", ImportRows, "Import past entries and exits; duplicate rows are skipped",
          "ImportResult", _OPERATORS, (required("rows", IMPORT_ROWS, "The cars"),), changes=True),
-    Verb("correct", Correct, "Give a car that is inside another plate", "Change", _OPERATORS,
+    Verb("correct", Correct, "Correct the plate of a car that is inside", "Change", _OPERATORS,
          (required("old", types.PLATE, "The plate that was read", "old_plate"),
-          required("new", types.PLATE, "The plate that it has", "new_plate"), _REQUEST),
+          required("new", types.PLATE, "The correct plate", "new_plate"), _REQUEST),
          changes=True),
-    Verb("correct_to_exit", CorrectToExit, "Say that the last entry of a car was its exit", "Exit",
+    Verb("correct_to_exit", CorrectToExit, "Turn the last entry of a car into an exit", "Exit",
          _OPERATORS, (_PLATE, _REQUEST), changes=True),
-    Verb("remove", Remove, "Take a car out of the record that is not there", "Change", _OPERATORS,
+    Verb("remove", Remove, "Remove a car that is no longer in the lot", "Change", _OPERATORS,
          (_PLATE, Argument("dot", types.DOT, "Only this stay"),
-          Argument("exit", types.DOT, "The exit that it belongs to"), _REASON, _REQUEST),
+          Argument("exit", types.DOT, "The unmatched exit of this car"), _REASON, _REQUEST),
          changes=True, prepare=_prepare_remove),
-    Verb("forget_plate", ForgetPlate, "Take a plate out of the record of the past", "Change",
+    Verb("forget_plate", ForgetPlate, "Erase a plate from the history", "Change",
          _OPERATORS, (_PLATE,), changes=True,
          level=Level(2, "a member of version 0.1.0 would keep the plate")),
-    Verb("vehicles", ReadVehicles, "Every car inside", "VehicleList", _READERS,
+    Verb("vehicles", ReadVehicles, "List the cars inside", "VehicleList", _READERS,
          (Argument("longest", Number(1, 1_000)),)),
     Verb("where", Where, "Whether a car is inside, and since when", "Vehicle", _READERS, (_PLATE,)),
     Verb("conflicts", ReadConflicts, "Plates that are inside more than once", "ConflictList",
@@ -572,24 +572,24 @@ VERBS: Final = {verb.name: verb for verb in (
          (Argument("dot", types.DOT),)),
 
     # The lot and its settings.
-    Verb("lot", ReadLot, "Spaces, cars inside, state", "Lot", ROLES),
+    Verb("lot", ReadLot, "The spaces, occupancy and state of the lot", "Lot", ROLES),
     Verb("gates", ReadGates, "Which node serves which gate", "GateList", ROLES, needs_quorum=False),
     Verb("settings", ReadSettings, "The settings of the lot", "SettingList", _READERS),
     _setting("set_spaces", SetSpaces, "Set the number of spaces",
              required("spaces", Number(1, SPACES_MAX), "Spaces of the lot")),
     _setting("set_group_spaces", SetGroupSpaces,
-             "Set how many spaces are kept for a group of known plates",
+             "Set how many spaces are reserved for a group of known plates",
              required("group", types.NAMED_GROUP, _GROUP.about),
              required("spaces", Number(0, SPACES_MAX), "Spaces of the group; 0: none"),
-             level=Level(2, "a member of version 0.1.0 would give these spaces to everybody")),
+             level=Level(2, "a member of version 0.1.0 would give these spaces to any car")),
     _setting("set_gates", SetGates, "Set the number of gates",
              required("gates", Number(1, GATES_MAX), "Gates of the lot")),
     _threshold("set_almost_full", registers.ALMOST_FULL, "Set when the lot is almost full"),
     _threshold("set_full", registers.FULL, "Set when the lot is shown as full"),
     *map(_rule, registers.RULES.values()),
-    _setting("set_mode", SetMode, "Open a gate for all, close it, or let the rules decide",
+    _setting("set_mode", SetMode, "Hold a gate open or closed, or return it to auto",
              _GATE, required("mode", Choice(registers.MODES), "The mode")),
-    Verb("name_gate", NameGate, "Give a gate the name that people use", "Change", _OPERATORS,
+    Verb("name_gate", NameGate, "Set the display name of a gate", "Change", _OPERATORS,
          (_GATE, required("name", types.GATE_NAME, "The name; empty: none"), _REASON, _REQUEST),
          changes=True),
 
@@ -600,7 +600,7 @@ VERBS: Final = {verb.name: verb for verb in (
          (_PLATE,
           Argument("access", Choice(("allow", "deny")),
                    "Whether the car may come in; default: allow"),
-          _GROUP, Argument("until_ms", types.TIME, "When the entry ends"), _REASON),
+          _GROUP, Argument("until_ms", types.TIME, "When the entry expires"), _REASON),
          changes=True, level=_LIST_LEVEL, prepare=_prepare_list_add),
     Verb("list_rows", ListPlates, "Put many plates on the list of known plates", "ImportResult", (),
          (required("rows", LIST_ROWS),), changes=True, level=_LIST_LEVEL),
@@ -608,11 +608,11 @@ VERBS: Final = {verb.name: verb for verb in (
          _OPERATORS, (_PLATE,), changes=True, level=_LIST_LEVEL),
 
     # History.
-    Verb("journal", ReadJournal, "What happened, line by line; waits for news if there is none",
+    Verb("journal", ReadJournal, "Read the journal; can wait for new lines (long polling)",
          "EventList", _READERS,
-         (Argument("after", LINE_SEQ, "The lines after this one: `next` of the answer before"),
-          Argument("limit", Number(1, LINES_MAX), "So many lines at most", default=LINES_MAX),
-          Argument("wait", Number(0, JOURNAL_WAIT_S_MAX), "Wait so many seconds for a line",
+         (Argument("after", LINE_SEQ, "The lines after this one: `next` of the previous response"),
+          Argument("limit", Number(1, LINES_MAX), "The maximum number of lines", default=LINES_MAX),
+          Argument("wait", Number(0, JOURNAL_WAIT_S_MAX), "Seconds to wait for a line",
                    default=0, field="wait_s"),
           Argument("since_ms", types.TIME, "Lines from this time on"),
           Argument("until_ms", types.TIME, "Lines before this time"), *LINE_FILTERS),
@@ -622,27 +622,27 @@ VERBS: Final = {verb.name: verb for verb in (
     Verb("log", ReadLog, "The events that are still in the replication log", "EventList", ()),
 
     # The node and its cluster.
-    Verb("status", ReadStatus, "How this node and its cluster are", "Status", ROLES,
+    Verb("status", ReadStatus, "The status of this node and its cluster", "Status", ROLES,
          needs_quorum=False),
-    Verb("version", Version, "Which software answers", "Version", ROLES, needs_quorum=False),
-    Verb("members", ReadMembers, "The nodes", "MemberList", _READERS, needs_quorum=False),
-    Verb("discover", ReadCandidates, "The addresses where nodes were looked for", "CandidateList",
+    Verb("version", Version, "The daemon's version", "Version", ROLES, needs_quorum=False),
+    Verb("members", ReadMembers, "The cluster members", "MemberList", _READERS, needs_quorum=False),
+    Verb("discover", ReadCandidates, "The addresses that discovery has found", "CandidateList",
          _READERS, needs_quorum=False),
-    Verb("digest", ReadDigest, "Which nodes hold equal records", "Digest", _READERS,
+    Verb("digest", ReadDigest, "Compare the state checksums of all nodes", "Digest", _READERS,
          needs_quorum=False),
     Verb("wait", WaitFor, "Wait until conditions hold", "Wait", (),
          (required("conditions", CONDITIONS),), needs_quorum=False),
-    Verb("invite", Invite, "Make what a new machine has to be told; it holds the cookie",
+    Verb("invite", Invite, "Create an invitation for a new node; it contains the cookie",
          "Invitation", _OPERATORS,
          (required("valid_s", Number(1, INVITATION_S_MAX),
-                   "For how many seconds it is to be used"),),
+                   "The lifetime of the invitation in seconds"),),
          changes=True, needs_quorum=False, is_secret=True),
-    Verb("join", Join, "Look for another node at an address; `discover` tells what became of it",
+    Verb("join", Join, "Connect to a node at this address; `discover` shows the result",
          "Join", _OPERATORS,
          (required("host", nonempty_text(253), "A name or an IP address"),
-          required("port", Number(1, PORT_MAX), "The port of that node, mostly 7744")),
+          required("port", Number(1, PORT_MAX), "The port of that node, usually 7744")),
          changes=True, needs_quorum=False),
-    Verb("forget_member", ForgetMember, "Let a node go that will not come back", "Change",
+    Verb("forget_member", ForgetMember, "Decommission a node that will not return", "Change",
          _OPERATORS, (required("name", nonempty_text(NAME_LENGTH_MAX), "The name of the node"),),
          changes=True, needs_quorum=False),
     Verb("leave", Leave, "Hand over the gates and stop the daemon of this node", "Left", _OPERATORS,

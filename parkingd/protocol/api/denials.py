@@ -48,4 +48,4 @@ def kept_for_groups(groups: Sequence[GroupRow]) -> str:
 def kept_for(name: str, spaces: int) -> str:
     """Why a lot with free spaces is full for this car."""
     what = "1 space is" if spaces == 1 else f"{spaces} spaces are"
-    return f"{what} kept for {name}, which cannot be heard"
+    return f"{what} kept for {name}, which is unreachable"

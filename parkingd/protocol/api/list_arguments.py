@@ -126,7 +126,7 @@ def _list_rows(value: object, where: str) -> tuple[ListRow, ...]:
 def _conditions(value: object, where: str) -> tuple[Condition, ...]:
     conditions = check_list(value, CONDITIONS_MAX, where)
     if not conditions:
-        raise UsageError("wait: there is no condition to wait for")
+        raise UsageError("wait: at least one condition is required")
     return tuple(map(_condition, conditions))
 
 

@@ -477,6 +477,6 @@ Outcome: TypeAlias = (
 
 TOO_LATE: Final = Failure(
     ErrorCode.TIMED_OUT,
-    "the request was read after its time-out: nothing was done",
-    "repeat it under the same request id",
+    "the request timed out before it was read: nothing was done",
+    "retry with the same request id",
 )

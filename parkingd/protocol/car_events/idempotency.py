@@ -35,6 +35,6 @@ def repeated(
 def _reused() -> Failure:
     return Failure(
         ErrorCode.REQUEST_REUSED,
-        "this request id was used for something else",
-        "leave --request-id out, or give a new one",
+        "this request id was already used for a different request",
+        "omit --request-id, or use a new id",
     )

@@ -432,11 +432,8 @@ class Consensus:
         if self._round is not None and now.mono_ms - self._round.started_ms >= ROUND_TIMEOUT_MS:
             self.on_failure(ConsultFailed(self._round.number, "lost"), now)
         since_ms = self._silent_since_ms
-        if (
-            since_ms is not None
-            and now.mono_ms - since_ms >= QUORUM_TIMEOUT_MS
-            and not shared.is_quorum_lost
-        ):
+        is_silent = since_ms is not None and now.mono_ms - since_ms >= QUORUM_TIMEOUT_MS
+        if is_silent and not shared.is_quorum_lost:
             shared.is_quorum_lost = True
             shared.warn(WarningKind.NO_QUORUM.of(reason=self._last_error))
             shared.outbox.notice(Level.ERROR, "majority_silent", reason=self._last_error)

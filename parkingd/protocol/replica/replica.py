@@ -335,7 +335,7 @@ class Replica:
             if origin == AGREED and seq != self.state.context.upto(AGREED) + 1:
                 break  # Agreed events take effect in the order of their log.
             if origin == self.id:
-                raise WireError("foreign_dot", "an event of this replica that it never made")
+                raise WireError("foreign_dot", "an event of this replica that it never minted")
             event = unpack_event_untrusted(origin, seq, packed)
             if erased and (without := erased_event(event, erased)) is not event:
                 event, packed = without, pack_event(without)

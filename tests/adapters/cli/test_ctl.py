@@ -566,7 +566,7 @@ def test_what_the_daemon_cannot_read_is_said_in_the_words_that_were_typed(
     ctl: Ctl, server: RunningServer
 ) -> None:
     complaint, advice = ctl("gate", "close", "0").err.splitlines()
-    assert complaint == f"parkingd-ctl: gate is not an integer of 1 to {2**31 - 1}"
+    assert complaint == f"parkingd-ctl: gate is not an integer from 1 to {2**31 - 1}"
     assert advice == "  see parkingd-ctl gate --help"
 
 

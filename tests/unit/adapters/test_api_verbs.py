@@ -160,10 +160,16 @@ def test_descriptor_exhaustion_gives_503_with_retry_after(
     assert (response.status, response.headers) == (503, TRY_AGAIN)
 
 
+def without_prose(node: dict[str, object]) -> dict[str, object]:
+    """The object without its description and summary, which may be reworded."""
+    prose = ("description", "summary")
+    return {k: v for k, v in node.items() if not (k in prose and isinstance(v, str))}
+
+
 def test_the_openapi_document_of_0_2_0_is_unchanged_except_for_new_paths_and_codes() -> None:
     golden = Path(__file__).parents[2] / "golden/0.2.0/openapi.json"
-    released = json.loads(golden.read_text(encoding="utf-8"))
-    document = json.loads(json.dumps(openapi()))
+    released = json.loads(golden.read_text(encoding="utf-8"), object_hook=without_prose)
+    document = json.loads(json.dumps(openapi()), object_hook=without_prose)
     del document["info"]["version"]
     document["paths"] = {path: document["paths"].get(path) for path in released["paths"]}
     codes, released_codes = (

@@ -97,7 +97,7 @@ def test_a_denial_names_the_silent_member_and_decommissioning_releases_its_share
     arrive(stage, a, cars=20)
     response = decision(a, ask_in(a, "LATE", min(serves(a))))
     assert (response.decision, response.reason, response.free) == ("denied", "full", 15)
-    assert response.hint == "15 spaces are kept for b, which cannot be heard"
+    assert response.hint == "15 spaces are kept for b, which is unreachable"
     assert warns(a, WarningKind.SPACES_RESERVED, name="b")
     a.ask(ForgetMember("b"), Change)
     stage.pass_ms(1_000)
