@@ -77,7 +77,7 @@ EXIT_STATUS: Final = (
     ("130", "Interrupted during startup."),
 )
 
-_REST: Final = (
+_ACTION_FLAGS: Final = (
     ("--check-config", "Validate the configuration and exit."),
     (
         "--print-config",
@@ -87,7 +87,7 @@ _REST: Final = (
     ("--help", "Print this help and exit."),
 )
 
-_BY_DEBUG: Final = " with the output of PARKINGD_LOG_LEVEL=debug"
+_DEBUG_ADVICE: Final = " with the output of PARKINGD_LOG_LEVEL=debug"
 
 _log = logging.getLogger("parkingd")
 
@@ -118,7 +118,7 @@ def _main(arguments: Sequence[str], output: contextlib.ExitStack) -> int:
         output.enter_context(queued_output())
         return _run(config)
     except LocalError as error:
-        return _complain(error)
+        return _report_error(error)
     except KeyboardInterrupt:
         return EXIT_INTERRUPTED
     except Exception as error:  # noqa: BLE001 - the outermost frame: a bug ends here, in one line
@@ -142,13 +142,13 @@ def _run(config: Config) -> int:
 def _check(config: Config) -> int:
     if config.ops is not None:
         require_extra()
-    _check_engine(config)
+    _check_etcd(config)
     for warning in (*config.warnings, *_api_warnings(config), *_cookie_warnings(config)):
         print(message(f"parkingd: warning: {warning}"), file=sys.stderr)
     return _print("configuration is valid\n")
 
 
-def _check_engine(config: Config) -> None:
+def _check_etcd(config: Config) -> None:
     """Load the password and the certificates for etcd. Raises ConfigError if that fails."""
     if not config.etcd:
         return
@@ -204,21 +204,21 @@ def daemon_parser() -> FlagParser:
     for option in OPTIONS:
         if option.group not in groups:
             groups[option.group] = parser.add_argument_group(option.group)
-        said = f"{option.help} Default: {option.default}. Variable: {option.environment}."
+        description = f"{option.help} Default: {option.default}. Variable: {option.environment}."
         given: dict[str, Any] = {"metavar": option.metavar}
         if option.key in ("peers", "etcd"):
             given["action"] = "append"
         elif not option.metavar:
-            meant = not option.flag.startswith("--no-")
-            given = {"action": "store_const", "const": meant}
-        groups[option.group].add_argument(option.flag, dest=option.key, help=said, **given)
+            const = not option.flag.startswith("--no-")
+            given = {"action": "store_const", "const": const}
+        groups[option.group].add_argument(option.flag, dest=option.key, help=description, **given)
     other = parser.add_argument_group("Other")
     other.add_argument(
         FILE_FLAG,
         metavar="FILE",
         help=f"TOML file to read. Default: none. Variable: {FILE_VARIABLE}.",
     )
-    for flag, text in _REST:
+    for flag, text in _ACTION_FLAGS:
         names = ("-h", flag) if flag == "--help" else (flag,)
         other.add_argument(*names, action="store_true", help=text)
     return parser
@@ -279,8 +279,8 @@ def config_as_toml(config: Config) -> str:
         origin = config.origins[option.key]
         value: object = getattr(config, option.key)
         if value is None:
-            said = option.default if origin == DEFAULT else f"overridden; from {origin}"
-            lines.append(f"# {option.key} is not set  # {said}")
+            description = option.default if origin == DEFAULT else f"overridden; from {origin}"
+            lines.append(f"# {option.key} is not set  # {description}")
         elif option.key in ("cookie", "join"):
             lines.append(f'# {option.key} = "********"  # masked; from {origin}')
         else:
@@ -337,7 +337,7 @@ def _print(text: str) -> int:
     return EXIT_DONE
 
 
-def _complain(error: LocalError) -> int:
+def _report_error(error: LocalError) -> int:
     what = " ".join(str(error).split())
     hint = " ".join(error.hint.split())
     print(message(f"parkingd: {what}; {hint}" if hint else f"parkingd: {what}"), file=sys.stderr)
@@ -350,13 +350,13 @@ def _report_bug(error: Exception, config: Config | None) -> int:
     level = config.log_level if config is not None else os.environ.get("PARKINGD_LOG_LEVEL")
     if level == "debug":
         sys.stderr.write(trace)
-    where = _keep(trace, config)
-    advice = f"please report it with {where}" if where else f"please report it{_BY_DEBUG}"
+    where = _save_crash_report(trace, config)
+    advice = f"please report it with {where}" if where else f"please report it{_DEBUG_ADVICE}"
     print(f"parkingd: this is a bug ({type(error).__name__}); {advice}", file=sys.stderr)
     return EXIT_BUG
 
 
-def _keep(trace: str, config: Config | None) -> Path | None:
+def _save_crash_report(trace: str, config: Config | None) -> Path | None:
     """Write the crash report to the data directory. Returns its path, or None if that fails."""
     if config is None or config.data_dir is None:
         return None

@@ -36,7 +36,7 @@ from parkingd.cli.text.times import parse_time
 from parkingd.errors import UsageError
 from parkingd.protocol.api.denials import UNDECIDED, WARNING_UNKNOWN_MODE
 
-START_LOOK_S: Final = 0.1
+START_POLL_S: Final = 0.1
 """How often `wait` polls for a daemon that has not started yet."""
 
 _DOT: Final = re.compile(r'\[?"?(?P<replica>[0-9a-fA-F]{16})"?[:,] *(?P<seq>[0-9]{1,15})\]?')
@@ -204,26 +204,26 @@ def _wait(session: Session) -> int:
     conditions = [parse_condition(text) for text in session.args.conditions or ()]
     if not conditions:
         raise UsageError("a condition to wait for is missing", "parkingd-ctl wait --for ready")
-    answer = _ask_when_there(session, {"conditions": conditions})
+    answer = _wait_with_retries(session, {"conditions": conditions})
     status = session.tell(answer)
     if not isinstance(answer, Trouble) and not answer["met"]:
         return EXIT_TIMED_OUT
     return status
 
 
-def _ask_when_there(session: Session, args: dict[str, Any]) -> Document | Trouble:
+def _wait_with_retries(session: Session, args: dict[str, Any]) -> Document | Trouble:
     """Send the `wait` request, retrying until the timeout while no daemon is running."""
     until_s = time.monotonic() + session.timeout_s
-    has_said = False
+    is_reported = False
     while True:
         answer = session.ask("wait", args)
-        left_s = until_s - time.monotonic() - START_LOOK_S
+        left_s = until_s - time.monotonic() - START_POLL_S
         if not isinstance(answer, Trouble) or answer.code != CODE_NO_DAEMON or left_s <= 0:
             return answer
-        if not has_said and session.output == "table":
+        if not is_reported and session.output == "table":
             session.note(answer.code, f"{answer.reason}: waiting for it")
-            has_said = True
-        time.sleep(START_LOOK_S)
+            is_reported = True
+        time.sleep(START_POLL_S)
         session.timeout_s = left_s
 
 
@@ -317,14 +317,14 @@ def parse_condition(text: str) -> list[str | int | bool]:
         return condition
     key = re.split("[<>=]", text, maxsplit=1)[0].strip()
     if key in COUNTED:
-        meant = f"{key} takes a whole number, as in {key}=3 or {key}>=3."
+        suggestion = f"{key} takes a whole number, as in {key}=3 or {key}>=3."
     elif key in FLAGS:
-        meant = f"{key} takes no value."
+        suggestion = f"{key} takes no value."
     else:
-        meant = did_you_mean(key, (*COUNTED, *FLAGS))
+        suggestion = did_you_mean(key, (*COUNTED, *FLAGS))
     raise UsageError(
         f"{text!r} is not a valid condition",
-        f"{meant} Use members=N, gates=N, inside=N, members>=N, synced or ready".lstrip(),
+        f"{suggestion} Use members=N, gates=N, inside=N, members>=N, synced or ready".lstrip(),
     )
 
 

@@ -37,9 +37,9 @@ class Hook:
         program: Sequence[str],
         run_s_max: float,
         environ: Mapping[str, str],
-        say: Callable[[str, str], None],
+        report: Callable[[str, str], None],
     ) -> None:
-        """``say`` receives the code and the message of each failure. Raises UsageError if the
+        """``report`` receives the code and the message of each failure. Raises UsageError if the
         program is not found.
         """
         if shutil.which(program[0], path=environ.get("PATH")) is None:
@@ -47,7 +47,7 @@ class Hook:
         self._program = tuple(program)
         self._run_s_max = run_s_max
         self._environ = dict(environ)
-        self._say = say
+        self._report = report
         self.runs = 0
         self.failures = 0
 
@@ -59,12 +59,12 @@ class Hook:
     def run(self, event: Document) -> bool:
         """Run the program for one event; True if it exited with status 0."""
         self.runs += 1
-        complaint = self._run(event)
-        if complaint is not None:
+        failure = self._run(event)
+        if failure is not None:
             self.failures += 1
             seq = event.get("seq")
-            self._say("hook_failed", f"event {seq}: {printable(self._program[0])} {complaint}")
-        return complaint is None
+            self._report("hook_failed", f"event {seq}: {printable(self._program[0])} {failure}")
+        return failure is None
 
     def _run(self, event: Document) -> str | None:
         """Run the program. Returns a description of the failure, or None on success."""
@@ -72,7 +72,7 @@ class Hook:
         environment = self._environ | variables_of(event) | {EVENT_VARIABLE: line}
         child = None
         try:
-            with _signals_later():
+            with _signals_deferred():
                 child = subprocess.Popen(
                     self._program,
                     env=environment,
@@ -86,7 +86,7 @@ class Hook:
             return f"was killed after {self._run_s_max:g} s"
         finally:
             if child is not None:
-                _end(child)
+                _terminate(child)
         if child.returncode < 0:
             return f"was killed by {_name_of_signal(-child.returncode)}"
         return f"failed with status {child.returncode}" if child.returncode else None
@@ -109,13 +109,13 @@ def _text(value: Any) -> str:
 
 
 @contextmanager
-def _signals_later() -> Iterator[None]:
+def _signals_deferred() -> Iterator[None]:
     """Defer terminating signals until the hook has started; otherwise it could outlive this
     process.
     """
-    came: list[int] = []
+    pending: list[int] = []
     before = {
-        number: signal.signal(number, lambda came_as, _: came.append(came_as))
+        number: signal.signal(number, lambda received, _: pending.append(received))
         for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
     }
     try:
@@ -123,11 +123,11 @@ def _signals_later() -> Iterator[None]:
     finally:
         for number, handler in before.items():
             signal.signal(number, handler)
-        for came_as in came:
-            signal.raise_signal(came_as)
+        for received in pending:
+            signal.raise_signal(received)
 
 
-def _end(child: subprocess.Popen[bytes]) -> None:
+def _terminate(child: subprocess.Popen[bytes]) -> None:
     """Terminate the whole process group of a hook that is still running."""
     if child.poll() is not None:
         return

@@ -52,11 +52,11 @@ def run_import(session: Session) -> int:
             source, lambda: _named_gates(client), Choices(given.encoding, given.dates, given.gate)
         )
         understood = cars.understood
-        early = [f"unused columns: {', '.join(understood.unused)}"]
-        early = early if understood.unused else []
+        early_warnings = [f"unused columns: {', '.join(understood.unused)}"]
+        early_warnings = early_warnings if understood.unused else []
         if not session.wants_json:
             _print_format(session, understood)
-            session.warn(early)
+            session.warn(early_warnings)
         if given.dry_run:
             tally.readable = sum(1 for _ in tally.good_rows(cars.rows()))
         else:
@@ -65,7 +65,7 @@ def run_import(session: Session) -> int:
             if show_progress is not None:
                 rows = _with_progress(rows, source, show_progress)
             trouble = _send_all(client, session.timeout_s, rows, written_ms, tally)
-        for warning in (*(early if session.wants_json else ()), *cars.warnings()):
+        for warning in (*(early_warnings if session.wants_json else ()), *cars.warnings()):
             tally.warn(warning)
     body = tally.body()
     if session.wants_json:  # Other formats have printed it before the first row.
@@ -135,7 +135,7 @@ def _send_all(
     tally: Tally,
 ) -> Trouble | None:
     """Send all rows in pipelined batches. Returns the error that stopped the import, if any."""
-    batches = in_batches(_sent(row, written_ms) for row in tally.good_rows(rows))
+    batches = in_batches(_wire_row(row, written_ms) for row in tally.good_rows(rows))
     in_flight: set[int] = set()
     more = True
     while True:
@@ -155,7 +155,7 @@ def _send_all(
         tally.add(reply.body)
 
 
-def _sent(row: Row | LeftRow, written_ms: int) -> SentRow:
+def _wire_row(row: Row | LeftRow, written_ms: int) -> SentRow:
     line, plate, gate, since_ms, *left = row
     happened_ms = row[-1]
     when = _local(written_ms)[:10] if happened_ms is None else happened_ms

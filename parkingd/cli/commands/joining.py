@@ -21,12 +21,12 @@ from parkingd.cli.session.ctl_session import (
 from parkingd.errors import UsageError
 from parkingd.protocol.wire.messages import Address, host_and_port
 
-LOOK_S: Final = 0.1
+POLL_S: Final = 0.1
 
 _TIME: Final = re.compile(r"([0-9]{1,7})([smhd])")
 _UNIT_S: Final = {"s": 1, "m": 60, "h": 3_600, "d": 86_400}
 
-_STATES: Final = {
+_FINAL_STATES: Final = {
     "other_cookie": (
         "the other node has a different cookie",
         "run `parkingd-ctl invite` here, and restart the other node with the printed command",
@@ -46,7 +46,7 @@ _STATES: Final = {
     "self": ("that is this node's own address", "give the address of another machine"),
 }
 """The `discover` states that end the wait with an error, each with its message and hint."""
-_WAITING: Final = {
+_PENDING_STATES: Final = {
     "refused": "connection refused: is parkingd running there, on this port?",
     "timeout": "no response: is there a firewall, or is the address wrong?",
 }
@@ -94,14 +94,14 @@ def run_join(session: Session) -> int:
     address = peer_address(session.args.address)
     until_s = time.monotonic() + session.timeout_s
     try:
-        is_known = is_ip_address(address.host)
-        hosts = [address.host] if is_known else system_lookup(address.host, address.port)
+        is_literal = is_ip_address(address.host)
+        hosts = [address.host] if is_literal else system_lookup(address.host, address.port)
     except (OSError, UnicodeError) as error:
         reason = getattr(error, "strerror", None) or "unknown host"
         return session.fail(Trouble("usage", f"cannot resolve {address.host}: {reason}"))
-    asked = session.ask("join", {"host": address.host, "port": address.port})
-    if isinstance(asked, Trouble):
-        return session.fail(asked)
+    response = session.ask("join", {"host": address.host, "port": address.port})
+    if isinstance(response, Trouble):
+        return session.fail(response)
     wanted = {str(Address(host, address.port)) for host in hosts}
     while True:
         found = session.ask("discover", {})
@@ -110,21 +110,25 @@ def run_join(session: Session) -> int:
         items = [item for item in found["items"] if item["address"] in wanted]
         best = min(items, key=_rank, default=None)
         state = best["state"] if best is not None else "trying"
-        is_late = time.monotonic() >= until_s
-        if state == "connected" or state in _STATES or is_late:
-            return _say(session, asked, best, state)
-        time.sleep(LOOK_S)
+        is_timed_out = time.monotonic() >= until_s
+        if state == "connected" or state in _FINAL_STATES or is_timed_out:
+            return _report_result(session, response, best, state)
+        time.sleep(POLL_S)
 
 
-def _say(session: Session, asked: Document, found: dict[str, Any] | None, state: str) -> int:
+def _report_result(
+    session: Session, response: Document, found: dict[str, Any] | None, state: str
+) -> int:
     name = found["name"] if found is not None else None
-    if state in _STATES:
-        return session.fail(Trouble("usage" if state == "self" else state, *_STATES[state]))
-    document: Document = asked | {"name": name, "state": state, "warnings": []}
+    if state in _FINAL_STATES:
+        return session.fail(Trouble("usage" if state == "self" else state, *_FINAL_STATES[state]))
+    document: Document = response | {"name": name, "state": state, "warnings": []}
     if state == "connected":
         session.show(document)
         return EXIT_DONE
-    session.show(document | {"warnings": [_WAITING.get(state, "no node has responded there yet")]})
+    session.show(
+        document | {"warnings": [_PENDING_STATES.get(state, "no node has responded there yet")]}
+    )
     session.advise("this node keeps trying; see `parkingd-ctl discover`", repeat=False)
     return EXIT_TIMED_OUT
 
@@ -133,7 +137,7 @@ def _rank(item: dict[str, Any]) -> int:
     """Order the addresses of one host name: connected first, then pending, then failed."""
     if item["state"] == "connected":
         return 0
-    return 2 if item["state"] in _STATES else 1
+    return 2 if item["state"] in _FINAL_STATES else 1
 
 
 def _seconds(text: str) -> int:

@@ -27,7 +27,7 @@ def run_list(session: Session) -> int:
     match given.action:
         case "add":
             access = "deny" if given.deny else "allow"
-            args = {"plate": session.plate, "access": access, **_said(session)}
+            args = {"plate": session.plate, "access": access, **_entry_fields(session)}
             return session.tell(session.ask("list_add", args))
         case "remove":
             return session.tell(session.ask("list_remove", {"plate": session.plate}))
@@ -38,11 +38,11 @@ def run_list(session: Session) -> int:
             return session.tell(session.ask("list", args))
 
 
-def _said(session: Session) -> dict[str, Any]:
+def _entry_fields(session: Session) -> dict[str, Any]:
     """The fields of the list entry that were given as flags."""
     given = session.args
-    said = {"group": given.group, "reason": given.reason, "until_ms": _until_ms(session)}
-    return {name: value for name, value in said.items() if value is not None}
+    entry = {"group": given.group, "reason": given.reason, "until_ms": _until_ms(session)}
+    return {name: value for name, value in entry.items() if value is not None}
 
 
 def _until_ms(session: Session) -> int | None:
@@ -64,7 +64,7 @@ def _import(session: Session) -> int:
         warnings = _warnings(known)
         rows = [_with_flags(session, row, until_ms) for row in known.rows()]
         if not session.wants_json:
-            _tell(session, known, rows)
+            _print_format(session, known, rows)
             session.warn(warnings)
         if given.dry_run:
             tally.readable = sum(1 for _ in tally.good_rows(rows))
@@ -106,7 +106,7 @@ def _with_flags(
     )
 
 
-def _tell(session: Session, known: KnownList, rows: list[PlateRow | BadRow]) -> None:
+def _print_format(session: Session, known: KnownList, rows: list[PlateRow | BadRow]) -> None:
     """Print the detected format and the first row."""
     count = "1 row" if known.count == 1 else f"{known.count} rows"
     lines = [f"{session.args.file}: {count}, {known.form}"]
@@ -114,19 +114,19 @@ def _tell(session: Session, known: KnownList, rows: list[PlateRow | BadRow]) -> 
         lines.append(", ".join(f"{what} from {name!r}" for what, name in known.columns.items()))
     first = next((row for row in rows if isinstance(row, PlateRow)), None)
     if first is not None:
-        said = f"line {first.line}: {first.plate} " + (
+        entry = f"line {first.line}: {first.plate} " + (
             "is denied" if first.is_denied else "is known"
         )
-        said += f", in group {first.group}" if first.group else ""
+        entry += f", in group {first.group}" if first.group else ""
         if first.until_ms is not None:
-            said += f", until {local_time(rfc3339(first.until_ms))}"
-        lines.append(said)
+            entry += f", until {local_time(rfc3339(first.until_ms))}"
+        lines.append(entry)
     print("\n  ".join(map(message, lines)), file=session.err, flush=True)
 
 
 def _send_all(session: Session, rows: list[PlateRow | BadRow], tally: Tally) -> Trouble | None:
     """Send all rows. Returns the error that stopped the import, if any."""
-    for batch in in_batches(map(_sent, tally.good_rows(rows)), _texts_of):
+    for batch in in_batches(map(_wire_row, tally.good_rows(rows)), _texts_of):
         answer = session.ask("list_rows", {"rows": batch})
         if isinstance(answer, Trouble):
             return answer
@@ -135,7 +135,7 @@ def _send_all(session: Session, rows: list[PlateRow | BadRow], tally: Tally) -> 
     return None
 
 
-def _sent(row: PlateRow) -> SentRow:
+def _wire_row(row: PlateRow) -> SentRow:
     """The row in the layout of the control protocol."""
     line, plate, is_denied, until_ms, group, reason = row
     return line, plate, bool(is_denied), until_ms, group or "", reason or ""

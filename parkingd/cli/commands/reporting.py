@@ -47,8 +47,8 @@ def run_report(session: Session) -> int:
         return session.fail(found)
     quarters, known_ms = found
     since, until = (datetime.fromtimestamp(ms / 1_000).astimezone() for ms in (since_ms, until_ms))
-    told = {each.quarter for each in quarters.gates} | {each.quarter for each in quarters.lot}
-    first_ms = min(told) * QUARTER_MS if told else None
+    reported = {each.quarter for each in quarters.gates} | {each.quarter for each in quarters.lot}
+    first_ms = min(reported) * QUARTER_MS if reported else None
     if first_ms is not None:
         known_ms = min(known_ms, first_ms)
     begins_ms = known_ms if args.since or first_ms is None else first_ms

@@ -51,13 +51,13 @@ def follow_lines(
 ) -> int:
     """Print new events as they arrive, and return the exit status."""
 
-    def tell(events: Sequence[Document]) -> bool:
+    def write_events(events: Sequence[Document]) -> bool:
         session.write(lines.lines(events))
         session.out.flush()
         return True
 
     session.out.flush()
-    return _follow(session, journal, after, count, tell, lines.form == "jsonl")
+    return _follow(session, journal, after, count, write_events, lines.form == "jsonl")
 
 
 def _run_hook(session: Session, journal: JournalPages, after: int, hook: Hook) -> int:
@@ -73,9 +73,9 @@ def _run_hook(session: Session, journal: JournalPages, after: int, hook: Hook) -
     hook.tell_socket(session.socket)
     journal.watches_output = False
     for number in _SIGNALS:
-        signal.signal(number, _leave)
+        signal.signal(number, _exit_on_signal)
     try:
-        status = _follow(session, journal, after, session.args.count, run, tells_gaps=False)
+        status = _follow(session, journal, after, session.args.count, run, gaps_as_events=False)
     finally:
         if hook.failures:
             session.note("hook_failures", f"{hook.failures} of {hook.runs} runs failed")
@@ -87,23 +87,23 @@ def _follow(
     journal: JournalPages,
     after: int,
     count: int | None,
-    take: Callable[[Sequence[Document]], bool],
-    tells_gaps: bool,
+    consume: Callable[[Sequence[Document]], bool],
+    gaps_as_events: bool,
 ) -> int:
-    """Pass new events to ``take`` until it returns False or ``count`` events have come.
+    """Pass new events to ``consume`` until it returns False or ``count`` events have come.
 
-    ``tells_gaps``: missed events are passed on as one synthetic event. Otherwise they are reported
+    ``gaps_as_events``: missed events are passed on as one synthetic event. Otherwise they are reported
     on standard error.
     """
     for page in journal.follow(after):
         if isinstance(page, Trouble):
             return session.fail(page)
-        if page.missed and tells_gaps:
-            take([missed_event(page)])
+        if page.missed and gaps_as_events:
+            consume([missed_event(page)])
         elif page.missed:
             session.note("missed", *gap_words(page))
         events = page.events if count is None else page.events[:count]
-        if not take(events):
+        if not consume(events):
             return EXIT_NO
         if count is not None:
             count -= len(events)
@@ -118,5 +118,5 @@ def gap_words(page: Page) -> tuple[str, str]:
     return f"missed {page.missed} events, {first} to {last}", "the journal no longer has them"
 
 
-def _leave(number: int, frame: FrameType | None) -> NoReturn:
+def _exit_on_signal(number: int, frame: FrameType | None) -> NoReturn:
     raise SystemExit(128 + number)

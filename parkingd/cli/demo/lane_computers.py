@@ -21,7 +21,7 @@ AGREE_S_MAX: Final = 15.0
 """Connected nodes converge within a second, or within 5 s after one was down."""
 AGREE_WITHOUT_ONE_S_MAX: Final = 1.5
 """The limit while a node is dead: the others may lack events that only that node recorded."""
-MEET_S_MAX: Final = 15.0
+CONNECT_S_MAX: Final = 15.0
 
 
 def flags_of(spaces: int) -> tuple[str, ...]:
@@ -51,9 +51,11 @@ class LaneComputers:
         self.start_alone(*names)
         wanted = [["members", len(NAMES), False], ["synced", 1, True]]
         for name in names:
-            met = self.ask(name, "wait", {"conditions": wanted}, MEET_S_MAX)["met"]
+            met = self.ask(name, "wait", {"conditions": wanted}, CONNECT_S_MAX)["met"]
             if not met:
-                raise Unexpected(f"{name} has not synced with the others within {MEET_S_MAX:g} s")
+                raise Unexpected(
+                    f"{name} has not synced with the others within {CONNECT_S_MAX:g} s"
+                )
 
     def start_alone(self, *names: str) -> None:
         """Start these daemons, and wait only until their control sockets respond."""
@@ -118,14 +120,14 @@ class LaneComputers:
 
         ``victim`` is killed after all requests are sent and before any response is read.
         """
-        under_way: dict[str, dict[int, Movement]] = {name: {} for name in self.living}
+        in_flight: dict[str, dict[int, Movement]] = {name: {} for name in self.living}
         for movement in movements:
             name = self._responsible(movement)
-            under_way[name][self._send(name, movement)] = movement
+            in_flight[name][self._send(name, movement)] = movement
         if victim is not None:
             self._cluster.kill(victim)
         unanswered: list[Movement] = []
-        for name, sent in under_way.items():
+        for name, sent in in_flight.items():
             unanswered += self._receive(name, sent, may_die=name == victim)
         if victim is not None:
             self._clients.pop(victim).close()
@@ -162,15 +164,15 @@ class LaneComputers:
                 raise Unexpected(f"{name}: {reply.code}: {reply.reason}")
         return list(sent.values())
 
-    def lot(self, expected: int, patience_s: float = AGREE_S_MAX) -> dict[str, Any]:
-        """The lot, once all running nodes report the same count. Each node gets ``patience_s`` to
+    def lot(self, expected: int, timeout_s: float = AGREE_S_MAX) -> dict[str, Any]:
+        """The lot, once all running nodes report the same count. Each node gets ``timeout_s`` to
         reach ``expected``. While a node is dead the count may differ from ``expected``, because
         that node may have saved events that it never replicated.
         """
         condition = {"conditions": [["inside", expected, False]]}
         until_s = time.monotonic() + AGREE_S_MAX
-        is_whole = len(self.living) == len(NAMES)
-        wait_s = patience_s if is_whole else min(patience_s, AGREE_WITHOUT_ONE_S_MAX)
+        all_running = len(self.living) == len(NAMES)
+        wait_s = timeout_s if all_running else min(timeout_s, AGREE_WITHOUT_ONE_S_MAX)
         while True:
             for name in self.living:
                 self.ask(name, "wait", condition, wait_s)
@@ -181,19 +183,19 @@ class LaneComputers:
             if len(set(counts.values())) == 1:
                 break
             if time.monotonic() >= until_s:
-                said = ", ".join(f"{name} {count}" for name, count in counts.items())
-                raise Unexpected(f"the nodes do not agree how many cars are inside: {said}")
+                summary = ", ".join(f"{name} {count}" for name, count in counts.items())
+                raise Unexpected(f"the nodes do not agree how many cars are inside: {summary}")
         return lots[self.living[0]]
 
     def check_cars(self, plates: set[str]) -> None:
         """Every node must list exactly these cars, each once."""
         for name in NAMES:
             listed = [item["plate"] for item in self.ask(name, "vehicles", {})["items"]]
-            lost, strange = plates.difference(listed), set(listed).difference(plates)
+            lost, extra = plates.difference(listed), set(listed).difference(plates)
             twice = len(listed) - len(set(listed))
-            if lost or strange or twice:
+            if lost or extra or twice:
                 raise Unexpected(
-                    f"{name} has lost {len(lost)} cars, lists {len(strange)} that are not inside"
+                    f"{name} has lost {len(lost)} cars, lists {len(extra)} that are not inside"
                     f" and {twice} twice"
                 )
 
@@ -206,5 +208,5 @@ class LaneComputers:
             if len(groups) == 1 and sorted(groups[0]["nodes"]) == sorted(NAMES):
                 return str(groups[0]["root"])
             if time.monotonic() >= until_s:
-                said = ", ".join(f"{each['root'][:8]} on {each['nodes']}" for each in groups)
-                raise Unexpected(f"the replicas are not identical: {said}")
+                summary = ", ".join(f"{each['root'][:8]} on {each['nodes']}" for each in groups)
+                raise Unexpected(f"the replicas are not identical: {summary}")

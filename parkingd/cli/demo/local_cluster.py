@@ -31,7 +31,7 @@ START_S_MAX: Final = 20.0
 STOP_S_MAX: Final = 10.0
 """The timeout for a daemon to hand over its gates and exit."""
 
-LEAVING: Final = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
+EXIT_SIGNALS: Final = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 """The signals that end a script. They are blocked until the daemons and the folder are gone."""
 
 POLL_S: Final = 0.02
@@ -70,8 +70,8 @@ class LocalCluster:
             raise Unexpected("parkingd is not installed for this Python: pip install parkingd")
 
     def __enter__(self) -> LocalCluster:
-        signal.signal(signal.SIGTERM, _leave)
-        signal.signal(signal.SIGHUP, _leave)
+        signal.signal(signal.SIGTERM, _exit_on_signal)
+        signal.signal(signal.SIGHUP, _exit_on_signal)
         # A socket's path has at most 100 bytes: the user's own temporary folder may be too deep.
         self.folder = Path(tempfile.mkdtemp(prefix="parkingd-", dir="/tmp"))
         home, runtime = self.folder / "home", self.folder / "run"
@@ -97,13 +97,13 @@ class LocalCluster:
         trace: TracebackType | None,
     ) -> None:
         # Defer a second Ctrl-C until the cleanup is done.
-        signal.pthread_sigmask(signal.SIG_BLOCK, LEAVING)
+        signal.pthread_sigmask(signal.SIG_BLOCK, EXIT_SIGNALS)
         for process in self.processes.values():
             process.kill()
         for process in self.processes.values():
             process.wait()
         shutil.rmtree(self.folder, ignore_errors=True)
-        signal.pthread_sigmask(signal.SIG_UNBLOCK, LEAVING)
+        signal.pthread_sigmask(signal.SIG_UNBLOCK, EXIT_SIGNALS)
 
     def find(self, command: str) -> str | None:
         """The full path of an installed command; the one beside this Python comes first."""
@@ -173,5 +173,5 @@ class LocalCluster:
         raise Unexpected(f"{name} has no control socket after {START_S_MAX:g} s{self.tail(name)}")
 
 
-def _leave(number: int, frame: FrameType | None) -> NoReturn:
+def _exit_on_signal(number: int, frame: FrameType | None) -> NoReturn:
     raise SystemExit(128 + number)

@@ -38,7 +38,7 @@ DAY_S: Final = 86_400
 DOWN_SHARE: Final = 0.4
 """The part of the time between two kills for which a daemon is down."""
 
-TOP_LEAVES_S_MAX: Final = 5.0
+TOP_EXIT_S_MAX: Final = 5.0
 
 INTERRUPTED: Final = 130
 """The exit status of the dashboard after Ctrl-C, which both processes receive."""
@@ -77,7 +77,7 @@ class Dashboard:
             return
         self._top.terminate()
         try:
-            self._top.wait(TOP_LEAVES_S_MAX)
+            self._top.wait(TOP_EXIT_S_MAX)
         except subprocess.TimeoutExpired:
             self._top.kill()
             self._top.wait()
@@ -97,7 +97,7 @@ class Dashboard:
             raise Unexpected(f"the dashboard ended with exit status {status}")
         return False
 
-    def say(self, text: str) -> None:
+    def announce(self, text: str) -> None:
         """Print a line of commentary if there is no live dashboard."""
         if not self.is_shown:
             print(f"# {text}", flush=True)
@@ -148,12 +148,12 @@ class Show:
         down_s = self._kill_every_s * DOWN_SHARE
         if self._down is None:
             self._down = next(self._victims)
-            self._dashboard.say(f"{self._down} is killed (-9)")
+            self._dashboard.announce(f"{self._down} is killed (-9)")
             self._nodes.kill(self._down)
             self.kills += 1
             self._incident_s += down_s
         else:
-            self._dashboard.say(f"{self._down} is started again")
+            self._dashboard.announce(f"{self._down} is started again")
             self._nodes.start_alone(self._down)
             self._down = None
             self._incident_s += self._kill_every_s - down_s

@@ -33,19 +33,21 @@ INTERVAL_S_MAX: Final = 3_600.0
 """The range of the polling interval of `top`. Each poll costs the daemon about 2 ms."""
 
 GATE_NAME: Final = "gate-name"
-_WORDS: Final = {r.name: r.values for r in RULES.values() if not isinstance(r.values, range)}
+_ENUM_SETTINGS: Final = {
+    r.name: r.values for r in RULES.values() if not isinstance(r.values, range)
+}
 """The settings with an enumerated value: for each, its values and their meanings."""
-_NUMBERS: Final = {r.name: r.values for r in RULES.values() if isinstance(r.values, range)}
-SETTINGS: Final = ("spaces", "gates", *THRESHOLDS, *_NUMBERS, GATE_NAME, *_WORDS)
+_NUMERIC_SETTINGS: Final = {r.name: r.values for r in RULES.values() if isinstance(r.values, range)}
+SETTINGS: Final = ("spaces", "gates", *THRESHOLDS, *_NUMERIC_SETTINGS, GATE_NAME, *_ENUM_SETTINGS)
 """The settings that `set` can change."""
 LIST_ACTIONS: Final = ("add", "remove", "import")
 """The subcommands of `list`; without one it shows the list."""
-_SAID: Final = frozenset({"--group", "--until", "--deny", "--reason"})
+_ENTRY_FLAGS: Final = frozenset({"--group", "--until", "--deny", "--reason"})
 _LIST_FLAGS: Final = {
     None: frozenset({"--group"}),
-    "add": _SAID | {"--region"},
+    "add": _ENTRY_FLAGS | {"--region"},
     "remove": frozenset({"--region"}),
-    "import": _SAID | {"--dry-run", "--dates", "--encoding"},
+    "import": _ENTRY_FLAGS | {"--dry-run", "--dates", "--encoding"},
 }
 """The flags that each subcommand of `list` accepts."""
 MODES: Final = ("open", "close", "auto")
@@ -235,10 +237,10 @@ def add_import(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--gate", metavar="N", type=int, help="the gate for rows that have none; default: none"
     )
-    _add_reading_of_files(parser)
+    _add_file_format_flags(parser)
 
 
-def _add_reading_of_files(parser: argparse.ArgumentParser) -> None:
+def _add_file_format_flags(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--dates",
         metavar="ORDER",
@@ -312,7 +314,7 @@ def add_list(parser: argparse.ArgumentParser) -> None:
         action="store_true",
         help="with import: show the detected format and the invalid rows, but change nothing",
     )
-    _add_reading_of_files(parser)
+    _add_file_format_flags(parser)
 
 
 def check_list(_: str, given: argparse.Namespace) -> None:
@@ -366,8 +368,10 @@ def add_export(parser: argparse.ArgumentParser) -> None:
 def add_set(parser: argparse.ArgumentParser) -> None:
     """The arguments of `set`."""
     subjects = ". ".join(f"{rule.name}: {rule.about}" for rule in RULES.values())
-    values = [f"{name}: {numbers[0]} to {numbers[-1]}" for name, numbers in _NUMBERS.items()]
-    for name, words in _WORDS.items():
+    values = [
+        f"{name}: {numbers[0]} to {numbers[-1]}" for name, numbers in _NUMERIC_SETTINGS.items()
+    ]
+    for name, words in _ENUM_SETTINGS.items():
         values.append(f"{name}: " + " or ".join(f"{word} ({words[word]})" for word in words))
     parser.add_argument(
         "what",
@@ -427,7 +431,7 @@ def check_set(_: str, given: argparse.Namespace) -> None:
             "gate-name takes a gate number and a name; other settings take one value",
             f"{PROGRAM} set gate-name 1 'Nord 1'",
         )
-    words = tuple(_WORDS.get(given.what, ()))
+    words = tuple(_ENUM_SETTINGS.get(given.what, ()))
     for value in (given.number, given.if_current):
         if value is not None and not (value in words if words else isinstance(value, int)):
             wanted = " or ".join(words) if words else "a whole number"

@@ -46,7 +46,7 @@ def add_watch_flags(parser: argparse.ArgumentParser) -> None:
         type=int,
         help="start at the event with this sequence number; default: the next event",
     )
-    _add_choice(parser)
+    _add_filters(parser)
     parser.add_argument(
         "--count", metavar="N", type=int, help="exit after N events; default: never"
     )
@@ -95,7 +95,7 @@ def add_log_flags(parser: argparse.ArgumentParser) -> None:
         metavar="TIME",
         help="list events before this time, in the same formats; default: now",
     )
-    _add_choice(parser)
+    _add_filters(parser)
     parser.add_argument(
         "--limit", metavar="N", type=int, help="list only the newest N events; default: all"
     )
@@ -139,7 +139,7 @@ def add_report_flags(parser: argparse.ArgumentParser) -> None:
     )
 
 
-def _add_choice(parser: argparse.ArgumentParser) -> None:
+def _add_filters(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--type",
         metavar="TYPE",
@@ -155,10 +155,10 @@ def _add_choice(parser: argparse.ArgumentParser) -> None:
 
 def check_watch(_: str, namespace: argparse.Namespace) -> None:
     """Raises UsageError."""
-    _insist("--from", namespace.first, 0, SEQ_MAX)
-    _insist("--count", namespace.count, 1, COUNT_MAX)
-    _insist("--reconnect", namespace.reconnect, 0, SECONDS_MAX)
-    _insist("--kill-after", namespace.kill_after, 0.1, SECONDS_MAX)
+    _check_range("--from", namespace.first, 0, SEQ_MAX)
+    _check_range("--count", namespace.count, 1, COUNT_MAX)
+    _check_range("--reconnect", namespace.reconnect, 0, SECONDS_MAX)
+    _check_range("--kill-after", namespace.kill_after, 0.1, SECONDS_MAX)
     if namespace.program == []:
         raise UsageError("the program after -- is missing", "watch -- CMD ARG...")
     if namespace.stop_on_error and namespace.program is None:
@@ -167,15 +167,15 @@ def check_watch(_: str, namespace: argparse.Namespace) -> None:
 
 def check_log(_: str, namespace: argparse.Namespace) -> None:
     """Raises UsageError."""
-    _insist("--limit", namespace.limit, 1, COUNT_MAX)
+    _check_range("--limit", namespace.limit, 1, COUNT_MAX)
     if namespace.follow and namespace.until is not None:
         raise UsageError("--follow and --until are mutually exclusive", "leave out one of the two")
 
 
-def _insist(flag: str, value: float | None, least: float, most: float) -> None:
-    if value is not None and not least <= value <= most:
+def _check_range(flag: str, value: float | None, low: float, high: float) -> None:
+    if value is not None and not low <= value <= high:
         raise UsageError(
-            f"{flag} {_number(value)} is out of range", f"from {_number(least)} to {_number(most)}"
+            f"{flag} {_number(value)} is out of range", f"from {_number(low)} to {_number(high)}"
         )
 
 

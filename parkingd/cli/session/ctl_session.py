@@ -78,14 +78,14 @@ _EXIT_OF_CODE: Final[Mapping[str, int]] = {
 }
 """Any other code is a refusal by the daemon and exits with `EXIT_REFUSED`."""
 
-_NEXT_STEPS: Final[Mapping[str, str]] = {
+_DEFAULT_HINTS: Final[Mapping[str, str]] = {
     CODE_TIMED_OUT: "raise --timeout, or use another node",
     CODE_DAEMON_STOPPED: "start it again, or use another node",
     CODE_NO_DAEMON: "start it, or try again in a moment",
 }
 """Default hints by error code, for errors that arrive without one."""
 
-_WARNING_WORDS: Final[Mapping[str, str]] = {
+_WARNING_TEXTS: Final[Mapping[str, str]] = {
     "missed_exit": "this car was inside already: its exit was missed (missed_exit)",
     "unmatched": "this car was not inside (unmatched)",
     "unknown_gate": "the lot has no such gate (unknown_gate)",
@@ -251,7 +251,7 @@ class Session:
     def warn(self, warnings: Iterable[str]) -> None:
         """Write warnings to standard error."""
         for warning in warnings:
-            text = self.typable(_WARNING_WORDS.get(warning, warning))
+            text = self.typable(_WARNING_TEXTS.get(warning, warning))
             print(f"{PROGRAM}: warning: {message(text)}", file=self.err)
 
     def note(self, code: str, text: str, hint: str = "") -> None:
@@ -275,7 +275,7 @@ class Session:
         because only this client knows the flags for a retry.
         """
         if repeat:
-            hint = f"{self.may_have}; {self._how_to_repeat()}"
+            hint = f"{self.may_have}; {self._retry_hint()}"
         if hint and self.output in ("table", "tsv"):
             print(f"  {printable(self.typable(hint))}", file=self.err)
 
@@ -285,17 +285,17 @@ class Session:
         if trouble.code in UNCERTAIN and self.request_id is not None:
             if trouble.code not in SAID:
                 reason += f"; {self.may_have}"
-            hint = self._how_to_repeat()
+            hint = self._retry_hint()
         if trouble.code == "usage":
             reason = _VERB.sub("", reason)
             hint = hint or f"see {PROGRAM} {self._command} --help"
-        shown = trouble._replace(reason=reason, hint=hint or _NEXT_STEPS.get(trouble.code, ""))
+        shown = trouble._replace(reason=reason, hint=hint or _DEFAULT_HINTS.get(trouble.code, ""))
         if not self.wants_json:
             shown = shown._replace(hint=self.typable(shown.hint))
         report(self.err, self.wants_json, shown)
         return exit_status(trouble.code)
 
-    def _how_to_repeat(self) -> str:
+    def _retry_hint(self) -> str:
         assert self.request_id is not None
         return (
             f"retry with --request-id {self.request_id.hex()}, here or on another node:"

@@ -15,7 +15,7 @@ from parkingd.core.plates.normalization import mask_plate
 from parkingd.protocol.effects import Occurrence
 
 CAR_EVENTS: Final = frozenset({"admitted", "entered", "denied", "exited", "unmatched_exit"})
-NEWS_MS: Final = 60_000
+RECENT_MS: Final = 60_000
 """Older events are not shown: a node that catches up receives many of them at once."""
 
 _log = logging.getLogger("parkingd")
@@ -29,7 +29,7 @@ def is_wanted(log_format: str | None) -> bool:
 def show_cars(occurrences: Sequence[Occurrence]) -> None:
     """Log a line for each car that has just entered, left or been denied, at any node."""
     for each in occurrences:
-        if each.type in CAR_EVENTS and each.at_ms > time.time() * 1_000 - NEWS_MS:
+        if each.type in CAR_EVENTS and each.at_ms > time.time() * 1_000 - RECENT_MS:
             plate = None if each.plate is None else mask_plate(each.plate)
             values = {"plate": plate, "gate": each.gate, "node": each.member, "reason": each.reason}
             _log.info(each.type, extra={"values": values})

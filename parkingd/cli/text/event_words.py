@@ -26,23 +26,27 @@ def detail_of(event: Mapping[str, Any]) -> str:
     if isinstance(detail := rest.get("detail"), Mapping):
         rest = {key: value for key, value in rest.items() if key != "detail"} | dict(detail)
     return ", ".join(
-        _said(str(key), value)
+        _format_field(str(key), value)
         for key, value in rest.items()
         if value is not None and value not in ("", [], {})
     )
 
 
-def _said(key: str, value: object) -> str:
+def _format_field(key: str, value: object) -> str:
     """Format one field of an event."""
     if key in _SENTENCES:
-        return _word(value)
+        return _format_value(value)
     if key.endswith("_s") and isinstance(value, (int, float)):
-        return f"{_word(key[:-2])} {ago(value)}"
-    words = [_word(each) for each in value] if isinstance(value, list) else [_word(value)]
-    return " ".join((_word(key), *words))
+        return f"{_format_value(key[:-2])} {ago(value)}"
+    words = (
+        [_format_value(each) for each in value]
+        if isinstance(value, list)
+        else [_format_value(value)]
+    )
+    return " ".join((_format_value(key), *words))
 
 
-def _word(value: object) -> str:
+def _format_value(value: object) -> str:
     if isinstance(value, bool):
         return "yes" if value else "no"
     return "" if value is None else printable(str(value))

@@ -25,7 +25,7 @@ TEXT_COLUMN_MAX: Final = 28
 PREFIX_LETTERS: Final = 3
 """The minimum length of a word that is matched as a prefix of a known word."""
 
-LIKENESS: Final = 0.75
+SIMILARITY_MIN: Final = 0.75
 """The minimum similarity for a suggestion, from 0 to 1. At 0.75 two letters of a four-letter word
 may be swapped; at 0.6 --force would match --port.
 """
@@ -103,7 +103,7 @@ class FlagParser(argparse.ArgumentParser):
             if reason.startswith("ignored explicit argument"):
                 raise UsageError(f"{name} takes no value", "leave the value out")
             what = f"{name}: {reason}" if reason else name
-        raise UsageError(what, self._way_out())
+        raise UsageError(what, self._usage_hint())
 
     def with_values_joined(self, words: Sequence[str]) -> list[str]:
         """Join each value that begins with a dash to its flag with ``=``. Otherwise argparse would
@@ -127,9 +127,9 @@ class FlagParser(argparse.ArgumentParser):
     def misspelt(self, unknown: str) -> NoReturn:
         """Raise UsageError for a word that no argument consumed."""
         if unknown.startswith(_LITERAL):
-            raise UsageError(f"{_as_typed(unknown)!r} is not expected here", self._way_out())
+            raise UsageError(f"{_unescaped(unknown)!r} is not expected here", self._usage_hint())
         if not unknown.startswith("-"):
-            raise UsageError(f"{unknown!r} is not expected here", self._way_out())
+            raise UsageError(f"{unknown!r} is not expected here", self._usage_hint())
         flag = unknown.partition("=")[0]
         known = [name for action in self._actions for name in action.option_strings]
         raise UsageError(
@@ -163,11 +163,11 @@ class FlagParser(argparse.ArgumentParser):
         known = [str(choice) for choice in action.choices]
         raise UsageError(
             f"{_name(action)} must be {_listed(known)}, not {value!r}",
-            did_you_mean(str(value), known) or self._way_out(),
+            did_you_mean(str(value), known) or self._usage_hint(),
         )
 
     def _get_value(self, action: argparse.Action, arg_string: str) -> Any:
-        arg_string = _as_typed(arg_string)
+        arg_string = _unescaped(arg_string)
         try:
             return super()._get_value(action, arg_string)
         except argparse.ArgumentError as error:
@@ -175,10 +175,10 @@ class FlagParser(argparse.ArgumentParser):
             if wanted is None:
                 raise
             raise UsageError(
-                f"{_name(action)} must be {wanted}, not {arg_string!r}", self._way_out()
+                f"{_name(action)} must be {wanted}, not {arg_string!r}", self._usage_hint()
             ) from error
 
-    def _way_out(self) -> str:
+    def _usage_hint(self) -> str:
         see = f"see {self.prog} --help"
         return f"example: {self._examples[0].command}; {see}" if self._examples else see
 
@@ -201,7 +201,7 @@ def literal(word: str) -> str:
     return _LITERAL + word if word.startswith("-") else word
 
 
-def _as_typed(word: str) -> str:
+def _unescaped(word: str) -> str:
     return word.removeprefix(_LITERAL)
 
 
@@ -216,7 +216,7 @@ def did_you_mean(word: str, known: Iterable[str]) -> str:
     close = [name for name in names if sorted(name) == sorted(typed)]
     if len(typed) >= PREFIX_LETTERS:
         close += sorted((name for name in names if name.startswith(typed)), key=len)
-    close += difflib.get_close_matches(typed, names, n=1, cutoff=LIKENESS)
+    close += difflib.get_close_matches(typed, names, n=1, cutoff=SIMILARITY_MIN)
     return f"did you mean {names[close[0]]}?" if close else ""
 
 

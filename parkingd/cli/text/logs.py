@@ -53,15 +53,15 @@ class RateLimit:
     def suppressed(self, key: str) -> int | None:
         """None if this record must be suppressed; otherwise the number suppressed before it."""
         now_s = self._clock_s()
-        passed_s, held_back = self._keys.get(key, (float("-inf"), 0))
+        passed_s, dropped = self._keys.get(key, (float("-inf"), 0))
         if now_s - passed_s < self._interval_s:
-            self._keys[key] = (passed_s, held_back + 1)
+            self._keys[key] = (passed_s, dropped + 1)
             return None
         self._keys[key] = (now_s, 0)
         self._keys.move_to_end(key)
         if len(self._keys) > LIMIT_KEYS_MAX:
             self._keys.popitem(last=False)
-        return held_back
+        return dropped
 
 
 def configure_logging(level: str, format: str | None, stream: TextIO) -> None:
@@ -80,7 +80,7 @@ def configure_logging(level: str, format: str | None, stream: TextIO) -> None:
         handler.setFormatter(_JsonFormatter(traces=traces))
     handler.addFilter(_limit_filter(RateLimit()))
     if isinstance(stream, QueuedStream):
-        stream.say_of_lost_lines(lambda count: handler.format(_loss_of(count)))
+        stream.say_of_lost_lines(lambda count: handler.format(_lost_lines_record(count)))
     root = logging.getLogger()
     root.handlers[:] = [handler]
     root.setLevel(logging.WARNING)
@@ -90,11 +90,11 @@ def configure_logging(level: str, format: str | None, stream: TextIO) -> None:
     logging.raiseExceptions = False  # A full disk behind standard error must not cause more output.
 
 
-def _loss_of(count: int) -> logging.LogRecord:
+def _lost_lines_record(count: int) -> logging.LogRecord:
     """The record that reports how many lines were dropped because the reader was blocked."""
     level = {"levelno": logging.WARNING, "levelname": "WARNING"}
-    said = {"name": "parkingd", "msg": "lines_lost", "values": {"count": count}}
-    return logging.makeLogRecord(level | said)
+    fields = {"name": "parkingd", "msg": "lines_lost", "values": {"count": count}}
+    return logging.makeLogRecord(level | fields)
 
 
 def _colour_wanted() -> bool:
@@ -106,9 +106,9 @@ def _limit_filter(limit: RateLimit) -> Callable[[logging.LogRecord], bool]:
         key = getattr(record, "limit_key", None)
         if key is None:
             return True
-        held_back = limit.suppressed(f"{record.msg} {key}")
-        record.suppressed = held_back
-        return held_back is not None
+        dropped = limit.suppressed(f"{record.msg} {key}")
+        record.suppressed = dropped
+        return dropped is not None
 
     return passes
 

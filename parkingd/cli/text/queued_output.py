@@ -51,12 +51,12 @@ class QueuedStream(io.TextIOBase):
         self._fd = fd
         self._encoding = encoding
         self._writer = writer
-        self._begun = ""
+        self._partial_line = ""
         """The incomplete last line: `print` writes the newline separately."""
 
     def write(self, text: str) -> int:
         """Queue the lines that are complete."""
-        lines, end, self._begun = (self._begun + text).rpartition("\n")
+        lines, end, self._partial_line = (self._partial_line + text).rpartition("\n")
         if end:
             self._writer.put(self._fd, (lines + end).encode(self._encoding, "backslashreplace"))
         return len(text)

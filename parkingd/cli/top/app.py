@@ -115,16 +115,16 @@ def glyphs_of(environ: Mapping[str, str], encoding: str | None) -> Glyphs:
 
 def _poll_once(path: Path, timeout_s: float) -> Model | Trouble:
     """The model after one poll, with the events and the traffic if they arrive in time."""
-    came = threading.Event()
-    feed = Feed(path, timeout_s, timeout_s, came.set)
+    has_messages = threading.Event()
+    feed = Feed(path, timeout_s, timeout_s, has_messages.set)
     feed.start()
     model = Model()
     has_polled = False
     until_s = time.monotonic() + timeout_s
     try:
         while time.monotonic() < until_s:
-            came.wait(max(0.0, until_s - time.monotonic()))
-            came.clear()
+            has_messages.wait(max(0.0, until_s - time.monotonic()))
+            has_messages.clear()
             for message in feed.take():
                 model = after(model, message)
             if model.lost is not None:

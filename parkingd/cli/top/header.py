@@ -60,11 +60,11 @@ def badges(model: Model, ui: Ui, now: Moment) -> list[Part]:
 def header(model: Model, ui: Ui, width: int, now: Moment) -> list[Line]:
     """Two lines: occupancy, health and advice, then the details."""
     right = line(*badges(model, ui, now), "  ", (clock(now.wall_ms), "dim"))
-    parts = [*_how_full(model), f" {ui.glyphs.dot} ", _advice(model, ui, now)]
+    parts = [*_occupancy_summary(model), f" {ui.glyphs.dot} ", _advice(model, ui, now)]
     return [sided(line(*parts), right, width, ui.glyphs), _message(model, ui, width, now)]
 
 
-def _how_full(model: Model) -> list[Part]:
+def _occupancy_summary(model: Model) -> list[Part]:
     lot = model.lot
     if lot is None:
         return [("parkingd", "title")]
@@ -145,10 +145,10 @@ def lot_summary(model: Model, now: Moment) -> str:
     since_s = 0.0 if model.lost is not None else model.age_s(now) or 0.0
     source = ", in and out are net changes" if model.tells_events is False else ""
     place = f"{model.cluster}, seen by {model.node}, up {duration(model.uptime_s + since_s)}"
-    return f"{place}{_majority(model.majority)}{source}"
+    return f"{place}{_quorum_summary(model.majority)}{source}"
 
 
-def _majority(majority: Majority | None) -> str:
+def _quorum_summary(majority: Majority | None) -> str:
     """The state of the quorum; empty unless the admission mode is `strong`."""
     if majority is None:
         return ""

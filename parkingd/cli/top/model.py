@@ -243,8 +243,8 @@ class Model:
             if since_s is not None and self.polled is not None:
                 lasted_s = self.polled.mono_s - since_s
             found.append(each if each.lasted_s is not None else each._replace(lasted_s=lasted_s))
-        told = [each for each in found if each.has_lasted or not each.is_usual]
-        return tuple(sorted(told, key=lambda each: not each.has_lasted))
+        shown = [each for each in found if each.has_lasted or not each.is_usual]
+        return tuple(sorted(shown, key=lambda each: not each.has_lasted))
 
     def _found(self) -> Iterator[Concern]:
         yield from of_node(ready=self.ready, synced=self.synced)

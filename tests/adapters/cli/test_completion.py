@@ -1,4 +1,4 @@
-"""The completion scripts, in the real shells. What is typed is completed with a single TAB."""
+"""The completion scripts, run in the real shells. Each input is completed with a single TAB."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ TYPED = {
     "parkingd --name gary --log-form": "--log-format",
     "parkingd --config cars-of-to": "cars-of-today.csv",
 }
-"""What is typed, and the word that its last one becomes."""
+"""Each typed line, and what its last word completes to."""
 
 
 def shell_or_skip(name: str) -> str:
@@ -149,7 +149,7 @@ def test_every_command_and_flag_is_in_the_script(
         assert name.removeprefix("--") in script
 
 
-def test_another_shell_is_told_for_which_there_is_a_script(
+def test_an_unsupported_shell_is_an_error_that_lists_the_supported_ones(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
     assert main(["completion", "tcsh"]) == 2
@@ -157,7 +157,7 @@ def test_another_shell_is_told_for_which_there_is_a_script(
     assert said == "parkingd-ctl: SHELL must be bash, zsh or fish, not 'tcsh'"
 
 
-def test_the_daemons_that_run_here_are_listed(
+def test_local_daemons_are_listed_for_completion(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     ask = ["--runtime-dir", str(tmp_path), "completion", "nodes"]

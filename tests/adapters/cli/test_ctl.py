@@ -1,4 +1,4 @@
-"""parkingd-ctl against a real control server: the JSON, the exit status, the words."""
+"""parkingd-ctl against a real control server: its JSON, exit statuses and messages."""
 
 from __future__ import annotations
 
@@ -151,7 +151,7 @@ def test_a_command_prints_its_kind_and_exits_as_the_contract_says(
         "enter A 9",
     ],
 )
-def test_every_answer_can_be_printed_in_every_form(
+def test_every_response_can_be_printed_in_every_format(
     ctl: Ctl, server: RunningServer, line: str, output: str
 ) -> None:
     assert ctl(*line.split(), "-o", output).out
@@ -189,7 +189,7 @@ def test_every_answer_can_be_printed_in_every_form(
         ("import /nowhere", "usage", 2),
     ],
 )
-def test_what_goes_wrong_has_a_code_a_reason_and_a_status(
+def test_an_error_has_a_code_a_reason_and_an_exit_status(
     ctl: Ctl, server: RunningServer, line: str, code: str, status: int
 ) -> None:
     run = ctl(*line.split(), "--json")
@@ -232,7 +232,7 @@ def test_a_failure_of_the_node_has_its_exit_status(
     assert (run.status, run.error["code"], run.error["node"]) == (status, code, "gary")
 
 
-def test_a_time_out_says_with_which_request_id_to_repeat(ctl: Ctl, server: RunningServer) -> None:
+def test_a_timeout_names_the_request_id_for_the_retry(ctl: Ctl, server: RunningServer) -> None:
     server.node.silent = True
     run = ctl("track", "ABC123", "1", "--timeout", "0.05", "--json")
     assert (run.status, run.error["code"]) == (4, "timed_out")
@@ -248,7 +248,7 @@ def test_a_time_out_says_with_which_request_id_to_repeat(ctl: Ctl, server: Runni
 
 
 @pytest.mark.parametrize("reason", ["full", "already_inside", "invalid_plate", "no_owner"])
-def test_a_denial_exits_1_and_is_an_answer_and_no_error(
+def test_a_denial_exits_1_and_is_a_response_rather_than_an_error(
     ctl: Ctl, server: RunningServer, reason: str
 ) -> None:
     server.node.instead = Decision("denied", reason, "ABC123", 1, None, None, None)
@@ -268,7 +268,7 @@ def test_a_decision_is_one_line_for_people(ctl: Ctl, server: RunningServer) -> N
 
 @pytest.mark.parametrize("output", ["table", "tsv"])
 @pytest.mark.parametrize("reason", ["no_owner", "not_ready"])
-def test_a_client_without_a_decision_is_told_to_repeat_the_request(
+def test_an_undecided_entry_advises_a_retry(
     ctl: Ctl, server: RunningServer, reason: str, output: str
 ) -> None:
     server.node.instead = Decision("denied", reason, "A", 1, None, None, None, hint="again")
@@ -283,16 +283,14 @@ def test_a_client_without_a_decision_is_told_to_repeat_the_request(
     assert ctl("enter", "A", "1", "--json").json["hint"] == "again"
 
 
-def test_a_client_that_was_denied_by_a_decision_is_not_told_to_repeat_it(
-    ctl: Ctl, server: RunningServer
-) -> None:
+def test_a_final_denial_does_not_advise_a_retry(ctl: Ctl, server: RunningServer) -> None:
     server.node.instead = Decision("denied", "full", "A", 1, 7, "gary", 0)
     assert ctl("enter", "A", "1").err == ""
     server.node.instead = Decision("denied", "draining", "A", 1, None, None, 0, hint="ask \x1b")
     assert ctl("enter", "A", "1").err == "  ask \\x1b\n"
 
 
-def test_a_client_that_asked_an_owner_too_old_for_the_lot_is_told_to_upgrade_it(
+def test_an_owner_too_old_for_the_lot_causes_advice_to_upgrade(
     ctl: Ctl, server: RunningServer
 ) -> None:
     server.node.instead = Decision(
@@ -313,7 +311,7 @@ def test_a_client_that_asked_an_owner_too_old_for_the_lot_is_told_to_upgrade_it(
     assert "may have been admitted" not in run.err
 
 
-def test_a_time_out_of_enter_says_that_the_car_may_have_been_admitted(
+def test_a_timeout_of_enter_warns_that_the_car_may_have_been_admitted(
     ctl: Ctl, server: RunningServer
 ) -> None:
     server.node.silent = True
@@ -326,16 +324,14 @@ def test_a_time_out_of_enter_says_that_the_car_may_have_been_admitted(
     assert f"--request-id {sent.request.hex()}" in run.error["hint"]
 
 
-def test_the_id_of_an_enter_is_new_each_time_or_the_given_one(
-    ctl: Ctl, server: RunningServer
-) -> None:
+def test_enter_uses_the_given_request_id_or_a_new_one(ctl: Ctl, server: RunningServer) -> None:
     given = "0123456789abcdef" * 2
     assert ctl("enter", "A", "1", "--request-id", given, "--json").json["request"] == given
     ids = {ctl("enter", "A", "1", "--json").json["request"] for _ in range(2)}
     assert len(ids | {given}) == 3
 
 
-def test_the_gates_are_shown_with_what_is_wrong_in_words(ctl: Ctl, server: RunningServer) -> None:
+def test_the_gates_table_describes_each_problem(ctl: Ctl, server: RunningServer) -> None:
     table = ctl("gates", "-o", "table").out
     assert "contested  claimed by gary, joe" in table
     assert "unowned    no node serves it" in table
@@ -422,7 +418,7 @@ def test_settings_and_gates_reach_the_node_as_they_were_given(
     ],
     ids=lambda value: " ".join(value) if isinstance(value, tuple) else "",
 )
-def test_a_setting_that_makes_no_sense_is_one_error_before_anybody_is_asked(
+def test_an_invalid_setting_fails_before_any_request_is_sent(
     ctl: Ctl, server: RunningServer, words: tuple[str, ...], said: str
 ) -> None:
     run = ctl(*words)
@@ -430,7 +426,7 @@ def test_a_setting_that_makes_no_sense_is_one_error_before_anybody_is_asked(
     assert said in run.err
 
 
-def test_an_exit_without_a_car_is_shown_with_what_it_may_have_been_and_how_to_say_so(
+def test_an_unmatched_exit_shows_similar_plates_and_the_command_to_settle_it(
     ctl: Ctl, server: RunningServer
 ) -> None:
     run = ctl("exit", "GHOST1", "2", "-o", "table")
@@ -447,7 +443,7 @@ def test_an_exit_without_a_car_is_shown_with_what_it_may_have_been_and_how_to_sa
     assert matched.err == ""
 
 
-def test_an_exit_is_shown_though_nobody_says_what_it_may_have_been(
+def test_an_exit_is_shown_even_if_the_lookup_of_similar_plates_fails(
     ctl: Ctl, server: RunningServer
 ) -> None:
     server.node.is_busy = True
@@ -457,7 +453,7 @@ def test_an_exit_is_shown_though_nobody_says_what_it_may_have_been(
     assert "too much to do" in run.err
 
 
-def test_what_has_to_be_settled_is_a_line_for_each_choice_and_its_command(
+def test_conflicts_and_unmatched_exits_show_a_command_for_each_way_to_settle_them(
     ctl: Ctl, server: RunningServer
 ) -> None:
     head, first, second = ctl("conflicts", "-o", "table").out.splitlines()
@@ -470,7 +466,9 @@ def test_what_has_to_be_settled_is_a_line_for_each_choice_and_its_command(
     assert lines[2].split()[-3:] == ["-", "-", "-"]
 
 
-def test_when_there_is_nothing_to_settle_that_is_said(ctl: Ctl, server: RunningServer) -> None:
+def test_empty_conflict_and_unmatched_lists_print_an_explanation(
+    ctl: Ctl, server: RunningServer
+) -> None:
     server.node.conflicts = server.node.unmatched = ()
     for command, words in (("conflicts", "no plate is inside"), ("unmatched", "every exit of")):
         run = ctl(command, "-o", "table")
@@ -479,12 +477,12 @@ def test_when_there_is_nothing_to_settle_that_is_said(ctl: Ctl, server: RunningS
         assert ctl(command, "--json").json["items"] == []
 
 
-def test_bytes_that_are_no_text_are_a_usage_error(ctl: Ctl, server: RunningServer) -> None:
+def test_undecodable_arguments_are_a_usage_error(ctl: Ctl, server: RunningServer) -> None:
     assert ctl("where", "\udcff").status == 2
 
 
 @pytest.mark.parametrize("words", [("track", "A1", "9" * 20), ("enter", "A" * 70_000, "1")])
-def test_what_no_frame_can_carry_is_a_usage_error_at_once(
+def test_an_argument_that_cannot_be_encoded_in_a_frame_is_a_usage_error(
     ctl: Ctl, server: RunningServer, words: tuple[str, ...]
 ) -> None:
     run = ctl(*words, "--json")
@@ -497,21 +495,21 @@ def test_warnings_go_to_standard_error_and_into_json(ctl: Ctl, server: RunningSe
     assert ctl("track", "ABC123", "1", "--json").json["warnings"] == ["missed_exit"]
 
 
-def test_a_backup_is_asked_for_with_an_absolute_path(
+def test_backup_sends_an_absolute_path(
     ctl: Ctl, server: RunningServer, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(tmp_path)
     assert ctl("backup", "copy.db", "--json").json["path"] == str(tmp_path / "copy.db")
 
 
-def test_the_version_of_both_sides_is_shown_and_ours_also_without_a_daemon(ctl: Ctl) -> None:
+def test_version_shows_both_sides_and_works_without_a_daemon(ctl: Ctl) -> None:
     run = ctl("version", "--json")
     assert (run.status, run.json["daemon"]) == (3, None)
     assert run.json["version"]
     assert ctl("--version").status == 0
 
 
-def test_the_only_daemon_is_meant_when_none_is_named(ctl: Ctl, tmp_path: Path) -> None:
+def test_the_only_daemon_is_the_default_target(ctl: Ctl, tmp_path: Path) -> None:
     nobody = ctl("lot")
     assert (nobody.status, nobody.out) == (3, "")
     assert "start one: parkingd (" in nobody.err
@@ -541,7 +539,7 @@ def test_several_daemons_are_listed(ctl: Ctl, tmp_path: Path, server: RunningSer
         assert ctl("lot", "--name", "gary", "--cluster", "east").status == 0
 
 
-def test_the_environment_stands_in_for_flags(
+def test_environment_variables_replace_flags(
     ctl: Ctl, server: RunningServer, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("PARKINGD_NAME", "joe")
@@ -562,7 +560,7 @@ def test_gates_are_numbered_from_one(ctl: Ctl) -> None:
     assert (run.status, "invalid gate 0" in run.err) == (2, True)
 
 
-def test_what_the_daemon_cannot_read_is_said_in_the_words_that_were_typed(
+def test_a_usage_error_from_the_daemon_omits_the_internal_verb(
     ctl: Ctl, server: RunningServer
 ) -> None:
     complaint, advice = ctl("gate", "close", "0").err.splitlines()
@@ -572,7 +570,7 @@ def test_what_the_daemon_cannot_read_is_said_in_the_words_that_were_typed(
 
 @contextmanager
 def newer_daemon(path: Path) -> Iterator[None]:
-    """It answers everything, in a version of the control protocol that is to come."""
+    """A daemon that responds to everything in a future version of the control protocol."""
     context: zmq.Context[zmq.Socket[bytes]] = zmq.Context()
     router = context.socket(zmq.ROUTER)
     router.bind(f"ipc://{path}")
@@ -595,7 +593,7 @@ def newer_daemon(path: Path) -> Iterator[None]:
 
 
 @pytest.mark.parametrize("line", ["lot", "track ABC123 1", "watch", "top --once"])
-def test_a_daemon_of_another_version_is_no_daemon_for_this_command(
+def test_a_daemon_with_another_protocol_version_counts_as_no_daemon(
     ctl: Ctl, tmp_path: Path, line: str
 ) -> None:
     path = tmp_path / "newer.ctl"
@@ -614,7 +612,7 @@ def test_a_socket_of_another_user_is_not_permitted(
     assert ctl("lot").status == 7
 
 
-def test_a_lock_of_another_user_is_not_permitted_where_no_other_daemon_is_meant(
+def test_a_lock_of_another_user_is_a_permission_error_if_no_other_daemon_matches(
     ctl: Ctl, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     (tmp_path / "default").mkdir()
@@ -649,7 +647,7 @@ def rows_of(server: RunningServer) -> int:
 CSV = "plate,gate,time\nABC1,1,2026-08-01T12:00:00Z\nABC2,2,\n\nABC3,9,\n,1,\nABC4,x,\n"
 
 
-def test_an_import_reports_bad_rows_with_their_lines_and_goes_on(
+def test_an_import_reports_bad_rows_with_their_lines_and_continues(
     ctl: Ctl, server: RunningServer, tmp_path: Path
 ) -> None:
     (tmp_path / "cars.csv").write_text(CSV)
@@ -686,7 +684,7 @@ def test_an_import_reads_standard_input(
     assert (line, reason[:9]) == (2, "not JSON:")
 
 
-def test_a_list_may_name_gates_as_the_lot_does(
+def test_an_import_accepts_the_gate_names_of_the_lot(
     ctl: Ctl, server: RunningServer, tmp_path: Path
 ) -> None:
     (tmp_path / "cars.csv").write_text("plate,gate\nA1,NORD 1\nB2,South\n")
@@ -695,7 +693,7 @@ def test_a_list_may_name_gates_as_the_lot_does(
     assert "unknown gate 'South'" in run.json["failed"][0]["reason"]
 
 
-def test_a_dry_run_says_what_was_understood_and_records_nothing(
+def test_a_dry_run_prints_the_detected_format_and_records_nothing(
     ctl: Ctl, server: RunningServer, tmp_path: Path
 ) -> None:
     (tmp_path / "cars.csv").write_text("Tor;Kennzeichen;Farbe\n1;A1;rot\n2;B2;blau\n")
@@ -711,7 +709,7 @@ def test_a_dry_run_says_what_was_understood_and_records_nothing(
 
 
 @pytest.mark.parametrize("text", ["", "plate,gate\n", "plate,gate\nTotal,0\n"])
-def test_an_import_that_reads_nothing_is_no_success(
+def test_an_import_without_rows_fails(
     ctl: Ctl, server: RunningServer, tmp_path: Path, text: str
 ) -> None:
     (tmp_path / "cars.csv").write_text(text)
@@ -720,7 +718,7 @@ def test_an_import_that_reads_nothing_is_no_success(
     assert "nothing was read" in run.err
 
 
-def test_an_import_that_is_refused_stops_and_says_that_it_can_be_repeated(
+def test_a_refused_import_stops_and_advises_a_retry(
     ctl: Ctl, server: RunningServer, tmp_path: Path
 ) -> None:
     (tmp_path / "cars.csv").write_text("A,1\n")
@@ -754,7 +752,7 @@ def test_the_list_of_known_plates_is_shown(ctl: Ctl, server: RunningServer) -> N
     assert [item["plate"] for item in ctl("list", "--json").json["items"]] == ["ABC123", "DEF456"]
 
 
-def test_a_plate_is_put_on_the_list_and_taken_off(ctl: Ctl, server: RunningServer) -> None:
+def test_a_plate_is_added_to_the_list_and_removed(ctl: Ctl, server: RunningServer) -> None:
     said = ("--group", "season", "--until", "2026-08-01T12:00:00Z", "--deny", "--reason", "why")
     assert ctl("list", "add", "ABC 123", *said, "--json").json["kind"] == "Change"
     assert ctl("list", "add", "ABC 123", "--region", "D").status == 0
@@ -781,7 +779,7 @@ def test_a_plate_is_put_on_the_list_and_taken_off(ctl: Ctl, server: RunningServe
         ("set gates 4 --group season", "gates takes no --group"),
     ],
 )
-def test_a_line_about_the_list_that_makes_no_sense_is_explained(
+def test_an_invalid_list_command_is_explained(
     ctl: Ctl, server: RunningServer, line: str, reason: str
 ) -> None:
     run = ctl(*line.split(), "--json")
@@ -826,7 +824,7 @@ def test_what_is_exported_can_be_imported(
 def test_the_event_log_is_exported(ctl: Ctl, server: RunningServer) -> None:
     lines = ctl("export", "--log").out.splitlines()
     assert lines[0] == "time,type,plate,gate,replica,seq,detail"
-    assert lines[1].endswith(",join,,,00000000000000ab,1,'=1+1"), "no spreadsheet computes it"
+    assert lines[1].endswith(",join,,,00000000000000ab,1,'=1+1"), "the formula is escaped"
     assert lines[2] == "2026-08-01T12:00:00.000Z,enter,ABC123,1,00000000000000ab,2,"
     events = [json.loads(line) for line in ctl("export", "--log", "--json").out.splitlines()]
     assert [(event["kind"], event["type"]) for event in events] == [
@@ -836,7 +834,7 @@ def test_the_event_log_is_exported(ctl: Ctl, server: RunningServer) -> None:
 
 
 @pytest.mark.parametrize("form", ["csv", "jsonl"])
-def test_an_event_log_that_is_empty_says_where_the_rest_is(
+def test_an_empty_event_log_points_to_the_log_command(
     ctl: Ctl, server: RunningServer, form: str
 ) -> None:
     assert ctl("export", "--log", "--format", form).err == ""
@@ -889,7 +887,7 @@ def test_a_one_shot_command_loads_nothing_that_is_slow_to_load(
     assert process(server, code, *line.split()).out.splitlines()[-1] == "[]"
 
 
-def test_a_reader_that_has_enough_is_no_error(server: RunningServer) -> None:
+def test_a_closed_output_pipe_is_not_an_error(server: RunningServer) -> None:
     server.node.rows = vehicle_rows(20_000)
     command = [sys.executable, "-c", PROGRAM, "vehicles", "--control", f"ipc://{server.path}"]
     with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE) as ctl:
@@ -902,7 +900,7 @@ def test_a_reader_that_has_enough_is_no_error(server: RunningServer) -> None:
 
 
 @pytest.mark.skipif(not os.path.exists("/dev/full"), reason="there is no full device here")
-def test_output_that_cannot_be_written_is_said_to_be(server: RunningServer) -> None:
+def test_an_output_write_failure_is_reported(server: RunningServer) -> None:
     with open("/dev/full", "w") as full:
         command = [sys.executable, "-c", PROGRAM, "lot", "--control", f"ipc://{server.path}"]
         done = subprocess.run(command, stdout=full, stderr=subprocess.PIPE, text=True, check=False)
@@ -958,7 +956,7 @@ def test_removing_all_names_each_stay_by_its_dot(ctl: Ctl, server: RunningServer
     assert len({it.request for it in removed}) == 2
 
 
-def test_removing_all_removes_a_car_that_a_clock_ahead_has_dated(
+def test_removing_all_includes_a_car_with_a_future_timestamp(
     ctl: Ctl, server: RunningServer
 ) -> None:
     tomorrow_ms = round(time.time() * 1_000) + 86_400_000
@@ -966,7 +964,7 @@ def test_removing_all_removes_a_car_that_a_clock_ahead_has_dated(
     assert ctl("remove", "--all", "--json").json["what"] == "1 car was removed"
 
 
-def test_only_cars_that_are_older_are_removed(ctl: Ctl, server: RunningServer) -> None:
+def test_older_than_removes_only_the_older_cars(ctl: Ctl, server: RunningServer) -> None:
     server.node.rows = stays("KA1", "KA2")
     moment = datetime.fromtimestamp((NOON_MS + 2) / 1_000, UTC).isoformat()
     assert ctl("remove", "--older-than", moment, "--json").json["what"] == "1 car was removed"
@@ -990,7 +988,7 @@ def test_an_entry_may_be_corrected_to_an_exit(ctl: Ctl, server: RunningServer) -
     assert ctl("correct", "KA1").status == 2
 
 
-def test_a_part_of_a_plate_finds_its_cars(ctl: Ctl, server: RunningServer) -> None:
+def test_a_wildcard_finds_the_matching_cars(ctl: Ctl, server: RunningServer) -> None:
     server.node.rows = stays("KAPI314", "MTX42", "KAB314")
     found = ctl("where", "ka*3 14", "--json")
     assert [item["plate"] for item in found.json["items"]] == ["KAPI314", "KAB314"]
@@ -1001,15 +999,13 @@ def test_a_part_of_a_plate_finds_its_cars(ctl: Ctl, server: RunningServer) -> No
         assert (run.status, "not a valid part of a plate" in run.err) == (2, True)
 
 
-def test_a_part_of_a_plate_finds_its_cars_of_every_region_or_of_one(
-    ctl: Ctl, server: RunningServer
-) -> None:
+def test_a_wildcard_searches_all_regions_or_the_given_one(ctl: Ctl, server: RunningServer) -> None:
     server.node.rows = stays("KAPI314", f"KAPI314{REGION_MARK}D", f"KAB314{REGION_MARK}CH")
     for region, count in (((), 3), (("--region", "d"), 2), (("--region", "F"), 1)):
         assert len(ctl("where", "KA*314", *region, "--json").json["items"]) == count
 
 
-def test_a_name_that_no_machine_can_have_is_not_looked_for(ctl: Ctl, server: RunningServer) -> None:
+def test_an_invalid_host_name_is_a_usage_error(ctl: Ctl, server: RunningServer) -> None:
     for name in ("gate..lan", "g" * 64):
         run = ctl("join", name)
         assert (run.status, "cannot resolve" in run.err) == (2, True)

@@ -1,4 +1,4 @@
-"""`watch` and `log` against a daemon that has nothing but a journal."""
+"""`watch` and `log` against a fake daemon that has only a journal."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ LATER = "2026-08-01T12:00:01.000Z"
 SAYS = """
 printf '%s %s %s %s|' "$PARKINGD_SEQ" "$PARKINGD_TYPE" "$PARKINGD_PLATE" "$PARKINGD_GATE"
 """
-"""What a hook writes of its event, to standard error of the test's process."""
+"""A hook that writes its event to the standard error of the test process."""
 
 
 class Run(NamedTuple):
@@ -57,7 +57,7 @@ def daemon(tmp_path: Path) -> Iterator[JournalDaemon]:
 
 @pytest.fixture
 def ctl(daemon: JournalDaemon, capfd: pytest.CaptureFixture[str]) -> Ctl:
-    """Also what the programs write that it runs."""
+    """Runs parkingd-ctl and also captures the output of its hooks."""
 
     def ctl(*words: str) -> Run:
         capfd.readouterr()
@@ -84,7 +84,7 @@ def start(daemon: JournalDaemon, *words: str) -> subprocess.Popen[str]:
 # --- watch ---------------------------------------------------------------------------------------
 
 
-def test_watch_begins_with_now_and_tells_what_comes_one_object_a_line(
+def test_watch_starts_at_the_next_event_and_prints_one_object_per_line(
     ctl: Ctl, daemon: JournalDaemon
 ) -> None:
     daemon.events += [event(1), event(2)]
@@ -102,7 +102,7 @@ def test_watch_begins_with_now_and_tells_what_comes_one_object_a_line(
     ]
 
 
-def test_watch_goes_on_from_a_number_and_its_filters_reach_the_daemon(
+def test_watch_resumes_from_a_sequence_number_and_sends_its_filters(
     ctl: Ctl, daemon: JournalDaemon
 ) -> None:
     daemon.events += [event(seq, "exited" if seq % 2 else "denied") for seq in range(1, 9)]
@@ -113,7 +113,7 @@ def test_watch_goes_on_from_a_number_and_its_filters_reach_the_daemon(
     assert (asked["after"], asked["plate"]) == (3, "CAR1")
 
 
-def test_a_reader_that_fell_behind_is_told_what_it_missed(ctl: Ctl, daemon: JournalDaemon) -> None:
+def test_a_lagging_reader_is_notified_of_missed_events(ctl: Ctl, daemon: JournalDaemon) -> None:
     daemon.events += [event(seq) for seq in range(8, 11)]
     told = ctl("watch", "--from", "3", "--count", "2", "--json").objects
     assert told[0] | {"at": 0} == {
@@ -133,7 +133,7 @@ def test_a_reader_that_fell_behind_is_told_what_it_missed(ctl: Ctl, daemon: Jour
     assert len(run.out.splitlines()) == 3
 
 
-def test_watch_waits_for_a_daemon_that_is_restarted_and_goes_on_where_it_was(
+def test_watch_waits_for_a_restarting_daemon_and_resumes(
     daemon: JournalDaemon,
 ) -> None:
     daemon.events.append(event(1))
@@ -152,7 +152,7 @@ def test_watch_waits_for_a_daemon_that_is_restarted_and_goes_on_where_it_was(
     assert ctl.returncode == 0
 
 
-def test_a_daemon_that_does_not_come_back_is_given_up_with_the_number_to_go_on_with(
+def test_watch_gives_up_on_a_stopped_daemon_and_names_the_resume_position(
     ctl: Ctl, daemon: JournalDaemon
 ) -> None:
     daemon.events.append(event(6))
@@ -166,7 +166,7 @@ def test_a_daemon_that_does_not_come_back_is_given_up_with_the_number_to_go_on_w
     assert "--from 7" in run.err
 
 
-def test_a_daemon_that_hangs_is_given_up_too(
+def test_watch_gives_up_on_a_hung_daemon(
     ctl: Ctl, daemon: JournalDaemon, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("parkingd.adapters.ctl_client.journal_pages.GRACE_S", 0.05)
@@ -177,9 +177,7 @@ def test_a_daemon_that_hangs_is_given_up_too(
     assert run.err.count("waiting up to") == 1
 
 
-def test_a_journal_that_was_begun_anew_is_read_from_its_beginning(
-    ctl: Ctl, daemon: JournalDaemon
-) -> None:
+def test_a_reset_journal_is_read_from_its_beginning(ctl: Ctl, daemon: JournalDaemon) -> None:
     daemon.events += [event(1), event(2)]
     run = ctl("watch", "--from", "500", "--count", "2", "--json")
     assert run.seqs == [1, 2]
@@ -196,7 +194,7 @@ def test_a_journal_that_was_begun_anew_is_read_from_its_beginning(
     ],
     ids=["a restored one", "the same", "not all of the past", "a gap"],
 )
-def test_numbers_that_go_on_are_told_from_numbers_that_were_begun_anew(
+def test_a_continued_journal_is_distinguished_from_a_reset_one(
     daemon: JournalDaemon, kept: list[dict[str, Any]], told: list[int], says: str | None
 ) -> None:
     daemon.events += [event(5), event(6, "denied")]
@@ -216,7 +214,7 @@ def test_numbers_that_go_on_are_told_from_numbers_that_were_begun_anew(
         assert rest == ([] if says is None else [says])
 
 
-def test_a_reader_that_has_seen_nothing_yet_misses_nothing_of_a_journal_begun_anew(
+def test_a_reader_without_events_yet_misses_nothing_after_a_journal_reset(
     daemon: JournalDaemon,
 ) -> None:
     daemon.events += [event(1), event(2)]
@@ -232,7 +230,7 @@ def test_a_reader_that_has_seen_nothing_yet_misses_nothing_of_a_journal_begun_an
     assert notes == ["reconnecting", "reconnected", "begun_anew"]
 
 
-def test_ctrl_c_ends_a_watch_without_a_word(daemon: JournalDaemon) -> None:
+def test_ctrl_c_ends_a_watch_silently(daemon: JournalDaemon) -> None:
     daemon.events.append(event(1))
     with start(daemon, "watch", "--from", "1") as ctl:
         assert ctl.stdout is not None
@@ -244,7 +242,7 @@ def test_ctrl_c_ends_a_watch_without_a_word(daemon: JournalDaemon) -> None:
     assert ctl.returncode == 130
 
 
-def test_a_watch_ends_when_its_reader_has_gone_though_nothing_happens(
+def test_an_idle_watch_ends_when_its_output_is_closed(
     daemon: JournalDaemon,
 ) -> None:
     daemon.events.append(event(1))
@@ -260,7 +258,7 @@ def test_a_watch_ends_when_its_reader_has_gone_though_nothing_happens(
 # --- watch -- CMD --------------------------------------------------------------------------------
 
 
-def test_a_program_is_run_for_each_event_in_order_with_the_event_around_it(
+def test_a_hook_runs_for_each_event_in_order_and_receives_the_event(
     ctl: Ctl, daemon: JournalDaemon
 ) -> None:
     daemon.events += [event(1), {"seq": 2, "type": "warning", "time": NOON, "text": "a\x00b"}]
@@ -276,7 +274,7 @@ def test_a_program_is_run_for_each_event_in_order_with_the_event_around_it(
     assert second.startswith("2 warning  |")
 
 
-def test_a_run_that_fails_is_said_and_counted_and_watching_goes_on(
+def test_a_failed_hook_is_reported_and_counted_and_the_watch_continues(
     ctl: Ctl, daemon: JournalDaemon
 ) -> None:
     daemon.events += [event(1), event(2), event(3)]
@@ -287,9 +285,7 @@ def test_a_run_that_fails_is_said_and_counted_and_watching_goes_on(
     assert "1 of 3 runs failed" in run.err
 
 
-def test_a_watch_that_stops_on_error_names_the_event_to_go_on_with(
-    ctl: Ctl, daemon: JournalDaemon
-) -> None:
+def test_stop_on_error_names_the_event_to_resume_at(ctl: Ctl, daemon: JournalDaemon) -> None:
     daemon.events += [event(1), event(2)]
     run = ctl("watch", "--from", "1", "--stop-on-error", "--", "false")
     assert run.status == 1
@@ -297,7 +293,7 @@ def test_a_watch_that_stops_on_error_names_the_event_to_go_on_with(
     assert "1 of 1 runs failed" in run.err
 
 
-def test_a_run_that_hangs_is_ended_with_everything_it_has_started(
+def test_a_hung_hook_is_killed_with_its_child_processes(
     ctl: Ctl, daemon: JournalDaemon, tmp_path: Path
 ) -> None:
     daemon.events += [event(1), event(2)]
@@ -315,11 +311,11 @@ def is_gone(pid: int) -> bool:
         state = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0]
     except FileNotFoundError:
         return True
-    return state == "Z"  # Nobody has asked for its status yet.
+    return state == "Z"  # A zombie has exited.
 
 
 @pytest.mark.parametrize(("number", "name"), [(9, "SIGKILL"), (40, "signal 40")])
-def test_a_run_that_a_signal_has_ended_is_a_failure(number: int, name: str) -> None:
+def test_a_hook_killed_by_a_signal_counts_as_a_failure(number: int, name: str) -> None:
     said: list[str] = []
     hook = Hook(
         ("sh", "-c", f"kill -{number} $$"), 60.0, os.environ, lambda _, text: said.append(text)
@@ -328,7 +324,7 @@ def test_a_run_that_a_signal_has_ended_is_a_failure(number: int, name: str) -> N
     assert said == [f"event 1: sh was killed by {name}"]
 
 
-def test_a_signal_that_comes_while_a_program_starts_ends_the_program_too(
+def test_a_signal_during_hook_startup_also_kills_the_hook(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     started, start_program = [], subprocess.Popen
@@ -348,7 +344,7 @@ def test_a_signal_that_comes_while_a_program_starts_ends_the_program_too(
 @pytest.mark.parametrize(
     ("number", "status"), [(signal.SIGINT, 130), (signal.SIGTERM, 143)], ids=["INT", "TERM"]
 )
-def test_the_end_of_a_watch_ends_the_program_that_runs(
+def test_ending_a_watch_kills_the_running_hook(
     daemon: JournalDaemon, tmp_path: Path, number: int, status: int
 ) -> None:
     daemon.events.append(event(1))
@@ -361,7 +357,7 @@ def test_the_end_of_a_watch_ends_the_program_that_runs(
     assert is_gone(int((tmp_path / "pid").read_text()))
 
 
-def test_a_program_that_is_not_there_is_said_before_anything_is_watched(
+def test_a_missing_hook_program_is_reported_before_the_watch_starts(
     ctl: Ctl, daemon: JournalDaemon
 ) -> None:
     run = ctl("watch", "--", "no-such-program", "--json")
@@ -373,15 +369,15 @@ def test_a_program_that_is_not_there_is_said_before_anything_is_watched(
 # --- log -----------------------------------------------------------------------------------------
 
 
-def test_a_long_log_comes_page_by_page_and_whole(ctl: Ctl, daemon: JournalDaemon) -> None:
+def test_a_long_log_is_read_completely_page_by_page(ctl: Ctl, daemon: JournalDaemon) -> None:
     daemon.events += [event(seq) for seq in range(4, 1_204)]
     run = ctl("log", "--format", "jsonl")
-    assert (run.status, run.err) == (0, "")  # What is kept no more was not missed.
+    assert (run.status, run.err) == (0, "")  # Expired events do not count as missed.
     assert run.seqs == list(range(4, 1_204))
     assert max(asked["limit"] for asked in daemon.asked) <= 1_000
 
 
-def test_the_newest_few_are_found_though_few_of_the_last_are_such(
+def test_limit_finds_the_newest_matches_even_if_they_are_sparse(
     ctl: Ctl, daemon: JournalDaemon
 ) -> None:
     daemon.events += [event(seq, "denied" if seq < 90 else "exited") for seq in range(1, 6_000)]
@@ -389,9 +385,7 @@ def test_the_newest_few_are_found_though_few_of_the_last_are_such(
     assert ctl("log", "--limit", "2", "--json").seqs == [5_998, 5_999]
 
 
-def test_a_log_is_a_table_or_csv_that_no_spreadsheet_computes(
-    ctl: Ctl, daemon: JournalDaemon
-) -> None:
+def test_a_log_is_a_table_or_csv_with_formulas_escaped(ctl: Ctl, daemon: JournalDaemon) -> None:
     daemon.events += [event(1, text="=1+1\x1b[2J"), event(2, "member_suspect", member="x" * 20)]
     head, first, second = ctl("log", "--format", "table").out.splitlines()
     assert head.split() == ["SEQ", "TIME", "TYPE", "PLATE", "GATE", "MEMBER", "DETAIL"]
@@ -412,7 +406,9 @@ def test_a_log_is_a_table_or_csv_that_no_spreadsheet_computes(
 
 
 @pytest.mark.parametrize(("form", "out"), [("table", "(none)\n"), ("csv", None), ("jsonl", "")])
-def test_a_log_without_events_says_so_in_its_form(ctl: Ctl, form: str, out: str | None) -> None:
+def test_an_empty_log_is_shown_according_to_its_format(
+    ctl: Ctl, form: str, out: str | None
+) -> None:
     run = ctl("log", "--format", form)
     assert (run.status, run.err) == (0, "")
     assert run.out == ("seq,time,type,plate,gate,member,detail\n" if out is None else out)
@@ -453,7 +449,7 @@ def test_times_of_a_log_reach_the_daemon_as_milliseconds(ctl: Ctl, daemon: Journ
         ("watch --", "the program after --"),
     ],
 )
-def test_a_flag_that_makes_no_sense_is_one_line(ctl: Ctl, line: str, says: str) -> None:
+def test_an_invalid_flag_is_a_one_line_error(ctl: Ctl, line: str, says: str) -> None:
     run = ctl(*line.split())
     assert run.status == 2
     assert says in run.err.splitlines()[0]

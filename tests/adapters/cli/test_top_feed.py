@@ -1,4 +1,4 @@
-"""What the dashboard is told: a real control socket, and a daemon that does as it is scripted."""
+"""The dashboard's feed, against a scripted daemon on a real control socket."""
 
 from __future__ import annotations
 
@@ -33,9 +33,9 @@ from tests.polling import until
 
 
 class ScriptedDaemon(StandIn):
-    """Answers like a daemon of one node, and tells events if it has any.
+    """Responds like a single-node daemon, and serves events if it has any.
 
-    ``last``: the number of the last that it told in an earlier life.
+    ``last``: the sequence number of the last event before a restart.
     """
 
     def __init__(
@@ -45,7 +45,7 @@ class ScriptedDaemon(StandIn):
         self.incarnation = incarnation
         self.tells_events = True
         self.stays: list[list[object]] | None = None
-        """The rows that it lists; None: it cannot tell the longest stays."""
+        """The stays to list; None: the daemon cannot list the longest stays."""
         self.refused: set[str] = set()
         self.silent: set[str] = set()
         self.asked: list[tuple[str, Any]] = []
@@ -53,7 +53,7 @@ class ScriptedDaemon(StandIn):
         self._events: list[dict[str, Any]] = []
         self._missed = 0
         self._telling = threading.Lock()
-        """The test tells events while the thread of this daemon answers."""
+        """The test adds events while the daemon's thread responds."""
         super().__init__(path)
 
     def tell(self, *items: dict[str, Any], missed: int = 0) -> None:
@@ -63,13 +63,13 @@ class ScriptedDaemon(StandIn):
             self._last = max(self._last, items[-1]["seq"])
 
     def _lines(self, args: dict[Any, Any]) -> dict[str, Any] | None:
-        """The answer to ``journal``; None as long as there is nothing to tell."""
+        """The response to ``journal``; None while there are no new events."""
         after = args.get("after", self._last)
         items = [each for each in self._events if each["seq"] > after]
         if args.get("wait") and not items:
             return None
         missed = 0
-        if items and "types" not in args:  # Of two readers, one is told.
+        if items and "types" not in args:  # Only one of the two readers gets the gap.
             missed, self._missed = self._missed, 0
         body = {"items": items, "next": self._last, "last": self._last, "missed": missed}
         return body | {"journal": self.journal}
@@ -113,7 +113,7 @@ class ScriptedDaemon(StandIn):
 
 
 class Listener:
-    """A feed, and all that it has said."""
+    """A feed and all messages that it has produced."""
 
     def __init__(self, path: Path, interval_s: float, timeout_s: float) -> None:
         self.messages: list[Message] = []
@@ -175,7 +175,7 @@ def follows(after: int) -> dict[str, int]:
     return {"after": after, "wait": WATCH_S}
 
 
-def test_looks_come_again_and_again_and_roots_beside_them(path: Path) -> None:
+def test_status_and_roots_are_polled_repeatedly(path: Path) -> None:
     with scripted(path), listening(path) as listener:
         until(listener.heard(Polled, 3))
         until(listener.heard(Compared))
@@ -194,7 +194,7 @@ def test_a_node_that_is_not_ready_yet_is_shown_without_gates(path: Path) -> None
 
 
 @pytest.mark.parametrize("kind", ["member_suspect", "gate_claimed"])
-def test_what_changes_members_or_gates_is_looked_at_at_once(path: Path, kind: str) -> None:
+def test_a_member_or_gate_event_triggers_a_poll(path: Path, kind: str) -> None:
     with scripted(path) as daemon, listening(path, interval_s=3_600) as listener:
         until(listener.heard(Polled))
         until(listener.heard(Told))
@@ -202,7 +202,7 @@ def test_what_changes_members_or_gates_is_looked_at_at_once(path: Path, kind: st
         until(listener.heard(Polled, 2))
 
 
-def test_events_are_passed_on_as_they_are_told(path: Path) -> None:
+def test_events_are_forwarded_as_they_arrive(path: Path) -> None:
     with scripted(path) as daemon, listening(path) as listener:
         until(listener.heard(Told))
         daemon.tell(event(1), event(2))
@@ -214,7 +214,7 @@ def test_events_are_passed_on_as_they_are_told(path: Path) -> None:
         assert listener.model.last_cars[1].plate == "CAR3"
 
 
-def test_a_daemon_that_knows_no_events_is_asked_for_them_once(path: Path) -> None:
+def test_a_daemon_without_a_journal_is_queried_for_it_only_once(path: Path) -> None:
     with scripted(path) as daemon:
         daemon.tells_events = False
         with listening(path) as listener:
@@ -240,14 +240,14 @@ def test_the_cars_of_the_day_are_counted_and_the_longest_stays_listed(path: Path
             assert (stay.plate, stay.gate, stay.since.timestamp()) == ("CAR1", 1, NOON_MS / 1_000)
 
 
-def test_an_older_daemon_that_cannot_list_the_longest_stays_is_said_to_be_one(path: Path) -> None:
+def test_an_older_daemon_that_cannot_list_the_longest_stays_is_detected(path: Path) -> None:
     with scripted(path) as daemon, listening(path) as listener:
         daemon.tell(event(1))
         until(listener.heard(Listed))
         assert listener.model.tells_stays is False
 
 
-def test_a_daemon_that_ends_is_lost_and_found_again_and_its_events_go_on(path: Path) -> None:
+def test_the_feed_reconnects_to_a_restarted_daemon_and_resumes_its_events(path: Path) -> None:
     daemon = ScriptedDaemon(path, incarnation=1)
     try:
         with listening(path) as listener:
@@ -267,7 +267,7 @@ def test_a_daemon_that_ends_is_lost_and_found_again_and_its_events_go_on(path: P
         daemon.stop()
 
 
-def test_a_daemon_that_lost_its_disk_counts_anew(path: Path) -> None:
+def test_events_restart_from_the_beginning_after_the_daemon_loses_its_disk(path: Path) -> None:
     daemon = ScriptedDaemon(path, incarnation=1)
     try:
         with listening(path) as listener:
@@ -282,7 +282,7 @@ def test_a_daemon_that_lost_its_disk_counts_anew(path: Path) -> None:
         daemon.stop()
 
 
-def test_a_restart_that_nobody_saw_is_noticed_and_what_it_can_tell_is_asked_anew(
+def test_an_unobserved_restart_is_detected_and_capabilities_are_probed_again(
     path: Path,
 ) -> None:
     with scripted(path) as daemon:
@@ -302,7 +302,7 @@ def test_a_restart_that_nobody_saw_is_noticed_and_what_it_can_tell_is_asked_anew
             assert listener.events() == [1]
 
 
-def test_a_daemon_that_does_not_answer_is_not_lost(path: Path) -> None:
+def test_an_unresponsive_daemon_does_not_count_as_disconnected(path: Path) -> None:
     with scripted(path) as daemon, listening(path, timeout_s=0.3) as listener:
         until(listener.heard(Polled))
         daemon.silent |= {"status", "members", "gates", "digest"}
@@ -314,7 +314,7 @@ def test_a_daemon_that_does_not_answer_is_not_lost(path: Path) -> None:
         assert not any(isinstance(each, Lost) for each in listener.messages)
 
 
-def test_roots_that_take_long_keep_nobody_waiting(path: Path) -> None:
+def test_a_slow_digest_does_not_delay_polls(path: Path) -> None:
     with scripted(path) as daemon:
         daemon.silent.add("digest")
         with listening(path) as listener:
@@ -322,7 +322,7 @@ def test_roots_that_take_long_keep_nobody_waiting(path: Path) -> None:
             assert not any(isinstance(each, Compared) for each in listener.messages)
 
 
-def test_a_bug_in_a_thread_shows_where_the_messages_are_taken(path: Path) -> None:
+def test_an_exception_in_a_thread_is_raised_by_take(path: Path) -> None:
     with scripted(path):
         feed = Feed(path, 0.05, 1.0, lambda: None)
         hook = threading.excepthook

@@ -1,4 +1,4 @@
-"""The terminal is given back, whatever happens while the dashboard has it."""
+"""The terminal is restored, whatever happens while the dashboard owns it."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ def terminal() -> Iterator[Terminal]:
 
 
 def happened(screen: Screen) -> Happened:
-    """The next thing that is something."""
+    """The next wake-up that reports something."""
     for _ in range(100):
         found = screen.wait(PATIENCE_S / 100)
         if found != Happened():
@@ -60,7 +60,7 @@ def draw_and_fail(terminal: Terminal, before: list[object]) -> None:
         raise ValueError("a bug")
 
 
-def test_a_bug_while_it_is_drawn_on_gives_the_terminal_back(terminal: Terminal) -> None:
+def test_an_exception_while_drawing_restores_the_terminal(terminal: Terminal) -> None:
     before = termios.tcgetattr(terminal.fd)
     handlers = [signal.getsignal(number) for number in (signal.SIGINT, signal.SIGTSTP)]
     with pytest.raises(ValueError, match="a bug"):
@@ -70,7 +70,7 @@ def test_a_bug_while_it_is_drawn_on_gives_the_terminal_back(terminal: Terminal) 
     assert [signal.getsignal(number) for number in (signal.SIGINT, signal.SIGTSTP)] == handlers
 
 
-def test_keys_are_named_and_an_escape_alone_is_one(terminal: Terminal) -> None:
+def test_keys_are_decoded_including_a_lone_escape(terminal: Terminal) -> None:
     with Screen(terminal.fd, terminal.fd) as screen:
         os.write(terminal.leader, b"j\x1b[A")
         assert happened(screen).keys == ("j", "up")
@@ -78,7 +78,7 @@ def test_keys_are_named_and_an_escape_alone_is_one(terminal: Terminal) -> None:
         assert happened(screen).keys == ("escape",)
 
 
-def test_another_thread_can_wake_it(terminal: Terminal) -> None:
+def test_another_thread_can_wake_the_screen(terminal: Terminal) -> None:
     with Screen(terminal.fd, terminal.fd) as screen:
         waker = threading.Timer(0.05, screen.wake)
         waker.start()
@@ -90,7 +90,7 @@ def test_another_thread_can_wake_it(terminal: Terminal) -> None:
 
 
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM, signal.SIGHUP])
-def test_a_signal_that_ends_it_is_reported_and_not_raised(
+def test_a_terminating_signal_is_reported_and_not_raised(
     terminal: Terminal, number: signal.Signals
 ) -> None:
     with Screen(terminal.fd, terminal.fd) as screen:
@@ -98,7 +98,7 @@ def test_a_signal_that_ends_it_is_reported_and_not_raised(
         assert happened(screen).ended_by is number
 
 
-def test_another_size_is_drawn_anew(terminal: Terminal) -> None:
+def test_a_resize_causes_a_redraw(terminal: Terminal) -> None:
     with Screen(terminal.fd, terminal.fd) as screen:
         assert screen.size() == Size(80, 24)
         fcntl.ioctl(terminal.leader, termios.TIOCSWINSZ, struct.pack("HHHH", 30, 90, 0, 0))
@@ -107,7 +107,7 @@ def test_another_size_is_drawn_anew(terminal: Terminal) -> None:
         assert screen.size() == Size(90, 30)
 
 
-def test_after_a_stop_the_terminal_is_taken_again(terminal: Terminal) -> None:
+def test_the_terminal_is_reacquired_after_a_suspend(terminal: Terminal) -> None:
     """As after `kill -STOP` and `fg`: the shell has changed the terminal meanwhile."""
     with Screen(terminal.fd, terminal.fd) as screen:
         raw = termios.tcgetattr(terminal.fd)
@@ -121,7 +121,9 @@ def test_after_a_stop_the_terminal_is_taken_again(terminal: Terminal) -> None:
         assert b"\x1b[?1049h" in terminal.written()
 
 
-def test_what_a_terminal_does_not_take_waits_and_keys_do_not(terminal: Terminal) -> None:
+def test_output_to_a_blocked_terminal_is_buffered_while_keys_are_still_read(
+    terminal: Terminal,
+) -> None:
     with Screen(terminal.fd, terminal.fd) as screen:
         terminal.written()
         frame = bytes(range(0x61, 0x7B)) * 20_000
@@ -136,7 +138,7 @@ def test_what_a_terminal_does_not_take_waits_and_keys_do_not(terminal: Terminal)
         assert taken + terminal.written() == frame
 
 
-def test_a_terminal_that_is_gone_ends_it() -> None:
+def test_a_closed_terminal_ends_the_dashboard() -> None:
     leader, follower = pty.openpty()
     try:
         with Screen(follower, follower) as screen:

@@ -11,7 +11,7 @@ from parkingd.cli.text.car_lines import NEWS_MS, show_cars
 from parkingd.protocol.effects import Occurrence
 
 
-def test_cars_of_this_moment_are_shown_with_masked_plates(caplog: pytest.LogCaptureFixture) -> None:
+def test_recent_cars_are_logged_with_masked_plates(caplog: pytest.LogCaptureFixture) -> None:
     now_ms = int(time.time() * 1_000)
     caplog.set_level(logging.INFO, "parkingd")
     show_cars(

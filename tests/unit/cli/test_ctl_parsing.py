@@ -17,21 +17,21 @@ from parkingd.errors import UsageError
         "--name gary track ABC --json --gate 1",
     ],
 )
-def test_global_flags_stand_before_or_after_the_command(line: str) -> None:
+def test_global_flags_go_before_or_after_the_command(line: str) -> None:
     command, args = parse(line.split())
     assert command == "track"
     assert (args.plate, args.gate, args.name, args.output) == ("ABC", 1, "gary", "json")
 
 
 @pytest.mark.parametrize("line", ["enter ABC 1", "enter ABC --gate 1", "enter --gate 1 ABC"])
-def test_a_car_asks_at_a_gate_that_is_named_either_way(line: str) -> None:
+def test_enter_takes_the_gate_as_an_argument_or_a_flag(line: str) -> None:
     command, args = parse([*line.split(), "--request-id", "ab"])
     assert (command, args.plate, args.gate, args.request_id) == ("enter", "ABC", 1, "ab")
 
 
 @pytest.mark.parametrize("plate", ["-h", "--help", "-KA12", "--", "--gate=5", "help", ""])
 @pytest.mark.parametrize("command", ["track", "enter", "exit"])
-def test_after_two_dashes_a_plate_is_a_plate(command: str, plate: str) -> None:
+def test_a_word_after_two_dashes_is_never_a_flag(command: str, plate: str) -> None:
     for line in (
         [command, "--json", "--", plate, "1"],
         ["--json", "--", command, plate, "1"],
@@ -44,7 +44,7 @@ def test_after_two_dashes_a_plate_is_a_plate(command: str, plate: str) -> None:
     "line", ["-h 1", "1 --help", "--gate 1 -h", "--gate=1 --help", "-h -- X 1"]
 )
 @pytest.mark.parametrize("command", ["track", "enter", "exit"])
-def test_a_line_with_a_gate_never_ends_well_as_a_request_for_help(command: str, line: str) -> None:
+def test_a_line_with_a_gate_is_never_taken_for_a_help_request(command: str, line: str) -> None:
     with pytest.raises(UsageError, match="nothing was recorded"):
         parse([command, *line.split()])
 
@@ -67,7 +67,7 @@ def test_a_car_without_a_readable_plate_has_a_gate_only(command: str, words: str
     assert (args.plate, args.gate) == ("NO_PLATE", 2)
 
 
-def test_a_number_of_a_thousand_digits_is_no_gate() -> None:
+def test_a_number_of_a_thousand_digits_is_not_a_valid_gate() -> None:
     with pytest.raises(UsageError, match="PLATE or --no-plate"):
         parse(["track", "9" * 5_000, "--no-plate"])
 
@@ -80,7 +80,7 @@ def test_a_policy_is_a_word_and_other_settings_are_numbers() -> None:
 
 
 @pytest.mark.parametrize("line", ["members forget joe --json", "members --json forget joe"])
-def test_forgetting_a_member_is_a_form_of_members(line: str) -> None:
+def test_forget_is_a_subcommand_of_members(line: str) -> None:
     command, args = parse(line.split())
     assert (command, args.action, args.member, args.output) == ("members", "forget", "joe", "json")
 
@@ -157,7 +157,7 @@ def test_a_typo_gets_a_suggestion(line: str, meant: str) -> None:
 @pytest.mark.parametrize(
     "line", ["--bogus", "--foo", "lot --force", "lot --yes", "lot --verbose", "begin", "start", "x"]
 )
-def test_what_is_like_nothing_gets_no_suggestion(line: str) -> None:
+def test_a_dissimilar_word_gets_no_suggestion(line: str) -> None:
     with pytest.raises(UsageError) as refusal:
         parse(line.split())
     assert refusal.value.hint
@@ -183,7 +183,7 @@ def test_conditions_are_read(text: str, condition: list[object]) -> None:
 @pytest.mark.parametrize(
     "text", ["", "members", "gates", "gates<4", "members<3", "synced=1", "free=1", "members=x"]
 )
-def test_what_is_no_condition_is_refused(text: str) -> None:
+def test_an_invalid_condition_is_refused(text: str) -> None:
     with pytest.raises(UsageError) as refusal:
         parse_condition(text)
     assert refusal.value.hint.endswith("synced or ready")
@@ -202,7 +202,7 @@ def test_what_is_no_condition_is_refused(text: str) -> None:
         ("free=1", "Use "),
     ],
 )
-def test_what_is_wrong_with_a_condition_is_said(text: str, hint: str) -> None:
+def test_an_invalid_condition_gets_a_specific_hint(text: str, hint: str) -> None:
     with pytest.raises(UsageError) as refusal:
         parse_condition(text)
     assert refusal.value.hint.startswith(hint)
@@ -216,7 +216,7 @@ def test_a_dot_is_read_as_it_is_shown(text: str) -> None:
 
 
 @pytest.mark.parametrize("text", ["", "ab:7", "00000000000000ab", "00000000000000ab:x"])
-def test_what_is_no_dot_is_refused(text: str) -> None:
+def test_an_invalid_dot_is_refused(text: str) -> None:
     with pytest.raises(UsageError):
         parse_dot(text)
 
@@ -232,6 +232,6 @@ def test_a_fence_is_taken_as_the_decision_shows_it(text: str) -> None:
 @pytest.mark.parametrize(
     "text", ["", "7", "[7, 171, gary]", "-1:00000000000000ab:gary", "7:00000000000000ab:"]
 )
-def test_what_is_no_fence_is_said_to_be_none(text: str) -> None:
+def test_an_invalid_fence_is_refused(text: str) -> None:
     with pytest.raises(UsageError, match="not a fence"):
         parse_fence(text)

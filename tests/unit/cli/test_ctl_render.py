@@ -104,7 +104,7 @@ def test_a_table_is_aligned_and_complete() -> None:
     assert head.index("STATE") == gary.index("alive") == joe.index("dead")
 
 
-def test_letters_that_take_two_columns_and_marks_that_take_none_break_no_table() -> None:
+def test_wide_and_combining_characters_keep_a_table_aligned() -> None:
     plates = ["ABC123", "京都あ12", "A\u0301B1"]
     items = [{"plate": plate, "since": "SINCE"} for plate in plates]
     head, latin, wide, marked = as_table(
@@ -125,7 +125,7 @@ def test_events_with_wide_letters_line_up() -> None:
     assert latin.index("gary") == wide.index("gary") + 3
 
 
-def test_text_from_elsewhere_cannot_move_the_cursor_or_break_a_column() -> None:
+def test_untrusted_text_cannot_move_the_cursor_or_break_a_column() -> None:
     for lines in (as_table(MEMBERS, colour=False), as_tsv(MEMBERS)):
         joe = list(lines)[2]
         assert "\x1b" not in joe
@@ -133,7 +133,7 @@ def test_text_from_elsewhere_cannot_move_the_cursor_or_break_a_column() -> None:
     assert printable("a\u202eb\n") == r"a\u202eb\n"
 
 
-def test_colour_is_on_state_words_only_and_aligns_like_none() -> None:
+def test_only_state_words_are_coloured_and_alignment_is_unchanged() -> None:
     plain = list(as_table(MEMBERS, colour=False))
     coloured = list(as_table(MEMBERS, colour=True))
     assert coloured[1] == plain[1].replace("alive", "\x1b[32malive\x1b[0m")
@@ -148,7 +148,7 @@ def test_tsv_of_a_list_has_a_header_and_of_an_object_a_line_per_field() -> None:
     assert list(as_tsv(LOT)) == ["free\t-3", "state\tfull", "conflicts\tA,B", "warnings\tw"]
 
 
-def test_an_empty_list_is_said_to_be_empty_only_to_people() -> None:
+def test_only_tables_print_a_note_for_an_empty_list() -> None:
     empty = envelope("VehicleList", "gary", 0, {"items": []})
     assert list(as_table(empty, colour=False)) == ["(none)"]
     assert len(list(as_tsv(empty))) == 1
@@ -171,7 +171,7 @@ def test_an_admission_is_a_sentence_with_the_node_that_admitted_and_the_spaces_l
 
 
 @pytest.mark.parametrize("reason", DENIALS)
-def test_a_denial_says_why_in_words(reason: str) -> None:
+def test_a_denial_gives_its_reason_in_words(reason: str) -> None:
     denial = decision("denied", reason, epoch=None, owner=None, free=None, fence=None)
     said, colon, why = sentence(denial).partition(": ")
     assert (said, colon) == ("denied ABC123 at gate 1", ": ")
@@ -179,16 +179,16 @@ def test_a_denial_says_why_in_words(reason: str) -> None:
     assert "_" not in why
 
 
-def test_every_denial_is_told_from_every_other() -> None:
+def test_every_denial_reason_has_a_distinct_text() -> None:
     assert len({sentence(decision("denied", reason)) for reason in DENIALS}) == len(DENIALS)
     assert sentence(decision("denied", "full")) == "denied ABC123 at gate 1: the lot is full"
 
 
-def test_a_reason_of_a_later_daemon_is_shown_as_it_is() -> None:
+def test_an_unknown_reason_from_a_newer_daemon_is_shown_unchanged() -> None:
     assert sentence(decision("denied", "on\x1bstrike")).endswith(r": on\x1bstrike")
 
 
-def test_a_plate_that_is_none_is_shown_escaped_and_nothing_as_nothing() -> None:
+def test_an_invalid_plate_is_escaped_and_an_empty_one_is_shown_as_nothing() -> None:
     assert sentence(decision("denied", "invalid_plate", plate="\x1b[2J")).startswith(
         r"denied \x1b[2J at gate 1: invalid plate"
     )
@@ -211,7 +211,7 @@ def test_a_decision_in_tsv_has_a_line_per_field_with_the_fence_in_one() -> None:
     assert denied["fence"] == ""
 
 
-def test_a_table_of_gates_says_in_words_what_is_wrong_with_them() -> None:
+def test_the_gates_table_describes_problems_in_words() -> None:
     assert list(as_table(GATES, colour=False)) == [
         "GATE  OWNER  EPOCH  STATE      NOTE",
         "1     gary   7      served     held closed: ice",
@@ -253,7 +253,7 @@ def test_gates_for_programs_have_the_fields_of_the_contract() -> None:
         ("contested", [], "none"),
     ],
 )
-def test_the_gates_of_a_status_are_in_words_for_people_only(
+def test_only_tables_describe_the_gates_of_a_status_in_words(
     field: str, gates: list[int], words: str
 ) -> None:
     status = envelope("Status", "gary", 0, {"gates": {"total": 12, field: gates}})
@@ -263,7 +263,7 @@ def test_the_gates_of_a_status_are_in_words_for_people_only(
     assert list(as_tsv(status))[1] == f"gates.{field}\t{','.join(map(str, gates))}"
 
 
-def test_versions_stand_in_a_status_only_where_they_differ() -> None:
+def test_a_status_shows_versions_only_if_they_differ() -> None:
     old, new = ({"version": "0.1.0", "nodes": ["b"]}, {"version": "0.2.0", "nodes": ["a", "c"]})
     status = envelope("Status", "a", 0, {"ready": True, "versions": [old, new]})
     _, line = as_table(status, colour=False)
@@ -286,25 +286,27 @@ def test_versions_stand_in_a_status_only_where_they_differ() -> None:
         ("", ""),
     ],
 )
-def test_no_spreadsheet_computes_a_text_and_two_texts_stay_two(text: str, cell: str) -> None:
+def test_formula_escaping_is_effective_and_keeps_distinct_texts_distinct(
+    text: str, cell: str
+) -> None:
     assert disarmed(text) == cell
 
 
-def test_a_reason_in_tsv_is_no_formula_and_a_number_stays_a_number() -> None:
+def test_tsv_escapes_formulas_in_text_but_not_numbers() -> None:
     row = {"key": "spaces", "value": 7, "old": None, "by": "gary", "time": "", "reason": "=1+1"}
     _, line = as_tsv({"kind": "SettingList", "items": [row]})
     assert line == "spaces\t7\t\tgary\t\t'=1+1"
     assert list(as_tsv({"kind": "Lot", "free": -2})) == ["free\t-2"]
 
 
-def test_a_message_shows_no_escape_sequence_and_not_all_of_a_huge_argument() -> None:
+def test_a_message_escapes_control_characters_and_shortens_huge_arguments() -> None:
     assert message("no \x1b[2J\nline") == "no \\x1b[2J\nline"
     shown = message(f"{'x' * 100_000!r} is not a dot")
     assert len(shown) < 500
     assert shown.endswith("x' is not a dot")
 
 
-def test_the_spaces_of_groups_stand_on_one_line() -> None:
+def test_the_spaces_of_groups_are_shown_on_one_line() -> None:
     groups = [
         {"group": "season", "spaces": 80, "inside": 12},
         {"group": "b", "spaces": 1, "inside": 0},

@@ -40,24 +40,24 @@ def _in_berlin(monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
         ("2026-01-31", 24 * 182 + 13),
     ],
 )
-def test_a_time_is_local_unless_it_says_otherwise(text: str, hours_ago: float) -> None:
+def test_a_time_without_a_zone_is_local(text: str, hours_ago: float) -> None:
     assert parse_time("--since", text, NOON_MS) == NOON_MS - hours_ago * HOUR_MS
 
 
 @pytest.mark.parametrize(
     "text", ["", "2", "2w", "-2h", "tomorrow", "12:00", "2026-13-01", "1969-01-01", "9" * 40, "1e3"]
 )
-def test_another_form_is_answered_with_those_there_are(text: str) -> None:
+def test_an_invalid_time_lists_the_accepted_forms(text: str) -> None:
     with pytest.raises(UsageError, match="--until: ") as refusal:
         parse_time("--until", text, NOON_MS)
     assert "2h, 3d, today" in refusal.value.hint
 
 
-def test_long_ago_is_the_beginning_of_time() -> None:
+def test_a_huge_age_is_clamped_to_the_epoch() -> None:
     assert parse_time("--since", "999999999d", NOON_MS) == 0
 
 
-def test_people_see_local_time_in_a_form_that_can_be_typed() -> None:
+def test_displayed_local_times_can_be_parsed_again() -> None:
     assert local_time("2026-08-01T12:00:00.000Z") == "2026-08-01T14:00:00.000"
     assert local_time("2026-12-17T23:30:07.991Z") == "2026-12-18T00:30:07.991"
     assert parse_time("--since", local_time("2026-08-01T12:00:00.000Z"), 0) == NOON_MS

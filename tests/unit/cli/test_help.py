@@ -1,4 +1,4 @@
-"""Every help of both commands: examples first, examples that work, no flag without its default."""
+"""The help of both programs: examples come first and work, and every flag states its default."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ def test_a_help_opens_with_a_sentence_and_examples(name: str) -> None:
 
 
 @pytest.mark.parametrize("name", PAGES)
-def test_every_example_is_understood_by_the_very_parser(name: str) -> None:
+def test_every_example_is_accepted_by_the_real_parser(name: str) -> None:
     for example in PAGES[name].examples:
         program, *words = typed(example.command)
         if name == "parkingd":
@@ -51,7 +51,7 @@ def test_every_example_is_understood_by_the_very_parser(name: str) -> None:
             assert name in ("parkingd-ctl", f"parkingd-ctl {parse(words)[0]}")
 
 
-def test_what_holds_for_a_group_of_flags_is_said_over_them() -> None:
+def test_a_flag_group_shows_its_introduction() -> None:
     parser = FlagParser("park", "[flags]", "Park.", [Example("park --slowly")], "")
     parser.add_argument_group("Speed", "One of them.").add_argument(
         "--slowly", action="store_true", help="take care"
@@ -63,14 +63,14 @@ def test_what_holds_for_a_group_of_flags_is_said_over_them() -> None:
 
 
 @pytest.mark.parametrize("name", PARSERS)
-def test_every_flag_is_explained_and_one_with_a_value_says_its_default(name: str) -> None:
+def test_every_flag_is_explained_and_states_its_default_if_it_takes_a_value(name: str) -> None:
     for action in PARSERS[name]._actions:
         assert action.help, action.dest
         if action.option_strings and action.nargs != 0 and action.help != argparse.SUPPRESS:
             assert "default: " in action.help.lower(), f"{name} {action.option_strings}"
 
 
-def test_the_default_of_every_time_out_is_said() -> None:
+def test_the_help_states_every_default_timeout() -> None:
     (entry,) = (
         entry
         for section in overview_page().sections
@@ -101,7 +101,7 @@ def test_the_overview_has_every_command_and_the_exit_statuses() -> None:
         ("track ABC123 --jsn --help", "parkingd-ctl track"),
     ],
 )
-def test_help_can_be_asked_for_in_any_way(
+def test_help_is_available_in_every_form(
     capsys: pytest.CaptureFixture[str], line: str, name: str
 ) -> None:
     assert ctl_main(line.split()) == EXIT_DONE
@@ -109,7 +109,7 @@ def test_help_can_be_asked_for_in_any_way(
 
 
 @pytest.mark.parametrize("command", [name for name in COMMANDS if COMMANDS[name].changes])
-def test_whatever_takes_a_request_id_says_how_a_script_uses_it(command: str) -> None:
+def test_commands_with_a_request_id_explain_retries(command: str) -> None:
     page = PAGES[f"parkingd-ctl {command}"]
     assert "--request-id" in page.notes
     assert "Within 24 hours" in page.notes

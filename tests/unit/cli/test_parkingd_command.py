@@ -1,4 +1,4 @@
-"""What `parkingd` says to people and scripts before and instead of running, and how it logs."""
+"""The `parkingd` command: its checks, errors and help, and its log format."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ Run = Callable[[Config], int]
 
 @pytest.fixture(autouse=True)
 def _own_surroundings(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Iterator[None]:
-    """A home and a runtime directory of its own; the logging of pytest put back afterwards."""
+    """A private home and runtime directory; pytest's logging is restored afterwards."""
     for variable in [name for name in os.environ if name.startswith(("PARKINGD_", "XDG_"))]:
         monkeypatch.delenv(variable)
     monkeypatch.setenv("HOME", str(tmp_path))
@@ -45,7 +45,7 @@ def _own_surroundings(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Iterat
 
 @pytest.fixture
 def daemon(monkeypatch: pytest.MonkeyPatch) -> Callable[[Run], None]:
-    """Put something else in the place of the daemon."""
+    """Replace the daemon with a stub."""
 
     def replace(run: Run) -> None:
         stand_in = types.ModuleType("parkingd.daemon")
@@ -82,7 +82,7 @@ def test_the_daemon_gets_the_checked_configuration_and_its_status_is_the_exit_st
         ConfigError("port 7744\nis in use", "give another\n  --port"),
     ],
 )
-def test_what_the_operator_can_put_right_is_one_line_and_exit_status_2(
+def test_an_operator_error_is_one_line_and_exit_status_2(
     daemon: Callable[[Run], None], capsys: pytest.CaptureFixture[str], error: Exception
 ):
     daemon(raising(error))
@@ -153,7 +153,7 @@ def test_with_the_debug_level_a_bug_shows_its_traceback(
     ],
 )
 @pytest.mark.parametrize("action", [[], ["--check-config"], ["--print-config"]])
-def test_a_wrong_flag_is_one_line_and_exit_status_2_whatever_was_asked(
+def test_an_invalid_flag_is_one_line_and_exit_status_2_in_every_mode(
     capsys: pytest.CaptureFixture[str], arguments: list[str], expected: str, action: list[str]
 ):
     assert main([*action, *arguments]) == 2
@@ -164,7 +164,7 @@ def test_a_wrong_flag_is_one_line_and_exit_status_2_whatever_was_asked(
     assert expected in said.err
 
 
-def test_check_config_says_that_it_is_valid_and_writes_nothing(
+def test_check_config_reports_a_valid_configuration_and_writes_nothing(
     capsys: pytest.CaptureFixture[str], tmp_path: Path
 ):
     assert main(["--check-config"]) == 0
@@ -199,7 +199,7 @@ def test_check_config_warns_on_standard_error(
     assert "hunter2" not in said.err
 
 
-def test_check_config_looks_at_what_etcd_wants_to_see(
+def test_check_config_validates_the_etcd_credentials(
     capsys: pytest.CaptureFixture[str], tmp_path: Path
 ) -> None:
     check = ["--check-config", "--admission", "strong", "--etcd", "https://127.0.0.1:2379"]
@@ -211,7 +211,7 @@ def test_check_config_looks_at_what_etcd_wants_to_see(
     assert "cannot read the password of etcd" in capsys.readouterr().err
 
 
-def test_a_password_of_etcd_that_windows_has_saved_is_read(tmp_path: Path) -> None:
+def test_an_etcd_password_file_saved_on_windows_is_read(tmp_path: Path) -> None:
     file = tmp_path / "password"
     file.write_bytes("secret\r\n".encode("utf-16"))
     known = {"admission": "strong", "etcd": "http://127.0.0.1:2379", "etcd_user": "larry"}
@@ -221,7 +221,7 @@ def test_a_password_of_etcd_that_windows_has_saved_is_read(tmp_path: Path) -> No
     assert access.password == "secret"
 
 
-def test_check_config_looks_at_the_tokens_and_the_certificate_of_the_api(
+def test_check_config_validates_the_tokens_and_the_certificate_of_the_api(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     tokens = tmp_path / "tokens"
@@ -239,7 +239,7 @@ def test_check_config_looks_at_the_tokens_and_the_certificate_of_the_api(
     assert "--api needs h11" in capsys.readouterr().err
 
 
-def test_check_config_looks_at_the_cookie_as_the_daemon_will(
+def test_check_config_loads_the_cookie_as_the_daemon_will(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ):
     cookie = tmp_path / "cookie"
@@ -264,7 +264,7 @@ def test_check_config_looks_at_the_cookie_as_the_daemon_will(
     assert "cannot create the cookie /proc/none" in capsys.readouterr().err
 
 
-def test_without_a_home_the_way_out_is_named(
+def test_a_missing_home_directory_gives_a_hint(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ):
     monkeypatch.delenv("HOME")
@@ -272,7 +272,7 @@ def test_without_a_home_the_way_out_is_named(
     assert "PARKINGD_COOKIE" in capsys.readouterr().err
 
 
-def test_what_print_config_prints_reads_back_to_the_same_configuration(tmp_path: Path):
+def test_print_config_output_reads_back_to_the_same_configuration(tmp_path: Path):
     file = tmp_path / "first.toml"
     file.write_text(
         'srv = "lot.test"\npeers = ["a:1", "[fd00::1]:2"]\nops = "[::]:9744"\n'
@@ -302,7 +302,7 @@ def test_print_config_names_origins_and_masks_the_cookie(capsys: pytest.CaptureF
     assert "cookie" not in tomllib.loads(printed)
 
 
-def test_version_names_the_parts():
+def test_version_lists_the_components():
     done = subprocess.run(
         [sys.executable, "-m", "parkingd", "--version"], capture_output=True, text=True, check=True
     )
@@ -334,7 +334,7 @@ def test_the_examples_of_the_help_are_valid(
 
 
 @pytest.mark.parametrize("target", ["/dev/full", "pipe"])
-def test_output_that_nobody_takes_is_no_traceback(target: str):
+def test_unwritable_output_causes_no_traceback(target: str):
     if target == "pipe":
         reader, writer = os.pipe()
         os.close(reader)
@@ -350,7 +350,7 @@ def test_output_that_nobody_takes_is_no_traceback(target: str):
 
 
 @pytest.mark.parametrize("module", ["parkingd.cli.parkingd", "parkingd.cli.ctl"])
-def test_closed_standard_streams_are_no_bug(module: str):
+def test_closed_standard_streams_are_tolerated(module: str):
     code = f"import sys; from {module} import main; sys.exit(main())"
     for closed, flag, status in (
         (">&-", "--version", 0),
@@ -379,7 +379,7 @@ class Terminal(io.StringIO):
         return True
 
 
-def test_a_log_line_is_one_json_object_where_nobody_looks():
+def test_a_log_line_is_json_without_a_terminal():
     stream = io.StringIO()
     configure_logging("info", None, stream)
     log = logging.getLogger("parkingd.gates")
@@ -412,7 +412,7 @@ def test_a_log_line_is_text_on_a_terminal_with_colour_unless_unwanted(
     assert json.loads(stream.getvalue())["event"] == "mdns_off"
 
 
-def test_a_text_line_is_for_people():
+def test_a_text_log_line_is_human_readable():
     stream = io.StringIO()
     configure_logging("info", "text", stream)
     values = {"gates": [1, 4], "names": ("a b", "c"), "target": None, "kept": False}
@@ -422,7 +422,7 @@ def test_a_text_line_is_for_people():
 
 @pytest.mark.parametrize("format", ["text", "json"])
 @pytest.mark.parametrize("hostile", ["a\nb", "\x1b[2J", "a b=c", "\u202egary", "\udcff", "ä"])
-def test_what_a_stranger_says_stays_on_its_line(format: str, hostile: str):
+def test_untrusted_text_stays_on_one_log_line(format: str, hostile: str):
     stream = io.StringIO()
     configure_logging("info", format, stream)
     logging.getLogger("parkingd").info(hostile, extra={"values": {"name": hostile}})
@@ -444,7 +444,7 @@ def test_a_traceback_shows_only_at_the_debug_level():
         assert ("traceback" in said) is shown
 
 
-def test_a_line_that_cannot_be_written_makes_no_noise(capsys: pytest.CaptureFixture[str]):
+def test_a_failed_log_write_is_silent(capsys: pytest.CaptureFixture[str]):
     stream = io.StringIO()
     configure_logging("info", "text", stream)
     stream.close()

@@ -1,4 +1,4 @@
-"""What the daemon says, while nobody reads it and afterwards: in processes of their own."""
+"""The daemon's queued output with a blocked reader, tested in subprocesses."""
 
 from __future__ import annotations
 
@@ -58,9 +58,7 @@ with module.queued_output():
 
 
 @pytest.mark.parametrize("form", ["text", "json"])
-def test_lines_that_do_not_fit_are_counted_where_they_are_missing(
-    speaker: Speaker, form: str
-) -> None:
+def test_dropped_lines_are_counted_at_the_gap(speaker: Speaker, form: str) -> None:
     process = speaker(f"""
 module.QUEUE_BYTES_MAX = 50_000
 with module.queued_output():
@@ -74,7 +72,7 @@ with module.queued_output():
     assert process.stdin is not None
     assert process.stdout is not None
     assert process.stderr is not None
-    assert process.stderr.readline() == "all is said\n", "nobody may wait for a reader"
+    assert process.stderr.readline() == "all is said\n", "a write must not block"
     lines: list[str] = []
     while not lines or "lines_lost" not in lines[-1]:
         lines.append(process.stdout.readline())
@@ -87,7 +85,7 @@ with module.queued_output():
     assert numbers == [*range(5_000 - lost), 5_000]
 
 
-def test_a_reader_that_stands_still_does_not_keep_the_process_from_ending(
+def test_a_stalled_reader_does_not_prevent_exit(
     speaker: Speaker,
 ) -> None:
     process = speaker("""
@@ -99,7 +97,7 @@ print("nobody waits for this either", flush=True)
     assert process.wait(30) == 0
 
 
-def test_streams_that_are_no_files_stay_as_they_are(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_streams_without_a_descriptor_are_left_unchanged(monkeypatch: pytest.MonkeyPatch) -> None:
     stream = io.StringIO()
     monkeypatch.setattr(sys, "stderr", stream)
     with queued_output():

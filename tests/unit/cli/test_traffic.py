@@ -38,7 +38,7 @@ def moment(text: str) -> datetime:
     return datetime.fromisoformat(f"2026-{text}").replace(tzinfo=UTC).astimezone()
 
 
-def test_each_hour_has_its_cars_and_the_peak_of_all_that_were_inside() -> None:
+def test_each_hour_has_its_traffic_and_peak_occupancy() -> None:
     events = [
         at("06-01T08:10", "entered"),
         at("06-01T08:20", "admitted", gate=2),
@@ -64,7 +64,7 @@ def test_each_hour_has_its_cars_and_the_peak_of_all_that_were_inside() -> None:
     ]
 
 
-def test_what_happened_after_the_end_counts_only_for_the_number_inside() -> None:
+def test_events_after_the_end_affect_only_the_occupancy() -> None:
     events = [at("06-01T08:10", "entered"), at("06-01T12:10", "entered")]
     (period,) = counted(
         quarters_of(events),
@@ -94,7 +94,7 @@ def test_days_on_which_the_clocks_change_have_each_hour_once(
     assert {period.peak for period in periods} == {3}
 
 
-def test_a_report_of_each_gate_has_only_gates_at_which_something_happened() -> None:
+def test_a_report_by_gate_has_only_gates_with_traffic() -> None:
     events = [at("06-01T08:10", "entered"), at("06-01T08:20", "denied", gate=3)]
     periods = counted(
         quarters_of(events),
@@ -118,7 +118,7 @@ def test_a_report_of_each_gate_has_only_gates_at_which_something_happened() -> N
     ],
     indirect=["zone"],
 )
-def test_hours_are_those_of_every_time_zone(zone: None, begins: list[str]) -> None:
+def test_hours_follow_the_local_time_zone(zone: None, begins: list[str]) -> None:
     cars = [at(f"04-04T{minute // 60:02}:{minute % 60:02}", "entered") for minute in range(1_440)]
     periods = counted(
         quarters_of(cars),

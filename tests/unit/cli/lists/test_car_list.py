@@ -32,16 +32,16 @@ def test_rows_without_a_header_are_plate_gate_and_perhaps_a_time() -> None:
     ]
 
 
-def test_a_header_names_the_columns_and_others_are_passed_over() -> None:
+def test_a_header_names_the_columns_and_unknown_ones_are_ignored() -> None:
     text = "gate,colour,Plate,time\r\n1,red,A,2026-08-01T14:00:00.5+02:00\r\n2,blue,B,\r\n"
     assert rows(text) == [Row(2, "A", 1, NOON_MS + 500), Row(3, "B", 2, None)]
 
 
-def test_quotes_are_taken_off() -> None:
+def test_quotes_are_removed() -> None:
     assert rows('"A ""1""",1\n"B",2') == [Row(1, 'A "1"', 1, None), Row(2, "B", 2, None)]
 
 
-def test_json_lines_are_read_and_what_else_they_hold_is_passed_over() -> None:
+def test_json_lines_are_read_and_unknown_keys_are_ignored() -> None:
     first = '{"plate": "A", "gate": 1, "time": "2026-08-01T12:00:00Z", "x": []}'
     second = '{"gate": 2, "plate": "B", "time": null}'
     assert rows(f"{first}\n\n{second}") == [Row(1, "A", 1, NOON_MS), Row(3, "B", 2, None)]
@@ -79,7 +79,7 @@ def test_an_empty_file_has_no_rows() -> None:
         "A" * 65 + ",1",
     ],
 )
-def test_a_csv_line_that_is_no_row_is_reported_alone(text: str) -> None:
+def test_an_invalid_csv_line_fails_alone(text: str) -> None:
     bad, good = rows(f"{text}\nB,1\n")
     assert isinstance(bad, BadRow)
     assert bad.line == 1
@@ -101,7 +101,7 @@ def test_a_csv_line_that_is_no_row_is_reported_alone(text: str) -> None:
         "[" * 3_000,
     ],
 )
-def test_a_json_line_that_is_no_row_is_reported_alone(text: str) -> None:
+def test_an_invalid_json_line_fails_alone(text: str) -> None:
     good = '{"plate": "B", "gate": 1}'
     first, bad, last = rows(f"{good}\n{text}\n{good}\n")
     assert isinstance(bad, BadRow)
@@ -109,7 +109,7 @@ def test_a_json_line_that_is_no_row_is_reported_alone(text: str) -> None:
     assert (first.line, last.line) == (1, 3)
 
 
-def test_an_endless_line_is_reported_alone() -> None:
+def test_an_overlong_line_fails_alone() -> None:
     result = rows(b"A,1\n" + b"x" * 200_000 + b"\nB,1\n")
     assert [(type(row), row.line) for row in result] == [(Row, 1), (BadRow, 2), (Row, 3)]
 
@@ -182,7 +182,7 @@ def local_ms(text: str) -> int:
     return round(datetime.fromisoformat(text).timestamp() * 1_000)
 
 
-def test_the_code_page_of_the_header_is_that_of_the_plates() -> None:
+def test_the_code_page_detected_from_the_header_applies_to_the_plates() -> None:
     text = "Госномер;Ворота\nА 123 ВС;1\n"
     assert rows(text.encode("cp1251")) == [Row(2, "А 123 ВС", 1, None)]
     text = "車両番号,ゲート\n品川330あ12,1\n"
@@ -199,7 +199,7 @@ def test_letters_of_an_unknown_code_page_are_not_guessed() -> None:
     assert rows("plate,gate\nMÜ-AB 1,1\n".encode("cp1252")) == [Row(2, "MÜ-AB 1", 1, None)]
 
 
-def test_a_byte_that_is_no_letter_spoils_one_row() -> None:
+def test_an_undecodable_byte_fails_only_its_row() -> None:
     bad, good = rows("plate,gate\nMü1".encode() + b"\xfc" + ",1\nMÜ2,1\n".encode())
     assert isinstance(bad, BadRow)
     assert good == Row(3, "MÜ2", 1, None)
@@ -244,7 +244,7 @@ def test_an_exit_in_a_file_is_an_exit(text: str) -> None:
     assert inside[1:] == ("B", 1, None)
 
 
-def test_an_exit_has_the_time_that_the_file_tells() -> None:
+def test_an_exit_has_the_time_given_in_the_file() -> None:
     times = "2026-08-01T08:00:00Z,2026-08-01T09:30:00Z"
     eight_ms, half_past_nine_ms = 1_785_571_200_000, 1_785_576_600_000
     (stay,) = rows(f"plate,gate,time,exit_time\nA,1,{times}\n")
@@ -267,7 +267,7 @@ def test_a_column_with_the_region_keeps_equal_plates_apart(name: str) -> None:
     assert cars(text).understood.columns["region"] == name
 
 
-def test_a_type_that_says_no_direction_is_not_used() -> None:
+def test_a_type_column_without_directions_is_unused() -> None:
     found = cars("plate,gate,type\nA1,1,visitor\n")
     assert list(found.rows()) == [Row(2, "A1", 1, None)]
     assert found.understood.unused == ("type",)
@@ -282,7 +282,7 @@ def test_a_type_that_says_no_direction_is_not_used() -> None:
         ("", "month-first", 1),
     ],
 )
-def test_all_dates_say_whether_the_day_comes_first(other: str, given: str | None, day: int) -> None:
+def test_the_date_order_is_inferred_from_all_dates(other: str, given: str | None, day: int) -> None:
     text = f"plate,gate,time\nA1,1,02/01/2026 12:00\nB2,1,{other}\n"
     month = 3 - day
     expected = local_ms(f"2026-{month:02}-{day:02}T12:00")
@@ -306,7 +306,7 @@ def test_all_dates_say_whether_the_day_comes_first(other: str, given: str | None
         ("PK\x03\x04 and nothing", "cannot read the spreadsheet"),
     ],
 )
-def test_a_list_that_cannot_be_read_rightly_is_refused_as_a_whole(text: str, cause: str) -> None:
+def test_an_ambiguous_or_unreadable_list_is_refused_as_a_whole(text: str, cause: str) -> None:
     with pytest.raises(UsageError, match=cause):
         rows(text)
 
@@ -336,7 +336,7 @@ def test_a_row_that_is_refused_names_the_cause(text: str, cause: str) -> None:
     assert cause in bad.reason
 
 
-def test_what_was_understood_and_what_was_not_used_is_said() -> None:
+def test_the_detected_format_and_unused_columns_are_reported() -> None:
     found = cars("My cars\nplate,gate,weather,colour\nA1,1,12:00,red\nSum,1,,\n")
     understood = found.understood
     assert (understood.header, understood.unused) == (2, ("weather", "colour"))
@@ -346,13 +346,13 @@ def test_what_was_understood_and_what_was_not_used_is_said() -> None:
     assert found.warnings() == ["not read as cars: line 4 ('Sum')"]
 
 
-def test_spaces_and_accents_of_other_programs_make_no_other_row() -> None:
+def test_white_space_and_unicode_normalisation_do_not_change_a_row() -> None:
     plain = rows("KÄ PI 314,1\n")
     assert rows("KA\u0308\u00a0PI\u2009314,1\n") == plain
     assert rows('{"plate": "KA\u0308 PI 314\\u0000", "gate": 1}') == plain
 
 
-def test_a_time_in_the_future_is_worth_a_warning() -> None:
+def test_a_time_in_the_future_causes_a_warning() -> None:
     found = cars("A1,1,2126-08-01T12:00:00Z\n")
     assert len(list(found.rows())) == 1
     assert found.warnings() == ["1 of the times are in the future"]

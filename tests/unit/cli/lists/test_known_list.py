@@ -1,4 +1,4 @@
-"""Lists of known plates as people keep them."""
+"""Parsing files of known plates."""
 
 from __future__ import annotations
 
@@ -57,14 +57,14 @@ def test_columns_are_found_by_their_names_in_many_languages(text: str) -> None:
         assert row[1:] == (f"A1{REGION_MARK}D", True, NEW_YEAR_MS, "season", "unpaid")
 
 
-def test_columns_that_say_something_else_are_named() -> None:
+def test_unused_columns_are_reported() -> None:
     found = known("plate,holder,status\nA1,Anna,paid\n")
     assert found.unused == ("holder", "status")
     assert found.columns == {"plate": "plate"}
     assert list(found.rows()) == [PlateRow(2, "A1", None, None, None, None)]
 
 
-def test_a_group_that_is_called_a_block_list_may_not_come_in() -> None:
+def test_a_group_named_like_a_block_list_is_denied() -> None:
     denied = [row.is_denied for row in rows("plate,list\nA1,Blacklist\nA2,staff\n")]  # type: ignore[union-attr]
     assert denied == [True, None]
 
@@ -87,7 +87,7 @@ def test_a_row_that_cannot_be_read_is_refused_alone(row: str, reason: str) -> No
     assert bad.reason.startswith(reason)
 
 
-def test_dates_that_may_begin_with_day_or_month_need_a_person() -> None:
+def test_ambiguous_dates_need_the_dates_option() -> None:
     text = "plate,until\nA1,01/02/2027\n"
     with pytest.raises(UsageError, match="whether the day or the month"):
         rows(text)
@@ -105,19 +105,19 @@ def test_objects_without_a_plate_are_refused_as_a_whole() -> None:
     "text",
     ["group,until\nseason,2026-12-31\n", "Name;Gruppe\nAnna;Personal\n", "Nord\nName;Bis\nA;\n"],
 )
-def test_a_table_without_plates_is_no_list_of_what_stands_in_its_first_column(text: str) -> None:
+def test_a_table_without_a_plate_column_is_refused(text: str) -> None:
     with pytest.raises(UsageError, match="no plate column among"):
         rows(text)
 
 
-def test_a_group_is_one_however_its_name_was_saved() -> None:
+def test_group_names_are_normalised() -> None:
     composed, split, spaced = rows(
         "plate,group\nA1,Küche Süd\nA2,Ku\u0308che Su\u0308d\nA3,Küche\u00a0Süd\n"
     )
     assert composed[4] == split[4] == spaced[4]  # type: ignore[misc]
 
 
-def test_a_day_counts_to_its_end_and_a_time_exactly() -> None:
+def test_an_expiry_date_lasts_to_the_end_of_the_day_and_a_time_is_exact() -> None:
     now_ms = local_ms("2026-08-01T12:00")
     assert parse_end("--until", "2026-12-31", now_ms) == NEW_YEAR_MS
     assert parse_end("--until", "today", now_ms) == local_ms("2026-08-02")

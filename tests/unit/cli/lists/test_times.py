@@ -61,5 +61,5 @@ def test_a_time_is_read_as_it_was_written(text: str, expected: str) -> None:
         ("1969-12-31T23:59:59Z", "is not a time"),
     ],
 )
-def test_a_time_that_is_unclear_is_not_guessed(text: str, cause: str) -> None:
+def test_an_ambiguous_or_invalid_time_is_rejected(text: str, cause: str) -> None:
     assert cause in str(wall_ms(text, None))

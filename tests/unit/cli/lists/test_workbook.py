@@ -61,7 +61,7 @@ def _cell(value: str | float) -> str:
     return f'<c s="{int(value % 1 != 0)}"><v>{value}</v></c>'
 
 
-def test_the_sheet_that_names_its_columns_is_read() -> None:
+def test_the_first_sheet_with_a_header_is_read() -> None:
     cars = CarList(
         workbook(
             [["Read me first"]],
@@ -82,7 +82,7 @@ def test_the_sheet_that_names_its_columns_is_read() -> None:
     assert cars.understood.unused == ("Farbe",)
 
 
-def test_without_the_extra_a_spreadsheet_is_refused_with_the_line_that_installs_it(
+def test_without_the_extra_a_spreadsheet_is_refused_with_an_install_hint(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr("importlib.util.find_spec", lambda name: None)

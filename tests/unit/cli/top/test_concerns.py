@@ -1,4 +1,4 @@
-"""What the dashboard calls DEGRADED: only what lasts and what somebody should look at."""
+"""The dashboard shows DEGRADED only for lasting problems that need an operator."""
 
 from __future__ import annotations
 
@@ -36,19 +36,19 @@ def silent(second: float, silent_s: float) -> Message:
     return look
 
 
-def test_all_is_well() -> None:
+def test_a_healthy_cluster_has_no_concerns() -> None:
     line = first_line(folded(polled(1, inside=3)))
     assert line.startswith("97 of 100 spaces free · all is well ")
     assert " OK " in line
 
 
-def test_a_node_that_is_started_again_is_no_degradation() -> None:
+def test_a_quick_restart_of_a_node_is_not_degraded() -> None:
     line = first_line(folded(polled(100), silent(103, 3)))
     assert "one moment" in line
     assert "DEGRADED" not in line
 
 
-def test_a_node_that_stays_away_is_one_at_the_first_look_too() -> None:
+def test_a_long_silent_node_is_degraded_from_the_first_poll() -> None:
     line = first_line(folded(silent(100, LASTS_S)))
     assert "check joe" in line
     assert "DEGRADED" in line
@@ -65,9 +65,7 @@ def test_a_node_that_stays_away_is_one_at_the_first_look_too() -> None:
         ({"synced": False}, "see parkingd-ctl members"),
     ],
 )
-def test_what_the_node_warns_of_has_to_last_until_somebody_is_called(
-    more: dict[str, Any], says: str
-) -> None:
+def test_a_warning_is_degraded_only_after_its_grace_period(more: dict[str, Any], says: str) -> None:
     model = folded(polled(100), polled(101, **more))
     assert "DEGRADED" not in first_line(model)
     model = after(model, polled(101 + LASTS_S, **more))
@@ -102,7 +100,7 @@ def test_a_warning_that_was_there_before_the_dashboard_is_as_old_as_the_daemon()
     assert "DEGRADED" not in first_line(folded(polled(LASTS_S - 1, **warned)))
 
 
-def test_records_that_differ_for_a_moment_are_cars_on_their_way() -> None:
+def test_briefly_differing_roots_are_not_a_concern() -> None:
     model = folded(polled(1), compared(1, "a", "b"), polled(DIFFER_S))
     assert "all is well" in first_line(model)
     assert "DEGRADED" in first_line(after(model, polled(1 + DIFFER_S)))
@@ -113,7 +111,7 @@ def test_records_that_differ_for_a_moment_are_cars_on_their_way() -> None:
 @pytest.mark.parametrize(
     "codes", [{"warning_codes": ["overbooked"]}, {}], ids=["new", "old daemon"]
 )
-def test_more_cars_than_spaces_are_counted_and_are_no_fault(codes: dict[str, Any]) -> None:
+def test_overbooking_is_shown_but_is_not_a_fault(codes: dict[str, Any]) -> None:
     lot = {"spaces": 100, "inside": 103, "free": -3, "overbooked": 3, "state": "full"}
     line = first_line(folded(polled(100, lot=lot, warnings=["overbooked by 3"], **codes)))
     assert line.startswith("full, 3 cars more than spaces · no faults ")

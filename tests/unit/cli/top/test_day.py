@@ -1,4 +1,4 @@
-"""The day on the dashboard: the curve of the cars inside, and the cars of each gate."""
+"""The 24-hour view of the dashboard: the occupancy curve and the traffic of each gate."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from parkingd.client.answers import Gate, LotCounts
 
 MINUTES = 24 * 60
 CURVE = 30
-"""Columns: so narrow that the gates are not beside it."""
+"""A width too narrow to show the gates beside the curve."""
 NOON_MS = int(time.mktime((2026, 8, 1, 12, 0, 0, 0, 0, -1))) * 1_000
 
 
@@ -42,7 +42,7 @@ def test_the_curve_rises_with_the_cars_and_touches_the_line_of_a_full_lot() -> N
     assert lines[7] == "  0 " + "█" * 30
 
 
-def test_cars_above_the_number_of_spaces_stand_above_its_line() -> None:
+def test_overbooking_is_drawn_above_the_capacity_line() -> None:
     made = model([60] * (MINUTES - 48) + [0] * 48, 110)
     lines = day_lines(made, Ui(), CURVE + 4, 9)
     assert lines[1].plain.startswith("100 ▔")
@@ -52,18 +52,18 @@ def test_cars_above_the_number_of_spaces_stand_above_its_line() -> None:
     assert over[-1] not in under
 
 
-def test_one_car_is_seen_and_none_is_not() -> None:
+def test_one_car_is_visible_and_zero_cars_are_not() -> None:
     lines = curve(model([1] * (MINUTES - 48) + [0] * 48, 1, spaces=1_000), 9)
     assert lines[7] == "   0 " + " " * 28 + "▁"
 
 
-def test_since_when_the_cars_are_known_is_said_in_the_time_before() -> None:
+def test_the_start_of_the_known_data_is_labelled() -> None:
     lines = curve(model([None] * (MINUTES - 60) + [0] * 60, 50), 9)
     assert any("known since 11:00" in each for each in lines)
     assert not any("known" in each for each in curve(model([0] * MINUTES, 50), 9))
 
 
-def test_full_hours_stand_below_their_columns() -> None:
+def test_hour_labels_align_with_their_columns() -> None:
     times = curve(model([0] * MINUTES, 50), 9)[-1]
     assert times[4:].split() == ["12:00", "18:00", "00:00", "06:00"]
     assert times.index("00:00") == 4 + CURVE // 2
@@ -77,7 +77,7 @@ def test_a_terminal_without_unicode_gets_a_curve_of_ascii() -> None:
     assert "-" in lines[0]
 
 
-def test_a_lot_without_a_day_says_why() -> None:
+def test_a_missing_curve_is_explained() -> None:
     unknown = replace(model([0] * MINUTES, 5), traffic=None)
     assert curve(unknown, 9) == ["loading the history"]
     assert curve(replace(unknown, tells_events=False), 9) == ["this daemon has no history"]
@@ -95,7 +95,7 @@ def counted(*cars: tuple[int, str, int]) -> Traffic:
     return read_traffic(day, NOON_MS)
 
 
-def test_the_cars_of_each_gate_are_those_of_the_last_hour_and_of_the_last_day() -> None:
+def test_each_gate_shows_its_traffic_of_the_last_hour_and_day() -> None:
     traffic = counted(
         (5, "entered", 1),
         (59, "admitted", 1),
@@ -120,7 +120,7 @@ def test_the_cars_of_each_gate_are_those_of_the_last_hour_and_of_the_last_day() 
     ]
 
 
-def test_the_sum_counts_the_gates_for_which_there_is_no_line() -> None:
+def test_the_total_includes_gates_that_do_not_fit() -> None:
     traffic = counted(*((1, "entered", gate) for gate in range(1, 41)))
     made = replace(model([0] * MINUTES, 5), traffic=traffic)
     lines = day_lines(made, Ui(), 100, 9)
@@ -130,6 +130,6 @@ def test_the_sum_counts_the_gates_for_which_there_is_no_line() -> None:
 
 @pytest.mark.parametrize("inside", [0, 1, 99, 100, 101, 250, 5_000])
 @pytest.mark.parametrize("height", [7, 12, 40])
-def test_the_day_is_never_higher_than_its_room(inside: int, height: int) -> None:
+def test_the_day_never_exceeds_its_height(inside: int, height: int) -> None:
     made = model([None] * 100 + [0] * (MINUTES - 100), inside)
     assert len(day_lines(made, Ui(), 120, height)) <= height

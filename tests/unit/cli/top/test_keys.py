@@ -1,4 +1,4 @@
-"""From the bytes of a terminal to keys, and from keys to choices."""
+"""Decoding terminal bytes into keys, and the effect of keys on the view state."""
 
 from __future__ import annotations
 
@@ -79,7 +79,7 @@ def test_an_escape_waits_for_what_may_follow() -> None:
 
 
 @given(st.lists(st.binary(max_size=40)))
-def test_whatever_a_terminal_sends_little_is_held_and_letters_still_come(
+def test_arbitrary_input_keeps_the_buffer_bounded_and_letters_still_decode(
     pieces: list[bytes],
 ) -> None:
     decoder = Decoder()
@@ -105,7 +105,7 @@ def terminal() -> Iterator[int]:
         os.close(follower)
 
 
-def test_a_raw_terminal_gives_single_keys_and_is_put_back_as_it_was() -> None:
+def test_a_raw_terminal_delivers_single_keys_and_is_restored() -> None:
     with terminal() as fd:
         before = termios.tcgetattr(fd)
         raw = RawTerminal(fd)
@@ -122,7 +122,7 @@ def test_a_raw_terminal_gives_single_keys_and_is_put_back_as_it_was() -> None:
 # --- choices -------------------------------------------------------------------------------------
 
 
-def test_q_ends_it_also_from_the_help() -> None:
+def test_q_quits_also_from_the_help() -> None:
     assert pressed("q").ended
     assert pressed("?", "q").ended
 
@@ -132,7 +132,7 @@ def test_any_key_closes_the_help() -> None:
     assert not pressed("?", "x").help
 
 
-def test_tab_goes_round_and_back() -> None:
+def test_tab_cycles_the_focus_in_both_directions() -> None:
     ui = Ui(focus=Panel.LOT)
     there = [press(ui, "tab", GATES).focus]
     assert there == [Panel.MEMBERS]
@@ -141,7 +141,7 @@ def test_tab_goes_round_and_back() -> None:
 
 
 @pytest.mark.parametrize("panel", Panel)
-def test_a_digit_chooses_a_panel_and_again_gives_it_the_window(panel: Panel) -> None:
+def test_a_digit_focuses_a_panel_and_maximises_it_when_repeated(panel: Panel) -> None:
     start = Ui(focus=Panel.LOT if panel is not Panel.LOT else Panel.EVENTS)
     digit = str(panel.value)
     once = press(start, digit, GATES)
@@ -173,7 +173,7 @@ def test_scrolling_stays_within_the_panel(keys: list[str], top: int) -> None:
     assert pressed(*keys, ui=Ui(focus=Panel.GATES)).tops[Panel.GATES] == top
 
 
-def test_events_follow_until_one_scrolls_up_and_again_at_their_end() -> None:
+def test_scrolling_up_stops_following_events_until_the_end_is_reached() -> None:
     extent = Extent(first=100, rows=50, visible=10)
     up = pressed("k", extent=extent)
     assert not up.follows
@@ -184,7 +184,7 @@ def test_events_follow_until_one_scrolls_up_and_again_at_their_end() -> None:
     assert pressed("home", ui=up, extent=extent).tops[Panel.EVENTS] == 100
 
 
-def test_a_filter_is_typed_kept_and_dropped() -> None:
+def test_a_filter_is_typed_applied_and_cancelled() -> None:
     typed = pressed("/", "q", "s", "x", "backspace")
     assert typed.typing == "qs"
     assert not typed.ended
@@ -197,25 +197,25 @@ def test_a_filter_is_typed_kept_and_dropped() -> None:
     assert pressed("escape", ui=kept).filter_of(Panel.EVENTS) == ""
 
 
-def test_a_filter_has_a_bound() -> None:
+def test_the_filter_length_is_bounded() -> None:
     typed = pressed("/", *["x"] * 500)
     assert typed.typing is not None
     assert len(typed.typing) < 100
 
 
-def test_sorting_goes_round_and_only_where_there_is_a_choice() -> None:
+def test_sorting_cycles_and_only_in_sortable_panels() -> None:
     assert pressed("s", ui=Ui(focus=Panel.MEMBERS)).sort_of(Panel.MEMBERS) == "name"
     assert pressed(*["s"] * 5, ui=Ui(focus=Panel.MEMBERS)).sort_of(Panel.MEMBERS) == "trouble"
     assert pressed("s", ui=Ui(focus=Panel.REPLICAS)) == Ui(focus=Panel.REPLICAS)
 
 
-def test_the_interval_goes_in_steps_and_ends_at_both_ends() -> None:
+def test_the_interval_changes_in_steps_within_its_bounds() -> None:
     assert pressed("+").interval_s > Ui().interval_s > pressed("-").interval_s
     assert pressed(*["+"] * 50).interval_s == max(INTERVALS_S)
     assert pressed(*["-"] * 50).interval_s == min(INTERVALS_S)
     assert pressed("+", ui=Ui(interval_s=700.0)).interval_s == 700.0
 
 
-def test_pausing_and_masking_are_switches() -> None:
+def test_pausing_and_masking_are_toggles() -> None:
     assert pressed(" ", "m") == Ui(paused=True, masked=True)
     assert pressed(" ", "m", " ", "m") == Ui()

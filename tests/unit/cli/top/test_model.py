@@ -1,4 +1,4 @@
-"""The fold of the dashboard: what is known after each message."""
+"""The dashboard's model: its state after each message."""
 
 from __future__ import annotations
 
@@ -77,10 +77,10 @@ def folded(*messages: Message) -> Model:
     return model
 
 
-# --- one look ------------------------------------------------------------------------------------
+# --- one poll ------------------------------------------------------------------------------------
 
 
-def test_a_look_says_who_and_how() -> None:
+def test_a_poll_fills_in_the_node_and_its_state() -> None:
     model = folded(polled(1, inside=3))
     assert (model.node, model.cluster, model.version) == ("gary", "default", "1.2.3")
     assert model.lot is not None
@@ -89,7 +89,7 @@ def test_a_look_says_who_and_how() -> None:
     assert model.polled == moment(1)
 
 
-def test_before_the_first_look_nothing_is_known_and_nothing_is_stale() -> None:
+def test_before_the_first_poll_nothing_is_known_and_nothing_is_stale() -> None:
     model = Model()
     assert model.age_s(moment(100)) is None
     assert not model.is_stale(moment(100), 1.0)
@@ -107,16 +107,16 @@ def test_a_node_without_a_lot_has_none() -> None:
 # --- cars in and out -----------------------------------------------------------------------------
 
 
-def test_without_events_the_flow_is_what_the_count_changed_by() -> None:
+def test_without_events_the_flow_is_the_change_in_occupancy() -> None:
     model = folded(polled(0, 10), polled(1, 13), polled(2, 12), TellsNothing(moment(2), ""))
     assert model.per_minute(moment(2)) == (3, 1)
 
 
-def test_the_first_look_is_no_arrival_of_everybody() -> None:
+def test_the_first_poll_does_not_count_as_arrivals() -> None:
     assert folded(polled(0, 50)).per_minute(moment(0)) == (0, 0)
 
 
-def test_a_restarted_daemon_is_no_arrival_or_departure() -> None:
+def test_a_daemon_restart_does_not_count_as_arrivals_or_departures() -> None:
     model = folded(polled(0, 50), polled(1, 0, incarnation=2))
     assert model.per_minute(moment(1)) == (0, 0)
 
@@ -162,7 +162,7 @@ def test_events_are_kept_in_order_and_up_to_a_bound() -> None:
     assert (model.events_before, model.events_missed) == (1, 4)
 
 
-def test_a_daemon_without_events_is_remembered_as_such_until_it_tells_some() -> None:
+def test_a_daemon_counts_as_having_no_event_stream_until_it_sends_events() -> None:
     model = folded(TellsNothing(moment(0), "no verb 'watch'"))
     assert model.tells_events is False
     assert after(model, told(1)).tells_events is True
@@ -180,7 +180,7 @@ def test_a_daemon_without_events_is_remembered_as_such_until_it_tells_some() -> 
     ],
     ids=str,
 )
-def test_an_event_shows_whatever_else_it_carries(more: Document, detail: str) -> None:
+def test_an_event_shows_its_other_fields_as_detail(more: Document, detail: str) -> None:
     event = read_event({"seq": 7, "type": "x", "member": "joe"} | more, 5)
     assert (event.seq, event.member, event.detail, event.at_ms) == (7, "joe", detail, 5)
 
@@ -188,14 +188,14 @@ def test_an_event_shows_whatever_else_it_carries(more: Document, detail: str) ->
 # --- loss ----------------------------------------------------------------------------------------
 
 
-def test_what_was_known_stays_when_the_daemon_is_lost_and_since_when_is_the_first_time() -> None:
+def test_a_disconnection_keeps_the_data_and_its_first_timestamp() -> None:
     lost = Lost(moment(5), "gary stopped")
     model = folded(polled(1, 3), lost, Lost(moment(9), "no daemon"))
     assert model.lost == lost
     assert model.lot is not None
 
 
-def test_a_look_ends_the_loss() -> None:
+def test_a_poll_ends_the_disconnection() -> None:
     assert folded(polled(1), Lost(moment(2), ""), polled(3)).lost is None
 
 
@@ -203,7 +203,9 @@ def test_a_look_ends_the_loss() -> None:
     ("age_s", "interval_s", "stale"),
     [(2.9, 1.0, False), (3.1, 1.0, True), (12.0, 5.0, False), (13.0, 5.0, True)],
 )
-def test_no_answer_for_several_looks_is_stale(age_s: float, interval_s: float, stale: bool) -> None:
+def test_data_is_stale_after_several_missed_polls(
+    age_s: float, interval_s: float, stale: bool
+) -> None:
     assert folded(polled(0)).is_stale(moment(age_s), interval_s) is stale
 
 
@@ -214,14 +216,14 @@ def test_a_lost_daemon_is_not_stale_as_well() -> None:
 # --- rates ---------------------------------------------------------------------------------------
 
 
-def test_rates_are_means_of_the_last_looks() -> None:
+def test_rates_are_averaged_over_the_last_polls() -> None:
     model = folded(*(polled(second) for second in range(30)))
     assert model.rate("events_received") == pytest.approx(2.0)
     assert model.rate("bytes_in") == pytest.approx(500.0)
     assert len(model.samples) <= 11
 
 
-def test_a_restart_begins_the_rates_anew() -> None:
+def test_a_restart_resets_the_rates() -> None:
     restarted = replace(polled(0.5, incarnation=2), at=moment(52))
     model = folded(polled(50), polled(51), restarted)
     assert model.rate("bytes_in") is None
@@ -230,7 +232,7 @@ def test_a_restart_begins_the_rates_anew() -> None:
 # --- reading -------------------------------------------------------------------------------------
 
 
-def test_a_document_of_another_version_is_read_as_far_as_it_goes() -> None:
+def test_a_document_of_another_version_is_read_leniently() -> None:
     odd: Document = {"items": [{"gate": "four", "claims": 7}, "nonsense", {}], "node": "gary"}
     assert [(gate.gate, gate.claims, gate.mode) for gate in read(GateList, odd)] == [
         (0, (), "auto")
@@ -252,7 +254,7 @@ def test_text_that_would_move_the_cursor_is_escaped() -> None:
     assert member.name == "\\x1b[2Jgary\\n"
 
 
-def test_the_greatest_group_comes_first_and_of_equal_ones_our_own() -> None:
+def test_the_largest_group_comes_first_and_ties_favour_the_connected_node() -> None:
     document: Document = {
         "node": "gary",
         "items": [
@@ -267,7 +269,7 @@ def test_the_greatest_group_comes_first_and_of_equal_ones_our_own() -> None:
     assert model.root_of("nobody") is None
 
 
-def test_a_majority_is_read_where_there_is_one() -> None:
+def test_the_quorum_state_is_read_if_present() -> None:
     told = {"heard": True, "round_ms": 4, "behind": 2, "exits_waiting": 0}
     assert folded(polled(1, majority=told)).majority == Majority(**told)
     assert folded(polled(1)).majority is None

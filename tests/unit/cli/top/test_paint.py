@@ -1,4 +1,4 @@
-"""From frame to frame in few bytes, and always to the right picture."""
+"""Frame updates are small and always produce the right picture."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from tests.emulator import Emulator
 
 SIZE = Size(120, 36)
 BYTES_PER_S_MAX = 2_048
-"""On a quiet cluster, at 120x36 and one look a second."""
+"""On a quiet cluster, at 120x36 and one poll per second."""
 
 
 def rows_of(model: Model, now: Moment = NOW, ui: Ui | None = None) -> list[Row]:
@@ -62,7 +62,7 @@ def test_only_what_changed_is_written() -> None:
 
 
 def test_a_quiet_cluster_costs_few_bytes_a_second() -> None:
-    """Clocks, ages, rates and round trips of a minute, at one look a second."""
+    """Clocks, ages, rates and round trips of a minute, at one poll per second."""
     painter = Painter(Ink(colour=True))
     painter.paint(rows_of(demo_model()))
     written = 0
@@ -77,7 +77,7 @@ def test_a_quiet_cluster_costs_few_bytes_a_second() -> None:
     assert 0 < written / 60 < BYTES_PER_S_MAX
 
 
-def test_after_something_else_was_on_the_screen_it_is_drawn_again() -> None:
+def test_a_forgotten_screen_is_redrawn_in_full() -> None:
     painter, screen = Painter(Ink(colour=True)), Emulator(*SIZE)
     rows = rows_of(demo_model())
     screen.feed(painter.paint(rows))
@@ -87,7 +87,7 @@ def test_after_something_else_was_on_the_screen_it_is_drawn_again() -> None:
     assert screen.lines == texts(rows)
 
 
-def test_another_size_is_drawn_from_nothing() -> None:
+def test_a_resize_redraws_in_full() -> None:
     painter, screen = Painter(Ink(colour=True)), Emulator(*SIZE)
     screen.feed(painter.paint(rows_of(demo_model())))
     small = Size(80, 24)
@@ -121,7 +121,7 @@ FRAMES = st.lists(st.lists(LINES, min_size=3, max_size=3), min_size=1, max_size=
 
 
 @given(FRAMES)
-def test_whatever_follows_on_what_the_screen_shows_the_last_frame(
+def test_after_any_sequence_of_frames_the_screen_shows_the_last_one(
     frames: list[list[list[tuple[str, str]]]],
 ) -> None:
     painter, screen = Painter(Ink(colour=True)), Emulator(14, 3)
@@ -133,7 +133,7 @@ def test_whatever_follows_on_what_the_screen_shows_the_last_frame(
 
 
 @pytest.mark.parametrize("column", range(4))
-def test_a_wide_letter_that_comes_or_goes_is_written_whole(column: int) -> None:
+def test_a_wide_character_that_appears_or_disappears_is_written_whole(column: int) -> None:
     plain = PALETTE["plain"]
     wide = [Cell(letter, plain) for letter in "abcdef"]
     wide[column : column + 2] = [Cell("車", plain), Cell("", plain)]

@@ -78,7 +78,7 @@ def test_a_frame_fills_its_window_exactly(size: Size, ui: Ui) -> None:
 
 
 @pytest.mark.parametrize("size", SIZES, ids=str)
-def test_every_panel_and_what_matters_is_seen_at_every_size(size: Size) -> None:
+def test_every_panel_and_the_key_facts_are_visible_at_every_size(size: Size) -> None:
     shown = text(demo_model(), size)
     for word in ("gary", "airport", "DEGRADED", "OVERBOOKED by 3", "103/100", "suspect", "moving"):
         assert word in shown, word
@@ -105,7 +105,7 @@ def test_80x24_shows_every_column_and_all_of_a_small_cluster() -> None:
         assert word in shown, word
 
 
-def test_a_small_window_shows_the_day_and_the_longest_stays_when_they_are_chosen() -> None:
+def test_a_small_window_shows_the_day_and_the_longest_stays_when_focused() -> None:
     lot = text(demo_model(), ui=Ui(focus=Panel.LOT, whole=True))
     for word in ("103/100", "last hour", "24 hours", "18:00"):
         assert word in lot, word
@@ -117,7 +117,7 @@ def test_a_small_window_shows_the_day_and_the_longest_stays_when_they_are_chosen
     assert "Wed 10:02" in whole
 
 
-def test_a_high_window_of_80_columns_has_every_panel_and_the_day() -> None:
+def test_a_tall_window_of_80_columns_has_every_panel_and_the_day() -> None:
     shown = text(demo_model(), Size(80, 44))
     for panel in Panel:
         assert f"{panel.value} {panel.name.capitalize()}" in shown
@@ -132,7 +132,7 @@ def test_wider_windows_show_more() -> None:
 @pytest.mark.parametrize(
     "size", [Size(40, 10), Size(59, 40), Size(200, 17), Size(7, 3), Size(1, 1)]
 )
-def test_a_tiny_window_is_said_to_be_too_small(size: Size) -> None:
+def test_a_tiny_window_shows_a_size_warning(size: Size) -> None:
     lines = drawn(demo_model(), size)
     assert len(lines) == size.height
     assert all(width_of(each) <= size.width for each in lines)
@@ -148,7 +148,7 @@ def test_a_printed_frame_has_every_line() -> None:
 
 
 @pytest.mark.parametrize("room", range(9, 60))
-def test_heights_fill_the_room_and_nobody_is_squeezed_out(room: int) -> None:
+def test_heights_fill_the_window_and_every_panel_keeps_its_minimum(room: int) -> None:
     given = share(room, least=(3, 3, 3), asked=(5, 9, 14))
     assert sum(given) == room
     assert min(given) >= 3
@@ -157,7 +157,7 @@ def test_heights_fill_the_room_and_nobody_is_squeezed_out(room: int) -> None:
 # --- state is never colour alone -----------------------------------------------------------------
 
 
-def test_everything_that_is_wrong_is_a_word() -> None:
+def test_every_problem_is_shown_as_a_word() -> None:
     gates = (
         Gate(gate=1, owner=None, epoch=4, state="unowned", claims=()),
         Gate(gate=2, owner="gary", epoch=4, state="contested", claims=("gary", "joe")),
@@ -171,13 +171,13 @@ def test_everything_that_is_wrong_is_a_word() -> None:
         assert words in shown, words
 
 
-def test_suspects_and_dead_come_before_the_living() -> None:
+def test_suspect_and_dead_members_come_before_alive_ones() -> None:
     lines = drawn(demo_model())
     rows = [row[:20].split() for row in lines if re.match(r"[* ]  (alive|suspect) ", row)]
     assert rows == [["suspect", "harry"], ["*", "alive", "gary"], ["alive", "larry"]]
 
 
-def test_all_well_is_said_too() -> None:
+def test_a_healthy_state_is_shown_as_a_word() -> None:
     shown = text(quiet())
     assert " OK " in shown
     assert "58 of 100 spaces free · all is well" in shown
@@ -185,7 +185,7 @@ def test_all_well_is_said_too() -> None:
     assert "DEGRADED" not in shown
 
 
-def test_a_lost_daemon_leaves_the_last_frame_and_says_since_when() -> None:
+def test_a_disconnection_keeps_the_last_frame_and_shows_its_time() -> None:
     later = Moment(NOW.mono_s + 12, NOW.wall_ms + 12_000)
     frame = compose(after(demo_model(), Lost(NOW, "gary stopped")), Ui(), SMALL, later)
     lines = [each.plain.rstrip() for each in frame.lines]
@@ -194,7 +194,7 @@ def test_a_lost_daemon_leaves_the_last_frame_and_says_since_when() -> None:
     assert lines[3:-1] == drawn(demo_model())[3:-1]
 
 
-def test_a_daemon_that_does_not_answer_is_stale_and_members_are_not_heard_now() -> None:
+def test_an_unresponsive_daemon_is_stale_and_its_members_age() -> None:
     later = Moment(NOW.mono_s + 7, NOW.wall_ms + 7_000)
     frame = compose(quiet(), Ui(), Size(80, 24), later)
     lines = [each.plain for each in frame.lines]
@@ -203,7 +203,7 @@ def test_a_daemon_that_does_not_answer_is_stale_and_members_are_not_heard_now() 
     assert not any("  now  " in each for each in lines)
 
 
-def test_a_daemon_without_events_says_so_and_the_rest_works() -> None:
+def test_a_daemon_without_events_is_reported_and_the_other_panels_work() -> None:
     model = replace(quiet(), events=(), last_cars={})
     shown = text(after(model, TellsNothing(NOW, "no verb 'watch'")))
     assert "this daemon has no event stream" in shown
@@ -211,7 +211,7 @@ def test_a_daemon_without_events_says_so_and_the_rest_works() -> None:
     assert "42/100" in shown
 
 
-def test_before_the_first_answer_there_is_a_frame() -> None:
+def test_a_frame_is_drawn_before_the_first_response() -> None:
     shown = text(Model())
     assert "waiting for the daemon" in shown
     assert "no lot yet" in shown
@@ -220,7 +220,7 @@ def test_before_the_first_answer_there_is_a_frame() -> None:
 # --- choices -------------------------------------------------------------------------------------
 
 
-def test_masked_plates_are_nowhere() -> None:
+def test_masked_plates_appear_nowhere() -> None:
     shown = text(demo_model(), Size(200, 60), Ui(masked=True))
     plates = {event.plate for event in demo_model().events if event.plate}
     assert len(plates) > 10
@@ -242,7 +242,7 @@ def test_a_masked_plate_cannot_be_found_either() -> None:
     assert "ABC1" not in text(demo_model(), ui=ui).replace("/ABC123", "")
 
 
-def test_a_filter_leaves_what_matches_and_shows_itself() -> None:
+def test_a_filter_keeps_matching_rows_and_is_shown_in_the_title() -> None:
     ui = Ui(focus=Panel.EVENTS, whole=True, filters={Panel.EVENTS: "overb"})
     lines = drawn(demo_model(), ui=ui)
     assert "/overb" in lines[2]
@@ -251,7 +251,7 @@ def test_a_filter_leaves_what_matches_and_shows_itself() -> None:
     ]
 
 
-def test_what_is_being_typed_filters_at_once() -> None:
+def test_a_filter_applies_while_it_is_typed() -> None:
     lines = drawn(demo_model(), ui=Ui(focus=Panel.GATES, typing="mov"))
     assert "filter gates: mov_" in lines[-1]
     assert sum("served" in row for row in lines) == 1  # in the summary
@@ -267,7 +267,7 @@ def test_gates_are_sorted(sort: int, order: list[str]) -> None:
     assert [row.split()[0] for row in rows] == order
 
 
-def test_scrolling_shows_where_one_is() -> None:
+def test_scrolling_shows_the_position() -> None:
     model = many_gates(40)
     ui = Ui(focus=Panel.GATES, whole=True, tops={Panel.GATES: 7})
     lines = drawn(model, ui=ui)
@@ -280,7 +280,7 @@ def test_a_scroll_position_beyond_the_end_shows_the_end() -> None:
     assert drawn(many_gates(40), ui=ui)[-2].split()[0] == "40"
 
 
-def test_events_follow_the_newest_or_stand_where_they_were_left() -> None:
+def test_events_follow_the_newest_unless_scrolled() -> None:
     model = demo_model()
     size = Size(80, 24)
     assert "gate_released" in text(model, size)
@@ -292,7 +292,7 @@ def test_events_follow_the_newest_or_stand_where_they_were_left() -> None:
     assert "NEW1" in text(later, size)
 
 
-def test_while_the_picture_stands_still_the_header_goes_on() -> None:
+def test_the_header_updates_while_the_panels_are_paused() -> None:
     later = Moment(NOW.mono_s + 60, NOW.wall_ms + 60_000)
     lost = after(demo_model(), Lost(later, "gary stopped"))
     frame = compose(demo_model(), Ui(paused=True), Size(80, 24), NOW, (lost, later))
@@ -315,7 +315,7 @@ def test_one_model_gives_one_frame() -> None:
     assert text(demo_model(), Size(120, 36)) == text(demo_model(), Size(120, 36))
 
 
-def test_ascii_windows_get_nothing_else() -> None:
+def test_ascii_mode_emits_only_ascii() -> None:
     model = replace(demo_model(), node="gäry", cluster="駐車場")
     for size in SIZES:
         assert text(model, size, Ui(glyphs=ASCII)).isascii()
@@ -344,7 +344,7 @@ def test_the_bar_is_full_only_when_the_lot_is_and_empty_only_when_nobody_is_insi
 
 
 @pytest.mark.parametrize("size", [SMALL, Size(120, 36)], ids=str)
-def test_a_gate_that_is_held_open_or_closed_says_so(size: Size) -> None:
+def test_a_gate_held_open_or_closed_shows_its_mode(size: Size) -> None:
     assert "MODE" not in text(quiet(), size)
     first, second, *rest = quiet().gates
     gates = (replace(first, mode="closed"), replace(second, mode="open"), *rest)
@@ -359,9 +359,7 @@ def test_a_gate_that_is_held_open_or_closed_says_so(size: Size) -> None:
 
 
 @pytest.mark.parametrize(("percent", "column"), [(90, 45), (50, 25), (0, 0), (100, 48)])
-def test_the_mark_of_the_bar_stands_where_the_lot_becomes_almost_full(
-    percent: int, column: int
-) -> None:
+def test_the_mark_of_the_bar_is_at_the_almost_full_threshold(percent: int, column: int) -> None:
     parts = bar(replace(QUIET, thresholds=Thresholds(almost_full=percent)), 50, "good", UNICODE)
     assert plain_text(cells(line(*parts), 50, False)).index(UNICODE.mark) == column
 
@@ -383,11 +381,11 @@ def test_wide_letters_take_two_columns_and_are_never_cut_in_two() -> None:
     assert plain_text(cells(line("車" * 4), 8)) == "車" * 4
 
 
-def test_without_unicode_what_cannot_be_written_keeps_its_place() -> None:
+def test_in_ascii_mode_replaced_characters_keep_their_width() -> None:
     assert plain_text(cells(line("a車e\u0301é|"), 9, ascii_only=True)).rstrip() == "a??e?|"
 
 
-def test_a_letter_that_takes_no_column_stays_with_the_one_before() -> None:
+def test_a_combining_character_stays_with_its_base() -> None:
     assert [cell.text for cell in cells(line("e\u0301x"), 3)] == ["e\u0301", "x", " "]
 
 
@@ -403,12 +401,12 @@ def test_a_letter_that_takes_no_column_stays_with_the_one_before() -> None:
         (Majority(heard=False, round_ms=4, behind=0, exits_waiting=0), ", no etcd quorum "),
     ],
 )
-def test_the_lot_says_how_a_majority_answers(majority: Majority | None, said: str) -> None:
+def test_the_lot_title_shows_the_quorum_state(majority: Majority | None, said: str) -> None:
     lot = replace(QUIET, admission="strong")
     assert said in text(replace(quiet(), lot=lot, majority=majority))
 
 
-def test_groups_with_spaces_of_their_own_stand_beside_the_bar() -> None:
+def test_groups_with_reserved_spaces_are_shown_beside_the_bar() -> None:
     lot = replace(
         QUIET, free_for_all=3, groups=(GroupSpaces(group="season", inside=12, spaces=80),)
     )

@@ -1,4 +1,4 @@
-"""The picture in the README: made by a command, the same everywhere, and current."""
+"""The picture in the README is generated, reproducible and current."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ def test_the_picture_in_the_readme_is_current(tmp_path: Path) -> None:
     assert "`parkingd-ctl top --demo`" in PAGE
 
 
-def test_it_is_the_same_wherever_it_is_made(
+def test_the_picture_is_the_same_on_every_machine(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("COLUMNS", "66")
@@ -43,23 +43,23 @@ def test_it_is_the_same_wherever_it_is_made(
     assert made.read_bytes() == PICTURE.read_bytes()
 
 
-def test_it_needs_nothing_from_the_net_and_has_words_for_people_who_cannot_see_it() -> None:
+def test_the_picture_is_self_contained_and_has_a_text_alternative() -> None:
     root = ElementTree.parse(PICTURE).getroot()
     assert root.findtext(f"{SVG}title") == "parkingd-ctl top"
     assert root.findtext(f"{SVG}desc")
     text = PICTURE.read_text(encoding="utf-8")
-    assert text.count("http") == 1  # the name space
+    assert text.count("http") == 1  # the XML namespace
     assert "url(" not in text
     assert "<script" not in text
 
 
-def test_it_shows_what_matters() -> None:
+def test_the_picture_shows_the_key_facts() -> None:
     texts = [found.text or "" for found in ElementTree.parse(PICTURE).iter(f"{SVG}text")]
     for words in ("DEGRADED", "OVERBOOKED by 3", "suspect", "moving", "gary → larry", "conflict"):
         assert any(words in text for text in texts), words
 
 
-def test_nothing_is_drawn_beside_it() -> None:
+def test_nothing_is_drawn_outside_the_picture() -> None:
     root = ElementTree.parse(PICTURE).getroot()
     width, height = float(root.attrib["width"]), float(root.attrib["height"])
     drawn = [found for kind in ("text", "rect") for found in root.iter(SVG + kind)]
@@ -71,7 +71,7 @@ def test_nothing_is_drawn_beside_it() -> None:
         assert 0 < float(each["y"]) < height
 
 
-def test_a_frame_of_the_demonstration_is_printed_without_a_daemon(
+def test_a_demo_frame_is_printed_without_a_daemon(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("COLUMNS", "80")
@@ -81,7 +81,7 @@ def test_a_frame_of_the_demonstration_is_printed_without_a_daemon(
     assert max(map(len, printed.splitlines())) <= 80
 
 
-def test_colours_can_be_asked_for(capsys: pytest.CaptureFixture[str]) -> None:
+def test_colours_can_be_forced(capsys: pytest.CaptureFixture[str]) -> None:
     assert main(["top", "--demo", "--once", "--color", "always"]) == 0
     assert "\x1b[" in capsys.readouterr().out
     assert main(["top", "--demo", "--once", "--color", "never"]) == 0
@@ -106,7 +106,7 @@ def test_misuse_is_exit_status_2_with_a_hint(
     assert says in capsys.readouterr().err
 
 
-def test_a_picture_that_cannot_be_written_is_said_to_be(
+def test_a_failure_to_write_the_picture_is_reported(
     capsys: pytest.CaptureFixture[str], tmp_path: Path
 ) -> None:
     program = "import sys; from parkingd.cli.ctl import main; sys.exit(main())"
@@ -138,7 +138,7 @@ def test_a_picture_that_cannot_be_written_is_said_to_be(
         ({"LC_CTYPE": "C.UTF-8"}, "utf-8", UNICODE),
     ],
 )
-def test_the_locale_says_which_characters_there_are(
+def test_the_locale_selects_the_glyphs(
     environ: dict[str, str], encoding: str, glyphs: Glyphs
 ) -> None:
     assert glyphs_of(environ, encoding) is glyphs
