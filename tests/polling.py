@@ -9,10 +9,12 @@ from typing import Final, TypeAlias, TypeVar
 
 ValueT = TypeVar("ValueT")
 Description: TypeAlias = str | Callable[[], str]
-"""What is awaited. A function is called at the deadline, so it can show the last state."""
+"""A description of the awaited condition. A function is called only at the deadline, so it can
+report the last state.
+"""
 
 TIMEOUT_S: Final = 20.0
-"""More than ten times what a usual wait takes on an idle machine."""
+"""More than ten times the duration of a usual wait on an idle machine."""
 FIRST_PAUSE_S: Final = 0.002
 
 

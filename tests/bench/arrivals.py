@@ -51,7 +51,7 @@ class Burst(NamedTuple):
     unanswered: int
     """Arrivals that no node decided."""
     took_ms: tuple[float, ...]
-    """The reasons of the replies."""
+    """The latency of each reply."""
     reasons: Counter[str]
 
 

@@ -26,16 +26,16 @@ Row = tuple[int, str, int, None, bytes]
 def cars(seed: int) -> Iterator[Row]:
     """An endless sequence of distinct cars, each with an 8-character plate and a random request
     id."""
-    dice = Random(seed)
+    rng = Random(seed)
     seen: set[str] = set()
     line = 0
     while True:
-        letters = "".join(dice.choices(ascii_uppercase, k=4))
-        plate = f"{letters}{dice.randrange(10_000):04d}"
+        letters = "".join(rng.choices(ascii_uppercase, k=4))
+        plate = f"{letters}{rng.randrange(10_000):04d}"
         if plate not in seen:
             seen.add(plate)
             line += 1
-            yield (line, plate, dice.randint(1, GATES), None, dice.randbytes(16))
+            yield (line, plate, rng.randint(1, GATES), None, rng.randbytes(16))
 
 
 def batches(rows: Iterator[Row], count: int) -> list[list[Row]]:
@@ -60,15 +60,15 @@ def record(clients: Sequence[ControlClient], requests: Sequence[list[Row]]) -> N
     The requests are pipelined.
     """
     waiting = [iter(requests[start :: len(clients)]) for start in range(len(clients))]
-    under_way: list[set[int]] = [set() for _ in clients]
+    in_flight: list[set[int]] = [set() for _ in clients]
     accepted = 0
     while True:
-        for client, rest, ids in zip(clients, waiting, under_way, strict=True):
+        for client, rest, ids in zip(clients, waiting, in_flight, strict=True):
             for rows in islice(rest, REQUESTS_IN_FLIGHT - len(ids)):
                 ids.add(client.send("import_rows", {"rows": rows}, REQUEST_TIMEOUT_S))
-        if not any(under_way):
+        if not any(in_flight):
             break
-        for client, ids in zip(clients, under_way, strict=True):
+        for client, ids in zip(clients, in_flight, strict=True):
             if ids:
                 reply = client.receive(time.monotonic() + REQUEST_TIMEOUT_S)
                 if isinstance(reply, Trouble):

@@ -84,7 +84,7 @@ class Dashboard:
         self.node = node
         self.received = 0
         """The number of bytes read so far."""
-        self._told: dict[str, str] = {}
+        self._event_states: dict[str, str] = {}
         """Member -> its state according to its last event, which may have scrolled away."""
         self._screen = Emulator(WIDTH, HEIGHT)
         self._leader, follower = pty.openpty()
@@ -122,8 +122,8 @@ class Dashboard:
             return None
         if not by_event:
             return {name: state for state, name in _MEMBER.findall(self.text)}
-        self._told |= {name: state for state, name in _EVENT.findall(self.text)}
-        return self._told
+        self._event_states |= {name: state for state, name in _EVENT.findall(self.text)}
+        return self._event_states
 
     def until_shown(self, words: str) -> None:
         """Wait until these words are on the screen."""
@@ -168,24 +168,24 @@ class Expected(NamedTuple):
 class Watch:
     """Polls a dashboard and its node until both show the expected states."""
 
-    def __init__(self, wanted: Expected) -> None:
-        self.wanted = wanted
-        self._client = wanted.dashboard.node.connect()
+    def __init__(self, expected: Expected) -> None:
+        self.expected = expected
+        self._client = expected.dashboard.node.connect()
         self._unknown_s = self._shown_s = 0.0
         """When the node last replied without the change, and when the screen first showed it."""
         self._is_known = False
 
     def poll(self) -> bool:
         """Poll once. Returns whether both have shown the change."""
-        wanted = self.wanted
-        wanted.dashboard.read(POLL_S)
-        states = wanted.dashboard.states(by_event=wanted.by_event)
-        if not self._shown_s and states is not None and wanted.holds(states):
+        expected = self.expected
+        expected.dashboard.read(POLL_S)
+        states = expected.dashboard.states(by_event=expected.by_event)
+        if not self._shown_s and states is not None and expected.holds(states):
             self._shown_s = time.monotonic()
         if not self._is_known:
             asked_s = time.monotonic()
             items: list[dict[str, Any]] = ask(self._client, "members")["items"]
-            self._is_known = wanted.holds({item["name"]: item["state"] for item in items})
+            self._is_known = expected.holds({item["name"]: item["state"] for item in items})
             if not self._is_known:
                 self._unknown_s = asked_s
         return self._is_known and self._shown_s > 0
@@ -215,7 +215,7 @@ def measure(runs: int, *, quick: bool) -> list[Figure]:
                 before, begun_s = dashboard.received, time.monotonic()
                 _read_for(dashboard, quiet_s)
                 rates.append((dashboard.received - before) / (time.monotonic() - begun_s))
-    note = f"over {quiet_s:.0f} s; the first frame takes {first:,} bytes"
+    note = f"over {quiet_s:.0f} s; the first complete screen takes {first:,} bytes"
     what = f"`top` of {len(NAMES)} quiet nodes at {WIDTH}x{HEIGHT}, bytes to the terminal"
     return [Figure("top", what, "B/s", tuple(rates), must=BYTES_PER_S_MUST, note=note)]
 
@@ -249,7 +249,7 @@ def measure_cut(runs: int, *, quick: bool) -> list[Figure]:
     """Partition the cluster once in each run, and watch both sides."""
     why = refusal()
     if why is not None:
-        raise Unavailable(f"a cut {why}")
+        raise Unavailable(f"a partition {why}")
     missed: list[Shown] = []
     logged: list[Shown] = []
     dead: list[Shown] = []
@@ -305,16 +305,16 @@ def _dashboards(lot: Lot, nodes: Sequence[Node]) -> Iterator[list[Dashboard]]:
         yield dashboards
 
 
-def _trigger(event: Callable[[], object], *wanted: Expected) -> list[Shown]:
+def _trigger(event: Callable[[], object], *expected: Expected) -> list[Shown]:
     """Trigger the event, and measure how soon the dashboards show each expected state."""
-    watches = [Watch(each) for each in wanted]
+    watches = [Watch(each) for each in expected]
     begun_s = time.monotonic()
     event()
     left = watches
     while left:
         left = [watch for watch in left if not watch.poll()]
         if left and time.monotonic() - begun_s > SHOWN_S:
-            dashboard, names, states, _ = left[0].wanted
+            dashboard, names, states, _ = left[0].expected
             raise BenchError(f"{names} are not shown as {states}:\n{dashboard.text}")
     return [watch.shown(begun_s) for watch in watches]
 

@@ -16,8 +16,7 @@ GATES: Final = 4
 
 ASK_S: Final = 10.0
 SHARE_S: Final = 45.0
-"""The timeout for rebalancing. A new node gets gates after seconds, and a moved gate stays for 5 s.
-"""
+"""The timeout for rebalancing: a new node gets gates after seconds, and a moved gate stays 5 s."""
 
 
 class Gate(NamedTuple):

@@ -70,9 +70,9 @@ FRAMES: Final = 1_000
 FRAME_EVERY_S: Final = 0.005
 
 CPU_MUST: Final = 5.0
-"""Percent of a core among 200 members."""
+"""The target among 200 members, in percent of a core."""
 TRAFFIC_MUST: Final = 20_000.0
-"""Bytes a second among 200 members, each way."""
+"""The target among 200 members, in bytes per second each way."""
 
 
 def measure(runs: int, *, quick: bool) -> list[Figure]:
@@ -96,7 +96,7 @@ class ScriptedCluster:
 
     def __init__(self, size: int) -> None:
         self.size = size
-        self._dice = Random(size)
+        self._rng = Random(size)
         self._mono_ms = START_MS
         self._due: list[tuple[int, int, Callable[[], None]]] = []
         self._numbers = count()
@@ -108,8 +108,8 @@ class ScriptedCluster:
         stored = StoredState(self._replica(self._own), WALL_MS, fresh=True)
         self.node = Node(settings, stored, now=self._now, seed=size)
         self.cpu_s = 0.0
-        self.heard = self.sent = self.received_bytes = self.sent_bytes = 0
-        self._do(self.node.observe, DiscoveryReady(has_peers=False))
+        self.received = self.sent = self.received_bytes = self.sent_bytes = 0
+        self._call(self.node.observe, DiscoveryReady(has_peers=False))
 
     # --- time --------------------------------------------------------------------------------
 
@@ -133,11 +133,11 @@ class ScriptedCluster:
             while self._due and self._due[0][0] <= next_ms:
                 heappop(self._due)[2]()
             if tick_ms <= next_ms:
-                self._do(self.node.tick)
+                self._call(self.node.tick)
 
     # --- the node ----------------------------------------------------------------------------
 
-    def _do(self, verb: Callable[..., None], *values: Any) -> None:
+    def _call(self, verb: Callable[..., None], *values: Any) -> None:
         """Call the node and execute its effects as the daemon does, counting the processor time."""
         begun_s = time.thread_time()
         verb(*values, self._now)
@@ -155,7 +155,7 @@ class ScriptedCluster:
                 self._count_sent(outgoing.message, 1)
                 self._answer(outgoing)
         for batch in effects.persist:
-            self._do(self.node.observe, Persisted(batch.token, batch.own_seq))
+            self._call(self.node.observe, Persisted(batch.token, batch.own_seq))
 
     def _count_sent(self, message: Message, times: int) -> None:
         self.sent += times
@@ -183,11 +183,11 @@ class ScriptedCluster:
 
     def _deliver(self, number: int, message: Message, link: Address | Route | None) -> None:
         frame = self._encode(message, number)
-        self.heard += 1
+        self.received += 1
         self.received_bytes += len(frame) + FRAME_OVERHEAD_BYTES
         sender = Sender(self._names[number], self._replica(number), WALL_MS, link)
         decoded = codec.decode_untrusted(frame, cluster=CLUSTER).message
-        self._do(self.node.receive, sender, decoded)
+        self._call(self.node.receive, sender, decoded)
 
     def _route(self, number: int) -> Route:
         return Route(number.to_bytes(4, "big"), self._address(number).host)
@@ -202,23 +202,23 @@ class ScriptedCluster:
             events = (Event(replica, seq, moment, body) for seq, body in enumerate(bodies, 1))
             run = Run(replica, 1, tuple(codec.pack_event(event) for event in events))
             self._deliver(number, Delta((run,)), None)
-            self._after(self._dice.random() * 250, self._beats(number))
+            self._after(self._rng.random() * 250, self._beats(number))
         settings = self.node.settings
-        self._repeat(settings.sync_ms, lambda: self._pull(self._dice.choice(others)))
-        self._repeat(10_000, lambda: self._send_hello(self._dice.choice(others)))
+        self._repeat(settings.sync_ms, lambda: self._pull(self._rng.choice(others)))
+        self._repeat(10_000, lambda: self._send_hello(self._rng.choice(others)))
 
     def _repeat(self, every_ms: int, act: Callable[[], None]) -> None:
         def run() -> None:
             act()
-            self._after(every_ms * self._dice.uniform(0.8, 1.2), run)
+            self._after(every_ms * self._rng.uniform(0.8, 1.2), run)
 
-        self._after(every_ms * self._dice.random(), run)
+        self._after(every_ms * self._rng.random(), run)
 
     def _beats(self, number: int) -> Callable[[], None]:
         """The member's heartbeat timer, which fires four times a second. The member thins its
         heartbeats as much as the real node does.
         """
-        beat = self._dice.randrange(1, 1_000)
+        beat = self._rng.randrange(1, 1_000)
 
         def run() -> None:
             nonlocal beat
@@ -227,12 +227,12 @@ class ScriptedCluster:
             ring = self._names[number + 1 :] + self._names[:number]
             watchers = tuple(ring[: self.node.settings.watchers]) if every > 1 else ()
             wall_ms = self._now.wall_ms
-            said = Heartbeat(beat, 2, wall_ms, 0, False, (), (), (), False, every, watchers)
+            heartbeat = Heartbeat(beat, 2, wall_ms, 0, False, (), (), (), False, every, watchers)
             if beat % every == 0:
-                self._deliver(number, said, None)
+                self._deliver(number, heartbeat, None)
             elif self._names[self._own] in watchers:
-                self._deliver(number, said, self._route(number))
-            self._after(250 * self._dice.uniform(0.9, 1.1), run)
+                self._deliver(number, heartbeat, self._route(number))
+            self._after(250 * self._rng.uniform(0.9, 1.1), run)
 
         return run
 
@@ -279,17 +279,17 @@ class ScriptedCluster:
         if alive != self.size - 1 or not self.node.is_synced():
             raise BenchError(f"{alive} members of {self.size - 1} are alive")
         self.cpu_s, idle_s = 0.0, idle_ms / 1000
-        self.heard = self.sent = self.received_bytes = self.sent_bytes = 0
+        self.received = self.sent = self.received_bytes = self.sent_bytes = 0
         self.run(idle_ms)
         # There are as many inbound as outbound links. Keepalives cost only libzmq's thread.
         links_s = 2 * min(self.size - 1, IDLE_LINKS_MAX) * idle_s
         self.received_bytes += round(links_s * KEEPALIVE_BYTES)
         self.sent_bytes += round(links_s * KEEPALIVE_BYTES)
-        upkeep_s = 2 * links_s * KEEPALIVE_FRAMES * sent_us / 1e6
-        sockets_s = (self.heard * received_us + self.sent * sent_us) / 1e6 + upkeep_s
+        keepalive_s = 2 * links_s * KEEPALIVE_FRAMES * sent_us / 1e6
+        sockets_s = (self.received * received_us + self.sent * sent_us) / 1e6 + keepalive_s
         verbs, sockets = self.cpu_s / idle_s * 100, sockets_s / idle_s * 100
         name = f"among {self.size} members"
-        note = f"node {verbs:.2f} %; {self.heard / idle_s:.0f} frames received/s"
+        note = f"node {verbs:.2f} %; {self.received / idle_s:.0f} frames received/s"
         has_target = self.size == max(SIZES)
         cpu_must = CPU_MUST if has_target else None
         traffic_must = TRAFFIC_MUST if has_target else None
@@ -317,13 +317,13 @@ def _socket_us() -> tuple[float, float]:
     process = spawn.Process(target=_publish, args=(theirs,))
     process.start()
     try:
-        return asyncio.run(_hear(ours))
+        return asyncio.run(_subscribe(ours))
     finally:
         process.join()
 
 
 def _transport(on_frame: Callable[[bytes], None]) -> Transport:
-    def heard(_: Address | Route | None, frame: bytes) -> None:
+    def received(_: Address | Route | None, frame: bytes) -> None:
         on_frame(frame)
         codec.decode_untrusted(frame, cluster="bench")
 
@@ -331,7 +331,7 @@ def _transport(on_frame: Callable[[bytes], None]) -> Transport:
         asyncio.get_running_loop(),
         keys=key_pair(bytes(range(32))),
         cluster="bench",
-        on_message=heard,
+        on_message=received,
         on_link=lambda *_: None,
         on_refused=lambda *_: None,
     )
@@ -358,20 +358,20 @@ def _publish(pipe: Connection) -> None:
     asyncio.run(run())
 
 
-async def _hear(pipe: Connection) -> tuple[float, float]:
-    heard = 0
+async def _subscribe(pipe: Connection) -> tuple[float, float]:
+    received = 0
 
-    def hear(_: bytes) -> None:
-        nonlocal heard
-        heard += 1
+    def count_frame(_: bytes) -> None:
+        nonlocal received
+        received += 1
 
-    transport = _transport(hear)
+    transport = _transport(count_frame)
     _, pub_port = pipe.recv()
     transport.subscribe("127.0.0.1", pub_port)
-    while not heard:
+    while not received:
         await asyncio.sleep(0.01)
     await asyncio.sleep(0.2)
-    begun_s, heard = time.process_time(), 0
+    begun_s, received = time.process_time(), 0
     pipe.send("go")
     await asyncio.sleep(FRAMES * FRAME_EVERY_S / 2)
     while not pipe.poll():
@@ -379,9 +379,9 @@ async def _hear(pipe: Connection) -> tuple[float, float]:
     took_s, sent_s = time.process_time() - begun_s, pipe.recv()
     pipe.send("end")
     transport.close()
-    if heard < FRAMES:
-        raise BenchError(f"{heard} of {FRAMES} frames were received")
-    return sent_s / FRAMES * 1e6, took_s / heard * 1e6
+    if received < FRAMES:
+        raise BenchError(f"{received} of {FRAMES} frames were received")
+    return sent_s / FRAMES * 1e6, took_s / received * 1e6
 
 
 def _heartbeat() -> bytes:

@@ -32,8 +32,8 @@ NAMES: Final = ("ann", "bob", "cid")
 def measure(runs: int, *, quick: bool) -> list[Figure]:
     """Measure p50 and p99 in every run, and the idle CPU of every daemon before it."""
     delays: list[float] = []
-    half: list[float] = []
-    most: list[float] = []
+    p50: list[float] = []
+    p99: list[float] = []
     acknowledged: list[float] = []
     idle: list[float] = []
     for run in range(runs):
@@ -42,17 +42,17 @@ def measure(runs: int, *, quick: bool) -> list[Figure]:
             idle += _idle_percent(nodes, IDLE_QUICK_S if quick else IDLE_S)
             delays, acks = _delays(nodes, WRITES_QUICK if quick else WRITES, seed=run)
         cuts = quantiles(delays, n=100, method="inclusive")
-        half.append(cuts[49])
-        most.append(cuts[98])
+        p50.append(cuts[49])
+        p99.append(cuts[98])
         acknowledged.append(quantiles(acks, n=100, method="inclusive")[49])
     with Lot() as lot:
         nodes = lot.start_all(*NAMES, mdns=True)
         with_mdns = _idle_percent(nodes, IDLE_QUICK_S if quick else IDLE_S)
     note = f"{len(delays)} writes a run at random gaps of 20-700 ms; an early answer counts as 0"
     return [
-        Figure("latency", "acknowledged on A -> readable on B and C, p50", "ms", tuple(half),
+        Figure("latency", "acknowledged on A -> readable on B and C, p50", "ms", tuple(p50),
                must=2, note=note),
-        Figure("latency", "acknowledged on A -> readable on B and C, p99", "ms", tuple(most),
+        Figure("latency", "acknowledged on A -> readable on B and C, p99", "ms", tuple(p99),
                must=10),
         Figure("latency", "sent to A -> acknowledged (on disk), p50", "ms", tuple(acknowledged)),
         Figure("latency", "idle CPU of a daemon", "% of a core", tuple(idle),
@@ -74,13 +74,13 @@ def _idle_percent(nodes: list[Node], idle_s: float) -> list[float]:
 
 def _delays(nodes: list[Node], writes: int, *, seed: int) -> tuple[list[float], list[float]]:
     """Milliseconds of each write: acknowledged -> readable, submitted -> acknowledged."""
-    dice = Random(seed)
+    rng = Random(seed)
     writer, *readers = (node.connect() for node in nodes)
     delays = []
     acks = []
     rows = cars(seed)
     for inside in range(1, writes + 1):
-        time.sleep(dice.uniform(*GAP_S))
+        time.sleep(rng.uniform(*GAP_S))
         waits = [begin_wait(reader, inside, WAIT_S) for reader in readers]
         _settled(readers)
         _, plate, gate, _, request = next(rows)

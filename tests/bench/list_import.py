@@ -73,7 +73,7 @@ def measure(runs: int, *, quick: bool) -> list[Figure]:
         Figure("ctlimport", "  as a multiple of one SQLite in the same run", "x", ratios, "1",
                MUST_RATIO),
         *(
-            Figure("ctlimport", f"  of it {whose}", "s", tuple(seconds))
+            Figure("ctlimport", f"  share of {whose}", "s", tuple(seconds))
             for whose, seconds in parts.items()
         ),
     ]  # fmt: skip
@@ -96,10 +96,10 @@ def _cpu_s(command: list[str], environment: dict[str, str]) -> float:
         stderr=subprocess.PIPE,
     )  # fmt: skip
     assert process.stderr is not None
-    said = process.stderr.read().decode()
+    stderr_text = process.stderr.read().decode()
     _, status, usage = os.wait4(process.pid, 0)
     process.returncode = os.waitstatus_to_exitcode(status)
     process.stderr.close()
     if process.returncode != 0:
-        raise BenchError(f"{Path(command[0]).name}: {said.strip()}")
+        raise BenchError(f"{Path(command[0]).name}: {stderr_text.strip()}")
     return usage.ru_utime + usage.ru_stime

@@ -32,7 +32,7 @@ def measure(runs: int, *, quick: bool) -> list[Figure]:
             if len(items) != count:
                 raise BenchError(f"{len(items)} of {count} cars were read")
             del items
-    what = f"whole map read, {count:,} cars, over the control socket"
+    what = f"all cars read, {count:,} cars, over the control socket"
     note = "one request until every row is decoded and shaped as scripts see it"
     return [Figure("read", what, "ms", tuple(took), must=250, note=note)]
 

@@ -67,7 +67,7 @@ class Connection:
                 raise BenchError("redis-server has ended")
             data += more
         if b"-" in data:
-            raise BenchError(f"redis-server says {data[:200]!r}")
+            raise BenchError(f"redis-server replied {data[:200]!r}")
         return data.count(b"\r\n")
 
     def info(self) -> str:

@@ -34,7 +34,7 @@ def measure(runs: int, *, quick: bool) -> list[Figure]:
             size = len(answer.read())
             took.append((time.perf_counter() - begun) * 1000)
             if answer.status != http.HTTPStatus.OK:
-                raise BenchError(f"/metrics says {answer.status}")
+                raise BenchError(f"/metrics returned {answer.status}")
             time.sleep(PAUSE_S)
         connection.close()
     note = f"from the request to the last byte of {size:,}, over a persistent connection"

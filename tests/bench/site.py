@@ -1,4 +1,4 @@
-"""A site of three nodes with balanced gates, which lose one node at a time."""
+"""A site of three nodes with balanced gates, which loses one node at a time."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ class Site:
         self.lanes = {name: node.connect() for name, node in self.nodes.items()}
 
     def shared_out(self, *, evenly: bool = True) -> View:
-        """Restart stopped nodes and wait until all agree. With ``evenly``, all must serve gates."""
+        """Restart stopped nodes and wait until all agree, with balanced gates if ``evenly``."""
         for name, node in self.nodes.items():
             if node.process.poll() is not None:
                 self._restart(name)

@@ -42,8 +42,7 @@ class Start(NamedTuple):
     """The outcome of one cluster start."""
 
     served_s: float
-    """The time from the last node's start until the state was first correct; `SETTLE_S` if never.
-    """
+    """Seconds from the last start until the state was first correct; `SETTLE_S` if never."""
     is_lost: bool
     is_doubled: bool
     has_lots: bool

@@ -102,15 +102,15 @@ class Entries:
         begun_s = time.monotonic()
         for _ in range(depth):
             self._ask()
-        count = under_way = depth
-        while under_way:
+        count = in_flight = depth
+        while in_flight:
             reply = self._client.receive(time.monotonic() + ANSWER_S)
             if isinstance(reply, Trouble):
                 raise BenchError(f"track: {reply.code}: {reply.reason}")
             if time.monotonic() - begun_s < stream_s and self._ask():
                 count += 1
             else:
-                under_way -= 1
+                in_flight -= 1
         took_s = time.monotonic() - begun_s
         self._inside += count
         for client in self._others:
@@ -145,14 +145,14 @@ class PeerEntries:
         before = [processor_s(pid) for pid in pids]
         begun_s = time.monotonic()
         connection.send(*(self._command() for _ in range(depth)))
-        count = under_way = depth
-        while under_way:
+        count = in_flight = depth
+        while in_flight:
             answers = connection.answered()
             if time.monotonic() - begun_s < stream_s:
                 connection.send(*(self._command() for _ in range(answers)))
                 count += answers
             else:
-                under_way -= answers
+                in_flight -= answers
         took_s = time.monotonic() - begun_s
         self._peer.wait_for_replicas()
         used = [processor_s(pid) - then for pid, then in zip(pids, before, strict=True)]
@@ -160,8 +160,8 @@ class PeerEntries:
 
     def _command(self) -> tuple[bytes, ...]:
         _, plate, gate, _, request = next(self._rows)
-        told = b"%d %d %b" % (gate, time.time_ns() // 1_000_000, request.hex().encode())
-        return b"SET", plate.encode(), told
+        value = b"%d %d %b" % (gate, time.time_ns() // 1_000_000, request.hex().encode())
+        return b"SET", plate.encode(), value
 
 
 def _wait_inside(client: ControlClient, count: int) -> None:

@@ -33,30 +33,30 @@ _READ: Final = {"request_range": {"key": _KEY}}
 _WRITE: Final = {"request_put": {"key": _KEY, "value": b64encode(bytes(300)).decode()}}
 
 MUST: Final = {"enter": (5, 20), "where": (3, 15)}
-"""Milliseconds, p50 and p99, on an idle machine."""
+"""The targets for p50 and p99 on an idle machine, in milliseconds."""
 
 
 def measure(runs: int, *, quick: bool) -> list[Figure]:
     """Measure p50 and p99 in every run, and the ratio of strong mode to a bare transaction."""
-    halves: dict[str, list[float]] = defaultdict(list)
-    mosts: dict[str, list[float]] = defaultdict(list)
+    p50s: dict[str, list[float]] = defaultdict(list)
+    p99s: dict[str, list[float]] = defaultdict(list)
     for run in range(runs):
         for what, took_ms in _delays(run, CARS_QUICK if quick else CARS).items():
             cuts = quantiles(took_ms, n=100, method="inclusive")
-            halves[what].append(cuts[49])
-            mosts[what].append(cuts[98])
+            p50s[what].append(cuts[49])
+            p99s[what].append(cuts[98])
     figures = []
-    for verb, (half, most) in MUST.items():
-        strong, bare = halves[f"{verb}, strong"], halves[f"{verb}, etcd"]
+    for verb, (p50, p99) in MUST.items():
+        strong, bare = p50s[f"{verb}, strong"], p50s[f"{verb}, etcd"]
         ratios = tuple(ours / theirs for ours, theirs in zip(strong, bare, strict=True))
         figures += [
-            Figure("strong", f"`{verb}` in strong mode, p50", "ms", tuple(strong), must=half),
+            Figure("strong", f"`{verb}` in strong mode, p50", "ms", tuple(strong), must=p50),
             Figure("strong", f"`{verb}` in strong mode, p99", "ms",
-                   tuple(mosts[f"{verb}, strong"]), must=most),
+                   tuple(p99s[f"{verb}, strong"]), must=p99),
             Figure("strong", f"`{verb}` in local mode, p50", "ms",
-                   tuple(halves[f"{verb}, local"])),
+                   tuple(p50s[f"{verb}, local"])),
             Figure("strong", f"`{verb}` in local mode, p99", "ms",
-                   tuple(mosts[f"{verb}, local"])),
+                   tuple(p99s[f"{verb}, local"])),
             Figure("strong", f"the transaction of etcd alone, for `{verb}`, p50", "ms",
                    tuple(bare)),
             Figure("strong", f"`{verb}` in strong mode, as a multiple of that", "", ratios),
@@ -66,11 +66,11 @@ def measure(runs: int, *, quick: bool) -> list[Figure]:
 
 def _delays(run: int, count: int) -> dict[str, list[float]]:
     """The latencies in milliseconds, by kind of request."""
-    dice, rows = Random(run), cars(run)
+    rng, rows = Random(run), cars(run)
     found: dict[str, list[float]] = defaultdict(list)
 
     def timed(what: str, request: Callable[[], object]) -> None:
-        time.sleep(dice.uniform(*GAP_S))
+        time.sleep(rng.uniform(*GAP_S))
         begun_s = time.perf_counter()
         request()
         found[what].append((time.perf_counter() - begun_s) * 1_000)

@@ -35,8 +35,8 @@ def both_modes(*flags: str) -> Iterator[tuple[EtcdCluster, Lots]]:
             raise BenchError(f"etcd: {error}") from error
         lots: Lots = {}
         for mode in MODES:
-            engine = etcd.flags if mode == "strong" else ()
-            lot = stack.enter_context(Lot("--admission", mode, *engine, *flags))
+            etcd_flags = etcd.flags if mode == "strong" else ()
+            lot = stack.enter_context(Lot("--admission", mode, *etcd_flags, *flags))
             lots[mode] = lot.start_all(*NAMES)
         for nodes in lots.values():
             until_shared([node.connect() for node in nodes], NAMES)

@@ -38,7 +38,7 @@ class Traffic:
         """Replies other than *admitted*, by reason."""
         self._client = node.connect()
         self._rows = rows
-        self._dice = Random(seed)
+        self._rng = Random(seed)
 
     def run(self, stop: Event) -> None:
         """Send requests until ``stop`` is set or the daemon is gone."""
@@ -50,7 +50,7 @@ class Traffic:
                 self.refused[f"lot: {answer.code}"] += 1
                 if answer.code in GONE:
                     return
-            gate = self._dice.choice(self.gates)
+            gate = self._rng.choice(self.gates)
             begun = time.monotonic()
             answer = self._client.call("enter", arrival(next(self._rows), gate), REQUEST_S)
             self.enters_s.append(time.monotonic() - begun)

@@ -44,7 +44,7 @@ class Model:
 @settings(max_examples=150, deadline=None)
 @given(st.lists(st.one_of(stretches, floors), max_size=12), st.randoms(use_true_random=False))
 def test_the_log_holds_the_events_above_the_floor_in_any_insertion_order(
-    changes: list[tuple[int, int, int | None]], dice: object
+    changes: list[tuple[int, int, int | None]], rng: object
 ) -> None:
     log, model = EventLog(), Model()
     for origin, seq, length in changes:
@@ -53,7 +53,7 @@ def test_the_log_holds_the_events_above_the_floor_in_any_insertion_order(
             model.raise_floor(origin, seq)
             continue
         seqs = list(range(seq, seq + length))
-        dice.shuffle(seqs)  # type: ignore[attr-defined]
+        rng.shuffle(seqs)  # type: ignore[attr-defined]
         for each in seqs:
             log.add(origin, each, packed(origin, each))
             model.add(origin, each)

@@ -42,14 +42,14 @@ def test_a_time_is_composed_of_milliseconds_and_a_counter(ms: int, counter: int)
 
 @given(walls, st.lists(st.integers(0, 2**48 - 1), max_size=20))
 def test_no_timestamp_moves_the_clock_far_ahead_of_cluster_time(
-    wall_ms: int, heard_ms: list[int]
+    wall_ms: int, received_ms: list[int]
 ) -> None:
     clock = HybridClock()
     clock.limit(wall_ms)
-    for ms in heard_ms:
+    for ms in received_ms:
         clock.merge(compose(ms, 0))
     assert clock.last <= latest_of(wall_ms)
-    near = [compose(ms, 0) for ms in heard_ms if ms <= wall_ms + AHEAD_MS_MAX]
+    near = [compose(ms, 0) for ms in received_ms if ms <= wall_ms + AHEAD_MS_MAX]
     assert clock.mint(wall_ms) > max(near, default=0)
 
 

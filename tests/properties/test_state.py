@@ -172,7 +172,7 @@ def play(
 
 @given(acts, skews, st.integers(2, 4), st.randoms(use_true_random=False))
 def test_the_view_is_a_function_of_the_set_of_events(
-    script: list[Act], skew: list[int], count: int, dice: object
+    script: list[Act], skew: list[int], count: int, rng: object
 ) -> None:
     world = play(script, skew, count=count)
     for site in world.sites:
@@ -180,7 +180,7 @@ def test_the_view_is_a_function_of_the_set_of_events(
     everything = [*world.events, *world.events[::3]]
     roots = set()
     for _ in range(3):
-        dice.shuffle(everything)  # type: ignore[attr-defined]
+        rng.shuffle(everything)  # type: ignore[attr-defined]
         state = LotState()
         for event in everything:
             state.apply(event)

@@ -74,7 +74,7 @@ class Arrival:
         workload, car = self._workload, self._car
         self._event.is_given_up = True
         workload.denials[reason] = workload.denials.get(reason, 0) + 1
-        if workload.is_over or not (reason == "already_inside" or workload.dice.random() < 0.3):
+        if workload.is_over or not (reason == "already_inside" or workload.rng.random() < 0.3):
             workload.schedule_next(car, workload.enter)
             return
         workload.cluster.at(workload.cluster.time_ms + GAP_MS, self._clear)
@@ -100,7 +100,7 @@ class LastArrivals:
         """Send one car to each gate, through any node."""
         for gate in range(1, gates + 1):
             self.open[gate] = "no reply"
-            request = self._workload.dice.randbytes(16)
+            request = self._workload.rng.randbytes(16)
             self._ask(AskToEnter(f"LAST{gate}", gate, request), ROUNDS_MAX)
 
     def _ask(self, command: AskToEnter, rounds: int) -> None:

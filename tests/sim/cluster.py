@@ -73,7 +73,7 @@ class Cluster:
         self._heap: list[tuple[int, int, Callable[..., None], tuple[Any, ...]]] = []
         self._count = 0
         """The number of events scheduled so far."""
-        self._dice = self.streams.stream("cluster")
+        self._rng = self.streams.stream("cluster")
         self._handles = 0
         self.batched = 0
         """How many `track` requests reached a node together with others."""
@@ -91,12 +91,12 @@ class Cluster:
             self._hosts[machine.address.host] = machine
 
     def _build(self, index: int) -> Machine:
-        options, dice = self.options, self.streams.stream(f"machine/{index}")
+        options, rng = self.options, self.streams.stream(f"machine/{index}")
         deviant = index == options.nodes - 1
-        skew_ms = dice.randint(-options.skew_ms, options.skew_ms)
+        skew_ms = rng.randint(-options.skew_ms, options.skew_ms)
         clock = MachineClock(
-            base_ms=dice.randrange(1_000, 10_000_000),
-            drift_ppm=dice.randint(-options.drift_ppm, options.drift_ppm),
+            base_ms=rng.randrange(1_000, 10_000_000),
+            drift_ppm=rng.randint(-options.drift_ppm, options.drift_ppm),
             skew_ms=skew_ms + (options.deviant_ms if deviant else 0),
         )
         lot = options.lots[index] if options.lots else 0
@@ -150,9 +150,9 @@ class Cluster:
         """The machine with this address."""
         return self._hosts.get(host)
 
-    def dice_state(self) -> float:
+    def rng_state(self) -> float:
         """The next draw of the cluster's random generator, for the digest."""
-        return self._dice.random()
+        return self._rng.random()
 
     def running(self) -> list[Machine]:
         """Machines whose process runs."""
@@ -174,7 +174,7 @@ class Cluster:
         stored = machine.disk.load(now.wall_ms)
         machine.process += 1
         self.checkers.loaded(machine, stored)
-        seed = self._dice.getrandbits(48)
+        seed = self._rng.getrandbits(48)
         settings = replace(machine.settings, boot=f"{machine.name} {machine.boots}")
         node = Node(settings, stored, now=now, seed=seed)
         machine.begin(
@@ -195,7 +195,7 @@ class Cluster:
             if discovered is None or other.index in discovered:
                 self._announce_address(machine, process, other)
             elif self.options.discovery_delay_ms:
-                later_ms = 1 + int(self._dice.expovariate(1 / self.options.discovery_delay_ms))
+                later_ms = 1 + int(self._rng.expovariate(1 / self.options.discovery_delay_ms))
                 self.at(self.time_ms + later_ms, self._announce_address, machine, process, other)
         self.observe(machine, process, DiscoveryReady(has_peers=False))
 
@@ -215,7 +215,7 @@ class Cluster:
         machine.off = off
         if not keep:
             self.lose(machine)
-        machine.disk.crash(self._dice, keep=keep, torn=torn)
+        machine.disk.crash(self._rng, keep=keep, torn=torn)
         if not off:
             self.network.hang_up(machine)
 
@@ -261,7 +261,7 @@ class Cluster:
         self.network.hang_up(machine)
         if machine.settings.ephemeral:
             self.lose(machine)
-            machine.disk.crash(self._dice, keep=False, torn=False)
+            machine.disk.crash(self._rng, keep=False, torn=False)
 
     # --- what reaches a process -----------------------------------------------------------------
 
@@ -394,9 +394,9 @@ class Cluster:
             return
         machine.paused = False
         machine.awake_ms = self.time_ms
-        self.checkers.owners.woke(machine)
-        order = self._dice.random()
-        timers_every = self._dice.choice((1, 5, 30)) if order < 0.3 else 0
+        self.checkers.owners.resumed(machine)
+        order = self._rng.random()
+        timers_every = self._rng.choice((1, 5, 30)) if order < 0.3 else 0
         self.trace_line(machine, "pause", f"ends, {len(machine.inbox)} waiting")
         process = machine.process
         if order < 0.65:
@@ -417,7 +417,7 @@ class Cluster:
             self._pump(machine, machine.process)
         elif not machine.has_effects:
             machine.has_effects = True
-            turn_ms = self._dice.choice(TURNS_MS)
+            turn_ms = self._rng.choice(TURNS_MS)
             self.at(self.time_ms + turn_ms, self._pump, machine, machine.process)
 
     def _pump(self, machine: Machine, process: int) -> None:
@@ -522,7 +522,7 @@ class Cluster:
     def _commit_soon(self, machine: Machine, wait_ms: int = 0) -> None:
         if not machine.committing:
             machine.committing, machine.committing_since_ms = True, self.time_ms
-        delay_ms = wait_ms + 1 + int(self._dice.expovariate(1 / machine.commit_ms))
+        delay_ms = wait_ms + 1 + int(self._rng.expovariate(1 / machine.commit_ms))
         self.at(self.time_ms + delay_ms, self._commit, machine, machine.process)
 
     def _commit(self, machine: Machine, process: int) -> None:
@@ -535,7 +535,7 @@ class Cluster:
             return
         own_seq = machine.durable_seq
         facts = machine.disk.commit_next()
-        delay_ms = self._dice.randrange(2)
+        delay_ms = self._rng.randrange(2)
         for fact in facts:
             if isinstance(fact, Persisted):
                 machine.durable_seq = max(machine.durable_seq, fact.own_seq)

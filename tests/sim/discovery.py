@@ -83,7 +83,7 @@ class DiscoveryChecker:
         """How long both machines have been running, free of faults and mutually reachable."""
         cluster = self._cluster
         since_ms = cluster.network.linked_since_ms(frozenset((one.index, other.index)))
-        if since_ms is None or cluster.network.deaf:
+        if since_ms is None or cluster.network.without_events:
             return 0
         for machine in (one, other):
             if not machine.is_up or machine.is_degraded(cluster.time_ms):

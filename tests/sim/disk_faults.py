@@ -25,35 +25,35 @@ class DiskFaults:
         self._nemesis = nemesis
         self._cluster = nemesis.cluster
 
-    def hang(self, dice: random.Random) -> None:
+    def hang(self, rng: random.Random) -> None:
         """Block all writes to one disk for a while, without an error."""
         cluster = self._cluster
-        machine = dice.choice(cluster.machines)
+        machine = rng.choice(cluster.machines)
         if not machine.disk_hangs(cluster.time_ms):
-            lasts_ms = min(dice.randrange(5_000, 60_000), FAULTS_MS - cluster.time_ms)
+            lasts_ms = min(rng.randrange(5_000, 60_000), FAULTS_MS - cluster.time_ms)
             machine.disk_hangs_until_ms = cluster.time_ms + lasts_ms
             cluster.trace_line(machine, "disk", f"hangs for {lasts_ms} ms")
 
-    def start_full(self, dice: random.Random) -> None:
+    def start_full(self, rng: random.Random) -> None:
         """Power a machine off, and restart it with a full disk."""
         cluster = self._cluster
-        machine = dice.choice(cluster.machines)
+        machine = rng.choice(cluster.machines)
         if machine.node is None or machine.disk_full or machine.settings.ephemeral:
             return
         cluster.kill(machine, keep=True, torn=False, off=True)
         cluster.fill_disk(machine)
-        begins_ms = cluster.time_ms + dice.randrange(500, 5_000)
+        begins_ms = cluster.time_ms + rng.randrange(500, 5_000)
         cluster.at(begins_ms, cluster.start, machine)
-        cluster.at(begins_ms + dice.randrange(500, 30_000), cluster.free_disk, machine)
+        cluster.at(begins_ms + rng.randrange(500, 30_000), cluster.free_disk, machine)
 
-    def roll_back(self, dice: random.Random) -> None:
+    def roll_back(self, rng: random.Random) -> None:
         """Roll a disk back. In half of the cases its node restarts partitioned from all peers."""
         cluster = self._cluster
-        machine = dice.choice(cluster.machines)
+        machine = rng.choice(cluster.machines)
         if machine.node is None or machine.settings.ephemeral:
             return
-        after_ms = dice.choice((1_000, 10_000, 30_000)) + dice.randrange(1_000)
-        alone_ms = dice.choice((0, 0, 4_000, 20_000))
+        after_ms = rng.choice((1_000, 10_000, 30_000)) + rng.randrange(1_000)
+        alone_ms = rng.choice((0, 0, 4_000, 20_000))
         copy = (machine.disk.snapshot(), machine.disk_generation)
         cluster.at(cluster.time_ms + after_ms, self._restore, machine, *copy, alone_ms)
 
@@ -76,20 +76,20 @@ class DiskFaults:
             self._nemesis.isolate(machine, alone_ms)
         cluster.at(cluster.time_ms + 100, cluster.start, machine)
 
-    def clone(self, dice: random.Random) -> None:
+    def clone(self, rng: random.Random) -> None:
         """Replace a machine's disk with a clone of the disk of another running machine."""
         cluster = self._cluster
-        origin, machine = dice.sample(cluster.machines, 2)
+        origin, machine = rng.sample(cluster.machines, 2)
         if origin.node is None or machine.node is None:
             return
         if origin.settings.ephemeral or machine.settings.ephemeral:
             return
         cluster.kill(machine, keep=False, torn=False, off=True)
         image = origin.disk.snapshot()
-        is_noticed = dice.random() < 0.3 or image.has_no_peers()  # See `_restore`.
+        is_noticed = rng.random() < 0.3 or image.has_no_peers()  # See `_restore`.
         machine.disk.restore(image, noticed=is_noticed)
         seen = "" if is_noticed else ", unnoticed"
         cluster.trace_line(machine, "disk", f"is a clone of the disk of {origin.name}{seen}")
-        if dice.random() < 0.5:
-            self._nemesis.isolate(machine, dice.choice((4_000, 20_000)))
+        if rng.random() < 0.5:
+            self._nemesis.isolate(machine, rng.choice((4_000, 20_000)))
         cluster.at(cluster.time_ms + 100, cluster.start, machine)

@@ -48,7 +48,7 @@ class Erasures:
 
     def __init__(self, workload: Workload) -> None:
         self._workload = workload
-        self._dice = workload.cluster.streams.stream("erasures")
+        self._rng = workload.cluster.streams.stream("erasures")
         self.forgotten: list[Forgotten] = []
 
     def begin(self, every_ms: int) -> None:
@@ -61,7 +61,7 @@ class Erasures:
         if workload.is_over:
             return
         plates = [car.plate for car in workload.cars] + workload.messy
-        plate = self._dice.choice(plates)
+        plate = self._rng.choice(plates)
         regional = (f"{plate}{REGION_MARK}{region}" for region in REGIONS)
         for key in (plate, plate.replace("ME", "\u041c\u0415"), *regional):
             cluster.checkers.history.erased[erased_key(key)] = key
@@ -77,7 +77,7 @@ class Erasures:
                 ]
 
         workload.ask(ForgetPlate(plate), answered)
-        pause_ms = 1 + int(self._dice.expovariate(1 / every_ms))
+        pause_ms = 1 + int(self._rng.expovariate(1 / every_ms))
         cluster.at(cluster.time_ms + pause_ms, self._forget, every_ms)
 
     def check_final(self, name: str, node: Node, survives: Callable[[Acknowledged], bool]) -> None:

@@ -8,7 +8,7 @@ from parkingd.protocol.facts import Consulted, LogRun
 RUNS_MAX = 64
 
 
-class FakeEngine:
+class FakeEtcd:
     """The agreed log. It retains the runs that hold the last ``kept`` events."""
 
     def __init__(self, kept: int = 1_000_000) -> None:

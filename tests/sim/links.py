@@ -33,21 +33,21 @@ class Links:
 
     # --- partitions --------------------------------------------------------------------------
 
-    def partition(self, dice: random.Random) -> None:
+    def partition(self, rng: random.Random) -> None:
         """Partition some machines from the others for a random time."""
         options = self.cluster.options
         nodes = options.nodes
-        kind = dice.choice(("isolate", "halves", "random"))
+        kind = rng.choice(("isolate", "halves", "random"))
         if kind == "isolate":
-            group = 1 << dice.randrange(nodes)
+            group = 1 << rng.randrange(nodes)
         elif kind == "halves":
-            chosen = dice.sample(range(nodes), nodes // 2)
+            chosen = rng.sample(range(nodes), nodes // 2)
             group = sum(1 << index for index in chosen)
         else:
-            group = dice.randrange(1, (1 << nodes) - 1)
-        one_way = options.one_way and dice.random() < 0.4
+            group = rng.randrange(1, (1 << nodes) - 1)
+        one_way = options.one_way and rng.random() < 0.4
         cut = self.cut(group, one_way=one_way)
-        lasts_ms = 500 + int(dice.expovariate(1 / 12_000))
+        lasts_ms = 500 + int(rng.expovariate(1 / 12_000))
         self.cluster.at(self.cluster.time_ms + lasts_ms, self.heal_partition, cut)
 
     def cut(self, group: int, *, one_way: bool = False) -> int:
@@ -55,11 +55,11 @@ class Links:
         partition replaces this one. Returns the id to pass to `heal_partition`.
         """
         nodes = self.cluster.options.nodes
-        everybody = (1 << nodes) - 1
+        all_machines = (1 << nodes) - 1
         cuts = []
         for index in range(nodes):
             inside = group >> index & 1
-            cuts.append(everybody & ~group if inside else 0 if one_way else group)
+            cuts.append(all_machines & ~group if inside else 0 if one_way else group)
         self.cluster.network.part(cuts)
         self._partition_id += 1
         members = [f"n{index}" for index in range(nodes) if group >> index & 1]
@@ -71,8 +71,8 @@ class Links:
     def separate(self, groups: Sequence[int]) -> None:
         """Partition the machines into these groups. A later partition replaces this one."""
         alike = [sum(1 << i for i, other in enumerate(groups) if other == one) for one in groups]
-        everybody = (1 << len(groups)) - 1
-        self.cluster.network.part([everybody & ~group for group in alike])
+        all_machines = (1 << len(groups)) - 1
+        self.cluster.network.part([all_machines & ~group for group in alike])
         self._partition_id += 1
         self.cluster.trace_line(None, "cut", f"groups {groups}")
 
@@ -88,14 +88,14 @@ class Links:
 
     # --- single links ------------------------------------------------------------------------
 
-    def link(self, dice: random.Random) -> None:
+    def link(self, rng: random.Random) -> None:
         """One link breaks, mostly in one direction only."""
-        one, other = dice.sample(range(self.cluster.options.nodes), 2)
+        one, other = rng.sample(range(self.cluster.options.nodes), 2)
         pairs = [(one, other)]
-        if dice.random() < 0.3:
+        if rng.random() < 0.3:
             pairs.append((other, one))
         self._break(pairs)
-        lasts_ms = dice.choice((400, 1_500, 4_000, 15_000)) + dice.randrange(0, 1_000)
+        lasts_ms = rng.choice((400, 1_500, 4_000, 15_000)) + rng.randrange(0, 1_000)
         self.cluster.at(self.cluster.time_ms + lasts_ms, self._heal_links, pairs)
 
     def isolate(self, index: int, lasts_ms: int) -> None:
@@ -105,20 +105,20 @@ class Links:
         self._break(pairs)
         self.cluster.at(self.cluster.time_ms + lasts_ms, self._heal_links, pairs)
 
-    def flap(self, dice: random.Random) -> None:
+    def flap(self, rng: random.Random) -> None:
         """Take one link, or all links of a node, down and up repeatedly."""
         nodes = self.cluster.options.nodes
-        one, other = dice.sample(range(nodes), 2)
-        others = [other] if dice.random() < 0.5 else [each for each in range(nodes) if each != one]
+        one, other = rng.sample(range(nodes), 2)
+        others = [other] if rng.random() < 0.5 else [each for each in range(nodes) if each != one]
         pairs = [(one, each) for each in others]
-        if dice.random() < 0.7:
+        if rng.random() < 0.7:
             pairs += [(each, one) for each in others]
         at_ms = self.cluster.time_ms
-        for _ in range(dice.randrange(2, FLAPS_MAX)):
+        for _ in range(rng.randrange(2, FLAPS_MAX)):
             self.cluster.at(at_ms, self._break, pairs)
-            at_ms += dice.choice((50, 500, 1_200, 2_500)) + dice.randrange(0, 300)
+            at_ms += rng.choice((50, 500, 1_200, 2_500)) + rng.randrange(0, 300)
             self.cluster.at(at_ms, self._heal_links, pairs)
-            at_ms += dice.choice((50, 500, 2_000)) + dice.randrange(0, 300)
+            at_ms += rng.choice((50, 500, 2_000)) + rng.randrange(0, 300)
 
     def _break(self, pairs: list[tuple[int, int]]) -> None:
         if self._is_over:
@@ -134,29 +134,29 @@ class Links:
 
     # --- small frames only -------------------------------------------------------------------
 
-    def drop_events(self, dice: random.Random) -> None:
+    def drop_events(self, rng: random.Random) -> None:
         """Drop all frames with events on their way to one node. Cars then enter at other nodes and
         leave at this one, so that it holds only their exits.
         """
         cluster = self.cluster
         network, submit = cluster.network, self._nemesis.submit
-        if network.deaf:
+        if network.without_events:
             return
-        deaf, *others = dice.sample(cluster.machines, len(cluster.machines))
-        network.deaf = 1 << deaf.index
-        cluster.trace_line(deaf, "cut", "gets no events")
+        victim, *others = rng.sample(cluster.machines, len(cluster.machines))
+        network.without_events = 1 << victim.index
+        cluster.trace_line(victim, "cut", "gets no events")
         for number in range(4):
             plate, gate = f"DEAF{number}", 1 + number % cluster.options.gates
-            enters_ms = cluster.time_ms + dice.randrange(1, 1_000)
-            track = Track(plate, gate, dice.randbytes(16))
-            cluster.at(enters_ms, submit, dice.choice(others), track)
-            leaves_ms = enters_ms + dice.randrange(100, 3_000)
-            leave = RecordExit(plate, gate, dice.randbytes(16))
-            cluster.at(leaves_ms, submit, deaf, leave)
-        cluster.at(cluster.time_ms + dice.randrange(10_000, 25_000), self._stop_dropping)
+            enters_ms = cluster.time_ms + rng.randrange(1, 1_000)
+            track = Track(plate, gate, rng.randbytes(16))
+            cluster.at(enters_ms, submit, rng.choice(others), track)
+            leaves_ms = enters_ms + rng.randrange(100, 3_000)
+            leave = RecordExit(plate, gate, rng.randbytes(16))
+            cluster.at(leaves_ms, submit, victim, leave)
+        cluster.at(cluster.time_ms + rng.randrange(10_000, 25_000), self._stop_dropping)
 
     def _stop_dropping(self) -> None:
-        self.cluster.network.deaf = 0
+        self.cluster.network.without_events = 0
         self.cluster.trace_line(None, "healed", "large frames")
 
 

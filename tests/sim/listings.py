@@ -31,7 +31,7 @@ class Listings:
 
     def __init__(self, workload: Workload) -> None:
         self._workload = workload
-        self._dice = workload.cluster.streams.stream("listings")
+        self._rng = workload.cluster.streams.stream("listings")
         self.acknowledged: list[Acknowledged] = []
 
     def begin(self, every_ms: int) -> None:
@@ -40,27 +40,25 @@ class Listings:
             self._workload.cluster.at(4_000, self._change, every_ms)
 
     def _change(self, every_ms: int) -> None:
-        workload, cluster, dice = self._workload, self._workload.cluster, self._dice
+        workload, cluster, rng = self._workload, self._workload.cluster, self._rng
         if workload.is_over:
             return
-        plate = dice.choice([car.plate for car in workload.cars] + workload.messy)
-        act = dice.random()
+        plate = rng.choice([car.plate for car in workload.cars] + workload.messy)
+        act = rng.random()
         if act < 0.1:
-            spaces = dice.randrange(0, 4)
+            spaces = rng.randrange(0, 4)
             workload.ask(
-                SetGroupSpaces(dice.choice(GROUPS[1:]), spaces, dice.randbytes(16)), self._done
+                SetGroupSpaces(rng.choice(GROUPS[1:]), spaces, rng.randbytes(16)), self._done
             )
         elif act < 0.3:
             workload.ask(UnlistPlate(plate), self._done)
         else:
             until_ms = None
-            if dice.random() < 0.3:
-                until_ms = EPOCH_MS + cluster.time_ms + dice.randrange(60_000)
-            row = ListRow(1, plate, dice.random() < 0.2, until_ms, dice.choice(GROUPS))
+            if rng.random() < 0.3:
+                until_ms = EPOCH_MS + cluster.time_ms + rng.randrange(60_000)
+            row = ListRow(1, plate, rng.random() < 0.2, until_ms, rng.choice(GROUPS))
             workload.ask(ListPlate(row), self._done)
-        cluster.at(
-            cluster.time_ms + 1 + int(dice.expovariate(1 / every_ms)), self._change, every_ms
-        )
+        cluster.at(cluster.time_ms + 1 + int(rng.expovariate(1 / every_ms)), self._change, every_ms)
 
     def _done(self, call: ClientCall) -> None:
         if isinstance(call.outcome, outcomes.Change) and call.by is not None:

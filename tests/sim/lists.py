@@ -25,7 +25,7 @@ class Lists:
 
     def __init__(self, workload: Workload) -> None:
         self._workload = workload
-        self._dice = workload.cluster.streams.stream("lists")
+        self._rng = workload.cluster.streams.stream("lists")
 
     def begin(self, every_ms: int) -> None:
         """Schedule imports at this mean interval."""
@@ -39,7 +39,7 @@ class Lists:
         rows = tuple(row for car in workload.cars for row in self._rows(car))
         if rows:
             workload.ask(ImportRows(rows), _ignore)
-        pause_ms = 1 + int(self._dice.expovariate(1 / every_ms))
+        pause_ms = 1 + int(self._rng.expovariate(1 / every_ms))
         workload.cluster.at(workload.cluster.time_ms + pause_ms, self._import, every_ms)
 
     def _rows(self, car: Car) -> list[ImportRow]:
@@ -50,11 +50,11 @@ class Lists:
         ):
             if not (came.entering and _is_certain(came) and _is_certain(left)):
                 continue
-            if left.time_ms - came.time_ms < APART_MS or self._dice.random() < 1 / 2:
+            if left.time_ms - came.time_ms < APART_MS or self._rng.random() < 1 / 2:
                 continue
             has_exit = again is None or again.time_ms - left.time_ms > APART_MS
-            left_ms = left.time_ms + EPOCH_MS if has_exit and self._dice.random() < 1 / 2 else None
-            since_ms, request = came.time_ms + EPOCH_MS, self._dice.randbytes(16)
+            left_ms = left.time_ms + EPOCH_MS if has_exit and self._rng.random() < 1 / 2 else None
+            since_ms, request = came.time_ms + EPOCH_MS, self._rng.randbytes(16)
             rows.append(ImportRow(len(rows) + 1, car.plate, 1, since_ms, request, left_ms))
         return rows
 

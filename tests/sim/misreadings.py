@@ -38,7 +38,7 @@ class Misreadings:
 
     def __init__(self, workload: Workload) -> None:
         self._workload = workload
-        self._dice = workload.cluster.streams.stream("misreadings")
+        self._rng = workload.cluster.streams.stream("misreadings")
         self._wrong: list[WrongPlate] = []
 
     def begin(self, every_ms: int) -> None:
@@ -48,12 +48,12 @@ class Misreadings:
 
     def is_misread(self) -> bool:
         """Draw whether the camera misreads this plate."""
-        return self._dice.random() < self._workload.cluster.options.misread
+        return self._rng.random() < self._workload.cluster.options.misread
 
     def enter(self, car: Car, event: GateEvent) -> None:
         """Record the car under a wrong plate, and correct it later."""
         wrong = self._new("READ")
-        correction = Correct(wrong.plate, car.plate, self._dice.randbytes(16))
+        correction = Correct(wrong.plate, car.plate, self._rng.randbytes(16))
 
         def corrected() -> None:
             event.acknowledged = wrong.corrected
@@ -66,9 +66,9 @@ class Misreadings:
         if workload.is_over:
             return
         wrong = self._new("TYPED")
-        correction = Remove(wrong.plate, None, self._dice.randbytes(16))
-        self._record(wrong, self._dice.randbytes(16), correction, lambda: None)
-        pause_ms = 1 + int(self._dice.expovariate(1 / every_ms))
+        correction = Remove(wrong.plate, None, self._rng.randbytes(16))
+        self._record(wrong, self._rng.randbytes(16), correction, lambda: None)
+        pause_ms = 1 + int(self._rng.expovariate(1 / every_ms))
         workload.cluster.at(workload.cluster.time_ms + pause_ms, self._type, every_ms)
 
     def _new(self, kind: str) -> WrongPlate:
@@ -84,12 +84,12 @@ class Misreadings:
         track = Track(wrong.plate, workload.gate(), request)
 
         def recorded(_: ClientCall) -> None:
-            noticed_ms = cluster.time_ms + self._dice.randrange(500, 5_000)
+            noticed_ms = cluster.time_ms + self._rng.randrange(500, 5_000)
             cluster.at(noticed_ms, self._correct, wrong, correction, following, TRIES_MAX)
 
         workload.ask(track, recorded)
-        if self._dice.random() < 1 / 2:
-            retry_ms = cluster.time_ms + self._dice.randrange(0, 1_500)
+        if self._rng.random() < 1 / 2:
+            retry_ms = cluster.time_ms + self._rng.randrange(0, 1_500)
             cluster.at(retry_ms, workload.ask, track, _ignore)
 
     def _correct(

@@ -53,13 +53,13 @@ class Nemesis:
     def begin(self) -> None:
         """Start the machines and every schedule."""
         options, cluster = self.options, self.cluster
-        dice = self._dice("start")
+        rng = self._rng("start")
         late = cluster.machines[-1] if options.late_ms else None
         for machine in cluster.machines:
-            at_ms = options.late_ms if machine is late else dice.randrange(0, 1_000)
+            at_ms = options.late_ms if machine is late else rng.randrange(0, 1_000)
             cluster.at(at_ms, self._start, machine)
         if options.lots:
-            self._found_apart(options.lots, self._dice("lots"))
+            self._found_apart(options.lots, self._rng("lots"))
         elif options.apart_ms:
             half = max(1, options.nodes // 2)
             cut = self._links.cut((1 << half) - 1)
@@ -95,22 +95,22 @@ class Nemesis:
             ("new_id", options.new_id_every_ms, self._refuse_id),
         ):
             if every_ms:
-                self._schedule(name, every_ms, act, self._dice(name))
+                self._schedule(name, every_ms, act, self._rng(name))
 
-    def _found_apart(self, groups: tuple[int, ...], dice: random.Random) -> None:
+    def _found_apart(self, groups: tuple[int, ...], rng: random.Random) -> None:
         """Start the groups partitioned. Of three groups, two merge before the last one joins."""
         cluster, merge_ms = self.cluster, self.options.apart_ms
         self._links.separate(groups)
         if max(groups) > 1:
-            pair_ms = dice.randrange(merge_ms // 2, merge_ms)
+            pair_ms = rng.randrange(merge_ms // 2, merge_ms)
             cluster.at(pair_ms, self._links.separate, [min(group, 1) for group in groups])
         cluster.at(merge_ms, self._links.heal_all_partitions)
 
-    def _dice(self, name: str) -> random.Random:
+    def _rng(self, name: str) -> random.Random:
         return self.cluster.streams.stream(f"nemesis/{name}")
 
     def _schedule(
-        self, name: str, every_ms: int, act: Callable[[random.Random], None], dice: random.Random
+        self, name: str, every_ms: int, act: Callable[[random.Random], None], rng: random.Random
     ) -> None:
         cluster = self.cluster
 
@@ -118,20 +118,20 @@ class Nemesis:
             if cluster.time_ms >= FAULTS_MS:
                 return
             self._count(name)
-            act(dice)
-            cluster.at(cluster.time_ms + 1 + int(dice.expovariate(1 / every_ms)), again)
+            act(rng)
+            cluster.at(cluster.time_ms + 1 + int(rng.expovariate(1 / every_ms)), again)
 
         is_held = not self.options.lots or name in PARTITIONING
         quiet_ms = max(3_000, self.options.apart_ms) if is_held else 3_000
-        first_ms = quiet_ms + int(dice.expovariate(1 / every_ms))
+        first_ms = quiet_ms + int(rng.expovariate(1 / every_ms))
         cluster.at(first_ms, again)
 
-    def _random_machine(self, dice: random.Random) -> Machine:
-        return dice.choice(self.cluster.machines)
+    def _random_machine(self, rng: random.Random) -> Machine:
+        return rng.choice(self.cluster.machines)
 
     # --- replicas that are lost ------------------------------------------------------------------
 
-    def _lose_and_decommission(self, dice: random.Random) -> None:
+    def _lose_and_decommission(self, rng: random.Random) -> None:
         """Decommission a lost replica whose last events only one other node holds. They must
         survive.
         """
@@ -139,20 +139,20 @@ class Nemesis:
         running = [machine for machine in cluster.machines if machine.is_up]
         if len(running) < 3:
             return
-        doomed, witness, *others = dice.sample(running, len(running))
+        doomed, witness, *others = rng.sample(running, len(running))
         cut = self._links.cut(1 << doomed.index | 1 << witness.index)
         begin_ms = cluster.time_ms
-        dies_ms = begin_ms + dice.randrange(500, 3_000)
+        dies_ms = begin_ms + rng.randrange(500, 3_000)
         for number in range(6):
             gate = 1 + number % self.options.gates
-            command = Track(f"DOOM{number % 3}", gate, dice.randbytes(16))
-            ask_ms = dice.randrange(begin_ms, dies_ms)
+            command = Track(f"DOOM{number % 3}", gate, rng.randbytes(16))
+            ask_ms = rng.randrange(begin_ms, dies_ms)
             cluster.at(ask_ms, self.submit, doomed, command)
         cluster.at(dies_ms, self._lose, doomed)
-        forget_ms = dies_ms + dice.randrange(2_300, 4_000)
-        cluster.at(forget_ms, self.submit, dice.choice(others), ForgetMember(doomed.name))
-        cluster.at(forget_ms + dice.randrange(500, 6_000), self._links.heal_partition, cut)
-        cluster.at(forget_ms + dice.randrange(500, 20_000), self._start, doomed)
+        forget_ms = dies_ms + rng.randrange(2_300, 4_000)
+        cluster.at(forget_ms, self.submit, rng.choice(others), ForgetMember(doomed.name))
+        cluster.at(forget_ms + rng.randrange(500, 6_000), self._links.heal_partition, cut)
+        cluster.at(forget_ms + rng.randrange(500, 20_000), self._start, doomed)
 
     def _lose(self, machine: Machine) -> None:
         self.cluster.kill(machine, keep=False, torn=False)
@@ -178,23 +178,23 @@ class Nemesis:
             down_ms = 1_000 * machine.index or 50_000
             cluster.at(cluster.time_ms + down_ms, self._start, machine)
 
-    def _crash(self, dice: random.Random) -> None:
-        machine = self._random_machine(dice)
-        fate = dice.random()
-        torn = self.options.torn and dice.random() < 0.8
-        down_ms = dice.choice((100, 1_000, 5_000, 30_000)) + dice.randrange(0, 500)
+    def _crash(self, rng: random.Random) -> None:
+        machine = self._random_machine(rng)
+        fate = rng.random()
+        torn = self.options.torn and rng.random() < 0.8
+        down_ms = rng.choice((100, 1_000, 5_000, 30_000)) + rng.randrange(0, 500)
         options = self.options
         if machine.node is None:
             return
         lost = fate < options.disk_lost or machine.settings.ephemeral
-        off = dice.random() < options.power
+        off = rng.random() < options.power
         self.cluster.kill(machine, keep=not lost, torn=torn, off=off)
         copy = self._copies.pop(machine.index, None)
         if lost:
             self._count("disk_lost")
-            if options.forget and dice.random() < 0.5:
-                soon_ms = self.cluster.time_ms + dice.randrange(2_000, 8_000)
-                self.cluster.at(soon_ms, self._forget_lost_member, dice)
+            if options.forget and rng.random() < 0.5:
+                soon_ms = self.cluster.time_ms + rng.randrange(2_000, 8_000)
+                self.cluster.at(soon_ms, self._forget_lost_member, rng)
         elif copy is not None and fate < options.disk_lost + options.disk_restored:
             image, disk_generation, own_seq = copy
             if disk_generation == machine.disk_generation:
@@ -237,58 +237,58 @@ class Nemesis:
     def _count(self, name: str) -> None:
         self.counts[name] = self.counts.get(name, 0) + 1
 
-    def _copy(self, dice: random.Random) -> None:
-        machine = self._random_machine(dice)
+    def _copy(self, rng: random.Random) -> None:
+        machine = self._random_machine(rng)
         if machine.node is not None:
             copy = (machine.disk.snapshot(), machine.disk_generation, machine.durable_seq)
             self._copies[machine.index] = copy
 
-    def _fill(self, dice: random.Random) -> None:
-        machine = self._random_machine(dice)
+    def _fill(self, rng: random.Random) -> None:
+        machine = self._random_machine(rng)
         if not machine.disk_full and machine.node is not None:
             self.cluster.fill_disk(machine)
-            lasts_ms = dice.randrange(500, 15_000)
+            lasts_ms = rng.randrange(500, 15_000)
             self.cluster.at(self.cluster.time_ms + lasts_ms, self.cluster.free_disk, machine)
 
-    def _pause(self, dice: random.Random) -> None:
-        machine = self._random_machine(dice)
+    def _pause(self, rng: random.Random) -> None:
+        machine = self._random_machine(rng)
         if machine.is_up:
             self.cluster.pause(machine)
             # A car whose exit is queued at a paused node must return before the node resumes.
             pauses_ms = LONG_PAUSES_MS if self.options.late_requests else PAUSES_MS
-            lasts_ms = dice.choice(pauses_ms)
-            lasts_ms += dice.randrange(0, 400)
+            lasts_ms = rng.choice(pauses_ms)
+            lasts_ms += rng.randrange(0, 400)
             self.cluster.at(self.cluster.time_ms + lasts_ms, self.cluster.resume, machine)
 
-    def _slow(self, dice: random.Random) -> None:
-        machine = self._random_machine(dice)
+    def _slow(self, rng: random.Random) -> None:
+        machine = self._random_machine(rng)
         if machine.slow_ms:
             return
-        machine.slow_ms = dice.choice((5, 40, 200))
+        machine.slow_ms = rng.choice((5, 40, 200))
         self.cluster.at(
-            self.cluster.time_ms + dice.randrange(1_000, 20_000), self._restore_speed, machine
+            self.cluster.time_ms + rng.randrange(1_000, 20_000), self._restore_speed, machine
         )
 
     def _restore_speed(self, machine: Machine) -> None:
         machine.slow_ms = 0
 
-    def _leave(self, dice: random.Random) -> None:
-        self._leave_and_rejoin(self._random_machine(dice), dice.randrange(9_000, 25_000))
+    def _leave(self, rng: random.Random) -> None:
+        self._leave_and_rejoin(self._random_machine(rng), rng.randrange(9_000, 25_000))
 
-    def _churn(self, dice: random.Random) -> None:
-        self._leave_and_rejoin(self._random_machine(dice), dice.randrange(4_000, 9_000))
+    def _churn(self, rng: random.Random) -> None:
+        self._leave_and_rejoin(self._random_machine(rng), rng.randrange(4_000, 9_000))
 
     def _leave_and_rejoin(self, machine: Machine, away_ms: int) -> None:
         if machine.is_up and len(self.cluster.running()) > 1:
             self.cluster.submit(machine, Leave(), COMMAND_WAIT_MS, _ignore)
             self.cluster.at(self.cluster.time_ms + away_ms, self._start, machine)
 
-    def _restart(self, dice: random.Random) -> None:
+    def _restart(self, rng: random.Random) -> None:
         """Restart a process, possibly at another address or under a new name."""
         cluster = self.cluster
-        machine, other = dice.sample(cluster.machines, 2)
-        kind = dice.choices(("same", "swap", "rename"), (5, 3, 1))[0]
-        down_ms = dice.choice((5, 30, 150, 1_200)) + dice.randrange(0, 100)
+        machine, other = rng.sample(cluster.machines, 2)
+        kind = rng.choices(("same", "swap", "rename"), (5, 3, 1))[0]
+        down_ms = rng.choice((5, 30, 150, 1_200)) + rng.randrange(0, 100)
         if kind == "rename" and not self._is_renaming_safe(machine):
             kind = "same"
         self._count(f"restart_{kind}")
@@ -298,7 +298,7 @@ class Nemesis:
             cluster.kill(other, keep=not other.settings.ephemeral, torn=False)
             if machine.node is None and other.node is None:
                 cluster.swap_addresses(machine, other)
-            cluster.at(cluster.time_ms + down_ms + dice.randrange(0, 50), self._start, other)
+            cluster.at(cluster.time_ms + down_ms + rng.randrange(0, 50), self._start, other)
         elif kind == "rename":
             self._copies.pop(machine.index, None)
             machine.settings = replace(machine.settings, name=f"{machine.name}x")
@@ -308,12 +308,12 @@ class Nemesis:
         """Whether the node runs and its name is short enough to be extended."""
         return machine.node is not None and len(machine.name) < 8
 
-    def _crash_after_commit(self, dice: random.Random) -> None:
+    def _crash_after_commit(self, rng: random.Random) -> None:
         """Crash the node just after its next own commit, before any client or peer learns of it."""
-        machine = self._random_machine(dice)
+        machine = self._random_machine(rng)
         if not machine.is_up:
             return
-        down_ms = dice.choice((200, 3_000, 15_000)) + dice.randrange(0, 500)
+        down_ms = rng.choice((200, 3_000, 15_000)) + rng.randrange(0, 500)
 
         def die() -> None:
             self.cluster.kill(machine, keep=not machine.settings.ephemeral, torn=False)
@@ -327,28 +327,28 @@ class Nemesis:
         machine.clock.skew_ms += by_ms
         self.cluster.trace_line(machine, "clock", f"jumps by {by_ms} ms")
 
-    def _refuse_id(self, dice: random.Random) -> None:
+    def _refuse_id(self, rng: random.Random) -> None:
         """Notify a node that its replica id was decommissioned, as a 0.1.0 member does."""
-        machine = dice.choice(self.cluster.machines)
+        machine = rng.choice(self.cluster.machines)
         if machine.node is not None:
             self.cluster.deliver(
                 machine, Sender("old", 1, 1, None), forgotten_refusal(machine.replica, ())
             )
 
-    def _jump(self, dice: random.Random) -> None:
-        self._deviate(self.cluster.machines[-1], dice.randrange(-600_000, 600_000))
+    def _jump(self, rng: random.Random) -> None:
+        self._deviate(self.cluster.machines[-1], rng.randrange(-600_000, 600_000))
 
     # --- operators -------------------------------------------------------------------------------
 
-    def _set_gates(self, dice: random.Random) -> None:
-        wanted = max(1, self.options.gates + dice.randrange(-2, 4))
-        self.submit(self._random_machine(dice), SetGates(wanted, dice.randbytes(16)))
+    def _set_gates(self, rng: random.Random) -> None:
+        wanted = max(1, self.options.gates + rng.randrange(-2, 4))
+        self.submit(self._random_machine(rng), SetGates(wanted, rng.randbytes(16)))
 
-    def _forget_lost_member(self, dice: random.Random) -> None:
+    def _forget_lost_member(self, rng: random.Random) -> None:
         lost = sorted(set(self.cluster.lost_replicas.values()))
-        machine = self._random_machine(dice)
+        machine = self._random_machine(rng)
         if lost and machine.is_up:
-            command = ForgetMember(dice.choice(lost))
+            command = ForgetMember(rng.choice(lost))
             self.cluster.submit(machine, command, COMMAND_WAIT_MS, _ignore)
 
     # --- the end ---------------------------------------------------------------------------------

@@ -53,8 +53,8 @@ class Network:
 
     def __init__(self, cluster: Cluster, options: Options, streams: Streams) -> None:
         self._cluster = cluster
-        self._dice = streams.stream("network")
-        self._random = self._dice.random
+        self._rng = streams.stream("network")
+        self._random = self._rng.random
         self._base_ms = options.delay_ms
         self._rate = 1 / options.delay_mean_ms if options.delay_mean_ms else 0.0
         self._loss = options.loss
@@ -74,7 +74,7 @@ class Network:
         """When each link that is up came up."""
         self._linked: dict[frozenset[int], int | None] = {}
         """Caches `linked_since_ms` until a link goes up or down."""
-        self.deaf = 0
+        self.without_events = 0
         """The bit set of machines that receive no frames with events."""
         self.sent = 0
         self.lost = 0
@@ -86,7 +86,7 @@ class Network:
         self._reorder = 0.0
         self._broken = [0] * len(self.cuts)
         self.part([0] * len(self.cuts))
-        self.deaf = 0
+        self.without_events = 0
 
     # --- links ------------------------------------------------------------------------------
 
@@ -185,14 +185,14 @@ class Network:
     def _transmit(
         self, source: Machine, target: Machine, process: int, sender: Sender, message: Message
     ) -> None:
-        dice = self._random
+        rng = self._random
         self.sent += 1
-        if self._loss and dice() < self._loss:
+        if self._loss and rng() < self._loss:
             self.lost += 1
             return
         cluster, arrive = self._cluster, self._arrive
         at_ms = cluster.time_ms + self._delay_ms()
-        if not self._reorder or dice() >= self._reorder:
+        if not self._reorder or rng() >= self._reorder:
             latest = self._latest[source.index][target.index]
             kind = sender.link is None
             if latest[kind] > at_ms:
@@ -200,11 +200,11 @@ class Network:
             else:
                 latest[kind] = at_ms
         cluster.at(at_ms, arrive, source, target, process, sender, message)
-        if self._duplication and dice() < self._duplication:
-            again_ms = at_ms + int(dice() * 50)
+        if self._duplication and rng() < self._duplication:
+            again_ms = at_ms + int(rng() * 50)
             cluster.at(again_ms, arrive, source, target, process, sender, message)
-        if self._replay and dice() < self._replay:
-            late_ms = int(dice() * self._replay_ms_max)
+        if self._replay and rng() < self._replay:
+            late_ms = int(rng() * self._replay_ms_max)
             heard = target.process if process == ANY_PROCESS else process
             cluster.at(at_ms + late_ms, arrive, source, target, heard, sender, message)
 
@@ -220,14 +220,14 @@ class Network:
         self, source: Machine, target: Machine, process: int, sender: Sender, message: Message
     ) -> None:
         if self.cuts[source.index] >> target.index & 1:
-            if isinstance(sender.link, Route) and self._dice.random() < 0.02:
+            if isinstance(sender.link, Route) and self._rng.random() < 0.02:
                 self._fail(source, target, LinkFailure.TIMEOUT, 1_000)
             return
-        if self.deaf and self.deaf >> target.index & 1 and _has_events(message):
+        if self.without_events and self.without_events >> target.index & 1 and _has_events(message):
             self.lost += 1
             return
         if target.node is None:
-            if isinstance(sender.link, Route) and self._dice.random() < 0.5:
+            if isinstance(sender.link, Route) and self._rng.random() < 0.5:
                 self._refuse(source, target, 2)
             return
         if process != ANY_PROCESS and process != target.process:
@@ -251,7 +251,7 @@ class Network:
     def probe(self, source: Machine, address: Address) -> None:
         """Simulate one TCP connect. Only a refusal is reported."""
         target = self._cluster.at_host(address.host)
-        if target is None or (self._loss and self._dice.random() < self._loss):
+        if target is None or (self._loss and self._rng.random() < self._loss):
             return
         there_ms = self._delay_ms()
         cluster = self._cluster
@@ -274,8 +274,8 @@ class Network:
         for source in self._cluster.machines:
             if source is target or source.node is None or host not in source.subscriptions:
                 continue
-            if not self.is_cut(target.index, source.index) and self._dice.random() < 0.8:
-                after_ms = self._dice.randrange(1, HANG_UP_MS_MAX)
+            if not self.is_cut(target.index, source.index) and self._rng.random() < 0.8:
+                after_ms = self._rng.randrange(1, HANG_UP_MS_MAX)
                 self._cluster.at(
                     self._cluster.time_ms + after_ms,
                     self._connect,

@@ -251,7 +251,7 @@ class OwnershipChecker:
         return (
             machine.is_up
             and not machine.is_degraded(cluster.time_ms)
-            and not cluster.network.deaf
+            and not cluster.network.without_events
             and cluster.time_ms - machine.awake_ms >= self._stable_ms
         )
 
@@ -298,7 +298,7 @@ class OwnershipChecker:
             self._since_ms[machine.index, gate] = self._cluster.time_ms
         self._served[machine.index] = Served(learned, is_barred, ahead, now)
 
-    def woke(self, machine: Machine) -> None:
+    def resumed(self, machine: Machine) -> None:
         """The process resumes. After a long pause it may serve no gate before a full exchange."""
         paused_ms = self._cluster.time_ms - machine.asleep_ms
         if machine.node is None:

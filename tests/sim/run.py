@@ -193,7 +193,7 @@ class Run:
         events = list(cluster.checkers.history.packed.items())
         roots = [machine.node.state.root() for machine in cluster.machines if machine.node]
         numbers = (cluster.steps, cluster.network.sent, cluster.network.lost, cluster.time_ms)
-        draws = (cluster.dice_state(), self.workload.dice.random())
+        draws = (cluster.rng_state(), self.workload.rng.random())
         cluster.digest.add("state", (events, roots, numbers, draws))
         return cluster.digest.parts()
 

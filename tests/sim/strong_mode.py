@@ -76,15 +76,15 @@ class World(Stage):
 
     def __init__(self, seed: int) -> None:
         super().__init__()
-        self.dice = random.Random(seed)
+        self.rng = random.Random(seed)
         self.heap: list[tuple[int, int, Callable[[], None]]] = []
         self.numbers = count()
         self.is_healed = False
         self.cut_from_etcd: set[str] = set()
         self.asked: list[Operation] = []
         self.counts: Counter[str] = Counter()
-        self.engine.kept = self.dice.choice((1_000_000, 1_000_000, 6))
-        self.faults_ms, self.pause_ms = self.dice.choice(FAULT_PHASES)
+        self.engine.kept = self.rng.choice((1_000_000, 1_000_000, 6))
+        self.faults_ms, self.pause_ms = self.rng.choice(FAULT_PHASES)
         self.lot = LotState()
         self.moments: list[tuple[frozenset[str], int]] = [(frozenset(), SPACES)]
         """For each position of the log: the cars inside, and the spaces."""
@@ -113,34 +113,34 @@ class World(Stage):
 
     def consulted(self, box: Box, asked: Consult) -> None:
         """Send a request to etcd. It or its response may be lost, delayed or duplicated."""
-        dice, process = self.dice, box.process
+        rng, process = self.rng, box.process
         give_up = partial(
             self.deliver, box, process, ConsultFailed(asked.number, "no answer in time")
         )
         if box.name in self.cut_from_etcd:
             self.after(ETCD_TIMEOUT_MS, give_up)
             return
-        fate = "well" if self.is_healed or dice.random() < 0.85 else dice.choice(REQUEST_FAULTS)
+        fate = "well" if self.is_healed or rng.random() < 0.85 else rng.choice(REQUEST_FAULTS)
         self.counts[fate] += 1
         if fate == "full" and asked.run is not None:
             full = ConsultFailed(asked.number, "no space", is_full=True)
-            self.after(dice.randrange(1, 9), partial(self.deliver, box, process, full))
+            self.after(rng.randrange(1, 9), partial(self.deliver, box, process, full))
         elif fate in ("well", "twice", "full"):
-            self.after(dice.expovariate(1 / 4), partial(self.arrive, box, process, asked, True))
+            self.after(rng.expovariate(1 / 4), partial(self.arrive, box, process, asked, True))
             if fate == "twice":
-                late_ms = dice.randrange(1, 3_000)
+                late_ms = rng.randrange(1, 3_000)
                 self.after(late_ms, partial(self.arrive, box, process, asked, True))
         else:
             self.after(ETCD_TIMEOUT_MS, give_up)
             if fate != "lost":
-                late_ms = 3 if fate == "unheard" else dice.randrange(ETCD_TIMEOUT_MS, 3_000)
+                late_ms = 3 if fate == "unheard" else rng.randrange(ETCD_TIMEOUT_MS, 3_000)
                 self.after(late_ms, partial(self.arrive, box, process, asked, False))
 
     def arrive(self, box: Box, process: int, asked: Consult, is_heard: bool) -> None:
         fact = self.engine.answer(asked)
         self.read_log()
         if is_heard:
-            wait_ms = self.dice.expovariate(1 / 4)
+            wait_ms = self.rng.expovariate(1 / 4)
             self.after(wait_ms, partial(self.deliver, box, process, fact))
 
     def deliver(self, box: Box, process: int, fact: object) -> None:
@@ -175,20 +175,20 @@ class World(Stage):
 
     def client(self) -> None:
         """Send a random request and schedule the next one."""
-        dice = self.dice
-        plate, gate = dice.choice(PLATES), dice.randrange(1, 5)
-        request = dice.randbytes(16)
+        rng = self.rng
+        plate, gate = rng.choice(PLATES), rng.randrange(1, 5)
+        request = rng.randbytes(16)
         commands: tuple[Command, ...] = (
             *(AskToEnter(plate, gate, request),) * 5,
             *(RecordExit(plate, gate, request),) * 3,
             Where(plate),
             ReadLot(),
         )
-        asked = Operation(dice.choice(commands), request, len(self.log))
+        asked = Operation(rng.choice(commands), request, len(self.log))
         self.asked.append(asked)
-        self.ask(asked, dice.choice(NAMES))
+        self.ask(asked, rng.choice(NAMES))
         if not self.is_healed:
-            self.after(dice.expovariate(1 / self.pause_ms), self.client)
+            self.after(rng.expovariate(1 / self.pause_ms), self.client)
 
     def ask(self, asked: Operation, name: str) -> None:
         box = self.boxes[name]
@@ -223,13 +223,13 @@ class World(Stage):
         """Inject a random fault and schedule its end."""
         if self.is_healed:
             return
-        dice = self.dice
-        box = self.boxes[dice.choice(NAMES)]
-        lasts_ms = dice.randrange(200, self.faults_ms // 7)
-        what = dice.choice(("kill", "freeze", "cut", "deaf", "all deaf", "nothing"))
+        rng = self.rng
+        box = self.boxes[rng.choice(NAMES)]
+        lasts_ms = rng.randrange(200, self.faults_ms // 7)
+        what = rng.choice(("kill", "freeze", "cut", "deaf", "all deaf", "nothing"))
         if what == "kill" and box.runs and not box.is_paused:
             box.kill()
-            if dice.random() < 0.2 and sum(each.runs for each in self.boxes.values()) == 2:
+            if rng.random() < 0.2 and sum(each.runs for each in self.boxes.values()) == 2:
                 box.stop(keep=False)
                 what = "disk lost"
             self.after(lasts_ms, partial(self.start, box, box.process))
@@ -244,7 +244,7 @@ class World(Stage):
             self.cut_from_etcd |= names
             self.after(lasts_ms, partial(self.cut_from_etcd.difference_update, names))
         self.counts[what] += 1
-        self.after(dice.expovariate(13 / self.faults_ms), self.inject_fault)
+        self.after(rng.expovariate(13 / self.faults_ms), self.inject_fault)
 
     def start(self, box: Box, process: int) -> None:
         """Restart the machine, unless a later process has started on it."""
@@ -262,7 +262,7 @@ class World(Stage):
 
     def wake(self, box: Box, process: int) -> None:
         if box.runs and box.is_paused and box.process == process:
-            box.wake(sockets_first=self.dice.random() < 0.5)
+            box.wake(sockets_first=self.rng.random() < 0.5)
 
     # --- the verdict ---------------------------------------------------------------------
 
@@ -347,9 +347,9 @@ class ClientBox(Box):
         self.world.check_log(self)
         if self.disk.queued and not self._is_commit_planned:
             self._is_commit_planned = True
-            dice = self.world.dice
-            is_slow = not self.world.is_healed and dice.random() < 0.02
-            wait_ms = dice.randrange(SLOW_COMMIT_MS) if is_slow else dice.expovariate(1 / COMMIT_MS)
+            rng = self.world.rng
+            is_slow = not self.world.is_healed and rng.random() < 0.02
+            wait_ms = rng.randrange(SLOW_COMMIT_MS) if is_slow else rng.expovariate(1 / COMMIT_MS)
             self.world.after(wait_ms, self._commit)
 
     def _commit(self) -> None:
@@ -374,7 +374,7 @@ def build_world(seed: int) -> World:
         )
         world.boxes[name] = ClientBox(world, name, ReplicaId(place), settings)
         if seed % 3 == 2:
-            world.boxes[name].skew_ms = world.dice.choice(SKEWS_MS)
+            world.boxes[name].skew_ms = world.rng.choice(SKEWS_MS)
     return world
 
 
@@ -384,7 +384,7 @@ def start_ms(seed: int) -> int:
     last_ms = 0
     for name, box in world.boxes.items():
         others = [other for other in NAMES if other != name]
-        begins_ms = world.dice.randrange(1_500)
+        begins_ms = world.rng.randrange(1_500)
         last_ms = max(last_ms, begins_ms)
         world.after(begins_ms, partial(box.start, knows=others))
     world.run(last_ms + 1)

@@ -54,7 +54,7 @@ class Views:
         cluster = self._cluster
         network, machines = cluster.network, cluster.machines
         since_ms = network.linked_since_ms(view.members)
-        if since_ms is None or network.deaf:
+        if since_ms is None or network.without_events:
             return cluster.time_ms
         for index in view.members:
             machine = machines[index]

@@ -153,7 +153,7 @@ class ClientCall:
             self.workload.failures[failed] = self.workload.failures.get(failed, 0) + 1
             if failed in RETRIED:
                 cluster = self.workload.cluster
-                delay_ms = self.workload.dice.randrange(50, 400)
+                delay_ms = self.workload.rng.randrange(50, 400)
                 cluster.at(cluster.time_ms + delay_ms, self._retry, self.attempts)
                 return
         self.finish()
@@ -200,7 +200,7 @@ class Workload:
 
     def __init__(self, cluster: Cluster) -> None:
         self.cluster = cluster
-        self.dice = cluster.streams.stream("workload")
+        self.rng = cluster.streams.stream("workload")
         self.cars = [Car(f"CAR{number}") for number in range(cluster.options.cars)]
         self.twins = [Car(f"TWIN{number}") for number in range(cluster.options.twins)]
         self.messy = [f"MESSY{number}" for number in range(cluster.options.messy)]
@@ -218,15 +218,15 @@ class Workload:
 
     def begin(self) -> None:
         """Schedule the first action of every client."""
-        dice, at, options = self.dice, self.cluster.at, self.cluster.options
+        rng, at, options = self.rng, self.cluster.at, self.cluster.options
         for car in self.cars:
-            at(self._rush_ms(dice.randrange(500, 30_000)), self.enter, car)
+            at(self._rush_ms(rng.randrange(500, 30_000)), self.enter, car)
         for twin in self.twins:
-            at(dice.randrange(5_000, 80_000), self._twins_enter, twin)
+            at(rng.randrange(5_000, 80_000), self._twins_enter, twin)
         if self.messy:
-            at(dice.randrange(2_000, 8_000), self._send_messy_command)
+            at(rng.randrange(2_000, 8_000), self._send_messy_command)
         for number in range(options.imports):
-            at(dice.randrange(3_000, 80_000), self._import, number)
+            at(rng.randrange(3_000, 80_000), self._import, number)
         at(5_000, self._read)
         self.misreadings.begin(options.typed_every_ms)
         self.lists.begin(options.lists_every_ms)
@@ -242,10 +242,10 @@ class Workload:
 
     def pick(self) -> Machine | None:
         """A random running node; None if no node runs."""
-        machine = self.dice.choice(self.cluster.machines)
+        machine = self.rng.choice(self.cluster.machines)
         if machine.node is None:
             running = self.cluster.running()
-            machine = self.dice.choice(running) if running else machine
+            machine = self.rng.choice(running) if running else machine
         return machine if machine.node is not None else None
 
     def ask(
@@ -257,18 +257,18 @@ class Workload:
         call.attempt()
 
     def _request(self) -> bytes:
-        return self.dice.randbytes(16)
+        return self.rng.randbytes(16)
 
     def gate(self) -> int:
         """A random gate among those that the lot began with."""
-        return self.dice.randrange(1, self.cluster.options.gates + 1)
+        return self.rng.randrange(1, self.cluster.options.gates + 1)
 
     def drivers_delay_ms(self) -> int:
         """A random delay between the reply and the car's arrival at the barrier."""
-        return self.dice.choice((0, 5, 20, 300, 4_000))
+        return self.rng.choice((0, 5, 20, 300, 4_000))
 
     def _pause_ms(self, mean_ms: int) -> int:
-        return int(self.dice.expovariate(1 / mean_ms))
+        return int(self.rng.expovariate(1 / mean_ms))
 
     # --- cars ------------------------------------------------------------------------------------
 
@@ -282,14 +282,14 @@ class Workload:
         """In a calm cluster, round the arrival time up so that cars arrive in bursts."""
         if not self.cluster.options.calm:
             return at_ms
-        return at_ms - at_ms % RUSH_EVERY_MS + RUSH_EVERY_MS + self.dice.randrange(0, 30)
+        return at_ms - at_ms % RUSH_EVERY_MS + RUSH_EVERY_MS + self.rng.randrange(0, 30)
 
     def enter(self, car: Car) -> None:
         """The car arrives, and either requests entry or is only tracked."""
         if self.is_over:
             return
         event = self.gate_event(car, entering=True)
-        if self.dice.random() < self.cluster.options.request_share:
+        if self.rng.random() < self.cluster.options.request_share:
             event.happened = False
             Arrival(self, car, event).ask()
             return
@@ -303,7 +303,7 @@ class Workload:
         if self.is_over:
             return
         event = self.gate_event(car, entering=False)
-        if self.dice.random() < self.cluster.options.missed_exit:
+        if self.rng.random() < self.cluster.options.missed_exit:
             event.recorded = False
             self.schedule_next(car, self.enter)
             return
@@ -327,7 +327,7 @@ class Workload:
         command, machine, cluster = call.command, call.by, self.cluster
         if machine is None or not isinstance(command, Track | RecordExit):
             return
-        if not cluster.options.read_again or self.dice.random() >= cluster.options.read_again:
+        if not cluster.options.read_again or self.rng.random() >= cluster.options.read_again:
             return
         again = replace(command, request=self._request())
         event.again = again.request
@@ -336,7 +336,7 @@ class Workload:
             if machine.node is not None:
                 cluster.submit(machine, again, 1_000, lambda *_: None)
 
-        cluster.at(cluster.time_ms + self.dice.randrange(10, 3_000), read)
+        cluster.at(cluster.time_ms + self.rng.randrange(10, 3_000), read)
 
     def schedule_next(self, car: Car, following: Callable[[Car], None]) -> None:
         """Schedule the car's next gate event."""
@@ -352,7 +352,7 @@ class Workload:
         running = self.cluster.running()
         if len(running) < 2 or self.cluster.options.gates < 2:
             return
-        homes = self.dice.sample(running, 2)
+        homes = self.rng.sample(running, 2)
         gates = self.cluster.options.gates
         first = self.gate()  # At the same gate they would count as one car read twice.
         for home, gate in zip(homes, (first, first % gates + 1), strict=True):
@@ -363,7 +363,7 @@ class Workload:
             def done(call: ClientCall, event: GateEvent = event) -> None:
                 event.acknowledged = call.acknowledged
 
-            delay_ms = self.dice.randrange(0, 1_000)
+            delay_ms = self.rng.randrange(0, 1_000)
             self.cluster.at(self.cluster.time_ms + delay_ms, self.ask, command, done, home)
 
     # --- careless operators ----------------------------------------------------------------------
@@ -371,25 +371,25 @@ class Workload:
     def _send_messy_command(self) -> None:
         if self.is_over:
             return
-        dice = self.dice
-        plate = dice.choice(self.messy)
+        rng = self.rng
+        plate = rng.choice(self.messy)
         request = self._request()
         plate = _spelled(plate, request)
         command: Command
-        kind = dice.choices(("track", "exit", "correct", "remove"), (5, 3, 2, 1))[0]
+        kind = rng.choices(("track", "exit", "correct", "remove"), (5, 3, 2, 1))[0]
         if kind == "track":
-            command = Track(plate, self.gate(), request if dice.random() < 0.9 else None)
+            command = Track(plate, self.gate(), request if rng.random() < 0.9 else None)
         elif kind == "exit":
-            command = RecordExit(plate, self.gate(), request if dice.random() < 0.9 else None)
+            command = RecordExit(plate, self.gate(), request if rng.random() < 0.9 else None)
         elif kind == "correct":
-            command = Correct(plate, dice.choice(self.messy), request)
+            command = Correct(plate, rng.choice(self.messy), request)
         else:
             command = Remove(plate, None, request)
         if self.cluster.options.turned and kind != "track" and request[2] % 2:
             command = CorrectToExit(plate, request)
         self.ask(command, _ignore)
-        if dice.random() < 0.3:
-            delay_ms = dice.randrange(0, 1_500)
+        if rng.random() < 0.3:
+            delay_ms = rng.randrange(0, 1_500)
             self.cluster.at(self.cluster.time_ms + delay_ms, self.ask, command, _ignore)
         pause_ms = 1 + self._pause_ms(self.cluster.options.messy_every_ms)
         self.cluster.at(self.cluster.time_ms + pause_ms, self._send_messy_command)
@@ -427,11 +427,11 @@ class Workload:
     def _read(self) -> None:
         if self.is_over:
             return
-        command = self.dice.choice(
-            (ReadLot(), ReadVehicles(), Where(self.dice.choice(self.cars).plate))
+        command = self.rng.choice(
+            (ReadLot(), ReadVehicles(), Where(self.rng.choice(self.cars).plate))
         )
         self.ask(command, _ignore)
-        self.cluster.at(self.cluster.time_ms + self.dice.randrange(1_000, 6_000), self._read)
+        self.cluster.at(self.cluster.time_ms + self.rng.randrange(1_000, 6_000), self._read)
 
 
 def _spelled(plate: str, request: bytes) -> str:

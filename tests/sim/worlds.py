@@ -68,12 +68,12 @@ def draw(seed: int, named: Collection[str] = ()) -> Options:
         return options
     streams = Streams(seed)
     for name, change in WORLDS.items():
-        dice = streams.stream(f"world/{name}")
-        is_drawn = dice.random() < (1 / 12 if name == ALONE else 1 / 3)
+        rng = streams.stream(f"world/{name}")
+        is_drawn = rng.random() < (1 / 12 if name == ALONE else 1 / 3)
         if name == ALONE and named and name not in named:
             continue
         if name in named or (is_drawn and name in PASSED):
-            options = change(options, dice)
+            options = change(options, rng)
             if options.calm or name == ALONE:
                 break
     return options
@@ -88,65 +88,65 @@ def rush(options: Options, _: random.Random) -> Options:
 
 
 @world
-def lots(options: Options, dice: random.Random) -> Options:
+def lots(options: Options, rng: random.Random) -> Options:
     """partitioned groups each found a lot and merge much later; cars move between them"""
-    count = 3 if options.nodes > 2 and dice.random() < 1 / 3 else 2
-    groups = [*range(count), *(dice.randrange(count) for _ in range(options.nodes - count))]
-    dice.shuffle(groups)
+    count = 3 if options.nodes > 2 and rng.random() < 1 / 3 else 2
+    groups = [*range(count), *(rng.randrange(count) for _ in range(options.nodes - count))]
+    rng.shuffle(groups)
     return replace(
         options,
         lots=tuple(groups),
-        apart_ms=dice.randrange(20_000, 100_000),
+        apart_ms=rng.randrange(20_000, 100_000),
         late_ms=0,
     )
 
 
 @world
-def clocks(options: Options, dice: random.Random) -> Options:
+def clocks(options: Options, rng: random.Random) -> Options:
     """clocks are wrong at every boot and are corrected later"""
     errors = [0] * options.nodes
-    for _ in range(dice.choice((1, 1, 1, options.nodes))):
-        errors[dice.randrange(options.nodes)] = dice.choice(BOOT_ERRORS_MS)
-    joins_late = errors[-1] and not options.lots and dice.random() < 1 / 2
+    for _ in range(rng.choice((1, 1, 1, options.nodes))):
+        errors[rng.randrange(options.nodes)] = rng.choice(BOOT_ERRORS_MS)
+    joins_late = errors[-1] and not options.lots and rng.random() < 1 / 2
     return replace(
         options,
         boot_errors_ms=tuple(errors),
-        boot_error_lasts_ms=dice.choice((3_000, 15_000, 60_000)) + dice.randrange(2_000),
+        boot_error_lasts_ms=rng.choice((3_000, 15_000, 60_000)) + rng.randrange(2_000),
         deviant_ms=0,
         jump_every_ms=0,
-        late_ms=dice.randrange(5_000, 50_000) if joins_late else options.late_ms,
+        late_ms=rng.randrange(5_000, 50_000) if joins_late else options.late_ms,
     )
 
 
 @world
-def disks(options: Options, dice: random.Random) -> Options:
+def disks(options: Options, rng: random.Random) -> Options:
     """disks hang, or are full when a machine starts"""
     return replace(
         options,
-        hang_every_ms=dice.randrange(10_000, 60_000),
-        start_full_every_ms=dice.randrange(20_000, 60_000),
+        hang_every_ms=rng.randrange(10_000, 60_000),
+        start_full_every_ms=rng.randrange(20_000, 60_000),
     )
 
 
 @world
-def copies(options: Options, dice: random.Random) -> Options:
+def copies(options: Options, rng: random.Random) -> Options:
     """disks are rolled back or cloned, with no sign of it on the disk"""
-    kind = dice.choice(("back", "clone", "both"))
+    kind = rng.choice(("back", "clone", "both"))
     return replace(
         options,
-        rollback_every_ms=0 if kind == "clone" else dice.randrange(15_000, 60_000),
-        clone_every_ms=0 if kind == "back" else dice.randrange(25_000, 80_000),
+        rollback_every_ms=0 if kind == "clone" else rng.randrange(15_000, 60_000),
+        clone_every_ms=0 if kind == "back" else rng.randrange(25_000, 80_000),
     )
 
 
 @world
-def late_requests(options: Options, dice: random.Random) -> Options:
+def late_requests(options: Options, rng: random.Random) -> Options:
     """a resumed process executes the expired requests in its socket"""
     return replace(
         options,
         late_requests=True,
-        pause_every_ms=dice.randrange(5_000, 20_000),
-        client_wait_ms=dice.choice((500, 2_000)),
+        pause_every_ms=rng.randrange(5_000, 20_000),
+        client_wait_ms=rng.choice((500, 2_000)),
         stay_mean_ms=2_000,
     )
 
@@ -158,45 +158,41 @@ def turns(options: Options, _: random.Random) -> Options:
 
 
 @world
-def addresses(options: Options, dice: random.Random) -> Options:
+def addresses(options: Options, rng: random.Random) -> Options:
     """discovery reports some addresses late, or only the address of one node"""
     machines = range(options.nodes)
-    if dice.random() < 1 / 2:
-        hub = dice.choice(machines)
+    if rng.random() < 1 / 2:
+        hub = rng.choice(machines)
         discovered = tuple(() if index == hub else (hub,) for index in machines)
         return replace(options, discovered=discovered, restart_every_ms=0)
-    discovered = tuple(
-        tuple(other for other in machines if dice.random() < 1 / 4) for _ in machines
-    )
+    discovered = tuple(tuple(other for other in machines if rng.random() < 1 / 4) for _ in machines)
     return replace(
-        options, discovered=discovered, discovery_delay_ms=dice.choice((3_000, 10_000, 20_000))
+        options, discovered=discovered, discovery_delay_ms=rng.choice((3_000, 10_000, 20_000))
     )
 
 
 @world
-def blackout(options: Options, dice: random.Random) -> Options:
+def blackout(options: Options, rng: random.Random) -> Options:
     """all machines lose power, and the only node that discovery reports comes back last"""
     discovered = tuple((0,) if index else () for index in range(options.nodes))
     options = replace(options, discovered=discovered, discovery_delay_ms=0, restart_every_ms=0)
-    return replace(
-        options, blackout_ms=dice.randrange(30_000, 60_000), loss=0, partition_every_ms=0
-    )
+    return replace(options, blackout_ms=rng.randrange(30_000, 60_000), loss=0, partition_every_ms=0)
 
 
 @world
-def misreadings(options: Options, dice: random.Random) -> Options:
+def misreadings(options: Options, rng: random.Random) -> Options:
     """misread plates are corrected, and entries of absent cars are removed"""
     return replace(
         options,
         misread=0.5,
         request_share=min(options.request_share, 0.3),
-        typed_every_ms=dice.randrange(1_000, 8_000),
-        partition_every_ms=dice.randrange(5_000, 20_000),
+        typed_every_ms=rng.randrange(1_000, 8_000),
+        partition_every_ms=rng.randrange(5_000, 20_000),
     )
 
 
 @world
-def shares(options: Options, dice: random.Random) -> Options:
+def shares(options: Options, rng: random.Random) -> Options:
     """more cars arrive at once than there are spaces, and each side of a partition leaves the other
     its share
     """
@@ -204,18 +200,18 @@ def shares(options: Options, dice: random.Random) -> Options:
         kind.calmed(kind.draw(options.seed)),
         calm=False,
         share=True,
-        partition_every_ms=dice.randrange(8_000, 40_000),
-        link_every_ms=dice.choice((0, dice.randrange(6_000, 30_000))),
-        pause_every_ms=dice.choice((0, dice.randrange(10_000, 60_000))),
+        partition_every_ms=rng.randrange(8_000, 40_000),
+        link_every_ms=rng.choice((0, rng.randrange(6_000, 30_000))),
+        pause_every_ms=rng.choice((0, rng.randrange(10_000, 60_000))),
     )
 
 
 @world
-def lists(options: Options, dice: random.Random) -> Options:
+def lists(options: Options, rng: random.Random) -> Options:
     """past entries and exits are imported while cars enter and leave"""
     return replace(
         options,
-        lists_every_ms=dice.randrange(2_000, 10_000),
+        lists_every_ms=rng.randrange(2_000, 10_000),
         stay_mean_ms=6_000,
         deviant_ms=0,
         jump_every_ms=0,
@@ -223,9 +219,9 @@ def lists(options: Options, dice: random.Random) -> Options:
 
 
 @world
-def erasures(options: Options, dice: random.Random) -> Options:
+def erasures(options: Options, rng: random.Random) -> Options:
     """plates are erased while their cars enter and leave"""
-    return replace(options, forget_every_ms=dice.choice((500, 2_000, 8_000)))
+    return replace(options, forget_every_ms=rng.choice((500, 2_000, 8_000)))
 
 
 @world
@@ -235,9 +231,9 @@ def turned(options: Options, _: random.Random) -> Options:
 
 
 @world
-def listings(options: Options, dice: random.Random) -> Options:
+def listings(options: Options, rng: random.Random) -> Options:
     """the list of known plates changes while cars enter and leave"""
-    return replace(options, list_every_ms=dice.choice((300, 1_000, 4_000)))
+    return replace(options, list_every_ms=rng.choice((300, 1_000, 4_000)))
 
 
 @world
@@ -247,23 +243,23 @@ def readings(options: Options, _: random.Random) -> Options:
 
 
 @world
-def crowds(options: Options, dice: random.Random) -> Options:
+def crowds(options: Options, rng: random.Random) -> Options:
     """nodes thin their heartbeats, as in a large cluster"""
     return replace(
         options,
-        members_a_beat=dice.choice((0.2, 0.4, 1.0)),
-        watchers=dice.choice((1, 1, 2)),
+        members_a_beat=rng.choice((0.2, 0.4, 1.0)),
+        watchers=rng.choice((1, 1, 2)),
     )
 
 
 @world
-def new_ids(options: Options, dice: random.Random) -> Options:
+def new_ids(options: Options, rng: random.Random) -> Options:
     """running nodes take new replica ids while they serve gates"""
-    return replace(options, new_id_every_ms=dice.randrange(4_000, 40_000))
+    return replace(options, new_id_every_ms=rng.randrange(4_000, 40_000))
 
 
 @world
-def batches(options: Options, dice: random.Random) -> Options:
+def batches(options: Options, rng: random.Random) -> Options:
     """several track requests reach a node together, as they do in a busy daemon"""
-    wait_ms = dice.choice((100, 250, 400))
+    wait_ms = rng.choice((100, 250, 400))
     return replace(options, track_batch_ms=wait_ms, request_share=0.1, cars=3 * options.cars)

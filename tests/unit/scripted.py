@@ -47,7 +47,7 @@ from parkingd.protocol.settings import NodeSettings
 from parkingd.protocol.wire import codec
 from parkingd.protocol.wire.messages import Address, Delta, Message, Route, Run, Sender
 from tests.sim.disk import FakeDisk, Image
-from tests.sim.etcd import FakeEngine
+from tests.sim.etcd import FakeEtcd
 
 CLUSTER = "scripted"
 PORT, PUB_PORT = 7744, 7745
@@ -339,7 +339,7 @@ class Stage:
 
     def __init__(self) -> None:
         self.mono_ms = 1_000_000
-        self.engine = FakeEngine()
+        self.engine = FakeEtcd()
         self.boxes: dict[str, Box] = {}
         self.letters: list[Letter] = []
         self.flows = True

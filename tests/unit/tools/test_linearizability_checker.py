@@ -47,14 +47,14 @@ def test_reads_must_be_monotonic() -> None:
 @pytest.mark.parametrize("seed", range(5))
 def test_a_generated_history_is_accepted_until_one_reply_is_changed(seed: int) -> None:
     """Eight clients at once."""
-    dice = random.Random(seed)
+    rng = random.Random(seed)
     inside: frozenset[str] = frozenset()
     history = []
     for moment in range(0, 4_000, 10):
-        plate = dice.choice("ABCDEFG")
-        asked, told = moment - dice.randrange(40), moment + dice.randrange(1, 40)
+        plate = rng.choice("ABCDEFG")
+        asked, told = moment - rng.randrange(40), moment + rng.randrange(1, 40)
         wishes = [Told(*each, asked, told) for each in answers(plate)]
-        dice.shuffle(wishes)
+        rng.shuffle(wishes)
         right = next(wish for wish in wishes if after(inside, wish, 4) is not None)
         history.append(right)
         inside = after(inside, right, 4) or frozenset()

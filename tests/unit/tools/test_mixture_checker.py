@@ -16,24 +16,24 @@ def reading(*plates: str, gate: dict[str, object] = GATE, spaces: int = 100) -> 
 
 
 def history(*acts: Act) -> History:
-    told = History()
-    told.acts.extend(acts)
-    return told
+    recorded = History()
+    recorded.acts.extend(acts)
+    return recorded
 
 
 def act(at_s: float, plate: str, is_inside: bool, *vouchers: str) -> Act:
     return Act(at_s, plate, is_inside, frozenset(vouchers))
 
 
-def found(told: History, **readings: Reading) -> list[tuple[str, str | None]]:
-    return [(finding.promise, finding.plate) for finding in judge(told, readings)]
+def found(recorded: History, **readings: Reading) -> list[tuple[str, str | None]]:
+    return [(finding.promise, finding.plate) for finding in judge(recorded, readings)]
 
 
 def test_a_state_that_matches_the_history_has_no_finding() -> None:
-    told = history(
+    recorded = history(
         act(1, "IN", True, "anna"), act(2, "OUT", True, "bert"), act(6, "OUT", False, "anna")
     )
-    assert found(told, anna=reading("IN"), bert=reading("IN")) == []
+    assert found(recorded, anna=reading("IN"), bert=reading("IN")) == []
 
 
 @pytest.mark.parametrize(
@@ -52,16 +52,16 @@ def test_a_state_that_contradicts_the_history_is_reported(
 
 
 def test_an_unacknowledged_event_may_or_may_not_be_recorded() -> None:
-    told = history(act(5, "CAR", True))
-    assert found(told, anna=reading("CAR")) == found(told, anna=reading()) == []
+    recorded = history(act(5, "CAR", True))
+    assert found(recorded, anna=reading("CAR")) == found(recorded, anna=reading()) == []
 
 
 def test_an_admitted_car_that_turned_back_may_be_inside_twice_until_it_leaves() -> None:
     turned, came = act(5, "CAR", False), act(9, "CAR", True, "anna")
     assert found(history(turned, came), anna=reading("CAR", "CAR")) == []
     left, back = act(12, "CAR", False, "anna"), act(16, "CAR", True, "anna")
-    told = history(turned, came, left, back)
-    assert found(told, anna=reading("CAR", "CAR")) == [("P4", "CAR")]
+    recorded = history(turned, came, left, back)
+    assert found(recorded, anna=reading("CAR", "CAR")) == [("P4", "CAR")]
 
 
 def test_a_disk_rollback_excuses_only_events_recorded_after_the_copy() -> None:
@@ -74,14 +74,14 @@ def test_a_disk_rollback_excuses_only_events_recorded_after_the_copy() -> None:
 
 
 def test_divergent_nodes_are_reported() -> None:
-    told = history()
+    recorded = history()
     closed = {**GATE, "state": "orphan", "claims": []}
-    assert found(told, anna=reading(spaces=100), bert=reading(spaces=90)) == [("P1", None)]
-    assert found(told, anna=reading(gate=closed)) == [("P5", None)]
+    assert found(recorded, anna=reading(spaces=100), bert=reading(spaces=90)) == [("P1", None)]
+    assert found(recorded, anna=reading(gate=closed)) == [("P5", None)]
 
 
 def test_a_permanently_refused_request_is_reported() -> None:
-    told = history()
-    told.refused("CAR", "exit at gate 1, asked at anna: request_reused")
-    assert isinstance(told.refusals[0], Line)
-    assert found(told, anna=reading()) == [("P9", "CAR")]
+    recorded = history()
+    recorded.refused("CAR", "exit at gate 1, asked at anna: request_reused")
+    assert isinstance(recorded.refusals[0], Line)
+    assert found(recorded, anna=reading()) == [("P9", "CAR")]
