@@ -14,7 +14,7 @@ from parkingd.adapters.discovery.local import AddressFile, LocalSource
 from parkingd.adapters.discovery.search import Source
 from parkingd.adapters.discovery.static import StaticSource
 from parkingd.adapters.etcd.access import EtcdAccess
-from parkingd.adapters.secrets.keys import Cookie, keep_cookie, load_cookie
+from parkingd.adapters.secrets.keys import Cookie, load_cookie, save_cookie
 from parkingd.adapters.system.clock import boot_id
 from parkingd.adapters.system.text_files import decoded
 from parkingd.adapters.transport.curve import KeyPair
@@ -86,7 +86,7 @@ def node_settings(config: Config, port: int, pub_port: int) -> NodeSettings:
     )
 
 
-def chosen_founding_keys(config: Config) -> frozenset[str]:
+def configured_lot_keys(config: Config) -> frozenset[str]:
     """The lot settings that the operator configured. The node warns if the lot differs."""
     given = (key for key in COMPARED_KEYS if config.origins.get(key, "default") != "default")
     return frozenset(given)
@@ -96,9 +96,11 @@ def find_cookie(config: Config) -> Cookie:
     """Save the invitation's cookie, if any, and load the cookie. Raises ConfigError."""
     text, file, home, data_dir = config.cookie, config.cookie_file, config.home, config.data_dir
     if config.join is not None:
-        is_late = time.time() > config.join.until_s
+        is_expired = time.time() > config.join.until_s
         cookie = config.join.cookie
-        keep_cookie(cookie, text=text, file=file, home=home, data_dir=data_dir, is_late=is_late)
+        save_cookie(
+            cookie, text=text, file=file, home=home, data_dir=data_dir, is_expired=is_expired
+        )
     return load_cookie(text=text, file=file, home=home, data_dir=data_dir)
 
 
@@ -124,7 +126,7 @@ def etcd_access(config: Config) -> EtcdAccess | None:
     )
 
 
-def spoken_cluster(cluster: str, admission: str) -> str:
+def wire_cluster_name(cluster: str, admission: str) -> str:
     """The cluster name on the wire. It includes the admission mode, so that a node in another mode
     cannot join, whatever its version: such a node would record cars without a quorum."""
     return f"{cluster}{STRONG_MARK}" if admission == STRONG else cluster
@@ -135,7 +137,7 @@ def is_other_admission(own: str, other: str) -> bool:
     return own != other and own.removesuffix(STRONG_MARK) == other.removesuffix(STRONG_MARK)
 
 
-def refuse_other_record(config: Config, admission: str | None) -> None:
+def check_stored_admission(config: Config, admission: str | None) -> None:
     """Raise ConfigError if the stored lot was founded in another admission mode."""
     if admission is None or (admission == STRONG) == (config.admission == STRONG):
         return
@@ -153,7 +155,7 @@ def source_names(config: Config) -> tuple[str, ...]:
     return ("local", *static, *srv, *mdns)
 
 
-def is_patient(config: Config) -> bool:
+def has_seed_nodes(config: Config) -> bool:
     """Whether the operator has configured seed nodes. If so, the node waits longer for them before
     it founds a lot."""
     return bool(config.peers) or config.srv is not None
@@ -229,7 +231,7 @@ def describe_start(
     )
 
 
-def logged_start(config: Config, own: Endpoint) -> dict[str, object]:
+def start_log_fields(config: Config, own: Endpoint) -> dict[str, object]:
     """The fields of the ``started`` log event."""
     return {
         "name": config.name,

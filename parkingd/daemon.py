@@ -29,8 +29,8 @@ from parkingd.adapters.ops.extra import require_extra
 from parkingd.adapters.ops.scrape import DaemonView
 from parkingd.adapters.request_errors import fail_request
 from parkingd.adapters.secrets.invitation import ADDRESSES_MAX, Invitation
-from parkingd.adapters.secrets.keys import derive_keys, guess_warnings
-from parkingd.adapters.storage.current_store import PATIENCE_S, CurrentStore
+from parkingd.adapters.secrets.keys import derive_keys, weak_cookie_warnings
+from parkingd.adapters.storage.current_store import BATCH_DELAY_S, CurrentStore
 from parkingd.adapters.storage.data_dir import DataDir
 from parkingd.adapters.storage.journal import JournalReader
 from parkingd.adapters.system.clock import read_now
@@ -43,21 +43,21 @@ from parkingd.adapters.transport.transport import Transport
 from parkingd.assembly import (
     Endpoint,
     Started,
-    chosen_founding_keys,
+    check_stored_admission,
+    configured_lot_keys,
     describe_start,
     etcd_access,
     find_cookie,
+    has_seed_nodes,
     is_other_admission,
-    is_patient,
-    logged_start,
     make_sources,
     node_settings,
-    refuse_other_record,
-    spoken_cluster,
+    start_log_fields,
+    wire_cluster_name,
 )
 from parkingd.config import Config
 from parkingd.core.time.ids import Now
-from parkingd.ending import Ending
+from parkingd.ending import Shutdown
 from parkingd.errors import ConfigError, StorageError, WireError
 from parkingd.execution import MANAGER_HANDLE, OWN_HANDLE, EffectExecutor, Show
 from parkingd.protocol.api.commands import Command, Leave, ReadStatus, Track
@@ -75,7 +75,7 @@ from parkingd.protocol.node import Node
 from parkingd.protocol.replication.push_pace import is_batched
 from parkingd.protocol.wire.codec import decode_untrusted, encode
 from parkingd.protocol.wire.messages import Address, Delta, Message, Refused, Route, Sender
-from parkingd.starting import run_when_possible
+from parkingd.starting import run_with_retries
 
 if TYPE_CHECKING:
     from parkingd.adapters.api.service import ApiService
@@ -109,7 +109,7 @@ def run_daemon(
     lines. Raises LocalError if the daemon can never start with this configuration."""
     gc.set_threshold(*COLLECTOR_THRESHOLDS)
     return asyncio.run(
-        run_when_possible(config, lambda: Daemon(config, announce, announce_found, show).run())
+        run_with_retries(config, lambda: Daemon(config, announce, announce_found, show).run())
     )
 
 
@@ -139,7 +139,7 @@ class Daemon:
         self._ops: OpsService | None = None
         self._api: ApiService | None = None
         self._etcd: Etcd | None = None
-        self._cluster = spoken_cluster(config.cluster, config.admission)
+        self._cluster = wire_cluster_name(config.cluster, config.admission)
         self._ticked_ms = 0
         self._started_s = time.time()
 
@@ -148,13 +148,13 @@ class Daemon:
     async def run(self) -> int:
         """Start the daemon, and serve until it shuts down."""
         self._loop = asyncio.get_running_loop()
-        self._ending = Ending(self._loop, self._leave)
+        self._shutdown = Shutdown(self._loop, self._leave)
         try:
             await self._run()
         except Exception:
-            if self._ending.is_serving or not self._ending.has_come:
+            if self._shutdown.is_serving or not self._shutdown.is_requested:
                 raise
-            await self._ending.wait()  # After a signal, a failed start is not retried.
+            await self._shutdown.wait()  # After a signal, a failed start is not retried.
         return 0
 
     async def _run(self) -> None:
@@ -163,7 +163,7 @@ class Daemon:
             require_extra("--api" if config.ops is None else "--ops")
         async with contextlib.AsyncExitStack() as cleanup:
             cleanup.callback(self._manager.close)
-            cleanup.enter_context(self._ending.watching_threads())
+            cleanup.enter_context(self._shutdown.watching_threads())
             self._lock = ControlLock.acquire(config.control_path)
             cleanup.callback(self._lock.release)
             self._cookie = find_cookie(config)
@@ -192,7 +192,7 @@ class Daemon:
                 encode=self._encode,
                 show=self._show,
             )
-            self._ending.is_serving = True
+            self._shutdown.is_serving = True
             self._announce_start(keys)
             self._manager.ready(f"listening on TCP ports {self._port} and {self._pub_port}")
             await self._serve(keys)
@@ -204,10 +204,10 @@ class Daemon:
             self._loop.create_task(self._monitor_machine(), name="machine"),
         }
         for task in tasks:
-            task.add_done_callback(self._ending.task_ended)
+            task.add_done_callback(self._shutdown.task_ended)
         try:
             self._schedule_pump()
-            await self._ending.wait()
+            await self._shutdown.wait()
             self._manager.stopping()
         finally:
             for task in tasks:
@@ -273,7 +273,9 @@ class Daemon:
             return
         from parkingd.adapters.etcd.client import Etcd
 
-        self._etcd = Etcd(access, self._config.cluster, self._on_io_result, self._ending.task_ended)
+        self._etcd = Etcd(
+            access, self._config.cluster, self._on_io_result, self._shutdown.task_ended
+        )
         cleanup.push_async_callback(self._etcd.close)
 
     def _open_ops(self, cleanup: contextlib.AsyncExitStack) -> None:
@@ -287,9 +289,9 @@ class Daemon:
             self._config.name,
             self._config.ops,
             submit=self._on_command,
-            journal=self._journal.ask,
+            journal=self._journal.serve,
             daemon=self._view,
-            ended=self._ending.task_ended,
+            ended=self._shutdown.task_ended,
         )
         cleanup.push_async_callback(self._ops.stop)
         self._ops.start(self._loop)
@@ -317,7 +319,7 @@ class Daemon:
             config.control_path,
             tokens,
             tls,
-            self._ending.task_ended,
+            self._shutdown.task_ended,
             config.cameras,
         )
         cleanup.push_async_callback(self._api.stop)
@@ -347,9 +349,9 @@ class Daemon:
                 now=read_now(),
                 seed=secrets.randbits(63),
                 advertised=self._advertised,
-                configured=chosen_founding_keys(config),
+                configured=configured_lot_keys(config),
             )
-            refuse_other_record(config, self._node.admission)
+            check_stored_admission(config, self._node.admission)
         except WireError as error:
             raise StorageError(
                 f"what is stored in {self._store.place} is not what was written: {error}",
@@ -367,8 +369,8 @@ class Daemon:
             api=None if self._api is None else self._api.address,
         )
         self._announce(started)
-        _log.info("started", extra={"values": logged_start(self._config, own)})
-        for warning in (*cookie.warnings, *guess_warnings(cookie)):
+        _log.info("started", extra={"values": start_log_fields(self._config, own)})
+        for warning in (*cookie.warnings, *weak_cookie_warnings(cookie)):
             _log.warning("cookie", extra={"values": {"warning": warning}})
 
     def _endpoint(self, keys: KeyPair) -> Endpoint:
@@ -389,7 +391,7 @@ class Daemon:
             is_alone=self._is_alone,
             needs_discovery=lambda: self._node.needs_discovery,
         )
-        await self._search.start(sources, has_peers=is_patient(self._config))
+        await self._search.start(sources, has_peers=has_seed_nodes(self._config))
         await asyncio.sleep(FOUND_WAIT_S)
         self._announce_found([f"{m.name} at {m.address}" for m in self._node.members])
 
@@ -400,7 +402,7 @@ class Daemon:
         while True:
             await asyncio.sleep(MACHINE_CHECK_S)
             with contextlib.suppress(ConfigError, OSError):  # Retried at the next check.
-                self._lock.keep_fresh()
+                self._lock.refresh()
             if are_descriptors_scarce() != is_scarce:
                 is_scarce = not is_scarce
                 self._observe(DescriptorsScarce(is_scarce))
@@ -450,7 +452,7 @@ class Daemon:
         elif is_batched(decoded.message):
             self._flush_batch()
         elif self._batch_timer is None:
-            self._batch_timer = self._loop.call_later(PATIENCE_S, self._flush_batch)
+            self._batch_timer = self._loop.call_later(BATCH_DELAY_S, self._flush_batch)
 
     def _refuse(self, link: Address | Route | None, error: WireError) -> None:
         self._count_refusal(error.reason, link.host if isinstance(link, Route) else link)
@@ -464,7 +466,7 @@ class Daemon:
             failure = LinkFailure.OTHER_ADMISSION
         if isinstance(link, Route):
             # The peer cannot decode this reply either, and so detects the same mismatch.
-            self._transport.answer(link, self._encode(Refused(error.reason, error.detail)))
+            self._transport.reply(link, self._encode(Refused(error.reason, error.detail)))
         elif link is not None:
             self._observe(ConnectionFailed(link, failure))
 
@@ -546,7 +548,7 @@ class Daemon:
         not be replicated. Only then does the daemon end; its next start loads the state from disk.
         """
         if self._node.applied_seq != head or OWN_HANDLE in handles:
-            self._ending.finish(error)
+            self._shutdown.finish(error)
             return
         failure = fail_request("node", error)
         self._executor.reply([Reply(handle, failure) for handle in handles])
@@ -564,7 +566,7 @@ class Daemon:
         if self._batch_timer is not None:
             self._batch_timer.cancel()
             self._batch_timer = None
-        if self._ending.has_come or not self._ending.is_serving:
+        if self._shutdown.is_requested or not self._shutdown.is_serving:
             return  # Even a failed start accepts clients until its sockets are closed.
         effects = self._node.take_effects()
         end = effects.end
@@ -572,10 +574,10 @@ class Daemon:
             # Done before the store is woken, so that its thread need not wait for the GIL.
             self._set_timer()
         self._executor.execute(effects)
-        if self._store.is_patient and self._node.is_disk_awaited:
+        if self._store.has_delayed_batches and self._node.is_disk_awaited:
             self._store.flush()
         if end is not None:
-            self._ending.finish(None if end.error is None else ConfigError(end.error, end.hint))
+            self._shutdown.finish(None if end.error is None else ConfigError(end.error, end.hint))
         elif not effects.persist:
             self._set_timer()  # Done after the replies, because clients wait for those.
 

@@ -21,7 +21,7 @@ from typing import Any
 _log = logging.getLogger("parkingd")
 
 
-class Ending:
+class Shutdown:
     """The shutdown state of one daemon. The constructor installs the signal handlers."""
 
     def __init__(self, loop: asyncio.AbstractEventLoop, leave: Callable[[], None]) -> None:
@@ -39,7 +39,7 @@ class Ending:
             loop.add_signal_handler(signal.SIGHUP, self._hung_up)
 
     @property
-    def has_come(self) -> bool:
+    def is_requested(self) -> bool:
         """Whether the daemon is shutting down, so that no new work may start."""
         return self._ended.done()
 

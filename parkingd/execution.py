@@ -83,7 +83,7 @@ class EffectExecutor:
                     if isinstance(outgoing.to, Address):
                         transport.send(outgoing.to, frame)
                     else:
-                        transport.answer(outgoing.to, frame)
+                        transport.reply(outgoing.to, frame)
                 case Subscribe():
                     transport.subscribe(outgoing.host, outgoing.pub_port)
                 case Disconnect():
@@ -97,24 +97,24 @@ class EffectExecutor:
         self._report(effects)
         if effects.consult is not None:
             assert self._etcd is not None, "only a node in the mode `strong` consults etcd"
-            self._etcd.ask(effects.consult)
+            self._etcd.submit(effects.consult)
 
     def _report(self, effects: Effects) -> None:
         """Send notices to the log, and new journal lines to journal readers and ``show``."""
         for notice in effects.notices:
             _log.log(notice.level.value, notice.event, extra={"values": dict(notice.values)})
-        self._journal.told(effects.occurrences)
+        self._journal.publish(effects.occurrences)
         if self._show is not None and effects.occurrences:
             self._show(effects.occurrences)
 
     def _persist(self, batch: Persist) -> None:
         self._store.submit(batch)
         if batch.journal_moved:
-            self._journal.moved(batch.journal_moved)
+            self._journal.correct_times(batch.journal_moved)
         if batch.journal_erased:
             self._journal.erase(batch.journal_erased)
         if batch.journal_before is not None:
-            self._journal.forget(batch.journal_before)
+            self._journal.expire(batch.journal_before)
 
     def reply(self, replies: Sequence[Reply]) -> None:
         """Route each reply to its requester. Positive handles belong to the control socket."""

@@ -26,18 +26,18 @@ import zmq
 
 from parkingd.adapters.control.server import ControlServer
 from parkingd.adapters.system.clock import read_now
-from parkingd.adapters.system.descriptors import take_descriptors
+from parkingd.adapters.system.descriptors import raise_descriptor_limit
 from parkingd.adapters.system.rundir import ControlLock
 from parkingd.adapters.system.sdnotify import SOCKET_VARIABLE, ServiceManager
 from parkingd.config import Config
-from parkingd.ending import Ending
+from parkingd.ending import Shutdown
 from parkingd.errors import LocalError
 from parkingd.protocol.api.outcomes import ErrorCode, Failure
 
 RETRY_S: Final = 2.0
 """The pause between two attempts. Each attempt costs about 0.1 s of one core."""
 
-PASSING: Final = frozenset(
+TRANSIENT: Final = frozenset(
     (
         errno.ENOSPC,
         errno.EDQUOT,
@@ -57,11 +57,11 @@ PASSING: Final = frozenset(
 )
 """Operating system errors that are transient."""
 
-PASSING_AT_BOOT: Final = PASSING | {errno.EADDRNOTAVAIL}
+TRANSIENT_AT_BOOT: Final = TRANSIENT | {errno.EADDRNOTAVAIL}
 """Errors that are transient under a service manager, which may start the daemon before the machine
 has its address. On the command line, a wrong address fails at once."""
 
-PASSING_SQLITE: Final = frozenset(
+TRANSIENT_SQLITE: Final = frozenset(
     (
         sqlite3.SQLITE_FULL,
         sqlite3.SQLITE_IOERR,
@@ -77,16 +77,16 @@ FSTAB: Final = Path("/etc/fstab")
 _log = logging.getLogger("parkingd")
 
 
-async def run_when_possible(config: Config, run: Callable[[], Awaitable[int]]) -> int:
+async def run_with_retries(config: Config, run: Callable[[], Awaitable[int]]) -> int:
     """Return the result of ``run``, retrying while it fails with a transient error."""
-    take_descriptors()
-    transient = PASSING_AT_BOOT if SOCKET_VARIABLE in os.environ else PASSING
+    raise_descriptor_limit()
+    transient = TRANSIENT_AT_BOOT if SOCKET_VARIABLE in os.environ else TRANSIENT
     logged_reason = ""
     while True:
         try:
             return await run()
         except (LocalError, OSError, sqlite3.Error, zmq.ZMQError) as error:
-            if not may_pass(error, transient):
+            if not is_transient(error, transient):
                 raise
             reason, hint = str(error), getattr(error, "hint", "")
         if reason != logged_reason:
@@ -96,11 +96,11 @@ async def run_when_possible(config: Config, run: Callable[[], Awaitable[int]]) -
             return 0
 
 
-def may_pass(error: BaseException | None, transient: frozenset[int] = PASSING) -> bool:
+def is_transient(error: BaseException | None, transient: frozenset[int] = TRANSIENT) -> bool:
     """Whether this error was caused by a system condition that may clear by itself."""
     while error is not None:
         if isinstance(error, sqlite3.Error):
-            return getattr(error, "sqlite_errorcode", 0) & 0xFF in PASSING_SQLITE
+            return getattr(error, "sqlite_errorcode", 0) & 0xFF in TRANSIENT_SQLITE
         number = getattr(error, "errno", None)  # An OSError, or an error of libzmq.
         if number is not None:
             return number in transient or _is_below_missing_mount(getattr(error, "filename", None))
@@ -124,13 +124,13 @@ def _is_below_missing_mount(filename: object) -> bool:
 async def _wait_for_retry(config: Config, reason: str, hint: str) -> bool:
     """Wait until the next attempt. Return True if a signal has stopped the daemon."""
     loop = asyncio.get_running_loop()
-    ending = Ending(loop, leave=lambda: None)
+    shutdown = Shutdown(loop, leave=lambda: None)
     manager = ServiceManager.from_environment(os.environ)
     manager.waiting(f"waiting: {reason}", for_s=10 * RETRY_S)
     manager.tick(read_now().mono_ms)
     with contextlib.closing(manager), _refusing_requests(loop, config, reason, hint):
         try:
-            await asyncio.wait_for(ending.wait(), RETRY_S)
+            await asyncio.wait_for(shutdown.wait(), RETRY_S)
         except TimeoutError:
             return False
     return True

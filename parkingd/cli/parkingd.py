@@ -181,8 +181,8 @@ def _cookie_warnings(config: Config) -> tuple[str, ...]:
     from parkingd.adapters.secrets.keys import (
         DEFAULT_FILE,
         NAME_A_COOKIE,
-        guess_warnings,
         load_cookie,
+        weak_cookie_warnings,
     )
 
     if config.cookie is None and config.cookie_file is None and config.home is not None:
@@ -194,7 +194,7 @@ def _cookie_warnings(config: Config) -> tuple[str, ...]:
     cookie = load_cookie(
         text=config.cookie, file=config.cookie_file, home=config.home, data_dir=config.data_dir
     )
-    return (*cookie.warnings, *guess_warnings(cookie))
+    return (*cookie.warnings, *weak_cookie_warnings(cookie))
 
 
 def daemon_parser() -> FlagParser:

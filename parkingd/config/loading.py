@@ -20,7 +20,7 @@ from typing import TYPE_CHECKING, Final
 from parkingd.adapters.discovery.addresses import valid_name
 from parkingd.adapters.etcd.access import EtcdAddress
 from parkingd.adapters.secrets.invitation import Invitation
-from parkingd.adapters.storage.data_dir import names_beside, stored_name
+from parkingd.adapters.storage.data_dir import sibling_names, stored_name
 from parkingd.adapters.system.rundir import control_socket_path, default_runtime_dir
 from parkingd.adapters.system.text_files import trimmed
 from parkingd.config.layers import cookie_warnings, environment_layer, file_layer
@@ -355,7 +355,7 @@ def _cookie(settings: Settings) -> tuple[str | None, Path | None]:
 
 def _renamed_host(data_dir: Path, name: str) -> tuple[str, ...]:
     """A warning if this node has no data directory but one exists under another node name."""
-    others = [] if data_dir.exists() else names_beside(data_dir)
+    others = [] if data_dir.exists() else sibling_names(data_dir)
     if not others:
         return ()
     return (

@@ -13,7 +13,7 @@ from parkingd.adapters.ops.http import HttpServer, Request, Response
 from parkingd.adapters.ops.routes import Routes
 from parkingd.adapters.ops.scrape import DaemonView, MetricsInput
 from parkingd.adapters.ops.service import OpsService
-from parkingd.adapters.storage.journal import Answers
+from parkingd.adapters.storage.journal import ReplySink
 from parkingd.adapters.transport.counters import Counters
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.commands import Command, ReadJournal
@@ -215,7 +215,7 @@ class OpsOnStage:
         self.box.node.submit(handle, command, now.mono_ms + deadline_ms, now)
         self.box.take()
 
-    def _read_journal(self, handle: int, asked: ReadJournal, answers: Answers) -> None:
+    def _read_journal(self, handle: int, asked: ReadJournal, answers: ReplySink) -> None:
         """Reply with an empty journal."""
         body = {"items": [], "next": 0, "missed": 0, "last": 0, "journal": "0a"}
         answers.reply_document(handle, "EventList", body)

@@ -66,7 +66,7 @@ class Station:
     def _record(self, link: Address | Route | None, frame: bytes) -> None:
         self.messages.append((link, frame))
         if self._echo and isinstance(link, Route):
-            assert self.transport.answer(link, b"answer to " + frame)
+            assert self.transport.reply(link, b"answer to " + frame)
 
 
 class Scene:

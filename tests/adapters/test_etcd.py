@@ -43,7 +43,7 @@ def ask(
         addresses = tuple(EtcdAddress("127.0.0.1", each.port, is_tls) for each in fakes)
         client = Etcd(EtcdAccess(addresses=addresses, **more), "garage", facts.append, ended)
         for count, request in enumerate(requests, 1):
-            client.ask(request)
+            client.submit(request)
             await until_async(lambda count=count: len(facts) >= count or failures, timeout_s=5)
         await client.close()
         assert not failures, failures
@@ -147,9 +147,13 @@ def test_https_to_a_plain_text_etcd_suggests_http(fake: EtcdFake) -> None:
 
 
 def test_the_timeout_grows_when_etcd_is_always_slow(fake: EtcdFake) -> None:
-    fake.fault = etcd.ANSWER_S * 1.4
-    facts = ask(*map(found, range(1, etcd.LATE_MAX + 3)), fakes=(fake,))
-    assert [isinstance(fact, Consulted) for fact in facts] == [*[False] * etcd.LATE_MAX, True, True]
+    fake.fault = etcd.TIMEOUT_S * 1.4
+    facts = ask(*map(found, range(1, etcd.TIMEOUTS_MAX + 3)), fakes=(fake,))
+    assert [isinstance(fact, Consulted) for fact in facts] == [
+        *[False] * etcd.TIMEOUTS_MAX,
+        True,
+        True,
+    ]
 
 
 def test_a_refused_connection_is_reported_briefly(fake: EtcdFake) -> None:

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from parkingd.adapters.secrets.keys import DEFAULT_FILE, KEPT_FILE
+from parkingd.adapters.secrets.keys import DATA_DIR_FILE, DEFAULT_FILE
 from tests.daemon.harness import Daemon, agree, ctl_plain
 from tests.net.lab import PATIENCE_S, PORT, NetLab
 from tests.polling import until
@@ -91,7 +91,7 @@ def test_a_machine_with_its_own_record_and_cookie_gets_a_warning_and_joins(
     agree([first, second])
     assert first.plates() == ["ABC123"]
     assert (strangers.home_of("lane-2") / DEFAULT_FILE).read_text() == own
-    kept = strangers.home_of("lane-2") / ".local/state/parkingd/default/lane-2" / KEPT_FILE
+    kept = strangers.home_of("lane-2") / ".local/state/parkingd/default/lane-2" / DATA_DIR_FILE
     assert kept.stat().st_mode & 0o777 == 0o600
 
 

@@ -10,7 +10,7 @@ from collections.abc import Awaitable, Callable, Iterator
 
 import pytest
 
-from parkingd.ending import Ending
+from parkingd.ending import Shutdown
 
 NUMBERS = (signal.SIGTERM, signal.SIGINT, signal.SIGHUP)
 
@@ -25,7 +25,7 @@ def signals_as_before() -> Iterator[None]:
 
 
 def ended_by(
-    happening: Callable[[Ending], Awaitable[None]], *, is_serving: bool = True
+    happening: Callable[[Shutdown], Awaitable[None]], *, is_serving: bool = True
 ) -> tuple[bool, int]:
     """Run the action. Return whether the daemon has shut down, and the number of leave requests.
 
@@ -33,13 +33,13 @@ def ended_by(
     asked: list[None] = []
 
     async def run() -> bool:
-        ending = Ending(asyncio.get_running_loop(), lambda: asked.append(None))
+        ending = Shutdown(asyncio.get_running_loop(), lambda: asked.append(None))
         ending.is_serving = is_serving
         with ending.watching_threads():
             await happening(ending)
-        if ending.has_come:
+        if ending.is_requested:
             await ending.wait()
-        return ending.has_come
+        return ending.is_requested
 
     return asyncio.run(run()), len(asked)
 
@@ -78,7 +78,7 @@ def fail() -> None:
     raise LookupError("a bug")
 
 
-async def a_task_fails(ending: Ending) -> None:
+async def a_task_fails(ending: Shutdown) -> None:
     async def failing() -> None:
         fail()
 
@@ -88,12 +88,12 @@ async def a_task_fails(ending: Ending) -> None:
     await asyncio.sleep(0)
 
 
-async def a_callback_fails(_: Ending) -> None:
+async def a_callback_fails(_: Shutdown) -> None:
     asyncio.get_running_loop().call_soon(fail)
     await asyncio.sleep(0)
 
 
-async def a_thread_fails(_: Ending) -> None:
+async def a_thread_fails(_: Shutdown) -> None:
     thread = threading.Thread(target=fail)
     thread.start()
     thread.join()
@@ -102,14 +102,14 @@ async def a_thread_fails(_: Ending) -> None:
 
 @pytest.mark.parametrize("happening", [a_task_fails, a_callback_fails, a_thread_fails])
 def test_an_uncaught_exception_stops_the_daemon_with_that_error(
-    happening: Callable[[Ending], Awaitable[None]],
+    happening: Callable[[Shutdown], Awaitable[None]],
 ) -> None:
     with pytest.raises(LookupError, match="a bug"):
         ended_by(happening)
 
 
 def test_a_cancelled_task_is_not_a_failure() -> None:
-    async def cancelled(ending: Ending) -> None:
+    async def cancelled(ending: Shutdown) -> None:
         task = asyncio.get_running_loop().create_task(asyncio.sleep(60))
         task.add_done_callback(ending.task_ended)
         task.cancel()

@@ -14,7 +14,7 @@ import zmq
 
 from parkingd import starting
 from parkingd.errors import ConfigError, LocalError, StorageError
-from parkingd.starting import PASSING_AT_BOOT, may_pass
+from parkingd.starting import TRANSIENT_AT_BOOT, is_transient
 
 
 def caused_by(cause: BaseException) -> LocalError:
@@ -30,14 +30,14 @@ def caused_by(cause: BaseException) -> LocalError:
     [errno.ENOSPC, errno.EDQUOT, errno.EROFS, errno.EIO, errno.EMFILE],
 )
 def test_system_errors_that_may_clear_are_transient(number: int) -> None:
-    assert may_pass(caused_by(OSError(number, os.strerror(number))))
-    assert may_pass(zmq.ZMQError(number))
+    assert is_transient(caused_by(OSError(number, os.strerror(number))))
+    assert is_transient(zmq.ZMQError(number))
 
 
 def test_a_missing_address_is_transient_only_under_a_service_manager() -> None:
     error = caused_by(OSError(errno.EADDRNOTAVAIL, "no such address"))
-    assert may_pass(error, PASSING_AT_BOOT)
-    assert not may_pass(error)
+    assert is_transient(error, TRANSIENT_AT_BOOT)
+    assert not is_transient(error)
 
 
 def test_a_full_database_is_transient(tmp_path: Path) -> None:
@@ -46,7 +46,7 @@ def test_a_full_database_is_transient(tmp_path: Path) -> None:
     with pytest.raises(sqlite3.OperationalError, match="full") as full:
         connection.execute("CREATE TABLE t (x)")
     connection.close()
-    assert may_pass(caused_by(full.value))
+    assert is_transient(caused_by(full.value))
 
 
 @pytest.mark.parametrize(
@@ -61,7 +61,7 @@ def test_a_full_database_is_transient(tmp_path: Path) -> None:
     ],
 )
 def test_errors_that_need_an_operator_are_permanent(error: Exception) -> None:
-    assert not may_pass(error)
+    assert not is_transient(error)
 
 
 def test_a_directory_on_an_unmounted_disk_is_transient(
@@ -71,15 +71,15 @@ def test_a_directory_on_an_unmounted_disk_is_transient(
     table.write_text(f"# disks\n/dev/sdz1 {tmp_path}/card ext4 defaults 0 2\n")
     monkeypatch.setattr(starting, "FSTAB", table)
     denied = PermissionError(errno.EACCES, "denied", str(tmp_path / "card/parkingd"))
-    assert may_pass(caused_by(denied))
+    assert is_transient(caused_by(denied))
     elsewhere = PermissionError(errno.EACCES, "denied", str(tmp_path / "other/parkingd"))
-    assert not may_pass(caused_by(elsewhere))
+    assert not is_transient(caused_by(elsewhere))
 
 
 def test_the_daemon_raises_its_descriptor_limit_as_far_as_allowed() -> None:
     code = (
-        "import resource; from parkingd.adapters.system.descriptors import take_descriptors;"
-        "resource.setrlimit(resource.RLIMIT_NOFILE, (64, 200)); take_descriptors();"
+        "import resource; from parkingd.adapters.system.descriptors import raise_descriptor_limit;"
+        "resource.setrlimit(resource.RLIMIT_NOFILE, (64, 200)); raise_descriptor_limit();"
         "print(resource.getrlimit(resource.RLIMIT_NOFILE))"
     )
     done = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)

@@ -62,7 +62,7 @@ class DaemonVerbs:
             case Join(host=host, port=port):
                 self._join(handle, Address(host, port))
             case ReadJournal():
-                self._journal.ask(handle, verb)
+                self._journal.serve(handle, verb)
             case ReadCounts(since_ms=since_ms):
                 self._store.store.read_counts(since_ms, lambda found: self._counted(handle, found))
             case Backup(path=path):
@@ -80,7 +80,7 @@ class DaemonVerbs:
         self._control.reply_document(handle, "Invitation", body)
 
     def _join(self, handle: int, address: Address) -> None:
-        if not self._search.look_at(address):
+        if not self._search.add_peer(address):
             failure = Failure(
                 ErrorCode.OVERLOADED,
                 f"this node looks at {JOINED_MAX} addresses already",

@@ -44,7 +44,7 @@ SERVICE_TYPE: Final = "_parkingd._tcp.local."
 
 FIRST_ROUND_S: Final = 0.6
 """Responses to the first query arrive within 0.3 s. If it is lost, the second follows after 1 s."""
-LOOK_S: Final = 1.0
+CHECK_S: Final = 1.0
 """How often the source checks whether the local network has changed or a query is due."""
 MISSING_ROUND_S: Final = 15.0
 """The length of a query round while a member is missing. A round has four queries, after 0, 1, 5
@@ -130,7 +130,7 @@ class MdnsSource:
         """Reopen the sockets when the network has changed, and query again when a round is due."""
         loop = asyncio.get_running_loop()
         while True:
-            await asyncio.sleep(LOOK_S)
+            await asyncio.sleep(CHECK_S)
             zeroconf = self._zeroconf
             is_urgent = zeroconf is None or self._is_anybody_missing()
             round_s = MISSING_ROUND_S if is_urgent else ROUND_S

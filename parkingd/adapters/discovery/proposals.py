@@ -13,7 +13,7 @@ class Proposals:
     def __init__(self) -> None:
         self._candidates: dict[tuple[Address, str], Candidate] = {}
 
-    def heard(self, candidate: Candidate) -> Candidate:
+    def update(self, candidate: Candidate) -> Candidate:
         """Record a candidate or its withdrawal, and return what to report to the node. If another
         source still proposes a withdrawn address, that is the other source's candidate."""
         key = (candidate.address, candidate.source)

@@ -49,7 +49,7 @@ SLACK_S: Final = 1.0
 """Added to the outer timeout, because dnspython checks its lifetime only between attempts."""
 ROUND_S: Final = 5.0
 """The timeout for the SRV records and the addresses of all their targets."""
-ASKING_MAX: Final = 16
+CONCURRENT_TARGETS_MAX: Final = 16
 """The number of targets resolved concurrently. 256 targets take 0.35 s with a nearby server."""
 SEARCH_DOMAINS_MAX: Final = 6
 """Kubernetes lists three search domains, followed by those of the host."""
@@ -65,7 +65,7 @@ _ADDRESS_KINDS: Final = (dns.rdatatype.A, dns.rdatatype.AAAA)
 
 
 @dataclass(frozen=True, slots=True)
-class Trouble:
+class DnsFailure:
     """A query that returned nothing usable."""
 
     question: str
@@ -80,7 +80,7 @@ class Target:
 
     host: str
     port: int
-    found: tuple[str, ...] | Trouble
+    found: tuple[str, ...] | DnsFailure
     """The target's IP addresses (at least one, untrusted), or the reason why there are none."""
 
 
@@ -96,12 +96,12 @@ class Answer:
     """The name servers that were queried."""
 
 
-_Found: TypeAlias = tuple[str, ...] | Trouble
+_Found: TypeAlias = tuple[str, ...] | DnsFailure
 
 
 def look_up(
     service: str, server: Address | None, resolv_conf: Path = RESOLV_CONF
-) -> Answer | Trouble:
+) -> Answer | DnsFailure:
     """Resolve the SRV records of ``service`` and the addresses of their targets.
 
     ``server`` is the name server; None means those of ``resolv_conf``. Blocks for at most
@@ -110,16 +110,16 @@ def look_up(
     return asyncio.run(_look_up(service, server, resolv_conf))
 
 
-async def _look_up(service: str, server: Address | None, resolv_conf: Path) -> Answer | Trouble:
+async def _look_up(service: str, server: Address | None, resolv_conf: Path) -> Answer | DnsFailure:
     loop = asyncio.get_running_loop()
     deadline_s = loop.time() + ROUND_S
     try:
         client = _DnsClient(server, resolv_conf)
     except (dns.exception.DNSException, OSError, ValueError) as error:
         detail = f"no name server to ask: {error}; --dns can name one"
-        return Trouble(service, "no_resolver", _truncated(detail))
+        return DnsFailure(service, "no_resolver", _truncated(detail))
     answer = await client.service(dns.name.from_text(service))
-    if isinstance(answer, Trouble):
+    if isinstance(answer, DnsFailure):
         return answer
     ordered = sorted(answer, key=lambda it: (it.priority, _text(it.target.canonicalize()), it.port))
     wanted = list(dict.fromkeys((it.target.canonicalize(), it.port) for it in ordered))
@@ -144,9 +144,9 @@ def _additional(answer: dns.resolver.Answer) -> dict[dns.name.Name, _Found]:
 def _found(host: dns.name.Name, port: int, known: Mapping[dns.name.Name, _Found]) -> _Found:
     question = f"{_text(host)}:{port}"
     if host == dns.name.root:
-        return Trouble(question, "unusable", "a target '.' says that the service is not offered")
+        return DnsFailure(question, "unusable", "a target '.' says that the service is not offered")
     if not port:
-        return Trouble(question, "unusable", "nobody listens on port 0")
+        return DnsFailure(question, "unusable", "nobody listens on port 0")
     return known[host]
 
 
@@ -165,12 +165,12 @@ class _DnsClient:
         addresses = (Address(str(n), self._resolver.port) for n in self._resolver.nameservers)
         self.servers = _truncated(", ".join(map(str, addresses)))
 
-    async def service(self, name: dns.name.Name) -> dns.resolver.Answer | Trouble:
+    async def service(self, name: dns.name.Name) -> dns.resolver.Answer | DnsFailure:
         """Query the SRV records of a full name, or of a short name in each search domain."""
-        first: Trouble | None = None
+        first: DnsFailure | None = None
         for full in (*self._expansions(name), name):
             answer = await self.query(full, dns.rdatatype.SRV)
-            if not isinstance(answer, Trouble):
+            if not isinstance(answer, DnsFailure):
                 return answer
             # Report the first failure: the service is expected in the first search domain.
             first = first or replace(answer, question=_text(name))
@@ -193,7 +193,7 @@ class _DnsClient:
 
     async def query(
         self, name: dns.name.Name, kind: dns.rdatatype.RdataType
-    ) -> dns.resolver.Answer | Trouble:
+    ) -> dns.resolver.Answer | DnsFailure:
         """Query the records of one type for a full name."""
         timed_out = f"no answer within {LIFETIME_S:.0f} s"
         try:
@@ -215,14 +215,14 @@ class _DnsClient:
         except dns.exception.DNSException as error:
             return self._failure(name, "malformed", str(error))
 
-    def _failure(self, name: dns.name.Name, state: str, detail: str) -> Trouble:
-        return Trouble(_text(name), state, _truncated(f"asked {self.servers}: {detail}"))
+    def _failure(self, name: dns.name.Name, state: str, detail: str) -> DnsFailure:
+        return DnsFailure(_text(name), state, _truncated(f"asked {self.servers}: {detail}"))
 
     async def addresses(
         self, hosts: Collection[dns.name.Name], within_s: float
     ) -> dict[dns.name.Name, _Found]:
         """Resolve the IPv4 and IPv6 addresses of the hosts, in random order to avoid starvation."""
-        limit = asyncio.Semaphore(ASKING_MAX)
+        limit = asyncio.Semaphore(CONCURRENT_TARGETS_MAX)
         order = random.sample(list(hosts), len(hosts))
         tasks = {host: asyncio.create_task(self._addresses(host, limit)) for host in order}
         if tasks:
@@ -239,11 +239,11 @@ class _DnsClient:
     async def _addresses(self, host: dns.name.Name, limit: asyncio.Semaphore) -> _Found:
         async with limit:
             answers = await asyncio.gather(*(self.query(host, kind) for kind in _ADDRESS_KINDS))
-        failures = [answer for answer in answers if isinstance(answer, Trouble)]
+        failures = [answer for answer in answers if isinstance(answer, DnsFailure)]
         found = [
             record.address
             for answer in answers
-            if not isinstance(answer, Trouble)
+            if not isinstance(answer, DnsFailure)
             for record in answer
         ]
         if found:

@@ -52,7 +52,7 @@ class Search:
         self._ready = DiscoveryReady(has_peers=has_peers)
         self._on_fact(self._ready)
 
-    def look_at(self, address: Address) -> bool:
+    def add_peer(self, address: Address) -> bool:
         """Add a peer address, which is used until the daemon stops. Return False if too many
         addresses have been added."""
         if address in self._joined:
@@ -73,5 +73,5 @@ class Search:
 
     def _found(self, finding: Finding) -> None:
         if isinstance(finding, Candidate):
-            finding = self._proposals.heard(finding)
+            finding = self._proposals.update(finding)
         self._on_fact(finding)

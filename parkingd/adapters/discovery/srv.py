@@ -25,7 +25,7 @@ from typing import Final
 
 from parkingd.adapters.discovery.addresses import dialable
 from parkingd.adapters.discovery.look_up import look_up_in_thread
-from parkingd.adapters.discovery.resolver import ROUND_S, Answer, Target, Trouble
+from parkingd.adapters.discovery.resolver import ROUND_S, Answer, DnsFailure, Target
 from parkingd.protocol.facts import Candidate, Finding, LookUp
 from parkingd.protocol.limits import CANDIDATES_MAX
 from parkingd.protocol.wire.messages import Address
@@ -43,7 +43,7 @@ WITHDRAW_AFTER: Final = 6
 """Consecutive responses without an address before it is withdrawn: servers may rotate subsets."""
 ADDRESSES_PER_TARGET_MAX: Final = 8
 
-Query = Callable[[], Answer | Trouble]
+Query = Callable[[], Answer | DnsFailure]
 """One blocking lookup."""
 
 _log = logging.getLogger("parkingd.discovery.srv")
@@ -72,7 +72,7 @@ class SrvSource:
         self._failures: dict[str, LookUp] = {}
         self._state = ""
         self._found: Callable[[Finding], None] = _discard
-        self._pending: asyncio.Future[Answer | Trouble] | None = None
+        self._pending: asyncio.Future[Answer | DnsFailure] | None = None
         self._task: asyncio.Task[None] | None = None
 
     async def start(self, found: Callable[[Finding], None]) -> None:
@@ -94,9 +94,9 @@ class SrvSource:
     async def _poll(self) -> None:
         loop = asyncio.get_running_loop()
         while True:
-            due_s = loop.time() + about(INTERVAL_S)
+            due_s = loop.time() + jittered(INTERVAL_S)
             while True:
-                await asyncio.sleep(about(ALONE_INTERVAL_S))
+                await asyncio.sleep(jittered(ALONE_INTERVAL_S))
                 if self._is_alone() or loop.time() >= due_s:
                     break
             await self._round()
@@ -109,19 +109,19 @@ class SrvSource:
         await asyncio.wait({self._pending}, timeout=ROUND_WAIT_S)
         if self._pending is not None:
             late = f"no answer within {ROUND_WAIT_S:.0f} s, still waiting"
-            self._failed(Trouble(self._service, "timeout", late))
+            self._failed(DnsFailure(self._service, "timeout", late))
 
-    def _on_lookup_done(self, future: asyncio.Future[Answer | Trouble]) -> None:
+    def _on_lookup_done(self, future: asyncio.Future[Answer | DnsFailure]) -> None:
         self._pending = None
         if future.cancelled():
             return
         match future.result():
-            case Trouble() as failure:
+            case DnsFailure() as failure:
                 self._failed(failure)
             case Answer() as answer:
                 self._on_response(answer)
 
-    def _failed(self, failure: Trouble, others: Sequence[Trouble] = ()) -> None:
+    def _failed(self, failure: DnsFailure, others: Sequence[DnsFailure] = ()) -> None:
         """Report a failed or unusable lookup. All candidates remain."""
         self._report_failures([failure, *others])
         if self._update_state(failure.state):
@@ -131,10 +131,10 @@ class SrvSource:
     def _on_response(self, answer: Answer) -> None:
         """Process a response: report its failures, and propose and withdraw addresses."""
         proposals: dict[Address, _Proposal] = {}
-        errors: list[Trouble] = []
+        errors: list[DnsFailure] = []
         for target in answer.targets:
             match self._usable(target):
-                case Trouble() as failure:
+                case DnsFailure() as failure:
                     errors.append(failure)
                 case candidates:
                     where = (target.host, target.port)
@@ -142,16 +142,16 @@ class SrvSource:
                         proposals.setdefault(candidate.address, _Proposal(where, candidate))
         if not proposals:
             what = f"asked {answer.servers}: of {answer.named} targets none can be dialled"
-            self._failed(Trouble(self._service, "unusable", what), errors)
+            self._failed(DnsFailure(self._service, "unusable", what), errors)
             return
         if answer.named > len(answer.targets):
             what = f"{answer.named} targets, of which {len(answer.targets)} are used"
-            errors.insert(0, Trouble(self._service, "too_many", what))
+            errors.insert(0, DnsFailure(self._service, "too_many", what))
         self._report_failures(errors)
         if self._update_state("answered"):
             values = {"service": self._service, "addresses": len(proposals)}
             _log.info("srv_answered", extra={"values": values, "limit_key": "answered"})
-        unresolved = {(t.host, t.port) for t in answer.targets if isinstance(t.found, Trouble)}
+        unresolved = {(t.host, t.port) for t in answer.targets if isinstance(t.found, DnsFailure)}
         self._withdraw(proposals, unresolved)
         self._propose(proposals)
 
@@ -177,22 +177,22 @@ class SrvSource:
             if known is None or known.candidate != proposal.candidate:
                 self._found(proposal.candidate)
 
-    def _usable(self, target: Target) -> list[Candidate] | Trouble:
+    def _usable(self, target: Target) -> list[Candidate] | DnsFailure:
         """The candidates of one target, or the reason why there are none."""
-        if isinstance(target.found, Trouble):
+        if isinstance(target.found, DnsFailure):
             return target.found
         where = f"{target.host}:{target.port}"
         detail = f"SRV {self._service} -> {where}"
         hosts = [host for host in dict.fromkeys(target.found) if dialable(host)]
         if not hosts:
             shown = ", ".join(target.found[:ADDRESSES_PER_TARGET_MAX])
-            return Trouble(where, "unusable", f"it leads to {shown}, where nobody can be")
+            return DnsFailure(where, "unusable", f"it leads to {shown}, where nobody can be")
         return [
             Candidate(Address(host, target.port), self.name, detail=detail)
             for host in hosts[:ADDRESSES_PER_TARGET_MAX]
         ]
 
-    def _report_failures(self, errors: Sequence[Trouble]) -> None:
+    def _report_failures(self, errors: Sequence[DnsFailure]) -> None:
         """Report the current failures, and clear those that no longer occur."""
         failures = {
             failure.question: LookUp(self.name, failure.question, failure.state, failure.detail)
@@ -211,7 +211,7 @@ class SrvSource:
         return is_new
 
 
-def about(interval_s: float) -> float:
+def jittered(interval_s: float) -> float:
     """The interval, give or take `JITTER`."""
     return interval_s * random.uniform(1 - JITTER, 1 + JITTER)
 

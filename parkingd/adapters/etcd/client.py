@@ -28,12 +28,12 @@ from parkingd.protocol.effects import Consult
 from parkingd.protocol.facts import Consulted, ConsultFailed, LogRun
 from parkingd.protocol.replica.saved_values import framed, unframed
 
-ANSWER_S: Final = 0.5
+TIMEOUT_S: Final = 0.5
 """The request timeout. With half, a busy etcd disk looks like a lost quorum. With twice as much,
 failover to another member takes longer."""
-SLOW_ANSWER_S: Final = 1.4
+SLOW_TIMEOUT_S: Final = 1.4
 """The timeout once etcd may be slow rather than down: a little less than the node's timeout."""
-LATE_MAX: Final = 4
+TIMEOUTS_MAX: Final = 4
 """The number of timeouts before the longer timeout is used. With half, reaching a new leader takes
 longer. With twice as many, clients are refused before a slow etcd gets to respond."""
 TIMEOUT_STEPS: Final = 5
@@ -88,7 +88,7 @@ class Etcd:
         self._lock = asyncio.Lock()
         """Serializes requests, because each endpoint has one connection."""
 
-    def ask(self, request: Consult) -> None:
+    def submit(self, request: Consult) -> None:
         """Start a request. Its result is reported as a fact with the same number."""
         task = asyncio.get_running_loop().create_task(self._run_request(request), name="etcd")
         self._tasks.add(task)
@@ -118,9 +118,9 @@ class Etcd:
         gateway = self._gateways[0]
         begun_s = asyncio.get_running_loop().time()
         try:
-            with SteppedTimeout(SLOW_ANSWER_S if self._timeouts >= LATE_MAX else ANSWER_S):
+            with SteppedTimeout(SLOW_TIMEOUT_S if self._timeouts >= TIMEOUTS_MAX else TIMEOUT_S):
                 response = await self._post(gateway, "/v3/kv/txn", self._transaction(request))
-            if asyncio.get_running_loop().time() - begun_s < ANSWER_S / 2:
+            if asyncio.get_running_loop().time() - begun_s < TIMEOUT_S / 2:
                 self._timeouts = 0
             return _fact_of(request, response)
         except Refused as error:
@@ -140,7 +140,7 @@ class Etcd:
     async def _trim(self, upto: int) -> None:
         """Delete the runs up to this position. If that fails, the next trim deletes them."""
         body = {"key": self._run_key(0), "range_end": self._run_key(upto + 1)}
-        with contextlib.suppress(OSError, TimeoutError), SteppedTimeout(ANSWER_S):
+        with contextlib.suppress(OSError, TimeoutError), SteppedTimeout(TIMEOUT_S):
             await self._post(self._gateways[0], "/v3/kv/deleterange", body)
 
     # --- requests ------------------------------------------------------------------------

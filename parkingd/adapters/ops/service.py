@@ -19,7 +19,7 @@ from parkingd.adapters.ops.http import HttpServer
 from parkingd.adapters.ops.routes import OutcomeT, Routes, Unanswered, not_answered
 from parkingd.adapters.ops.scrape import DaemonView, MetricsInput, clock_offsets_s
 from parkingd.adapters.ops.tally import Tally
-from parkingd.adapters.storage.journal import Answers
+from parkingd.adapters.storage.journal import ReplySink
 from parkingd.protocol.api.commands import (
     Command,
     ReadCandidates,
@@ -61,7 +61,7 @@ class OpsService:
         address: Address,
         *,
         submit: Callable[[int, Command, int], None],
-        journal: Callable[[int, ReadJournal, Answers], None],
+        journal: Callable[[int, ReadJournal, ReplySink], None],
         daemon: Callable[[], DaemonView],
         ended: Callable[[asyncio.Task[None]], None],
     ) -> None:

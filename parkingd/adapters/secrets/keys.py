@@ -24,7 +24,7 @@ from parkingd.adapters.transport.curve import SECRET_BYTES, KeyPair, key_pair
 from parkingd.errors import ConfigError
 
 DEFAULT_FILE: Final = ".parkingd.cookie"
-KEPT_FILE: Final = "cookie"
+DATA_DIR_FILE: Final = "cookie"
 """The cookie file in the data directory, used when an invitation's cookie is not the machine's."""
 COOKIE_BYTES_MAX: Final = 4_096
 """A larger file is assumed to be the wrong file."""
@@ -62,7 +62,7 @@ def load_cookie(
     *, text: str | None, file: Path | None, home: Path | None, data_dir: Path | None = None
 ) -> Cookie:
     """Load the cookie from the first available source: ``text``, ``file``, the data directory (see
-    `keep_cookie`), or the home directory, where it is generated at the first start. Raises
+    `save_cookie`), or the home directory, where it is generated at the first start. Raises
     ConfigError if there is no usable cookie.
 
     A configured file may be readable by a group of this process, as a Kubernetes Secret is. The
@@ -79,8 +79,8 @@ def load_cookie(
             else ()
         )
         return Cookie(_checked(content, str(file)), str(file), warnings)
-    if data_dir is not None and os.path.lexists(data_dir / KEPT_FILE):
-        return _read_own(data_dir / KEPT_FILE)
+    if data_dir is not None and os.path.lexists(data_dir / DATA_DIR_FILE):
+        return _read_own(data_dir / DATA_DIR_FILE)
     if home is None:
         raise ConfigError("there is no home directory to keep the cookie in", NAME_A_COOKIE)
     default = home / DEFAULT_FILE
@@ -89,14 +89,14 @@ def load_cookie(
     return _read_own(default)
 
 
-def keep_cookie(
+def save_cookie(
     cookie: str,
     *,
     text: str | None,
     file: Path | None,
     home: Path | None,
     data_dir: Path | None,
-    is_late: bool,
+    is_expired: bool,
 ) -> None:
     """Save the cookie of an invitation where `load_cookie` finds it, now and after a restart.
 
@@ -105,7 +105,7 @@ def keep_cookie(
     expired invitation is accepted only if its cookie is already in use. Raises ConfigError.
     """
     default = None if home is None else home / DEFAULT_FILE
-    kept = None if data_dir is None else data_dir / KEPT_FILE
+    kept = None if data_dir is None else data_dir / DATA_DIR_FILE
     places = [file] if file is not None else [kept, default]
     existing = [place for place in places if place is not None and os.path.lexists(place)]
     if text is not None or existing:
@@ -116,7 +116,7 @@ def keep_cookie(
             raise ConfigError(
                 f"the invitation has another cookie than {known.origin}", "leave one of them out"
             )
-    if is_late:
+    if is_expired:
         raise ConfigError(
             "the time of this invitation is over, or the clock of this machine is wrong",
             "`parkingd-ctl invite`, on a machine that runs, prints another",
@@ -154,7 +154,7 @@ def _read_own(path: Path) -> Cookie:
     return Cookie(_checked(content, str(path)), str(path))
 
 
-def guess_warnings(cookie: Cookie) -> tuple[str, ...]:
+def weak_cookie_warnings(cookie: Cookie) -> tuple[str, ...]:
     """A one-line warning if the cookie is weak enough to be guessed."""
     if len(cookie.text) >= STRONG_LENGTH_MIN and len(set(cookie.text)) >= STRONG_DISTINCT_MIN:
         return ()

@@ -148,7 +148,7 @@ def add_lines(connection: sqlite3.Connection, lines: str, parameters: _Parameter
     _count(connection, f"{lines} AND seq <= ?", (*parameters, counted_seq(connection)), 1)
 
 
-def take_lines(connection: sqlite3.Connection, lines: str, parameters: _Parameters) -> None:
+def subtract_lines(connection: sqlite3.Connection, lines: str, parameters: _Parameters) -> None:
     """Subtract what `add_lines` adds."""
     _count(connection, f"{lines} AND seq <= ?", (*parameters, counted_seq(connection)), -1)
 
@@ -183,7 +183,7 @@ def _put_progress(connection: sqlite3.Connection, progress: _Progress) -> None:
     connection.execute("INSERT OR REPLACE INTO meta VALUES (?, ?)", (META_COUNTED, value))
 
 
-def forget_counts(connection: sqlite3.Connection, lines_before_ms: int) -> None:
+def expire_counts(connection: sqlite3.Connection, lines_before_ms: int) -> None:
     """Delete expired counts. Journal lines from before the wall time ``lines_before_ms`` have
     expired."""
     first = (lines_before_ms - KEPT_LONGER_MS) // QUARTER_MS

@@ -25,7 +25,7 @@ from parkingd.protocol.replica.saved_values import META_AGREED, META_CONTEXT, ME
 
 STORE_CLOSE_S: Final = 3.0
 
-PATIENCE_S: Final = 0.02
+BATCH_DELAY_S: Final = 0.02
 """The delay before events from other nodes are committed. With half, there are twice as many
 commits while cars enter elsewhere. With double, a watcher of this node learns of a car later, and
 more is lost if the origin loses its disk while the other nodes lose power."""
@@ -58,7 +58,7 @@ class CurrentStore:
         """The seq of this node's last own event, as of the last batch."""
 
     @property
-    def is_patient(self) -> bool:
+    def has_delayed_batches(self) -> bool:
         """Whether any batches are delayed: see `flush`."""
         return bool(self._delayed)
 
@@ -94,7 +94,7 @@ class CurrentStore:
         if is_own or not _may_be_delayed(batch):
             self.flush()
         elif self._timer is None:
-            self._timer = self._loop.call_later(PATIENCE_S, self.flush)
+            self._timer = self._loop.call_later(BATCH_DELAY_S, self.flush)
 
     def flush(self) -> None:
         """Pass the delayed batches to the store."""

@@ -120,7 +120,7 @@ def stored_name(path: Path) -> str | None:
     return None if identity is None else identity.name
 
 
-def names_beside(path: Path) -> list[str]:
+def sibling_names(path: Path) -> list[str]:
     """The names of the nodes that have their data directories beside this one, sorted."""
     try:
         names = [stored_name(other) for other in path.parent.iterdir() if other != path]
@@ -215,10 +215,10 @@ class DataDir:
         except FileNotFoundError:
             return
         if identity is not None:
-            self.refuse_foreign(cluster=identity.cluster, name=identity.name)
+            self.check_identity(cluster=identity.cluster, name=identity.name)
         self.identity = identity
 
-    def refuse_foreign(self, *, cluster: str, name: str) -> None:
+    def check_identity(self, *, cluster: str, name: str) -> None:
         """Raise ConfigError unless the stored cluster and name are those of this node."""
         if (cluster, name) != (self.cluster, self.name):
             raise ConfigError(

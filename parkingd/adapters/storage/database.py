@@ -44,19 +44,19 @@ from parkingd.adapters.storage.counts_table import (
     count_lines,
     read_counts,
 )
-from parkingd.adapters.storage.database_format import OVERWRITES, settle_format
+from parkingd.adapters.storage.database_format import OVERWRITES, create_or_migrate
 from parkingd.adapters.storage.journal_table import (
     META_JOURNAL_SEQ,
     LineQuery,
     LineSlice,
     erase_lines,
-    forget_lines,
+    expire_lines,
     greatest_seq,
     insert_lines,
     move_lines,
     read_lines,
 )
-from parkingd.adapters.storage.statements import Value, insert_columns, insert_rows, room_for
+from parkingd.adapters.storage.statements import Value, insert_columns, insert_rows, row_capacity
 from parkingd.core.time.ids import ReplicaId
 from parkingd.errors import ConfigError
 from parkingd.protocol.effects import Occurrence, Persist
@@ -89,7 +89,7 @@ WAL_BYTES_KEPT: Final = 16 * 1024 * 1024
 LOCK_WAIT_S: Final = 1.0
 """Another program, such as a database browser, may hold the file for a moment while we open it."""
 
-DAMAGE: Final = frozenset(
+CORRUPTION_CODES: Final = frozenset(
     (sqlite3.SQLITE_CORRUPT, sqlite3.SQLITE_NOTADB, sqlite3.SQLITE_FORMAT, sqlite3.SQLITE_ERROR)
 )
 """Primary result codes that mean that the file is corrupt or is not a parkingd database.
@@ -113,10 +113,10 @@ class Contents(NamedTuple):
     """The store's own values; empty in a database that was never started."""
 
 
-def is_damage(error: sqlite3.Error) -> bool:
+def is_corruption(error: sqlite3.Error) -> bool:
     """Whether an error while opening or loading means that the file itself is broken."""
     code: int = getattr(error, "sqlite_errorcode", sqlite3.SQLITE_CORRUPT)
-    return code & 0xFF in DAMAGE
+    return code & 0xFF in CORRUPTION_CODES
 
 
 def _inode(status: os.stat_result) -> tuple[int, int]:
@@ -151,7 +151,7 @@ class Database:
     def open(cls, path: Path) -> Database:
         """Open a file, creating it with its tables (mode 0600) when it is missing or empty.
 
-        Raises sqlite3.Error (see `is_damage`), OSError, and ConfigError for a newer format.
+        Raises sqlite3.Error (see `is_corruption`), OSError, and ConfigError for a newer format.
         """
         # SQLite would create it readable for all; its WAL takes over this mode too.
         descriptor = os.open(path, os.O_RDWR | os.O_CREAT, 0o600)
@@ -172,7 +172,7 @@ class Database:
             # Only for macOS, whose fsync leaves data in the cache of the drive.
             connection.execute("PRAGMA fullfsync = ON")
             connection.execute(f"PRAGMA journal_size_limit = {WAL_BYTES_KEPT}")
-            settle_format(connection, path)
+            create_or_migrate(connection, path)
         except (sqlite3.Error, ConfigError):
             connection.close()
             raise
@@ -340,13 +340,13 @@ class Database:
             erase_lines(self._connection, batch.journal_erased)
             self.has_erased = True
         if batch.journal_before is not None:
-            self.forget_lines(batch.journal_before)
+            self.expire_lines(batch.journal_before)
 
-    def forget_lines(self, before_ms: int) -> None:
+    def expire_lines(self, before_ms: int) -> None:
         """Delete a bounded number of the journal lines from before this wall time, in the open
         transaction. `overdue_ms` is set if such lines remain."""
         self._write_lines(len(self._lines))
-        is_more = forget_lines(self._connection, before_ms)
+        is_more = expire_lines(self._connection, before_ms)
         self.overdue_ms = before_ms if is_more else None
 
     def read_lines(self, query: LineQuery) -> LineSlice:
@@ -465,7 +465,7 @@ class Database:
     def _delete(self, where: str, fixed: list[Value], keys: Sequence[Value]) -> None:
         """Delete the rows of these keys; ``where`` ends in the column that they are in."""
         for part in self._slices(keys):
-            room = room_for(len(part))
+            room = row_capacity(len(part))
             values = [*fixed, *part, *repeat(part[-1], room - len(part))]
             self._connection.execute(f"DELETE FROM {where} IN ({','.join('?' * room)})", values)
 

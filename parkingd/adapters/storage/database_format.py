@@ -36,7 +36,7 @@ _UPGRADES: Final = {1: JOURNAL_SCHEMA}
 """Format of a file -> the statements that turn the file into the next format."""
 
 
-def settle_format(connection: sqlite3.Connection, path: Path) -> None:
+def create_or_migrate(connection: sqlite3.Connection, path: Path) -> None:
     """Create the tables in an empty file, or migrate an older format, in one transaction. Raises
     ConfigError for a newer format."""
     (version,) = connection.execute("PRAGMA user_version").fetchone()

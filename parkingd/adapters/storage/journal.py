@@ -57,7 +57,7 @@ class LineStore(Protocol):
         after the store was closed."""
 
 
-class Answers(Protocol):
+class ReplySink(Protocol):
     """The destination of a reply, usually the control server."""
 
     def reply(self, handle: int, outcome: Failure) -> None:
@@ -72,8 +72,8 @@ class _Reader:
     """One pending request."""
 
     handle: int
-    asked: ReadJournal
-    answers: Answers
+    request: ReadJournal
+    sink: ReplySink
     position: int
     """The number of the last line that was scanned for this request."""
     found: list[Occurrence]
@@ -87,13 +87,13 @@ class _Reader:
 
 
 class JournalReader:
-    """Answers the verb ``journal`` of one daemon."""
+    """Serves the verb ``journal`` of one daemon."""
 
     def __init__(
         self,
         loop: asyncio.AbstractEventLoop,
         store: Callable[[], LineStore],
-        answers: Answers,
+        sink: ReplySink,
         name: str,
         last_seq: int,
     ) -> None:
@@ -101,7 +101,7 @@ class JournalReader:
         the greatest line number on the disk at the start."""
         self._loop = loop
         self._store = store
-        self._answers = answers
+        self._sink = sink
         self._name = name
         self._ring: deque[Occurrence] = deque(maxlen=RING_LINES)
         self._last = last_seq
@@ -123,7 +123,7 @@ class JournalReader:
 
     # --- updates from the node -----------------------------------------------------------
 
-    def told(self, lines: Sequence[Occurrence]) -> None:
+    def publish(self, lines: Sequence[Occurrence]) -> None:
         """Publish lines that have been committed."""
         if not lines:
             return
@@ -136,7 +136,7 @@ class JournalReader:
         for reader in list(self._waiting.values()):
             self._advance(reader)
 
-    def moved(self, moved: Sequence[MovedLines]) -> None:
+    def correct_times(self, moved: Sequence[MovedLines]) -> None:
         """Correct the times of these lines in memory."""
         for lines in moved:
             for index, line in enumerate(self._ring):
@@ -153,7 +153,7 @@ class JournalReader:
                 self._ring[index] = lines.without(line)
         self._erased = [lines for lines in self._erased if lines.upto > self._last]
 
-    def forget(self, before_ms: int) -> None:
+    def expire(self, before_ms: int) -> None:
         """Expire the lines from before this wall time: readers no longer get them."""
         self._before_ms = before_ms
         while self._ring and self._ring[0].at_ms < before_ms:
@@ -161,19 +161,19 @@ class JournalReader:
 
     # --- requests ------------------------------------------------------------------------
 
-    def ask(self, handle: int, asked: ReadJournal, answers: Answers | None = None) -> None:
-        """Serve a request. It gets exactly one reply, now or later, through ``answers`` (default:
+    def serve(self, handle: int, request: ReadJournal, sink: ReplySink | None = None) -> None:
+        """Serve a request. It gets exactly one reply, now or later, through ``sink`` (default:
         the control server). The handles of pending requests must be unique."""
-        answers = answers or self._answers
+        sink = sink or self._sink
         if len(self._reading) + len(self._waiting) >= WAITING_MAX:
             reason = f"{WAITING_MAX} readers of the journal wait already"
             failure = Failure(ErrorCode.OVERLOADED, reason, "try again in a moment")
-            answers.reply(handle, failure)
+            sink.reply(handle, failure)
             return
-        after = self._last if asked.after is None else asked.after
-        reader = _Reader(handle, asked, answers, after, [], begun_s=self._loop.time())
+        after = self._last if request.after is None else request.after
+        reader = _Reader(handle, request, sink, after, [], begun_s=self._loop.time())
         if after > self._last:  # The position belongs to an older journal that was lost.
-            self._answer(reader, next_=0)
+            self._reply(reader, next_=0)
             return
         self._reading[handle] = reader
         self._advance(reader)
@@ -182,7 +182,7 @@ class JournalReader:
         """Answer every reader with the lines that were found so far. Later results of the disk are
         ignored."""
         for reader in [*self._reading.values(), *self._waiting.values()]:
-            self._answer(reader)
+            self._reply(reader)
 
     # --- one reader ----------------------------------------------------------------------
 
@@ -194,8 +194,8 @@ class JournalReader:
     def _advance(self, reader: _Reader) -> None:
         """Scan the lines that this reader has not seen; then reply, read from disk, or wait."""
         if reader.position + 1 < self._first:
-            limit = reader.asked.limit - len(reader.found)
-            query = LineQuery(reader.position, self._first - 1, limit, reader.asked.filter)
+            limit = reader.request.limit - len(reader.found)
+            query = LineQuery(reader.position, self._first - 1, limit, reader.request.filter)
             self._stop_waiting(reader)
             self._reading[reader.handle] = reader
             reader.slices += 1
@@ -208,20 +208,20 @@ class JournalReader:
             reader.missed = 0
         skipped = reader.position + 1 - self._first
         for line in islice(self._ring, skipped, None):
-            if len(reader.found) >= reader.asked.limit:
+            if len(reader.found) >= reader.request.limit:
                 break
             reader.position = line.seq
-            if self._matches(line, reader.asked.filter):
+            if self._matches(line, reader.request.filter):
                 reader.found.append(line)
-        if reader.found or not reader.asked.wait_s:
-            self._answer(reader)
+        if reader.found or not reader.request.wait_s:
+            self._reply(reader)
         elif reader.until is None:
             del self._reading[reader.handle]
             self._waiting[reader.handle] = reader
-            reader.until = self._loop.call_later(reader.asked.wait_s, self._answer, reader)
+            reader.until = self._loop.call_later(reader.request.wait_s, self._reply, reader)
 
-    def _matches(self, line: Occurrence, asked: LineFilter) -> bool:
-        since_ms, until_ms, types, plate = asked
+    def _matches(self, line: Occurrence, wanted: LineFilter) -> bool:
+        since_ms, until_ms, types, plate = wanted
         if line.at_ms < self._before_ms or (since_ms is not None and line.at_ms < since_ms):
             return False
         if until_ms is not None and line.at_ms >= until_ms:
@@ -244,7 +244,7 @@ class JournalReader:
         if isinstance(found, StorageError):
             self._drop(reader)
             failure = Failure(ErrorCode.STORAGE_FAILED, str(found), "see the log of this node")
-            reader.answers.reply(reader.handle, failure)
+            reader.sink.reply(reader.handle, failure)
             return
         oldest = self._first if found.oldest is None else found.oldest
         if reader.missed is None:
@@ -252,8 +252,8 @@ class JournalReader:
         reader.found += (line for line in found.lines if line.at_ms >= self._before_ms)
         reader.position = max(reader.position, found.upto)
         is_late = self._loop.time() - reader.begun_s >= READ_S_MAX
-        if is_late or len(reader.found) >= reader.asked.limit:
-            self._answer(reader)
+        if is_late or len(reader.found) >= reader.request.limit:
+            self._reply(reader)
         else:
             self._advance(reader)
 
@@ -267,12 +267,12 @@ class JournalReader:
         self._stop_waiting(reader)
         self._reading.pop(reader.handle, None)
 
-    def _answer(self, reader: _Reader, next_: int | None = None) -> None:
+    def _reply(self, reader: _Reader, next_: int | None = None) -> None:
         self._drop(reader)
         try:
             items = [line_document(line) for line in reader.found]
         except Exception as error:  # noqa: BLE001 - see `request_errors`
-            reader.answers.reply(reader.handle, fail_request("journal", error))
+            reader.sink.reply(reader.handle, fail_request("journal", error))
             return
         moved = [[line.seq, by_ms] for line in reader.found if (by_ms := _moved_ms(line))]
         body = {
@@ -284,7 +284,7 @@ class JournalReader:
         }
         if moved:
             body["moved"] = moved
-        reader.answers.reply_document(reader.handle, "EventList", body)
+        reader.sink.reply_document(reader.handle, "EventList", body)
 
 
 def _moved_ms(line: Occurrence) -> int:

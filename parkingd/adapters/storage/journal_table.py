@@ -18,8 +18,8 @@ from parkingd.adapters.storage.counts_table import (
     add_lines,
     count_lines,
     counted_seq,
-    forget_counts,
-    take_lines,
+    expire_counts,
+    subtract_lines,
 )
 from parkingd.adapters.storage.statements import Value, insert_columns, insert_rows
 from parkingd.core.events.erased import erased_among
@@ -37,7 +37,7 @@ from parkingd.protocol.effects import (
 LINES_READ_MAX: Final = 10_000
 """Lines scanned in one slice: 10 ms, after which commits can proceed."""
 
-LINES_FORGOTTEN_MAX: Final = 20_000
+LINES_EXPIRED_MAX: Final = 20_000
 """Lines deleted in one commit: 50 ms. Further lines are deleted in later commits."""
 
 META_JOURNAL_SEQ: Final = "journal_seq"
@@ -123,23 +123,23 @@ def read_lines(connection: sqlite3.Connection, query: LineQuery) -> LineSlice:
         return LineSlice((), query.upto, oldest)
     first = max(query.after + 1, oldest)
     last = min(query.upto, first + LINES_READ_MAX - 1)
-    asked = query.filter
+    wanted = query.filter
     where, parameters = ["seq BETWEEN ? AND ?"], list[Value]((first, last))
-    if asked.since_ms is not None:
+    if wanted.since_ms is not None:
         where.append("+at_ms >= ?")  # The plus keeps SQLite from using the index on time.
-        parameters.append(asked.since_ms)
-    if asked.until_ms is not None:
+        parameters.append(wanted.since_ms)
+    if wanted.until_ms is not None:
         where.append("+at_ms < ?")
-        parameters.append(asked.until_ms)
-    if asked.types:
-        where.append(f"type IN ({','.join('?' * len(asked.types))})")
-        parameters += asked.types
-    if asked.plate is not None:
+        parameters.append(wanted.until_ms)
+    if wanted.types:
+        where.append(f"type IN ({','.join('?' * len(wanted.types))})")
+        parameters += wanted.types
+    if wanted.plate is not None:
         connection.create_function("may_be_same_car", 2, may_be_same_car, deterministic=True)
         is_other_key = "plate GLOB ? AND may_be_same_car(plate, ?)"
         where.append(f"(plate = ? OR instr(detail, ?) > 0 OR ({is_other_key}))")
-        was = _detail_text((("was", asked.plate),))[1:-1]
-        parameters += (asked.plate, was, _NON_ASCII, asked.plate)
+        was = _detail_text((("was", wanted.plate),))[1:-1]
+        parameters += (wanted.plate, was, _NON_ASCII, wanted.plate)
     sql = f"SELECT * FROM journal WHERE {' AND '.join(where)} ORDER BY seq LIMIT ?"
     lines = tuple(map(_line, connection.execute(sql, [*parameters, query.limit])))
     upto = lines[-1].seq if len(lines) == query.limit else last
@@ -168,7 +168,7 @@ def move_lines(connection: sqlite3.Connection, moved: Iterable[MovedLines]) -> N
     for first, last, replica, by_ms in moved:
         lines = "seq BETWEEN ? AND ? AND (event IS NULL OR replica = ?)"
         parameters = first, last, signed(replica)
-        take_lines(connection, lines, parameters)
+        subtract_lines(connection, lines, parameters)
         connection.execute(
             "UPDATE journal SET at_ms = max(0, at_ms + ?1), detail = json_set(detail,"
             f" '$.{MOVED}', ifnull(json_extract(detail, '$.{MOVED}'), 0)"
@@ -197,22 +197,22 @@ def erase_lines(connection: sqlite3.Connection, erased: Iterable[ErasedLines]) -
             insert_lines(connection, [lines.without(line)])
 
 
-def forget_lines(connection: sqlite3.Connection, before_ms: int) -> bool:
+def expire_lines(connection: sqlite3.Connection, before_ms: int) -> bool:
     """Count expired lines and then delete them, in the open transaction. True if more remain.
     Raises sqlite3.Error."""
     has_uncounted = count_lines(connection)
-    forget_counts(connection, before_ms)
+    expire_counts(connection, before_ms)
     (top,) = connection.execute("SELECT max(seq) FROM journal").fetchone()
     forgotten = connection.execute(
         "DELETE FROM journal WHERE seq IN"
         " (SELECT seq FROM journal WHERE at_ms < ? AND seq <= ? ORDER BY at_ms LIMIT ?)",
-        (before_ms, counted_seq(connection), LINES_FORGOTTEN_MAX),
+        (before_ms, counted_seq(connection), LINES_EXPIRED_MAX),
     ).rowcount
     if forgotten:
         top = max(top, used_seq(connection))
         value = top.to_bytes(8, "big")
         connection.execute("INSERT OR REPLACE INTO meta VALUES (?, ?)", (META_JOURNAL_SEQ, value))
-    return has_uncounted or forgotten == LINES_FORGOTTEN_MAX
+    return has_uncounted or forgotten == LINES_EXPIRED_MAX
 
 
 def used_seq(connection: sqlite3.Connection) -> int:

@@ -2,7 +2,7 @@
 
 The writer thread marks the start and the end of each operation, and the event loop polls a few
 times a second. A pause of the whole process must not count against the disk, so each interval
-between two polls counts for at most `LOOK_S_MAX`.
+between two polls counts for at most `POLL_GAP_S_MAX`.
 """
 
 from __future__ import annotations
@@ -21,19 +21,19 @@ its lane would stay closed for 10 s."""
 SLOW_MS: Final = 50
 """Every acknowledged entry waits for a commit: a longer mean is worth a warning."""
 
-REMEMBERED_S: Final = 60.0
-REMEMBERED_MAX: Final = 64
+WINDOW_S: Final = 60.0
+WINDOW_COMMITS_MAX: Final = 64
 """The mean is taken over the commits of the last minute, and over the latest of them if there are
 more than this."""
 
-LOOK_S_MAX: Final = 1.0
+POLL_GAP_S_MAX: Final = 1.0
 
 
-class DiskPace:
+class DiskLatency:
     """The latencies of one disk. The writer thread records them, and the event loop reads them."""
 
     def __init__(self) -> None:
-        self._commits: deque[tuple[float, float]] = deque(maxlen=REMEMBERED_MAX)
+        self._commits: deque[tuple[float, float]] = deque(maxlen=WINDOW_COMMITS_MAX)
         """For each commit: when it ended, and the seconds that it took."""
         self._maybe_slow_until_s = 0.0
         """Until this time the window contains a slow commit. Without one, the mean cannot be
@@ -64,15 +64,15 @@ class DiskPace:
         now_s = time.monotonic()
         self._commits.append((now_s, took_s))
         if 1000 * took_s > SLOW_MS:
-            self._maybe_slow_until_s = now_s + REMEMBERED_S
+            self._maybe_slow_until_s = now_s + WINDOW_S
 
-    def look(self, now_s: float) -> None:
+    def poll(self, now_s: float) -> None:
         """Bring `waited_s` up to date."""
         if not self._is_busy or self._watched != self._operation:
             self._watched = self._operation
             self.waited_s = 0.0
         else:
-            self.waited_s += min(now_s - self._polled_s, LOOK_S_MAX)
+            self.waited_s += min(now_s - self._polled_s, POLL_GAP_S_MAX)
         self._polled_s = now_s
 
     def slow_ms(self, now_s: float) -> int:
@@ -82,7 +82,7 @@ class DiskPace:
         if now_s >= self._maybe_slow_until_s and present_ms <= STALL_MS:
             return 0
         commits = self._commits.copy()  # In one step: the writer thread goes on adding to them.
-        recent = [took_s for ended_s, took_s in commits if now_s - ended_s < REMEMBERED_S]
+        recent = [took_s for ended_s, took_s in commits if now_s - ended_s < WINDOW_S]
         mean_ms = 1000 * sum(recent) / len(recent) if recent else 0.0
         if present_ms > STALL_MS:
             return round(max(present_ms, mean_ms))

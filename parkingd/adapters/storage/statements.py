@@ -20,7 +20,7 @@ from typing import TypeAlias
 Value: TypeAlias = int | str | bytes | bytearray | None
 
 
-def room_for(count: int) -> int:
+def row_capacity(count: int) -> int:
     """The row capacity of the smallest statement for ``count`` rows."""
     return 1 << (count - 1).bit_length()
 
@@ -38,7 +38,7 @@ def insert_columns(
     The ``constants``, which are equal in all rows, are bound once. ``shape`` then lists the values
     of a row: ``?`` for each of those, and ``column1``, ``column2`` and so on for the ``columns``.
     """
-    width, room, first = len(columns), room_for(count), len(constants)
+    width, room, first = len(columns), row_capacity(count), len(constants)
     values: list[Value] = [*constants, *[0] * (width * room), count]
     for index, column in enumerate(columns, first):
         values[index : first + width * count : width] = column

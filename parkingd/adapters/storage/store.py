@@ -41,7 +41,7 @@ from parkingd.adapters.storage.data_dir import (
 )
 from parkingd.adapters.storage.database import Database
 from parkingd.adapters.storage.journal_table import LineQuery, LineSlice
-from parkingd.adapters.storage.pace import HANG_S, DiskPace
+from parkingd.adapters.storage.pace import HANG_S, DiskLatency
 from parkingd.adapters.storage.succession import open_latest, renew
 from parkingd.errors import StorageError
 from parkingd.protocol.effects import Persist, StoredState
@@ -131,7 +131,7 @@ class SqliteStore:
         # Both threads use the following fields, and hold the lock while they report.
         self._reporting = threading.Lock()
         self._failing = False
-        self._pace = DiskPace()
+        self._latency = DiskLatency()
         self._reported_slow_ms = 0
         self._thread = threading.Thread(target=self._write, name="store", daemon=True)
 
@@ -170,11 +170,11 @@ class SqliteStore:
         """
         now_s = time.monotonic()
         with self._reporting:
-            self._pace.look(now_s)
-            if self._pace.waited_s >= HANG_S and not self._failing:
+            self._latency.poll(now_s)
+            if self._latency.waited_s >= HANG_S and not self._failing:
                 self._failing = True
                 self._on_fact(StorageFailed(f"the disk has not answered for {HANG_S:.0f} s"))
-            slow_ms = self._pace.slow_ms(now_s)
+            slow_ms = self._latency.slow_ms(now_s)
             if _latency_class(slow_ms) != _latency_class(self._reported_slow_ms):
                 self._reported_slow_ms = slow_ms
                 self._on_fact(StorageSlow(slow_ms))
@@ -264,7 +264,7 @@ class SqliteStore:
     def _try_commit(self) -> bool:
         """Apply the dequeued batches and commit them, except for an open-ended tail. False on a
         disk error."""
-        self._pace.begin()
+        self._latency.begin()
         try:
             while self._applied < len(self._taken):
                 batch = self._taken[self._applied]
@@ -290,7 +290,7 @@ class SqliteStore:
                     self._on_fact(StorageFailed(str(error)))
             return False
         finally:
-            self._pace.end()
+            self._latency.end()
         return True
 
     def _is_complete(self) -> bool:
@@ -310,17 +310,17 @@ class SqliteStore:
         self._on_fact(Persisted(newest.token, newest.own_seq))
 
     def _report_commit(self) -> None:
-        took_s = self._pace.end()
-        self._pace.committed(took_s)
+        took_s = self._latency.end()
+        self._latency.committed(took_s)
         with self._reporting:
             if self._failing and took_s <= QUICK_S:
                 self._failing = False
                 self._on_fact(StorageRecovered())
-        self._pace.begin()
+        self._latency.begin()
 
     def _test_disk(self) -> None:
         """After a hang, test whether the disk commits in time again."""
-        self._pace.begin()
+        self._latency.begin()
         try:
             self._database.test_write()
             self._database.require_in_place()
@@ -331,7 +331,7 @@ class SqliteStore:
         else:
             self._report_commit()
         finally:
-            self._pace.end()
+            self._latency.end()
 
     def _schedule_cleanup(self) -> None:
         overdue_ms, self._database.overdue_ms = self._database.overdue_ms, None
@@ -341,7 +341,7 @@ class SqliteStore:
             self._jobs.append(_Scrub())
 
     def _run_job(self, job: _Job) -> None:
-        self._pace.begin()
+        self._latency.begin()
         match job:
             case _Backup():
                 self._back_up(job)
@@ -355,7 +355,7 @@ class SqliteStore:
                 self._scrub()
             case _:
                 assert_never(job)
-        self._pace.end()
+        self._latency.end()
 
     def _read(self, query: LineQuery) -> LineSlice | StorageError:
         try:
@@ -381,7 +381,7 @@ class SqliteStore:
         causes a retry."""
         try:
             self._database.begin()
-            self._database.forget_lines(before_ms)
+            self._database.expire_lines(before_ms)
             self._database.commit()
         except _PROGRAMMING_ERRORS:
             raise
@@ -417,7 +417,7 @@ class SqliteStore:
             )
         if self._ended:
             raise StorageError("the daemon stopped before the backup was made")
-        self._pace.begin()
+        self._latency.begin()
 
 
 def _failed_query(what: str, error: Exception) -> StorageError:

@@ -17,7 +17,7 @@ from pathlib import Path
 from typing import Final
 
 from parkingd.adapters.storage.data_dir import DataDir, fsync_directory, new_journal_name
-from parkingd.adapters.storage.database import Contents, Database, is_damage
+from parkingd.adapters.storage.database import Contents, Database, is_corruption
 from parkingd.adapters.storage.journal_table import STORE_JOURNAL
 from parkingd.core.time.ids import ReplicaId, replica_hex
 from parkingd.errors import LocalError, StorageError
@@ -107,7 +107,7 @@ def _load(path: Path) -> tuple[Database, Contents, str | None]:
     except sqlite3.Error as error:
         if database is not None:
             database.close()
-        if not is_damage(error):
+        if not is_corruption(error):
             raise
         aside = _set_aside(path, "corrupt")
         database = Database.open(path)
@@ -119,7 +119,7 @@ def _start(
 ) -> StoredState:
     """Settle the replica id and the incarnation of this start, and commit them."""
     own = contents.own
-    data_dir.refuse_foreign(
+    data_dir.check_identity(
         cluster=own.get("cluster", data_dir.cluster), name=own.get("name", data_dir.name)
     )
     warnings = []

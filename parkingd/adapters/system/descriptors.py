@@ -20,7 +20,7 @@ EXHAUSTED: Final = frozenset((errno.EMFILE, errno.ENFILE))
 """The process, or the whole machine, has no descriptor left."""
 
 
-def take_descriptors() -> None:
+def raise_descriptor_limit() -> None:
     """Raise the soft descriptor limit to `WANTED`, or as far as the system allows."""
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     wanted = WANTED if hard == resource.RLIM_INFINITY else min(hard, WANTED)

@@ -231,7 +231,7 @@ class ControlLock:
             ) from error
         return cls(path, fd)
 
-    def keep_fresh(self) -> None:
+    def refresh(self) -> None:
         """Update the file's modification time, so that cleaners of temporary files leave it alone.
         Recreate the file and its directory if another program has removed them.
 

@@ -21,12 +21,12 @@ class Counters:
     """Outgoing messages that could not be sent, by reason (``full``, ``gone``, ``expired``,
     ``waiting``, ``links``, ``address``)."""
 
-    def heard(self, size: int) -> None:
+    def count_received(self, size: int) -> None:
         """Count a received message of ``size`` bytes."""
         self.messages_in += 1
         self.bytes_in += size
 
-    def told(self, size: int) -> None:
+    def count_sent(self, size: int) -> None:
         """Count a message of ``size`` bytes that was handed to libzmq."""
         self.messages_out += 1
         self.bytes_out += size

@@ -207,11 +207,11 @@ class _Link:
             # handshake it may not know of the connection. Reading EVENTS makes it process them.
             if not integer_option(socket, zmq.EVENTS) & zmq.POLLOUT:
                 self._counters.dropped["full"] += 1
-                self._drain.sent()
+                self._drain.schedule_poll()
                 return False
             socket.send(frame, zmq.NOBLOCK)
-        self._counters.told(len(frame))
-        self._drain.sent()
+        self._counters.count_sent(len(frame))
+        self._drain.schedule_poll()
         return True
 
     def _on_monitor_event(self, code: int, value: int, _: Address | None) -> None:
@@ -233,5 +233,5 @@ class _Link:
             return
         self.last_used_s = self._loop.time()
         frame = frames[0].bytes
-        self._counters.heard(len(frame))
+        self._counters.count_received(len(frame))
         self._deliver(frame)

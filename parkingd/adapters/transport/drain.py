@@ -61,9 +61,9 @@ class Drain:
         self._scheduled = False
         self._fd = integer_option(socket, zmq.FD)
         loop.add_reader(self._fd, self._read)
-        self.sent()
+        self.schedule_poll()
 
-    def sent(self) -> None:
+    def schedule_poll(self) -> None:
         """Call this after every send, connect or bind on the socket, because those calls may
         consume the edge-triggered signal."""
         if not (self._draining or self._scheduled or self.closed):
@@ -99,7 +99,7 @@ class Drain:
                     break
         finally:
             self._draining = False
-        self.sent()
+        self.schedule_poll()
 
     def _poll(self) -> None:
         self._scheduled = False

@@ -90,10 +90,10 @@ class LinkEvent(Enum):
 
     UP = auto()
     DOWN = auto()
-    UNREACHED = auto()
+    CONNECT_FAILED = auto()
     SILENT = auto()
     HUNG_UP = auto()
-    STRANGE = auto()
+    MALFORMED = auto()
     UNAUTHORISED = auto()
 
 
@@ -113,7 +113,7 @@ class Connection:
             self.up, self._connected, self._handshake_ended = False, True, False
             return None
         if code in (zmq.EVENT_CLOSED, zmq.EVENT_CONNECT_RETRIED):
-            return None if self._connected else LinkEvent.UNREACHED
+            return None if self._connected else LinkEvent.CONNECT_FAILED
         if code == zmq.EVENT_DISCONNECTED:
             if not self._connected:
                 return None  # The end of a connection that was abandoned earlier.
@@ -121,7 +121,7 @@ class Connection:
             self.up, self._connected, self._handshake_ended = False, False, False
             if was_up:
                 return LinkEvent.DOWN
-            return None if handshake_ended else LinkEvent.STRANGE
+            return None if handshake_ended else LinkEvent.MALFORMED
         transition = _classify_handshake(code, value)
         self._handshake_ended = True
         self.up = transition is LinkEvent.UP
@@ -152,7 +152,7 @@ def _classify_handshake(code: int, value: int) -> LinkEvent:
         return LinkEvent.UNAUTHORISED
     if code == zmq.EVENT_HANDSHAKE_FAILED_PROTOCOL:
         keys_differ = value == PROTOCOL_ERROR_CRYPTOGRAPHIC
-        return LinkEvent.UNAUTHORISED if keys_differ else LinkEvent.STRANGE
+        return LinkEvent.UNAUTHORISED if keys_differ else LinkEvent.MALFORMED
     assert code == zmq.EVENT_HANDSHAKE_FAILED_NO_DETAIL, f"an event not asked for: {code}"
     return LinkEvent.SILENT if value == errno.EAGAIN else LinkEvent.HUNG_UP
 

@@ -25,10 +25,10 @@ GREETING_BYTES: Final = 64
 MECHANISM_AT: Final = 12
 
 
-class Answer(Enum):
+class ProbeResult(Enum):
     """What a probe found at an address."""
 
-    NOBODY = auto()
+    REFUSED = auto()
     """The connection was refused: no process listens."""
     UNREACHABLE = auto()
     """The connection failed for any other reason."""
@@ -38,37 +38,37 @@ class Answer(Enum):
     """Any other listener: it disconnects, stays silent or speaks another protocol."""
 
 
-async def ask(loop: asyncio.AbstractEventLoop, address: Address) -> Answer:
+async def probe_address(loop: asyncio.AbstractEventLoop, address: Address) -> ProbeResult:
     """Connect and read the peer's greeting. Takes at most two seconds."""
     family = socket.AF_INET6 if ":" in address.host else socket.AF_INET
     try:
         connection = socket.socket(family, socket.SOCK_STREAM)
     except OSError:  # No descriptor is left, or this machine has no IPv6.
-        return Answer.UNREACHABLE
+        return ProbeResult.UNREACHABLE
     with connection:
         connection.setblocking(False)
         try:
             async with asyncio.timeout(TIMEOUT_S):
                 await loop.sock_connect(connection, (address.host, address.port))
         except ConnectionRefusedError:
-            return Answer.NOBODY
+            return ProbeResult.REFUSED
         except OSError:
-            return Answer.UNREACHABLE
+            return ProbeResult.UNREACHABLE
         try:
             async with asyncio.timeout(TIMEOUT_S):
                 return await _read_greeting(loop, connection)
         except OSError:
-            return Answer.OTHER
+            return ProbeResult.OTHER
 
 
-async def _read_greeting(loop: asyncio.AbstractEventLoop, connection: socket.socket) -> Answer:
+async def _read_greeting(loop: asyncio.AbstractEventLoop, connection: socket.socket) -> ProbeResult:
     await loop.sock_sendall(connection, GREETING)
     greeting = b""
     while len(greeting) < GREETING_BYTES:
         more = await loop.sock_recv(connection, GREETING_BYTES - len(greeting))
         if not more:
-            return Answer.OTHER
+            return ProbeResult.OTHER
         greeting += more
     mechanism = greeting[MECHANISM_AT : MECHANISM_AT + len(MECHANISM)]
     is_zmtp = greeting[0] == SIGNATURE[0] and greeting[9] == SIGNATURE[9]
-    return Answer.CURVE if is_zmtp and mechanism == MECHANISM else Answer.OTHER
+    return ProbeResult.CURVE if is_zmtp and mechanism == MECHANISM else ProbeResult.OTHER

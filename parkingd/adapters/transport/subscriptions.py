@@ -83,7 +83,7 @@ class Subscriptions:
 
     def _connect(self, address: Address) -> None:
         self._drain.socket.connect(endpoint_of(address))
-        self._drain.sent()
+        self._drain.schedule_poll()
 
     def _disconnect(self, address: Address) -> None:
         try:
@@ -92,7 +92,7 @@ class Subscriptions:
             # After a protocol error in the handshake, libzmq has already dropped the endpoint.
             if error.errno != errno.ENOENT:
                 raise
-        self._drain.sent()
+        self._drain.schedule_poll()
 
     def _retry(self, address: Address) -> None:
         del self._retries[address]
@@ -106,11 +106,13 @@ class Subscriptions:
         if connection is None:
             return
         match connection.event(code, value):
-            case None | LinkEvent.UP | LinkEvent.UNREACHED:
+            case None | LinkEvent.UP | LinkEvent.CONNECT_FAILED:
                 pass
             case LinkEvent.DOWN:
                 self._on_lost(address)
-            case LinkEvent.SILENT | LinkEvent.HUNG_UP | LinkEvent.STRANGE | LinkEvent.UNAUTHORISED:
+            case (
+                LinkEvent.SILENT | LinkEvent.HUNG_UP | LinkEvent.MALFORMED | LinkEvent.UNAUTHORISED
+            ):
                 self._disconnect(address)
                 self._retries[address] = self._loop.call_later(RETRY_S, self._retry, address)
 
@@ -119,5 +121,5 @@ class Subscriptions:
             self._refuse("multipart", canonical_host(str(frames[-1].get("Peer-Address"))))
             return
         frame = frames[0].bytes
-        self._counters.heard(len(frame))
+        self._counters.count_received(len(frame))
         self._on_frame(frame)

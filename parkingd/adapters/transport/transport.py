@@ -21,7 +21,7 @@ from typing import Final
 
 import zmq
 
-from parkingd.adapters.system.descriptors import take_descriptors
+from parkingd.adapters.system.descriptors import raise_descriptor_limit
 from parkingd.adapters.transport.counters import Counters
 from parkingd.adapters.transport.curve import KeyPair
 from parkingd.adapters.transport.dealers import Dealers
@@ -34,7 +34,7 @@ from parkingd.adapters.transport.monitor import (
     refusal_reason,
 )
 from parkingd.adapters.transport.ports import bind_pair
-from parkingd.adapters.transport.probe import Answer, ask
+from parkingd.adapters.transport.probe import ProbeResult, probe_address
 from parkingd.adapters.transport.sockets import (
     CLOSE_LINGER_MS,
     canonical_address,
@@ -44,7 +44,7 @@ from parkingd.adapters.transport.sockets import (
     new_router,
 )
 from parkingd.adapters.transport.subscriptions import Subscriptions
-from parkingd.adapters.transport.zap import Doorkeeper
+from parkingd.adapters.transport.zap import ZapHandler
 from parkingd.protocol.limits import CHUNK_FRAME_BYTES_MAX
 from parkingd.protocol.wire.messages import Address, Route
 
@@ -87,9 +87,9 @@ class Transport:
         self._bound = False
         self._probes: dict[Address, LinkEvent] = {}
         self._probing: set[asyncio.Task[None]] = set()
-        take_descriptors()
+        raise_descriptor_limit()
         context = self._context = new_context()
-        self._zap_handler = Doorkeeper(loop, context, keys, cluster)
+        self._zap_handler = ZapHandler(loop, context, keys, cluster)
         self._dealers = Dealers(
             loop, context, keys, self.counters, self._refuse, on_message, self._dealer_event
         )
@@ -115,7 +115,7 @@ class Transport:
         assert not self._bound
         ports = bind_pair(self._router.socket, self._pub, host, port)
         self._bound = True
-        self._router.sent()
+        self._router.schedule_poll()
         return ports
 
     def send(self, address: Address, frame: bytes) -> bool:
@@ -128,7 +128,7 @@ class Transport:
             return False
         return self._dealers.send(canonical, frame)
 
-    def answer(self, route: Route, frame: bytes) -> bool:
+    def reply(self, route: Route, frame: bytes) -> bool:
         """Send a reply along the route of a request. False means that the frame was dropped; True,
         that it arrives at most once."""
         assert len(frame) <= CHUNK_FRAME_BYTES_MAX
@@ -136,11 +136,11 @@ class Transport:
             self.counters.dropped["gone"] += 1
             return False
         failure = self._try_reply(route.id, frame)
-        self._router.sent()
+        self._router.schedule_poll()
         if failure is not None:
             self.counters.dropped["full" if failure == zmq.EAGAIN else "gone"] += 1
             return False
-        self.counters.told(len(frame))
+        self.counters.count_sent(len(frame))
         return True
 
     def publish(self, frame: bytes) -> bool:
@@ -151,7 +151,7 @@ class Transport:
             self.counters.dropped["gone"] += 1
             return False
         self._pub.send(frame, zmq.NOBLOCK)
-        self.counters.told(len(frame))
+        self.counters.count_sent(len(frame))
         return True
 
     def subscribe(self, host: str, pub_port: int) -> bool:
@@ -219,7 +219,7 @@ class Transport:
             self._refuse("routing_id", host)
             return
         frame = frames[1].bytes
-        self.counters.heard(len(frame))
+        self.counters.count_received(len(frame))
         assert host is not None, "libzmq names every peer"
         self._on_message(Route(route, host), frame)
 
@@ -243,11 +243,11 @@ class Transport:
             case LinkEvent.DOWN:
                 self._probe(address, event)
                 self._on_link(address, LinkState.DISCONNECTED)
-            case LinkEvent.UNREACHED | LinkEvent.HUNG_UP:
+            case LinkEvent.CONNECT_FAILED | LinkEvent.HUNG_UP:
                 self._probe(address, event)
             case LinkEvent.SILENT:
                 self._on_link(address, LinkState.TIMEOUT)
-            case LinkEvent.STRANGE:
+            case LinkEvent.MALFORMED:
                 self._on_link(address, LinkState.PROTOCOL_VERSION)
             case LinkEvent.UNAUTHORISED:
                 self._on_link(address, LinkState.OTHER_COOKIE)
@@ -273,26 +273,26 @@ class Transport:
             task.result()
 
     async def _run_probe(self, address: Address) -> None:
-        answer = await ask(self._loop, address)
+        result = await probe_address(self._loop, address)
         for pause_s in REPROBE_DELAYS_S:
             # A killed process closes its sockets one by one: its listener may be the last.
-            if answer is Answer.NOBODY or self._probes[address] is not LinkEvent.DOWN:
+            if result is ProbeResult.REFUSED or self._probes[address] is not LinkEvent.DOWN:
                 break
             await asyncio.sleep(pause_s)
-            answer = await ask(self._loop, address)
-        state = _diagnose(self._probes.pop(address), answer)
+            result = await probe_address(self._loop, address)
+        state = _diagnose(self._probes.pop(address), result)
         if state is not None and not self._closed:
             self._on_link(address, state)
 
 
-def _diagnose(cause: LinkEvent, answer: Answer) -> LinkState | None:
+def _diagnose(cause: LinkEvent, result: ProbeResult) -> LinkState | None:
     """The state of a failed link, given the result of probing its address."""
-    if answer is Answer.NOBODY:
+    if result is ProbeResult.REFUSED:
         return LinkState.REFUSED
     if cause is LinkEvent.DOWN:
         return None
-    if answer is Answer.UNREACHABLE:
+    if result is ProbeResult.UNREACHABLE:
         return LinkState.TIMEOUT
-    if cause is LinkEvent.UNREACHED:
+    if cause is LinkEvent.CONNECT_FAILED:
         return LinkState.DISCONNECTED  # No process listened, and now one does: try again.
-    return LinkState.OTHER_COOKIE if answer is Answer.CURVE else LinkState.PROTOCOL_VERSION
+    return LinkState.OTHER_COOKIE if result is ProbeResult.CURVE else LinkState.PROTOCOL_VERSION

@@ -24,7 +24,7 @@ REQUEST_FRAMES_MAX: Final = 7
 """Version, request id, domain, address, routing id, mechanism, and one credential for CURVE."""
 
 
-class Doorkeeper:
+class ZapHandler:
     """Authenticates handshakes in the event loop. While the loop is stalled, no peer connects."""
 
     def __init__(
@@ -49,4 +49,4 @@ class Doorkeeper:
             case _:
                 raise AssertionError("libzmq sent a ZAP request without a request id")
         self._drain.socket.send_multipart([ZAP_VERSION, request, *verdict], zmq.NOBLOCK)
-        self._drain.sent()
+        self._drain.schedule_poll()

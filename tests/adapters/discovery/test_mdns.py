@@ -320,7 +320,7 @@ def test_blocked_multicast_is_reported(monkeypatch: pytest.MonkeyPatch):
 def test_an_address_change_causes_a_new_announcement_and_a_new_query(
     monkeypatch: pytest.MonkeyPatch,
 ):
-    monkeypatch.setattr(mdns, "LOOK_S", 0.05)
+    monkeypatch.setattr(mdns, "CHECK_S", 0.05)
     before, after = OwnNetwork(("127.0.0.1",), ()), OwnNetwork(("127.0.0.2",), ())
     by_a: list[Candidate] = []
     by_b: list[Candidate] = []
@@ -344,7 +344,7 @@ def test_queries_are_repeated_while_a_member_is_missing(
     monkeypatch: pytest.MonkeyPatch, is_missing: bool
 ):
     """Each round starts with an immediate query; its next query follows after a second."""
-    monkeypatch.setattr(mdns, "LOOK_S", 0.02)
+    monkeypatch.setattr(mdns, "CHECK_S", 0.02)
     monkeypatch.setattr(mdns, "MISSING_ROUND_S", 0.1)
     rounds: list[object] = []
     browser = mdns.AsyncServiceBrowser
@@ -369,7 +369,7 @@ def test_queries_are_repeated_while_a_member_is_missing(
 
 
 def test_sockets_that_could_not_be_opened_are_tried_again(monkeypatch: pytest.MonkeyPatch):
-    monkeypatch.setattr(mdns, "LOOK_S", 0.02)
+    monkeypatch.setattr(mdns, "CHECK_S", 0.02)
     monkeypatch.setattr(mdns, "MISSING_ROUND_S", 0.1)
     opened = mdns.AsyncZeroconf
 

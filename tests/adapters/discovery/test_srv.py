@@ -16,8 +16,8 @@ from pathlib import Path
 import pytest
 
 from parkingd.adapters.discovery import resolver, srv
-from parkingd.adapters.discovery.resolver import Answer, Target, Trouble, look_up
-from parkingd.adapters.discovery.srv import SrvSource, about
+from parkingd.adapters.discovery.resolver import Answer, DnsFailure, Target, look_up
+from parkingd.adapters.discovery.srv import SrvSource, jittered
 from parkingd.protocol.facts import Candidate, Finding, LookUp
 from parkingd.protocol.limits import CANDIDATES_MAX
 from parkingd.protocol.wire.messages import Address
@@ -53,7 +53,7 @@ def short_timeouts(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(resolver, "LIFETIME_S", 0.3)
 
 
-def ask(stub: DnsStub) -> Answer | Trouble:
+def ask(stub: DnsStub) -> Answer | DnsFailure:
     return look_up(SERVICE, Address(stub.host, stub.port))
 
 
@@ -64,12 +64,12 @@ def resolved(stub: DnsStub) -> Answer:
 
 
 def found(target: Target) -> set[str]:
-    assert not isinstance(target.found, Trouble), target
+    assert not isinstance(target.found, DnsFailure), target
     return set(target.found)
 
 
-def failure(target: Target) -> Trouble:
-    assert isinstance(target.found, Trouble), target
+def failure(target: Target) -> DnsFailure:
+    assert isinstance(target.found, DnsFailure), target
     return target.found
 
 
@@ -172,7 +172,7 @@ def test_each_kind_of_failed_response_is_reported_with_its_state(
 ) -> None:
     stub.says(SERVICE, "SRV", reply)
     answer = ask(stub)
-    assert isinstance(answer, Trouble), answer
+    assert isinstance(answer, DnsFailure), answer
     assert (answer.question, answer.state) == (SERVICE, state), answer
     assert answer.detail.startswith(f"asked 127.0.0.1:{stub.port}: ")
     assert said in answer.detail
@@ -183,7 +183,7 @@ def test_each_kind_of_failed_response_is_reported_with_its_state(
 def test_an_absent_name_server_is_reported(stub: DnsStub) -> None:
     stub.close()
     answer = ask(stub)
-    assert isinstance(answer, Trouble)
+    assert isinstance(answer, DnsFailure)
     assert answer.state in ("timeout", "unreachable")
 
 
@@ -248,7 +248,7 @@ def test_a_target_of_unprintable_bytes_is_shown_escaped_and_short(stub: DnsStub)
 def test_unanswered_targets_share_one_timeout(
     stub: DnsStub, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(resolver, "ASKING_MAX", 2)
+    monkeypatch.setattr(resolver, "CONCURRENT_TARGETS_MAX", 2)
     monkeypatch.setattr(resolver, "ROUND_S", 0.6)
     stub.knows(SERVICE, "SRV", *(f"0 0 7744 pod-{number}.test." for number in range(40)))
     for number in range(40):
@@ -276,7 +276,7 @@ def test_an_unusable_resolv_conf_is_reported(tmp_path: Path, text: str | None) -
     if text is not None:
         file.write_text(text)
     answer = look_up(SERVICE, None, file)
-    assert isinstance(answer, Trouble)
+    assert isinstance(answer, DnsFailure)
     assert (answer.question, answer.state) == (SERVICE, "no_resolver")
     assert "--dns" in answer.detail
 
@@ -285,10 +285,10 @@ def test_a_binary_resolv_conf_is_reported(tmp_path: Path) -> None:
     file = tmp_path / "resolv.conf"
     file.write_bytes(b"\xff\xfe\x00")
     answer = look_up(SERVICE, None, file)
-    assert isinstance(answer, Trouble)
+    assert isinstance(answer, DnsFailure)
     assert answer.state == "no_resolver"
     folder = look_up(SERVICE, None, tmp_path)
-    assert isinstance(folder, Trouble)
+    assert isinstance(folder, DnsFailure)
     assert folder.state == "no_resolver"
 
 
@@ -306,7 +306,7 @@ def test_resolv_conf_is_reread_for_every_lookup_and_its_servers_are_tried_in_ord
         file = tmp_path / "resolv.conf"
         file.write_text("nameserver 127.77.0.54\n")
         before = look_up(SERVICE, None, file)
-        assert isinstance(before, Trouble)
+        assert isinstance(before, DnsFailure)
         assert before.detail.startswith("asked 127.77.0.54:53: ")
         monkeypatch.undo()  # On a busy machine the working server may need more than 0.1 s.
         # A dead first server must not use up the whole timeout, whatever the file specifies.
@@ -333,7 +333,7 @@ def test_a_short_name_is_looked_up_below_the_search_domains_as_in_a_pod(tmp_path
     )
     with stub:
         absent = look_up(short, None, file)
-        assert isinstance(absent, Trouble)
+        assert isinstance(absent, DnsFailure)
         assert (absent.question, absent.state) == (short, "nxdomain")
         assert absent.detail.endswith(f"no such name as {full}")
         names = [full, "_gossip._tcp.lot.svc.example.test", short]
@@ -352,7 +352,7 @@ def test_a_short_name_is_looked_up_below_the_search_domains_as_in_a_pod(tmp_path
         stub.says(full, "SRV", code("SERVFAIL"))
         stub.asked.clear()
         silent = look_up(short, None, file)
-        assert isinstance(silent, Trouble)
+        assert isinstance(silent, DnsFailure)
         assert (silent.question, silent.state) == (short, "servfail")
         assert {each.name for each in stub.asked} == {full}
 
@@ -370,7 +370,7 @@ def test_setting_the_wall_clock_back_does_not_extend_the_timeout(
 
     monkeypatch.setattr(time, "time", put_back)
     answer = ask(stub)
-    assert isinstance(answer, Trouble)
+    assert isinstance(answer, DnsFailure)
     assert answer.state == "timeout"
 
 
@@ -403,7 +403,7 @@ def test_a_lookup_works_against_a_real_name_server(tmp_path: Path) -> None:
                 assert target.host == f"pod-{number}.lot.test"
                 assert "10.0.0." + str(number + 1) in found(target)
             missing = look_up("_gossip._tcp.pod-0.lot.test", server)
-            assert isinstance(missing, Trouble)
+            assert isinstance(missing, DnsFailure)
             assert missing.state in ("nxdomain", "refused")
         finally:
             process.kill()
@@ -418,7 +418,7 @@ def quick(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(srv, "INTERVAL_S", 0.001)
 
 
-def said(*targets: tuple[str, int, tuple[str, ...] | Trouble]) -> Answer:
+def said(*targets: tuple[str, int, tuple[str, ...] | DnsFailure]) -> Answer:
     return Answer(tuple(Target(*target) for target in targets), len(targets), "10.0.0.53:53")
 
 
@@ -433,12 +433,12 @@ def at(number: int) -> Address:
 class ScriptedLookup:
     """Returns the given results in order, and then repeats the last one."""
 
-    def __init__(self, *answers: Answer | Trouble) -> None:
+    def __init__(self, *answers: Answer | DnsFailure) -> None:
         self.answers = list(answers)
         self.asked = 0
         self.threads: set[int] = set()
 
-    def __call__(self) -> Answer | Trouble:
+    def __call__(self) -> Answer | DnsFailure:
         self.threads.add(threading.get_ident())
         self.asked += 1
         return self.answers[min(self.asked, len(self.answers)) - 1]
@@ -465,11 +465,11 @@ class Recorder:
                 self.failures[finding.question] = finding
 
 
-def source(oracle: Callable[[], Answer | Trouble], *, alone: bool = True) -> SrvSource:
+def source(oracle: Callable[[], Answer | DnsFailure], *, alone: bool = True) -> SrvSource:
     return SrvSource(SERVICE, oracle, lambda: alone)
 
 
-NXDOMAIN = Trouble(SERVICE, "nxdomain", "asked 10.0.0.53:53: there is no such name")
+NXDOMAIN = DnsFailure(SERVICE, "nxdomain", "asked 10.0.0.53:53: there is no such name")
 
 
 def test_every_address_of_every_target_is_proposed_with_its_query(stub: DnsStub) -> None:
@@ -584,15 +584,17 @@ def test_a_large_answer_of_long_names_leaves_the_loop_running(stub: DnsStub) -> 
     "useless",
     [
         NXDOMAIN,
-        Trouble(SERVICE, "empty", ""),
-        Trouble(SERVICE, "timeout", ""),
+        DnsFailure(SERVICE, "empty", ""),
+        DnsFailure(SERVICE, "timeout", ""),
         said(),
-        said(("pod-1.test", 7744, Trouble("pod-1.test", "servfail", ""))),
+        said(("pod-1.test", 7744, DnsFailure("pod-1.test", "servfail", ""))),
         said(pod(1, "0.0.0.0", "224.0.0.1", "255.255.255.255", "::", "ff02::1")),
     ],
 )
 @pytest.mark.usefixtures("quick")
-def test_an_unusable_response_is_reported_and_withdraws_nothing(useless: Answer | Trouble) -> None:
+def test_an_unusable_response_is_reported_and_withdraws_nothing(
+    useless: Answer | DnsFailure,
+) -> None:
     oracle = ScriptedLookup(said(pod(1)), useless)
 
     async def scenario() -> None:
@@ -613,7 +615,7 @@ def test_an_unusable_response_is_reported_and_withdraws_nothing(useless: Answer 
 
 def test_non_unicast_addresses_are_reported_and_only_the_others_are_proposed() -> None:
     lies = pod(2, "0.0.0.0", "239.1.2.3", "255.255.255.255", "::", "ff02::1")
-    unknown = ("pod-3.test", 7744, Trouble("pod-3.test", "nxdomain", "no"))
+    unknown = ("pod-3.test", 7744, DnsFailure("pod-3.test", "nxdomain", "no"))
     oracle = ScriptedLookup(said(pod(1, "10.0.0.1", "0.0.0.0"), lies, unknown))
 
     async def scenario() -> None:
@@ -672,7 +674,7 @@ def test_rotating_addresses_do_not_flap() -> None:
 
 @pytest.mark.usefixtures("quick")
 def test_an_address_is_kept_while_its_target_cannot_be_resolved() -> None:
-    lost = ("pod-1.test", 7744, Trouble("pod-1.test", "timeout", "no answer"))
+    lost = ("pod-1.test", 7744, DnsFailure("pod-1.test", "timeout", "no answer"))
     oracle = ScriptedLookup(said(pod(1), pod(2)), said(lost, pod(2)))
 
     async def scenario() -> None:
@@ -791,7 +793,7 @@ def test_the_source_still_polls_when_other_members_are_alive(
 
 
 def test_the_jitter_is_at_most_a_fifth_of_the_interval() -> None:
-    drawn = {about(10.0) for _ in range(1_000)}
+    drawn = {jittered(10.0) for _ in range(1_000)}
     assert 8.0 <= min(drawn) < 8.5
     assert 11.5 < max(drawn) <= 12.0
 
@@ -860,7 +862,7 @@ def test_an_answer_after_the_stop_or_after_the_loop_has_closed_is_dropped() -> N
 @pytest.mark.usefixtures("quick")
 def test_the_log_has_one_line_for_each_change(caplog: pytest.LogCaptureFixture) -> None:
     caplog.set_level(logging.INFO, "parkingd.discovery.srv")
-    servfail = Trouble(SERVICE, "servfail", "asked 10.0.0.53:53: SERVFAIL")
+    servfail = DnsFailure(SERVICE, "servfail", "asked 10.0.0.53:53: SERVFAIL")
     oracle = ScriptedLookup(
         NXDOMAIN, NXDOMAIN, NXDOMAIN, servfail, said(pod(1)), said(pod(1)), NXDOMAIN
     )

@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 
 from parkingd.adapters.secrets.invitation import MARK, Invitation, read_invitation
-from parkingd.adapters.secrets.keys import DEFAULT_FILE, KEPT_FILE, keep_cookie, load_cookie
+from parkingd.adapters.secrets.keys import DATA_DIR_FILE, DEFAULT_FILE, load_cookie, save_cookie
 from parkingd.errors import ConfigError
 from parkingd.protocol.wire.messages import Address
 
@@ -49,8 +49,8 @@ def test_an_incomplete_token_is_refused(spoilt: str) -> None:
 def keep(cookie: str, home: Path, data: Path | None = None, **given: Any) -> str:
     """The cookie that the node loads after it was invited."""
     places: dict[str, Any] = {"text": None, "file": None, "home": home, "data_dir": data} | given
-    is_late = places.pop("is_late", False)
-    keep_cookie(cookie, is_late=is_late, **places)
+    is_expired = places.pop("is_expired", False)
+    save_cookie(cookie, is_expired=is_expired, **places)
     return load_cookie(**places).text
 
 
@@ -59,7 +59,7 @@ def test_the_invited_cookie_becomes_the_machine_cookie_if_there_is_none(tmp_path
     file = tmp_path / DEFAULT_FILE
     assert file.read_text() == "new\n"
     assert file.stat().st_mode & 0o777 == 0o600
-    assert keep("new", tmp_path, is_late=True) == "new"
+    assert keep("new", tmp_path, is_expired=True) == "new"
 
 
 def test_an_existing_machine_cookie_is_kept_and_the_node_saves_its_own(tmp_path: Path) -> None:
@@ -68,7 +68,7 @@ def test_an_existing_machine_cookie_is_kept_and_the_node_saves_its_own(tmp_path:
     data = tmp_path / "data"
     assert keep("new", tmp_path, data) == "new"
     assert keep("newer", tmp_path, data) == "newer"
-    assert (data / KEPT_FILE).stat().st_mode & 0o777 == 0o600
+    assert (data / DATA_DIR_FILE).stat().st_mode & 0o777 == 0o600
     assert load_cookie(text=None, file=None, home=tmp_path).text == "old"
     with pytest.raises(ConfigError, match="--ephemeral"):
         keep("new", tmp_path)
@@ -76,7 +76,7 @@ def test_an_existing_machine_cookie_is_kept_and_the_node_saves_its_own(tmp_path:
 
 def test_an_expired_invitation_cannot_install_a_new_cookie(tmp_path: Path) -> None:
     with pytest.raises(ConfigError, match="time of this invitation is over"):
-        keep("new", tmp_path, is_late=True)
+        keep("new", tmp_path, is_expired=True)
     assert list(tmp_path.iterdir()) == []
 
 

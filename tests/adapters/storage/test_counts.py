@@ -40,7 +40,7 @@ def commit(database: Database, batch: Persist) -> None:
     database.commit()
     while database.overdue_ms is not None:
         database.begin()
-        database.forget_lines(database.overdue_ms)
+        database.expire_lines(database.overdue_ms)
         database.commit()
 
 

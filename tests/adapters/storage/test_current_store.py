@@ -62,17 +62,17 @@ def play(scene: Callable[[Storing], Awaitable[None]]) -> None:
 @pytest.fixture(autouse=True)
 def long_delay(monkeypatch: pytest.MonkeyPatch) -> None:
     """A delay so long that it cannot elapse by accident on a busy machine."""
-    monkeypatch.setattr(current_store, "PATIENCE_S", 60.0)
+    monkeypatch.setattr(current_store, "BATCH_DELAY_S", 60.0)
 
 
 def test_remote_events_are_delayed_until_the_next_local_event() -> None:
     async def scene(storing: Storing) -> None:
         storing.remote()
         storing.remote()
-        assert storing.store.is_patient
+        assert storing.store.has_delayed_batches
         assert await storing.committed_now() == []
         storing.own()
-        assert not storing.store.is_patient
+        assert not storing.store.has_delayed_batches
         assert await storing.committed_now() == [1, 2, 3]
 
     play(scene)
@@ -81,7 +81,7 @@ def test_remote_events_are_delayed_until_the_next_local_event() -> None:
 def test_remote_events_are_committed_even_without_a_local_event(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(current_store, "PATIENCE_S", 0.01)
+    monkeypatch.setattr(current_store, "BATCH_DELAY_S", 0.01)
 
     async def scene(storing: Storing) -> None:
         storing.remote()
@@ -95,7 +95,7 @@ def test_remote_events_are_committed_even_without_a_local_event(
 def test_events_agreed_by_a_quorum_are_delayed_like_remote_events() -> None:
     async def scene(storing: Storing) -> None:
         storing.remote((*CONTEXT, (META_AGREED, b"")))
-        assert storing.store.is_patient
+        assert storing.store.has_delayed_batches
         storing.store.flush()  # A reply waits for this batch.
         assert await storing.committed_now() == [1]
 

@@ -751,7 +751,7 @@ def test_a_hung_disk_counts_as_failed_until_a_commit_completes_in_time(
 
 
 def test_disk_latency_can_be_read_while_commits_finish() -> None:
-    measured, is_over = pace.DiskPace(), threading.Event()
+    measured, is_over = pace.DiskLatency(), threading.Event()
     for took_s in (2 * pace.SLOW_MS / 1_000, 0.0, 0.0):  # Without a slow commit no mean is taken.
         measured.committed(took_s)
 
@@ -774,7 +774,7 @@ def test_disk_latency_can_be_read_while_commits_finish() -> None:
 def test_a_slow_disk_is_reported_while_it_is_slow(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(pace, "REMEMBERED_S", 0.5)
+    monkeypatch.setattr(pace, "WINDOW_S", 0.5)
     monkeypatch.setattr(pace, "SLOW_MS", 200)
     rest = DiskStall(monkeypatch)
     node = Node(tmp_path / "n")

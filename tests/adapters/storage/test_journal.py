@@ -174,7 +174,7 @@ LATE = line(97, WALL_MS - 2)
 def test_one_commit_deletes_a_bounded_number_of_lines(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(journal_table, "LINES_FORGOTTEN_MAX", 10)
+    monkeypatch.setattr(journal_table, "LINES_EXPIRED_MAX", 10)
     with closing(Database.open(tmp_path / "db")) as database:
         database.begin()
         database.apply(Persist(journal=(*OLD, YOUNG[0], LATE, YOUNG[1]), journal_before=WALL_MS))
@@ -188,7 +188,7 @@ def test_one_commit_deletes_a_bounded_number_of_lines(
 def test_expired_lines_are_deleted_over_several_commits(
     node: Node, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(journal_table, "LINES_FORGOTTEN_MAX", 10)
+    monkeypatch.setattr(journal_table, "LINES_EXPIRED_MAX", 10)
     node.commit(Persist(journal=(*OLD, YOUNG[0], LATE, YOUNG[1]), token=1))
     node.commit(Persist(journal_before=WALL_MS, token=2))
     until(lambda: node.lines() == YOUNG, lambda: f"only the young lines are left: {node.lines()}")

@@ -57,11 +57,11 @@ class Harness:
         """Commit lines and then publish them to the reader, as the daemon does."""
         self.token += 1
         self.store.submit(Persist(journal=lines, token=self.token))
-        self.reader.told(lines)
+        self.reader.publish(lines)
 
     def ask(self, after: int | None, *, limit: int = 1_000, wait_s: int = 0, **asked: Any) -> int:
         handle = next(self.handles)
-        self.reader.ask(handle, ReadJournal(after, limit, wait_s, LineFilter(**asked)))
+        self.reader.serve(handle, ReadJournal(after, limit, wait_s, LineFilter(**asked)))
         return handle
 
     async def answer(self, handle: int) -> dict[str, Any]:
@@ -178,11 +178,11 @@ def test_a_long_poll_that_times_out_reports_how_far_it_scanned() -> None:
 def test_a_reader_that_fell_behind_learns_how_many_lines_it_missed(tmp_path: Path) -> None:
     async def act(harness: Harness) -> None:
         harness.append(*(line(seq) for seq in range(1, 31)))
-        harness.reader.forget(WALL_MS + 11)
+        harness.reader.expire(WALL_MS + 11)
         harness.store.submit(Persist(journal_before=WALL_MS + 11, token=2))
         assert await harness.read(4, limit=2) == ([11, 12], 12, 6)
         assert await harness.read(10, limit=2) == ([11, 12], 12, 0)
-        harness.reader.forget(WALL_MS + 99)
+        harness.reader.expire(WALL_MS + 99)
         harness.store.submit(Persist(journal_before=WALL_MS + 99, token=3))
         assert await harness.read(4) == ([], 30, 26)
         assert await harness.read(30) == ([], 30, 0)
@@ -193,7 +193,7 @@ def test_a_reader_that_fell_behind_learns_how_many_lines_it_missed(tmp_path: Pat
 def test_a_line_keeps_its_published_time_and_carries_the_corrected_time() -> None:
     async def act(harness: Harness) -> None:
         harness.append(line(1), line(2))
-        harness.reader.moved((MovedLines(1, 1, 0, 3_600_000),))
+        harness.reader.correct_times((MovedLines(1, 1, 0, 3_600_000),))
         answer = await harness.answer(harness.ask(0))
         told = [line_document(line(1)), line_document(line(2))]
         assert (answer["items"], answer["moved"]) == (told, [[1, 3_600_000]])
@@ -217,7 +217,7 @@ def test_an_ephemeral_node_misses_the_lines_evicted_from_memory() -> None:
 def test_an_expired_line_is_not_returned_wherever_it_is_in_memory() -> None:
     async def act(harness: Harness) -> None:
         harness.append(line(1), line(2), Occurrence(3, 5, "entered"), line(4))
-        harness.reader.forget(WALL_MS + 2)
+        harness.reader.expire(WALL_MS + 2)
         assert (await harness.read(0))[0] == [2, 4]
 
     in_memory(act)

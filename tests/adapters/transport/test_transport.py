@@ -164,7 +164,7 @@ def test_nothing_is_lost_silently_when_both_sides_send_in_bursts() -> None:
         def answer(link: Address | Route | None, frame: bytes) -> None:
             nonlocal answered
             assert isinstance(link, Route)
-            answered += node.transport.answer(link, frame)
+            answered += node.transport.reply(link, frame)
 
         def answer_soon(link: Address | Route | None, frame: bytes) -> None:
             node.messages.append((link, frame))
@@ -373,7 +373,7 @@ def test_a_reply_on_a_closed_route_is_counted_as_dropped() -> None:
         route = node.messages[0][0]
         assert isinstance(route, Route)
         client.transport.close()
-        await until_async(lambda: not node.transport.answer(route, b"too late"))
+        await until_async(lambda: not node.transport.reply(route, b"too late"))
         assert node.counted("dropped_gone") == 1
 
     play(act)
@@ -416,7 +416,7 @@ def test_queued_replies_are_sent_before_close_returns(monkeypatch: pytest.Monkey
             assert isinstance(route, Route)
             said = [str(number).encode().zfill(5_000) for number in range(100)]
             for frame in said:
-                assert leaver.transport.answer(route, frame)
+                assert leaver.transport.reply(route, frame)
             leaver.transport.close()
             await until_async(lambda: dealer.poll(0))
             heard = []
@@ -439,7 +439,7 @@ def test_close_does_not_wait_for_an_absent_peer() -> None:
         client.transport.close()
         assert not client.transport.send(client.address, b"x")
         assert not client.transport.publish(b"x")
-        assert not client.transport.answer(Route(b"\0abcd", "127.0.0.1"), b"x")
+        assert not client.transport.reply(Route(b"\0abcd", "127.0.0.1"), b"x")
         assert not client.transport.subscribe("127.0.0.1", 20_000)
         client.transport.disconnect(client.address, 20_000)
         client.transport.probe(client.address)

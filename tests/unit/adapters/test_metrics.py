@@ -276,8 +276,8 @@ def test_an_event_lost_with_a_dead_node_does_not_affect_readiness() -> None:
 
 
 def test_network_and_rejection_counters_are_exported_by_reason(ops: OpsOnStage) -> None:
-    ops.network.heard(100)
-    ops.network.told(7)
+    ops.network.count_received(100)
+    ops.network.count_sent(7)
     ops.network.dropped["full"] += 2
     ops.box.node.counters["refused_other_cluster"] = 5
     ops.box.node.counters["refused_name_taken"] = 1

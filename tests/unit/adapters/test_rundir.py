@@ -135,7 +135,7 @@ def test_a_lock_file_that_is_a_link_is_refused(tmp_path: Path) -> None:
 def test_refreshing_a_lock_updates_its_modification_time(tmp_path: Path) -> None:
     lock = ControlLock.acquire(control_socket_path(tmp_path, "default", "gary"))
     os.utime(lock.path, (1, 1))
-    lock.keep_fresh()
+    lock.refresh()
     assert lock.path.stat().st_mtime > 1
     lock.release()
 
@@ -145,7 +145,7 @@ def test_a_lock_file_removed_with_its_directory_is_recreated(tmp_path: Path) -> 
     lock = ControlLock.acquire(socket)
     shutil.rmtree(tmp_path / "run")
     assert find_daemons([tmp_path / "run"], None) == []
-    lock.keep_fresh()
+    lock.refresh()
     assert [daemon.name for daemon in find_daemons([tmp_path / "run"], None)] == ["gary"]
     assert stat.S_IMODE((tmp_path / "run").stat().st_mode) == 0o700
     lock.release()
