@@ -330,7 +330,7 @@ def test_applying_events_in_bulk_yields_the_same_head_as_one_by_one(monkeypatch)
     rows = [ImportRow(n, f"ka-{n}", 1, None, n.to_bytes(16, "big")) for n in range(50)]
     a.ask(ImportRows(tuple(rows)), ImportResult)
     assert b.node.state.inside == 50
-    monkeypatch.setattr("parkingd.protocol.replica.replica.MANY_EVENTS", 1_000)
+    monkeypatch.setattr("parkingd.protocol.replica.replica.FAST_PATH_EVENTS_MIN", 1_000)
     assert (c.node.state.inside, inside(c)) == (0, 50)
     (head,) = {box.node._shared.replica.agreed_head for box in (a, b, c)}
     assert head is not None
