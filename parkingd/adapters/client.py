@@ -144,7 +144,7 @@ class ControlClient:
             raise UsageError("a number is too large", "give a smaller one") from error
         if len(frame) > REQUEST_BYTES_MAX:
             raise UsageError(
-                f"this request has {len(frame)} bytes, {REQUEST_BYTES_MAX} are possible",
+                f"this request has {len(frame)} bytes; the limit is {REQUEST_BYTES_MAX}",
                 "give shorter arguments",
             )
         self._connection.send(frame)
@@ -167,7 +167,7 @@ class ControlClient:
             if (frame := connection.take()) is not None:
                 break
             if self._is_daemon_gone():
-                return Trouble(CODE_DAEMON_STOPPED, f"{self.node} stopped while it was asked")
+                return Trouble(CODE_DAEMON_STOPPED, f"{self.node} stopped during the request")
             if left_s <= 0 or not self.is_wanted():
                 return Trouble(CODE_TIMED_OUT, f"{self.node} did not answer in time")
         try:

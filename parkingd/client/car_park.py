@@ -130,7 +130,7 @@ class Requests:
                 for line, car in enumerate(cars, 1)
             ]
             if not rows:
-                raise UsageError("the list has no car")
+                raise UsageError("the list of cars is empty")
         except UsageError as error:
             raise senseless(error) from None
         found = [self._ask(ImportResult, "import_rows", rows=batch) for batch in in_batches(rows)]
@@ -353,8 +353,8 @@ class Requests:
         wanted = [condition_of(text) for text in conditions]
         if None in wanted:
             wrong = conditions[wanted.index(None)]
-            hint = "there are members=N, gates=N, inside=N, members>=N, synced and ready"
-            raise Refused("usage", f"{wrong!r} is no condition to wait for", hint)
+            hint = "use members=N, gates=N, inside=N, members>=N, synced or ready"
+            raise Refused("usage", f"{wrong!r} is not a valid condition", hint)
         args = {"conditions": wanted}
         return answer_of(Wait, self._connections.ask("wait", args, timeout, self._is_wanted))
 
@@ -453,7 +453,7 @@ def _ms(time: datetime | None) -> int | None:
     try:
         return None if time is None else round(time.timestamp() * 1_000)
     except (ValueError, OverflowError):
-        raise Refused("usage", f"{time} is no possible time") from None
+        raise Refused("usage", f"{time} is not a valid time") from None
 
 
 def _pair(dot: Dot | None) -> list[int] | None:
@@ -469,5 +469,5 @@ def _number(digits: str) -> int:
     try:
         return int(digits, 16)
     except ValueError:
-        reason = f"{digits!r} has no 16 hexadecimal digits"
+        reason = f"{digits!r} is not 16 hexadecimal digits"
         raise Refused("usage", reason, "copy it from an answer") from None

@@ -222,7 +222,7 @@ def error_of(trouble: Trouble, request: bytes | None = None, doubt: str = "") ->
     if doubt and id_ is not None:
         if code not in SAID:
             reason += f"; {doubt}"
-        hint = f'repeat it with request="{id_}": it has one effect, however often it is asked for'
+        hint = f'repeat it with request="{id_}": it takes effect only once'
     else:
         hint = hint or _DEFAULT_HINTS.get(code, "")
     return NoAnswer(code, reason, hint, node, id_)

@@ -79,7 +79,7 @@ class _Reader:
 
     def resume_hint(self, seq: int) -> str:
         """A hint on how to resume at this event."""
-        return f"to go on from here: watch(after={seq - 1})"
+        return f"to resume: watch(after={seq - 1})"
 
 
 def past_events(

@@ -47,7 +47,7 @@ def environment_layer(environ: Mapping[str, str]) -> tuple[dict[str, str], list[
     for variable in sorted(environ):
         text = environ[variable]
         if variable == "PARKINGD_PORT" and text.startswith(("tcp://", "udp://")):
-            warnings.append(f"PARKINGD_PORT={text} comes from Kubernetes, not from you: ignored")
+            warnings.append(f"PARKINGD_PORT={text} was set by Kubernetes and is ignored")
         elif variable in by_variable:
             if text:
                 layer[by_variable[variable]] = text
@@ -56,7 +56,7 @@ def environment_layer(environ: Mapping[str, str]) -> tuple[dict[str, str], list[
             and variable not in known
             and not _SERVICE_LINK.fullmatch(variable)
         ):
-            warnings.append(f"{variable} is no variable of parkingd{suggestion(variable, known)}")
+            warnings.append(f"{variable} is not a parkingd variable{suggestion(variable, known)}")
     return layer, warnings
 
 
@@ -77,7 +77,7 @@ def file_layer(path: str, environ: Mapping[str, str]) -> tuple[dict[str, object]
         if key not in BY_KEY and key != CAMERAS:
             inner = [name for name in value if name in BY_KEY] if isinstance(value, dict) else []
             near = (
-                f" ({inner[0]} stands before every table)"
+                f" ({inner[0]} must come before all tables)"
                 if inner
                 else suggestion(key, (*BY_KEY, CAMERAS))
             )
@@ -108,7 +108,7 @@ def _correction(text: str, error: Exception) -> str:
     if letters & _SMART_QUOTES:
         return f"write plain quotes in line {number}: a word processor has changed them"
     if letters & _INVISIBLE_SPACES:
-        return f"type the spaces of line {number} again: some are no plain spaces"
+        return f"type the spaces of line {number} again: some are not plain spaces"
     return "correct it"
 
 

@@ -182,7 +182,7 @@ def _checked(settings: Settings, host_name: str | None, warnings: tuple[str, ...
     if join is not None and cluster != join.cluster:
         chosen = settings.get("cluster")
         assert chosen is not None
-        raise chosen.invalid(f"is not the one of the invitation, {join.cluster}", "leave it out")
+        raise chosen.invalid(f"is not the invitation's cluster, {join.cluster}", "leave it out")
     ephemeral = settings.switch("ephemeral", False)
     cookie, cookie_file = _cookie(settings)
     thresholds = _thresholds(settings)
@@ -245,7 +245,7 @@ def _etcd(settings: Settings, admission: str) -> tuple[EtcdAddress, ...]:
         given = settings.get(key)
         if given is not None and not any(address.is_tls for address in addresses):
             raise ConfigError(
-                f"{key} (from {given.origin}) does nothing for an address that begins with http://",
+                f"{key} (from {given.origin}) has no effect on an address that begins with http://",
                 "write https:// in --etcd, if etcd has a certificate",
             )
     if addresses and admission != STRONG:
@@ -266,7 +266,7 @@ def _check_dependencies(settings: Settings, *, has_etcd: bool) -> None:
             given = settings.get(key)
             if given is not None and is_missing:
                 raise ConfigError(
-                    f"{key} (from {given.origin}) does nothing without {needed}",
+                    f"{key} (from {given.origin}) has no effect without {needed}",
                     f"give {BY_KEY[needed].flag} too",
                 )
 
@@ -274,12 +274,12 @@ def _check_dependencies(settings: Settings, *, has_etcd: bool) -> None:
 def _unused(settings: Settings, *, has_cameras: bool) -> Iterator[str]:
     """Warnings for settings that are not used because another one is missing."""
     for needed, keys in _UNUSED_WITHOUT.items():
-        why = f"is for {BY_KEY[needed].flag}, which is not given: it is not used"
+        why = f"is ignored because {BY_KEY[needed].flag} is not given"
         for key in keys if settings.get(needed) is None else ():
             if (given := settings.get(key)) is not None:
                 yield f"{key} (from {given.origin}) {why}"
     if has_cameras and settings.get("api") is None:
-        yield "cameras post to --api, which is not given: they are not used"
+        yield "the cameras are ignored because --api is not given"
 
 
 def _api(settings: Settings) -> Address | None:
@@ -287,7 +287,7 @@ def _api(settings: Settings) -> Address | None:
     given = settings.get("api")
     if given is not None and settings.get("api_tokens") is None:
         raise ConfigError(
-            f"api (from {given.origin}) needs a file of tokens",
+            f"api (from {given.origin}) needs a token file",
             "give --api-tokens FILE, with lines such as 'lane TOKEN'",
         )
     return settings.listener("api")
@@ -308,7 +308,7 @@ def _default_name(host_name: str | None) -> str:
     given = socket.gethostname() if host_name is None else host_name
     short = re.sub(r"[^A-Za-z0-9._-]", "-", given.split(".")[0]).lstrip("._-")
     if not valid_name(short[:NAME_LENGTH_MAX]):
-        raise ConfigError(f"the host name {quoted(given)} is no name for a node", "give --name")
+        raise ConfigError(f"the host name {quoted(given)} is not a valid node name", "give --name")
     return short[:NAME_LENGTH_MAX]
 
 
@@ -360,7 +360,7 @@ def _renamed_host(data_dir: Path, name: str) -> tuple[str, ...]:
         return ()
     return (
         f"{name} (the host name) is a new node; this machine has the record of "
-        f"{', '.join(others)} in {data_dir.parent}: give --name to go on with it",
+        f"{', '.join(others)} in {data_dir.parent}: give --name to keep using it",
     )
 
 

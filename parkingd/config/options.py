@@ -29,18 +29,18 @@ class Option:
 
 OPTIONS: Final = (
     Option("name", "--name", "PARKINGD_NAME", "NAME", "Identity",
-           "Name of this node, by which other nodes know it.",
-           "the name that --data-dir has, else the host name"),
+           "Name of this node, unique in its cluster.",
+           "the name stored in --data-dir, else the host name"),
     Option("cluster", "--cluster", "PARKINGD_CLUSTER", "NAME", "Identity",
            "Name of the car park. This node ignores nodes of other clusters.", "default"),
     Option("cookie", "--cookie", "PARKINGD_COOKIE", "TEXT", "Identity",
            "Secret that all nodes of the cluster share. On a command line every user of the "
-           "machine can read it, so better use --cookie-file.", "the cookie file"),
+           "machine can read it, so prefer --cookie-file.", "the cookie file"),
     Option("cookie_file", "--cookie-file", "PARKINGD_COOKIE_FILE", "FILE", "Identity",
-           "File that holds the secret.", "~/.parkingd.cookie, made when missing"),
+           "File that holds the secret.", "~/.parkingd.cookie, created if missing"),
     Option("join", "--join", "PARKINGD_JOIN", "INVITATION", "Identity",
-           "What `parkingd-ctl invite` has printed on another machine, a file that holds it, or - "
-           "to read it from standard input. It brings the cookie, which is kept for later starts, "
+           "The output of `parkingd-ctl invite` on another machine, a file that holds it, or "
+           "- to read it from standard input. It contains the cookie (saved for later starts), "
            "the name of the car park and the addresses.", "none"),
     Option("spaces", "--spaces", "PARKINGD_SPACES", "N", "The car park, when it is founded",
            "Number of spaces.", "100"),
@@ -48,24 +48,24 @@ OPTIONS: Final = (
            "Number of gates.", "4"),
     Option("admission", "--admission", "PARKINGD_ADMISSION", "MODE",
            "The car park, when it is founded",
-           "How cars are admitted. 'local': by what this node has heard. 'strong': when a majority "
-           "has agreed; every node needs this and --etcd at each start.", "local"),
+           "How cars are admitted. 'local': from this node's own state. 'strong': after an etcd "
+           "quorum has agreed; every node needs this and --etcd at each start.", "local"),
     Option("almost_full", "--almost-full", "PARKINGD_ALMOST_FULL", "PERCENT",
            "The car park, when it is founded",
-           "The lot is shown as almost full when so much of it is taken.", "90"),
+           "Occupancy at which the lot is shown as almost full.", "90"),
     Option("almost_full_clear", "--almost-full-clear", "PARKINGD_ALMOST_FULL_CLEAR", "PERCENT",
            "The car park, when it is founded",
-           "The lot is no longer shown as almost full when less than this is taken.",
+           "Occupancy below which the lot is no longer shown as almost full.",
            "2 less than almost full"),
     Option("full", "--full", "PARKINGD_FULL", "PERCENT", "The car park, when it is founded",
-           "The lot is shown as full when so much of it is taken. Cars are admitted as long as "
+           "Occupancy at which the lot is shown as full. Cars are admitted as long as "
            "there is a space.", "100"),
     Option("full_clear", "--full-clear", "PARKINGD_FULL_CLEAR", "PERCENT",
            "The car park, when it is founded",
-           "The lot is no longer shown as full when less than this is taken.", "the same as full"),
+           "Occupancy below which the lot is no longer shown as full.", "the same as full"),
     Option("host", "--host", "PARKINGD_HOST", "ADDR", "Network",
-           "IP address on which this node listens and which it tells to others.",
-           "listen on all interfaces, tell the routable addresses"),
+           "IP address on which this node listens and which it advertises to other nodes.",
+           "listen on all interfaces, advertise the routable addresses"),
     Option("port", "--port", "PARKINGD_PORT", "N", "Network",
            "Port on which this node listens. It uses the next port too. 0 takes any free pair.",
            "the first free pair from 7744"),
@@ -74,8 +74,8 @@ OPTIONS: Final = (
            "separate them by commas.",
            "none"),
     Option("mdns", "--no-mdns", "PARKINGD_MDNS", "", "Network",
-           "Do not announce this node by multicast DNS, and do not look for others with it. "
-           "Set the variable to 0 for that.", "announce and look"),
+           "Do not announce this node by multicast DNS, and do not discover others with it. "
+           "Set the variable to 0 for that.", "announce and discover"),
     Option("srv", "--srv", "PARKINGD_SRV", "NAME", "Network",
            "DNS name whose SRV records list the nodes, such as _gossip._tcp.parking.example.org. "
            "A short one, such as _gossip._tcp.parkingd, is completed with the search domains of "
@@ -83,45 +83,45 @@ OPTIONS: Final = (
     Option("dns", "--dns", "PARKINGD_DNS", "ADDR[:PORT]", "Network",
            "IP address of the name server for --srv; IPv6 in brackets before a port.",
            "the name servers of the system"),
-    Option("etcd", "--etcd", "PARKINGD_ETCD", "URL", "The majority, for --admission strong",
+    Option("etcd", "--etcd", "PARKINGD_ETCD", "URL", "etcd, for --admission strong",
            "Address of etcd, such as http://127.0.0.1:2379. Repeat the flag for several members; "
            "in the variable separate them by commas.", "none"),
     Option("etcd_ca", "--etcd-ca", "PARKINGD_ETCD_CA", "FILE",
-           "The majority, for --admission strong",
-           "Certificates that have signed the certificate of etcd, as a PEM file.",
+           "etcd, for --admission strong",
+           "CA certificates that verify etcd's certificate, as a PEM file.",
            "the certificates that the system trusts"),
     Option("etcd_cert", "--etcd-cert", "PARKINGD_ETCD_CERT", "FILE",
-           "The majority, for --admission strong",
-           "Certificate of this node, if etcd wants to see one, as a PEM file.", "none"),
+           "etcd, for --admission strong",
+           "Client certificate of this node, if etcd requires one, as a PEM file.", "none"),
     Option("etcd_cert_key", "--etcd-cert-key", "PARKINGD_ETCD_CERT_KEY", "FILE",
-           "The majority, for --admission strong",
+           "etcd, for --admission strong",
            "Private key of that certificate, as a PEM file without a password.",
-           "in the file of the certificate"),
+           "in the certificate file"),
     Option("etcd_user", "--etcd-user", "PARKINGD_ETCD_USER", "NAME",
-           "The majority, for --admission strong",
-           "User of etcd. Needs --etcd-password-file.", "none"),
+           "etcd, for --admission strong",
+           "User name for etcd. Needs --etcd-password-file.", "none"),
     Option("etcd_password_file", "--etcd-password-file", "PARKINGD_ETCD_PASSWORD_FILE", "FILE",
-           "The majority, for --admission strong",
+           "etcd, for --admission strong",
            "File that holds the password of that user.", "none"),
     Option("data_dir", "--data-dir", "PARKINGD_DATA_DIR", "DIR", "Files",
-           "Folder of the database.", "$XDG_STATE_HOME/parkingd/<cluster>/<name>"),
+           "Directory of the database.", "$XDG_STATE_HOME/parkingd/<cluster>/<name>"),
     Option("ephemeral", "--ephemeral", "PARKINGD_EPHEMERAL", "", "Files",
            "Keep nothing on disk, for demonstrations. Set the variable to 1 for that.",
            "keep the database"),
     Option("journal_days", "--journal-days", "PARKINGD_JOURNAL_DAYS", "N", "Files",
-           "For how many days the journal is kept. It says which car came and went, where, when "
-           "and why. Plates are personal data, so older events are deleted. How many cars came and "
-           "went is kept for 400 days more.", "30"),
+           "Retention of the journal in days. It records which car came and went, where, when "
+           "and why. Plates are personal data, so older events are deleted. The traffic counts "
+           "are kept for another 400 days.", "30"),
     Option("runtime_dir", "--runtime-dir", "PARKINGD_RUNTIME_DIR", "DIR", "Files",
-           "Folder of the control socket, shared by the daemons of this machine.",
-           "$XDG_RUNTIME_DIR/parkingd, else a private folder in the temporary folder"),
+           "Directory of the control socket, shared by the daemons of this machine.",
+           "$XDG_RUNTIME_DIR/parkingd, else a private temporary directory"),
     Option("log_level", "--log-level", "PARKINGD_LOG_LEVEL", "LEVEL", "Output",
-           "Least level of the messages in the log: debug, info, warning or error.", "info"),
+           "Minimum log level: debug, info, warning or error.", "info"),
     Option("log_format", "--log-format", "PARKINGD_LOG_FORMAT", "FORMAT", "Output",
-           "Form of the log: text or json.", "text on a terminal, else json"),
+           "Log format: text or json.", "text on a terminal, else json"),
     Option("ops", "--ops", "PARKINGD_OPS", "[ADDR:]PORT", "Output",
-           "HTTP port for the page in a browser, health and metrics, on loopback unless an address "
-           "is given. Write an IPv6 address in brackets. Needs the extra [ops].", "off"),
+           "HTTP port for the status page, health checks and metrics, on loopback unless an "
+           "address is given. Write an IPv6 address in brackets. Needs the extra [ops].", "off"),
     Option("api", "--api", "PARKINGD_API", "[ADDR:]PORT", "HTTP API",
            "HTTP port for cameras, barriers and other programs, on loopback unless an address is "
            "given. Needs --api-tokens and the extra [ops].", "off"),
@@ -132,7 +132,7 @@ OPTIONS: Final = (
            "Certificate for HTTPS, as a PEM file.", "none: plain HTTP"),
     Option("api_cert_key", "--api-cert-key", "PARKINGD_API_CERT_KEY", "FILE", "HTTP API",
            "Private key of the certificate, as a PEM file without a password.",
-           "in the file of the certificate"),
+           "in the certificate file"),
 )  # fmt: skip
 
 CAMERAS: Final = "cameras"

@@ -86,7 +86,7 @@ class Settings:
         if value is None:
             return None
         if not isinstance(value.raw, str):
-            raise value.invalid("is not a text", "put it in quotes")
+            raise value.invalid("is not a string", "put it in quotes")
         if not value.raw.strip():
             raise value.invalid("is empty", "give a value or leave it out")
         if "\0" in value.raw or any("\ud800" <= char <= "\udfff" for char in value.raw):
@@ -99,14 +99,14 @@ class Settings:
         if text is None:
             return default
         if not valid_name(text):
-            raise self._values[key].invalid("is not a name", _NAME_RULE)
+            raise self._values[key].invalid("is not a valid name", _NAME_RULE)
         return text
 
     def choice(self, key: str, allowed: tuple[str, ...]) -> str | None:
         """One of the allowed words."""
         text = self.text(key)
         if text is not None and text not in allowed:
-            what = f"is not possible{suggestion(text, allowed)}"
+            what = f"is not valid{suggestion(text, allowed)}"
             raise self._values[key].invalid(what, f"give {' or '.join(allowed)}")
         return text
 
@@ -122,7 +122,7 @@ class Settings:
             case int(number):
                 pass
             case str(text) if value.origin.startswith("file "):
-                raise value.invalid("is a text, not a number", f"{allowed}, without quotes")
+                raise value.invalid("is a string, not a number", f"{allowed}, without quotes")
             case str(text) if re.fullmatch(r"-?[0-9]{1,12}", text.strip()):
                 number = int(text)
             case str(text) if re.fullmatch(r"-?[0-9]+", text.strip()):
@@ -146,7 +146,7 @@ class Settings:
             case str(text) if text.lower() in _FALSE and not self._in_file(key):
                 return False
         allowed = "give true or false" if self._in_file(key) else "give 1 or 0"
-        raise self._values[key].invalid("is neither on nor off", allowed)
+        raise self._values[key].invalid("is not a boolean", allowed)
 
     def path(self, key: str) -> Path | None:
         """An absolute path; a leading ``~/`` expands to the home directory."""
@@ -171,8 +171,8 @@ class Settings:
                 # Read only one line from standard input: a person who pastes it sends no EOF.
                 content = (stream.readline if text == "-" else stream.read)(TEXT_BYTES_MAX)
         except OSError as error:
-            what = f"is no invitation, and no file that can be read: {error.strerror}"
-            hint = "give all that `parkingd-ctl invite` prints"
+            what = f"is neither an invitation nor a readable file: {error.strerror}"
+            hint = "give the complete output of `parkingd-ctl invite`"
             raise self._values[key].invalid(what, hint) from error
         return read_invitation(content.decode(encoding_of(content), errors="replace"))
 
@@ -206,7 +206,7 @@ class Settings:
                 raise value.invalid("is not a list", f'write {key} = ["{example}"]')
         if len(items) > PEERS_MAX:
             raise ConfigError(
-                f"{key} (from {value.origin}) are {len(items)}", f"give at most {PEERS_MAX}"
+                f"{key} (from {value.origin}) has {len(items)} items", f"give at most {PEERS_MAX}"
             )
         return items
 
@@ -220,7 +220,7 @@ class Settings:
             what = f"has more than {DNS_NAME_LENGTH_MAX} characters"
             raise self._values[key].invalid(what, _DNS_NAME_RULE)
         if not _DNS_NAME.fullmatch(name) or is_ip_address(name):
-            raise self._values[key].invalid("is not a name in the DNS", _DNS_NAME_RULE)
+            raise self._values[key].invalid("is not a valid DNS name", _DNS_NAME_RULE)
         return name
 
     def name_server(self, key: str) -> Address | None:
@@ -244,7 +244,7 @@ class Settings:
         host, port = host_and_port(text if ":" in text else f"{LOOPBACK}:{text}")
         if port is None or not (dialable(host) or host in ("0.0.0.0", "::")):
             allowed = "write 9744, 10.0.0.2:9744, 0.0.0.0:9744 or [::]:9744"
-            raise value.invalid("is not a port, nor an IP address with one", allowed)
+            raise value.invalid("is not a port or ADDR:PORT", allowed)
         return Address(host, port)
 
     def _in_file(self, key: str) -> bool:

@@ -44,7 +44,7 @@ class Answers:
         try:
             client = ControlClient.connect(self._control, ANSWER_S)
         except OSError as error:
-            reason = f"the machine has no room for one more connection: {error.strerror}"
+            reason = f"cannot open another connection to the daemon: {error.strerror}"
             return Trouble(ErrorCode.OVERLOADED, reason, "try again in a moment")
         if isinstance(client, Trouble):
             return client
@@ -61,7 +61,7 @@ class Answers:
         if not isinstance(found, Trouble):
             return document(found, (CLOSE,) if verb == "leave" else ())
         if found.code == ErrorCode.REQUEST_REUSED:
-            found = found._replace(hint="make a new Idempotency-Key for each request")
+            found = found._replace(hint="use a new Idempotency-Key for each request")
         return self.refusal(found)
 
     def error(self, why: Trouble) -> Document:
@@ -104,5 +104,5 @@ def _text(found: Mapping[str, object]) -> bytes:
 
 def wrong_role(role: str, roles: tuple[str, ...]) -> Trouble:
     """The error for a token that lacks the required role."""
-    reason = f"a token of the role {role} may not do this"
-    return Trouble("forbidden", reason, f"use a token of the role {' or '.join(roles)}")
+    reason = f"the role {role} is not allowed to do this"
+    return Trouble("forbidden", reason, f"use a token with the role {' or '.join(roles)}")

@@ -119,7 +119,7 @@ def wire_arguments(given: dict[str, object], known: Iterable[Parameter]) -> dict
             raise UsageError(f"{argument.name} is missing", "add it")
     if left:
         names = ", ".join(argument.name for argument in known) or "none"
-        raise UsageError(f"unknown argument {next(iter(left))[:32]!r}", f"the arguments: {names}")
+        raise UsageError(f"unknown argument {next(iter(left))[:32]!r}", f"valid arguments: {names}")
     return found
 
 
@@ -128,7 +128,7 @@ def _text(name: str, value: object) -> object:
     if isinstance(value, int) and not isinstance(value, bool):
         return str(value)
     if not isinstance(value, str):
-        raise UsageError(f"{name} is not a text")
+        raise UsageError(f"{name} is not a string")
     return value
 
 
@@ -145,7 +145,7 @@ def _number(name: str, value: object) -> object:
 def _words(name: str, value: object) -> object:
     found = value.split(",") if isinstance(value, str) else value
     if not isinstance(found, list) or not all(isinstance(each, str) for each in found):
-        raise UsageError(f"{name} is not a list of words")
+        raise UsageError(f"{name} is not a list of strings")
     return found
 
 
@@ -157,14 +157,14 @@ def _timestamp(name: str, value: object) -> object:
             raise UsageError(f"{name} has no time zone", hint)
         return round(at.timestamp() * 1_000)
     except (ValueError, OverflowError):
-        raise UsageError(f"{name} is not a time", hint) from None
+        raise UsageError(f"{name} is not a valid time", hint) from None
 
 
 ROW: Final = (
     _parameter(required("plate", PLATE, "The plate, in any spelling")),
     _parameter(required("gate", GATE, "The number of the gate")),
-    _parameter(Argument("time_ms", TIME, "When the car came")),
-    _parameter(Argument("exit_time_ms", TIME, "When it left; without this time it has not")),
+    _parameter(Argument("time_ms", TIME, "The time of entry")),
+    _parameter(Argument("exit_time_ms", TIME, "The time of exit, if the car has left")),
 )
 
 
@@ -207,5 +207,5 @@ _HEX: Final = frozenset("0123456789abcdef")
 
 def _hex(name: str, digits: str) -> int:
     if len(digits) != 16 or not _HEX.issuperset(digits):
-        raise UsageError(f"{name} has no 16 hexadecimal digits", "copy it from an answer")
+        raise UsageError(f"{name} is not 16 hexadecimal digits", "copy it from an answer")
     return int(digits, 16)

@@ -35,8 +35,8 @@ class CameraEndpoint:
         camera = self._cameras.get(unquote(name))
         if camera is not None:
             return camera
-        hint = f"the configuration has {', '.join(self._cameras) or 'none'}"
-        return Trouble("unknown_path", "no camera has this name", hint)
+        hint = f"configured cameras: {', '.join(self._cameras) or 'none'}"
+        return Trouble("unknown_path", "unknown camera", hint)
 
     def take(self, camera: Camera, request: Request) -> Response:
         """Record each car of a message. Blocks until the node has replied.
@@ -52,7 +52,7 @@ class CameraEndpoint:
             cars = [error]
         found = [self._outcome(each) for each in cars if not isinstance(each, str)]
         if not found:
-            reason = f"the message tells of no car: {cars[0]}"
+            reason = f"the message reports no car: {cars[0]}"
             return self._answers.note("passed_over", reason, camera.answer)
         problem_text = next((problem for _, problem in found if problem), "")
         if problem_text:

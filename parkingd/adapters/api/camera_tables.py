@@ -28,7 +28,7 @@ KEYS: Final = (
 def read_cameras(tables: object, origin: str) -> tuple[Camera, ...]:
     """The configured cameras. ``origin``: the source of the tables. Raises ConfigError."""
     if not isinstance(tables, dict):
-        raise ConfigError(f"cameras (from {origin}) is no table", "write [cameras.NAME]")
+        raise ConfigError(f"cameras (from {origin}) is not a table", "write [cameras.NAME]")
     return tuple(
         _camera(name, table, f"cameras.{name} ({origin})") for name, table in tables.items()
     )
@@ -36,7 +36,7 @@ def read_cameras(tables: object, origin: str) -> tuple[Camera, ...]:
 
 def _camera(name: str, table: object, where: str) -> Camera:
     if not isinstance(table, dict):
-        raise ConfigError(f"{where} is no table", f"write [cameras.{name}]")
+        raise ConfigError(f"{where} is not a table", f"write [cameras.{name}]")
     for key in table:
         if key not in KEYS:
             near = difflib.get_close_matches(key, KEYS, n=1, cutoff=0.7)
@@ -48,19 +48,19 @@ def _camera(name: str, table: object, where: str) -> Camera:
     known = given.format()
     time = given.value("time", str, bool) or ""
     if time is True:
-        time = known.time or given.required("time", None, "name the value that has it")
+        time = known.time or given.required("time", None, "give the path of its field")
     return Camera(
         name=name,
         plate=given.required(
             "plate",
             given.value("plate", str) or known.plate,
-            f"name the value that has it, or a format: {', '.join(FORMATS)}",
+            f"give the path of its field, or a format: {', '.join(FORMATS)}",
         ),
         gate=given.gate(),
         direction=given.required(
             "direction",
             given.value("direction", str),
-            'write direction = "in" or "out", or name the value that has it',
+            'write direction = "in" or "out", or give the path of its field',
         ),
         directions=given.texts("directions", tuple(VERB_OF_DIRECTION)) or {},
         id=given.id() or known.id,
@@ -86,9 +86,9 @@ class _Table:
         value = self._table.get(key)
         if value is None or type(value) in kinds:
             return value
-        names = {str: "a text", int: "a whole number", float: "a number", bool: "true or false"}
+        names = {str: "a string", int: "an integer", float: "a number", bool: "true or false"}
         wanted = " or ".join(names[kind] for kind in kinds)
-        raise ConfigError(f"{self._where}: {key} = {value!r} is not possible", f"give {wanted}")
+        raise ConfigError(f"{self._where}: {key} = {value!r} is not valid", f"give {wanted}")
 
     def required(self, key: str, value: str | None, hint: str) -> str:
         """The value of a required key."""
@@ -98,7 +98,7 @@ class _Table:
 
     def gate(self) -> int | str:
         """The number of the gate, or the path to it."""
-        hint = "write gate = 1, or name the value that has it"
+        hint = "write gate = 1, or give the path of its field"
         gate = self.value("gate", int, str)
         if isinstance(gate, int) and 1 <= gate <= GATES_MAX:
             return gate
@@ -111,8 +111,8 @@ class _Table:
         name = self.value("format", str)
         if name is None or name in FORMATS:
             return FORMATS.get(name, Format())
-        what = f"{self._where}: format {name!r} is not known"
-        raise ConfigError(what, f"give {', '.join(FORMATS)}, or leave it out and name the values")
+        what = f"{self._where}: unknown format {name!r}"
+        raise ConfigError(what, f"give {', '.join(FORMATS)}, or omit it and give the field paths")
 
     def id(self) -> tuple[str, ...]:
         """The paths of the values that together identify a message."""
@@ -121,7 +121,7 @@ class _Table:
         if isinstance(paths, list) and all(isinstance(path, str) for path in paths):
             return tuple(paths)
         raise ConfigError(
-            f"{self._where}: id = {given!r} is not possible", "name a value, or several"
+            f"{self._where}: id = {given!r} is not valid", "give a path or a list of paths"
         )
 
     def texts(self, key: str, allowed: tuple[str, ...] = ()) -> dict[str, str] | None:
@@ -134,4 +134,4 @@ class _Table:
         ):
             return {(name.lower() if allowed else name): str(text) for name, text in given.items()}
         wanted = f" that are {' or '.join(allowed)}" if allowed else ""
-        raise ConfigError(f"{self._where}: {key} is not possible", f"give a table of texts{wanted}")
+        raise ConfigError(f"{self._where}: {key} is not valid", f"give a table of strings{wanted}")

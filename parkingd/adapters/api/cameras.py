@@ -76,7 +76,7 @@ class Camera:
         cars = (car for message in messages for car in _each_car(message, self.plate))
         each_car = list(islice(cars, CARS_MAX + 1))
         if len(each_car) > CARS_MAX:
-            raise UsageError(f"more than {CARS_MAX} cars came at once", f"send {CARS_MAX} at most")
+            raise UsageError(f"more than {CARS_MAX} cars in a request", f"send {CARS_MAX} at most")
         found: list[CarSeen | str | UsageError] = []
         numbers: Counter[object] = Counter()
         for car in each_car:
@@ -127,7 +127,7 @@ class Camera:
             return self.gate
         text = _required(message, "gate", self.gate)
         if not (text.isascii() and text.isdecimal() and len(text) < 6):
-            raise UsageError(f"{self.gate} is no number of a gate")
+            raise UsageError(f"{self.gate} is not a gate number")
         return int(text)
 
     def _direction(self, message: Message) -> str:
@@ -137,8 +137,8 @@ class Camera:
         way = self.directions.get(text, text)
         if way not in VERB_OF_DIRECTION:
             raise UsageError(
-                f"{self.direction} is {_redacted(text)}, and no direction",
-                'say what it means: directions = { approach = "in", leave = "out" }',
+                f"{self.direction} is {_redacted(text)}, which is not a known direction",
+                'map it: directions = { approach = "in", leave = "out" }',
             )
         return way
 
@@ -153,7 +153,7 @@ class Camera:
                 return number / 1_000 if number > 1e11 else number
             return datetime.fromisoformat(text).timestamp()
         except (ValueError, OverflowError):
-            raise UsageError(f"{self.time} is no time") from None
+            raise UsageError(f"{self.time} is not a valid time") from None
 
 
 def _hash(text: str) -> bytes:

@@ -62,7 +62,7 @@ def _json(text: bytes) -> list[Message]:
         raise UsageError("the message is not valid JSON") from None
     messages = found if isinstance(found, list) else [found]
     if not messages or not all(isinstance(message, dict) for message in messages):
-        raise UsageError("the message is no JSON object")
+        raise UsageError("the message is not a JSON object")
     return messages
 
 
@@ -85,7 +85,7 @@ def _inner(fields: Message) -> list[Message]:
 def _multipart(content_type: str, body: bytes) -> list[Message]:
     boundary = _BOUNDARY.search(content_type)
     if boundary is None:
-        raise UsageError("the header Content-Type names no boundary")
+        raise UsageError("the Content-Type header has no boundary")
     parts = body.split(b"--" + boundary[1].strip().encode("latin-1"), PARTS_MAX)
     fields: Message = {}
     for part in parts[1:]:
@@ -100,7 +100,7 @@ def _multipart(content_type: str, body: bytes) -> list[Message]:
         if name is not None and len(text) <= FIELD_BYTES_MAX:
             fields[name[1].decode("utf-8", "replace")] = text.decode("utf-8", "replace")
     if not fields:
-        raise UsageError("no part of the message is JSON, XML or a field of a form")
+        raise UsageError("no part of the message is JSON, XML or a form field")
     return [fields]
 
 
@@ -122,7 +122,7 @@ def _xml(text: bytes) -> Message:
 
 
 def _refuse_doctype(*_: object) -> None:
-    raise UsageError("the message is XML with a DOCTYPE, which is not taken")
+    raise UsageError("the message is XML with a DOCTYPE, which is not allowed")
 
 
 class _Tree:
@@ -136,7 +136,7 @@ class _Tree:
     def begin(self, _name: str, _attributes: dict[str, str]) -> None:
         """Open an element."""
         if len(self.open) > DEPTH_MAX:
-            raise UsageError(f"the message has more than {DEPTH_MAX} elements within each other")
+            raise UsageError(f"the message is nested more than {DEPTH_MAX} elements deep")
         self.open.append({})
         self._texts.append([])
 

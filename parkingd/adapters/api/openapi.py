@@ -98,7 +98,7 @@ def security(roles: tuple[str, ...]) -> list[dict[str, list[str]]]:
 
 def _events_operation() -> dict[str, Any]:
     operation = _operation(EVENTS)
-    about = "The id of the last event that the client has seen: it gets those after it."
+    about = "The id of the last event that the client received. The stream resumes after it."
     operation["parameters"].append(
         {
             "name": "Last-Event-ID",
@@ -118,10 +118,10 @@ def _camera_operation() -> dict[str, Any]:
     forms = ("application/json", "application/xml", "application/x-www-form-urlencoded")
     return {
         "operationId": "camera_message",
-        "summary": "Take what a camera sends in its own format",
-        "description": "The configuration says what the values mean. The answer is that of enter,"
-        " track or exit, or a Note if the message tells of no car. If it tells of several cars,"
-        " `cars` has the answer for each.",
+        "summary": "Accept a camera message in a vendor-specific format",
+        "description": "The configuration maps the fields. The response is that of enter,"
+        " track or exit, or a Note if the message reports no car. If it tells of several cars,"
+        " `cars` has the result for each.",
         "security": [
             *security(CAMERA_ROLES),
             *({"password": [role]} for role in CAMERA_ROLES),
@@ -132,7 +132,7 @@ def _camera_operation() -> dict[str, Any]:
                 "name": "camera",
                 "in": "path",
                 "required": True,
-                "description": "Its name in the configuration",
+                "description": "The camera's name in the configuration",
                 "schema": {"type": "string", "minLength": 1},
             }
         ],
@@ -190,7 +190,7 @@ def _parameters(verb: Verb) -> list[dict[str, Any]]:
 _KEY: Final = {
     "name": "Idempotency-Key",
     "in": "header",
-    "description": "A UUID or 32 hexadecimal digits. Requests under one key have one effect.",
+    "description": "A UUID or 32 hexadecimal digits. Retries with the same key take effect once.",
     "schema": {"type": "string", "pattern": KEY_PATTERN},
 }
 
@@ -200,7 +200,7 @@ def _body(verb: Verb) -> dict[str, Any]:
     fields = {each.name: _field(each) for each in parameters_of(verb)}
     needed = [each.name for each in parameters_of(verb) if each.is_required]
     if verb.names_node:
-        fields["node"] = {"type": "string", "description": "The name of the node that is meant"}
+        fields["node"] = {"type": "string", "description": "The node's name, as confirmation"}
         needed.append("node")
     schema = {
         "type": "object",

@@ -131,11 +131,11 @@ class ApiService:
             return refuse(trouble, (("WWW-Authenticate", "Bearer"),))
         verb = PATHS.get(path)
         if verb is None:
-            return refuse(Trouble("unknown_path", "no such path", f"{PATH} has them all"))
+            return refuse(Trouble("unknown_path", "no such path", f"{PATH} lists all paths"))
         methods = ("POST",) if verb.changes else METHODS
         if request.method not in methods:
             hint = f"send it as {methods[0]}"
-            trouble = Trouble("wrong_method", f"{path} takes no {request.method}", hint)
+            trouble = Trouble("wrong_method", f"{path} does not allow {request.method}", hint)
             return refuse(trouble, (("Allow", ", ".join(methods)),))
         if role not in verb.roles:
             return refuse(wrong_role(role, verb.roles))
@@ -145,12 +145,12 @@ class ApiService:
         """Serve a request that has passed authorization."""
         refuse = self._answers.refusal
         if verb.is_secret and not self._is_private:
-            hint = "give --api-cert, or ask on the machine of the node with --api on loopback"
-            return refuse(Trouble("forbidden", "the answer has a secret, and needs HTTPS", hint))
+            hint = "give --api-cert, or bind --api to loopback and send the request locally"
+            return refuse(Trouble("forbidden", "a secret response requires HTTPS", hint))
         try:
             given = _raw_arguments(verb, query, request.body)
             if verb.names_node and given.pop("node", None) != self._node:
-                raise UsageError(f"this is {self._node}", f'say so: {{"node": "{self._node}"}}')
+                raise UsageError(f"this is {self._node}", f'add {{"node": "{self._node}"}}')
             args = wire_arguments(given, parameters_of(verb))
             if "idempotency-key" in request.headers:
                 args["request"] = _key(verb, request.headers["idempotency-key"])
@@ -169,7 +169,7 @@ class ApiService:
         refuse = self._answers.refusal
         role = self._tokens.role_of_camera(request.headers.get("authorization", ""), query)
         if role is None:
-            hint = "give the token as the password, or as ?token=TOKEN if it is of the role lane"
+            hint = "give the token as the password, or as ?token=TOKEN if it has the role lane"
             trouble = Trouble("unauthorized", "no valid token", hint)
             return refuse(trouble, (("WWW-Authenticate", 'Basic realm="parkingd"'),))
         if role not in CAMERA_ROLES:
@@ -178,7 +178,7 @@ class ApiService:
         if isinstance(camera, Trouble):
             return refuse(camera)
         if request.method != "POST":
-            trouble = Trouble("wrong_method", "a camera posts its messages", "send it as POST")
+            trouble = Trouble("wrong_method", "camera messages must use POST", "send it as POST")
             return refuse(trouble, (("Allow", "POST"),))
         loop = asyncio.get_running_loop()
         return await loop.run_in_executor(self._threads, self._cameras.take, camera, request)
@@ -200,10 +200,10 @@ def _raw_arguments(verb: Verb, query: str, body: bytes) -> dict[str, Any]:
     """The raw arguments of the request. Raises UsageError."""
     if not verb.changes:
         if body:
-            raise UsageError("a GET has no body", "write the arguments into the address")
+            raise UsageError("a GET must not have a body", "put the arguments in the query string")
         return _fields(query)
     if query:
-        raise UsageError("a POST has no arguments in its address", "send them as a JSON object")
+        raise UsageError("a POST must not have a query string", "send a JSON object as the body")
     try:
         found = json.loads(body)
     except (ValueError, RecursionError):
@@ -224,10 +224,10 @@ def _fields(query: str) -> dict[str, Any]:
 def _key(verb: Verb, text: str) -> bytes:
     """The request id. Raises UsageError."""
     if not verb.takes_key:
-        raise UsageError(f"{verb.name} takes no Idempotency-Key", "leave it out")
+        raise UsageError(f"{verb.name} does not accept an Idempotency-Key", "leave it out")
     if re.fullmatch(KEY_PATTERN, text) is None:
         what = "is neither a UUID nor 32 hexadecimal digits" if text else "is empty"
-        raise UsageError(f"Idempotency-Key {what}", "make one for each request")
+        raise UsageError(f"Idempotency-Key {what}", "generate one for each request")
     return bytes.fromhex(text.replace("-", ""))
 
 

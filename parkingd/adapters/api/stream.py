@@ -48,7 +48,7 @@ class EventStream:
         self._first: Page | None = None
         if last_id is not None:
             if re.fullmatch(EVENT_ID_PATTERN, last_id) is None:
-                raise UsageError("Last-Event-ID is no id of this stream", "leave it out")
+                raise UsageError("Last-Event-ID is not a valid event id", "leave it out")
             self._journal, _, after = last_id.partition("-")
             args["after"] = int(after)
 

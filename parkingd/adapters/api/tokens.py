@@ -37,12 +37,12 @@ class Tokens:
         try:
             found = path.stat()
             if not path.is_file() or found.st_size > FILE_BYTES_MAX:
-                raise ConfigError(f"{path} is no file of tokens", HINT)
+                raise ConfigError(f"{path} is not a token file", HINT)
             lines = decoded(path.read_bytes()).splitlines()
         except OSError as error:
-            raise ConfigError(f"cannot read the tokens {path}: {error.strerror}", HINT) from error
+            raise ConfigError(f"cannot read token file {path}: {error.strerror}", HINT) from error
         except UnicodeDecodeError as error:
-            raise ConfigError(f"the tokens {path} are not text", HINT) from error
+            raise ConfigError(f"the token file {path} is not text", HINT) from error
         roles: dict[bytes, str] = {}
         for number, line in enumerate(lines, 1):
             words = line.split()
@@ -50,14 +50,14 @@ class Tokens:
                 continue
             where = f"{path}, line {number}"
             if len(words) != 2 or words[0] not in ROLES:
-                raise ConfigError(f"{where}: not a role and a token", HINT)
+                raise ConfigError(f"{where}: expected a role and a token", HINT)
             if len(words[1]) < TOKEN_LENGTH_MIN or not words[1].isascii():
                 wanted = f"{TOKEN_LENGTH_MIN} or more ASCII characters"
-                raise ConfigError(f"{where}: the token has not {wanted}", NEW_TOKEN)
+                raise ConfigError(f"{where}: the token must have {wanted}", NEW_TOKEN)
             if roles.setdefault(_digest(words[1]), words[0]) != words[0]:
-                raise ConfigError(f"{where}: this token has another role already", HINT)
+                raise ConfigError(f"{where}: this token already has another role", HINT)
         if not roles:
-            raise ConfigError(f"no token is in {path}", HINT)
+            raise ConfigError(f"{path} contains no tokens", HINT)
         is_open = found.st_mode & others_bits(found) and not is_credential(path)
         warning = f"others can read the tokens {path}: chmod 600 {path}"
         return cls(roles, (warning,) if is_open else ())

@@ -10,11 +10,11 @@ from parkingd.protocol.api.arguments import Argument
 
 VERBS: Final = {name: verb for name, verb in commands.VERBS.items() if verb.roles}
 
-_AFTER: Final = "Begin after the line of this number; 0: with the oldest"
+_AFTER: Final = "Start after this sequence number; 0 starts with the oldest event"
 EVENTS: Final = replace(
     VERBS["journal"],
     name="events",
-    about="Follow what happens: server-sent events, each with a line of the journal",
+    about="Stream the journal as server-sent events",
     answer="Event",
     arguments=(Argument("after", commands.LINE_SEQ, _AFTER), *commands.LINE_FILTERS),
 )

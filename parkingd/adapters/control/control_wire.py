@@ -127,7 +127,7 @@ def decode_request_untrusted(frame: bytes) -> Request | BadRequest:
     if type(args) is not dict:
         return BadRequest(id_, "usage", "args is not a map")
     if type(deadline_ms) is not int or not 1 <= deadline_ms <= DEADLINE_MS_MAX:
-        return BadRequest(id_, "usage", f"deadline_ms is not an int of 1 to {DEADLINE_MS_MAX}")
+        return BadRequest(id_, "usage", f"deadline_ms is not an int from 1 to {DEADLINE_MS_MAX}")
     if until_ms is not None and type(until_ms) is not int:
         return BadRequest(id_, "usage", "until_ms is not an int")
     if first_ms is not None and type(first_ms) is not int:

@@ -83,8 +83,8 @@ class DaemonVerbs:
         if not self._search.add_peer(address):
             failure = Failure(
                 ErrorCode.OVERLOADED,
-                f"this node looks at {JOINED_MAX} addresses already",
-                "restart it with those that are needed, each with --peer",
+                f"this node is already trying {JOINED_MAX} addresses",
+                "restart it with one --peer for each address that is needed",
             )
             self._control.reply(handle, failure)
             return
@@ -115,7 +115,7 @@ class DaemonVerbs:
         try:
             size = os.path.getsize(path)
         except OSError as gone:
-            reason = f"the backup {path} has been made and is gone: {gone.strerror}"
+            reason = f"the backup {path} was written but cannot be found: {gone.strerror}"
             self._control.reply(handle, Failure(ErrorCode.STORAGE_FAILED, reason, "make another"))
             return
         self._control.reply_document(handle, "Backup", {"path": path, "bytes": size})

@@ -75,13 +75,14 @@ def timeout_s(given: float | None, environ: Mapping[str, str], default: float = 
             chosen = float(environ["PARKINGD_TIMEOUT"])
         except ValueError as error:
             raise UsageError(
-                "PARKINGD_TIMEOUT is not a number of seconds", "make it one, such as 5, or unset it"
+                "PARKINGD_TIMEOUT is not a number of seconds",
+                "set it to a number such as 5, or unset it",
             ) from error
     if chosen is None:
         return default
     if not 0 < chosen <= TIMEOUT_S_MAX:
         raise UsageError(
-            f"{chosen:.15g} is not a time-out",
+            f"{chosen:.15g} is not a valid timeout",
             f"more than 0 and at most {TIMEOUT_S_MAX:g} seconds",
         )
     return chosen
@@ -104,7 +105,7 @@ def setting_of(
     group whose spaces are set. Raises UsageError for any other setting of a group."""
     if group is not None:
         if what != "spaces":
-            raise UsageError(f"{what} is no setting of a group", "only spaces are")
+            raise UsageError(f"{what} is not a group setting", "a group has only spaces")
         return "set_group_spaces", {"spaces": value, "group": group}
     name = what.replace("-", "_")
     return f"set_{name}", {"percent" if what in THRESHOLDS else name: value}

@@ -36,7 +36,7 @@ def sent_row(
     """A row with an entry time, an exit time or both. Raises UsageError if it has neither."""
     when = since_ms if left_ms is None else left_ms
     if when is None:
-        raise UsageError(f"row {line}: time is missing", "say when the car came or left")
+        raise UsageError(f"row {line}: time is missing", "give the time of entry or exit")
     request = row_request(plate, gate, since_ms, when, has_left=left_ms is not None)
     row = (line, plate, gate, since_ms, request)
     return row if left_ms is None else (*row, left_ms)

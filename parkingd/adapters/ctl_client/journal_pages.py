@@ -177,8 +177,8 @@ class JournalPages:
             if resumed is None or (after and not is_same):
                 self._session.note(
                     "begun_anew",
-                    f"event {after} is not in this journal: it was begun anew",
-                    "going on with its first event",
+                    f"event {after} is not in this journal: it was reset",
+                    "continuing with its first event",
                 )
                 after, seen, wait_s = 0, None, 0
                 continue
@@ -250,7 +250,7 @@ class _Outage:
     def end(self, after: int) -> None:
         """Record that the daemon has replied."""
         if self.is_ongoing:
-            self._session.note("reconnected", "it is back", f"going on with event {after + 1}")
+            self._session.note("reconnected", "it is back", f"continuing with event {after + 1}")
         self.is_ongoing, self._retry_s = False, RETRY_S_MIN
 
 

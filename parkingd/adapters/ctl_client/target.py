@@ -60,7 +60,7 @@ def find_socket(given: Target, environ: Mapping[str, str]) -> Path | Trouble:
     if hidden is not None:
         return Trouble(
             CODE_NOT_PERMITTED,
-            f"{who} of this user runs here, and {hidden} may not be looked into",
+            f"{who} of this user runs here, and {hidden} is not readable",
             "run this as the daemon's user",
         )
     return _no_daemon(who, name, cluster, running, directories)
@@ -75,7 +75,7 @@ def places(runtime_dir: str | None, environ: Mapping[str, str]) -> list[Path]:
 def _control_path(endpoint: str) -> Path:
     if not endpoint.startswith("ipc://") or len(endpoint) == len("ipc://"):
         raise UsageError(
-            f"{endpoint!r} is not the address of a control socket", "it looks like ipc:///run/..."
+            f"{endpoint!r} is not the address of a control socket", "use the form ipc:///run/..."
         )
     return Path(endpoint.removeprefix("ipc://")).absolute()
 

@@ -27,10 +27,10 @@ LOOP_STALL_MS_MAX: Final = 5_000
 
 DEGRADATIONS: Final = {
     "alone": "no other node is alive",
-    "unmet": "no node answers at the addresses that were given",
-    "members_lost": "a member is not heard",
+    "unmet": "no node answers at the configured addresses",
+    "members_lost": "a member is suspect or dead",
     "storage": "the disk is failing",
-    "majority": "no majority answers, so requests about cars are refused, except exits",
+    "majority": "etcd has no quorum, so requests about cars are refused, except exits",
     "gates": "a gate has no owner, or more than one",
 }
 
@@ -53,15 +53,15 @@ def live_checks(daemon: DaemonView) -> list[Check]:
 def ready_checks(daemon: DaemonView, status: Status) -> list[Check]:
     """The readiness checks. Apart from "met", they all pass if and only if ``status.ready``."""
     checks = [
-        Check("discovery", "" if daemon.is_discovered else "the first look around has not ended"),
+        Check("discovery", "" if daemon.is_discovered else "the first round has not finished"),
         Check("lot", "" if status.lot is not None else "it has neither joined nor founded a lot"),
         Check("staying", "it is leaving" if daemon.node.is_leaving else ""),
     ]
     has_passed = not any(check.problem for check in checks)
     is_behind = not status.ready and (has_passed or not status.synced)
-    behind = "it has not yet got all that the others have"
+    behind = "it has not caught up with the other nodes"
     is_unmet = daemon.node.awaits_first_contact
-    unmet = "no other node was ever met: `parkingd-ctl discover` shows what was tried"
+    unmet = "no other node was ever reached: `parkingd-ctl discover` shows what was tried"
     return [
         *checks,
         Check("synced", behind if is_behind else ""),

@@ -283,7 +283,7 @@ class HttpServer:
             allow = (("Allow", ", ".join(METHODS)), CLOSE)
             return _refusal(HTTPStatus.METHOD_NOT_ALLOWED, "only GET and HEAD", allow)
         if request.has_body:
-            return _refusal(HTTPStatus.BAD_REQUEST, "no request here has a body", (CLOSE,))
+            return _refusal(HTTPStatus.BAD_REQUEST, "request bodies are not accepted", (CLOSE,))
         return await self._answer(request)
 
 
@@ -321,7 +321,7 @@ async def _next_request(
     except TimeoutError:
         if not has_begun:
             return None
-        late = f"a request has {HEAD_S:g} s to arrive"
+        late = f"the request did not arrive within {HEAD_S:g} s"
         raise h11.RemoteProtocolError(late, HTTPStatus.REQUEST_TIMEOUT) from None
     if not isinstance(event, h11.Request):
         return None
@@ -358,10 +358,10 @@ async def _with_body(
                     if body_limit.is_kept:
                         body += event.data
                 if size > body_limit.bytes_max:
-                    large = f"a body has {body_limit.bytes_max} bytes at most"
+                    large = f"the body exceeds {body_limit.bytes_max} bytes"
                     raise h11.RemoteProtocolError(large, HTTPStatus.REQUEST_ENTITY_TOO_LARGE)
     except TimeoutError:
-        late = f"a body has {body_limit.seconds:g} s to arrive"
+        late = f"the body did not arrive within {body_limit.seconds:g} s"
         raise h11.RemoteProtocolError(late, HTTPStatus.REQUEST_TIMEOUT) from None
     return replace(request, body=bytes(body))
 

@@ -36,24 +36,24 @@ PREFIX: Final = "parkingd_"
 LOT_STATES: Final = ("open", "almost_full", "full", "closed")
 
 _COUNTERS: Final = {
-    "pauses": "Times that this process stood still for over half a second.",
-    "suspicions_refuted": "Suspicions of this node that it answered.",
-    "gap_requests": "Requests for events that were missed.",
-    "events_received": "Events taken over from other nodes.",
-    "snapshots_sent": "Whole records handed to nodes that were far behind.",
-    "snapshots_joined": "Whole records taken over.",
-    "divergences": "Times that a member had seen the same events and held something else.",
+    "pauses": "Pauses of this process longer than half a second.",
+    "suspicions_refuted": "Suspicions about this node that it refuted.",
+    "gap_requests": "Requests for missing events.",
+    "events_received": "Events received from other nodes.",
+    "snapshots_sent": "Snapshots sent to nodes that were far behind.",
+    "snapshots_joined": "Snapshots received and merged.",
+    "divergences": "Times that a member had the same events but a different state.",
     "gates_contested": "Times that a gate was seen with two owners.",
-    "gates_claimed": "Gates that this node took.",
+    "gates_claimed": "Gates that this node claimed.",
     "gates_released": "Gates that this node handed over.",
-    "from_strangers": "Messages of nodes that are no members.",
+    "from_strangers": "Messages from nodes that are not members.",
 }
 """The node's own counters that become metrics of the same name."""
 
 _QUORUM_COUNTERS: Final = {
-    "questions": "Questions to the majority.",
-    "unanswered": "Questions that no majority has answered in time.",
-    "news": "Answers that brought what other nodes had recorded first.",
+    "questions": "Requests to etcd.",
+    "unanswered": "Requests to etcd that failed or timed out.",
+    "news": "Responses from etcd with events that other nodes had committed first.",
 }
 
 _SYNC_RESULTS: Final = {"pulls_answered": "served", "pulls_unanswered": "unanswered"}
@@ -143,11 +143,11 @@ def _process(scrape: MetricsInput) -> Iterator[Metric]:
         scrape.status.cluster,
         scrape.name,
     )
-    yield _gauges("build_info", "Always 1: what runs here, and as whom.", labels, [(row, 1)])
+    yield _gauges("build_info", "Always 1; labelled with versions and names.", labels, [(row, 1)])
     started_s = scrape.daemon.started_s
-    yield _gauge("start_time_seconds", "When the daemon started, since 1970.", started_s)
+    yield _gauge("start_time_seconds", "Unix time at which the daemon started.", started_s)
     yield _histogram(
-        "event_loop_lag_seconds", "How late the timer of the loop fired.", scrape.tally.lag
+        "event_loop_lag_seconds", "How late the event loop's timer fired.", scrape.tally.lag
     )
     yield from ProcessCollector(registry=None).collect()
 
@@ -155,11 +155,11 @@ def _process(scrape: MetricsInput) -> Iterator[Metric]:
 def _health(scrape: MetricsInput) -> Iterator[Metric]:
     status = scrape.status
     is_ready = not any(check.problem for check in ready_checks(scrape.daemon, status))
-    yield _gauge("ready", "1 if /readyz says so.", is_ready)
-    yield _gauge("synced", "1 if nothing is known to be missing here.", status.synced)
+    yield _gauge("ready", "1 if /readyz reports ready.", is_ready)
+    yield _gauge("synced", "1 if no event is known to be missing here.", status.synced)
     holding = degradations(status)
     rows = [((reason,), float(reason in holding)) for reason in DEGRADATIONS]
-    yield _gauges("degraded", "1 if this is amiss; a degraded node serves.", ("reason",), rows)
+    yield _gauges("degraded", "1 if the reason applies; the node still serves.", ("reason",), rows)
     yield _gauge("warnings", "Warnings that the status shows.", len(status.warnings))
     yield _count(
         "storage_failures", "Times that the disk began to fail.", scrape.tally.storage_failures
@@ -173,18 +173,18 @@ def _members(scrape: MetricsInput) -> Iterator[Metric]:
     by_state = dict(scrape.status.members)
     rows: Rows = [((state.value,), by_state.get(state.value, 0)) for state in MemberState]
     yield _gauges(
-        "cluster_members", "Members by state, this node among the living.", ("state",), rows
+        "cluster_members", "Members by state; this node counts as alive.", ("state",), rows
     )
     peers = [row for row in scrape.members[1:] if row.state != MemberState.LEFT.value]
     yield _gauges(
         "peer_last_heard_seconds",
-        "Since something of this member arrived.",
+        "Time since the last message from this member.",
         ("peer",),
         [((peer.name,), peer.last_heard_s) for peer in peers],
     )
     yield _gauges(
         "peer_rtt_seconds",
-        "How long the last exchange with this member took.",
+        "Round-trip time of the last exchange with this member.",
         ("peer",),
         [((peer.name,), peer.rtt_ms / 1000) for peer in peers if peer.rtt_ms is not None],
     )
@@ -197,15 +197,15 @@ def _members(scrape: MetricsInput) -> Iterator[Metric]:
     counts = scrape.tally.transitions
     yield _counts(
         "member_transitions",
-        "Changes of members, by the state they came to.",
+        "State transitions of members, by new state.",
         ("to",),
         [((state.value,), counts[state.value]) for state in MemberState],
     )
-    yield _count("member_flaps", "Members that came back from the dead.", scrape.tally.flaps)
+    yield _count("member_flaps", "Transitions of members from dead to alive.", scrape.tally.flaps)
     taken = scrape.status.counters
     yield _count(
         "name_conflicts",
-        "Nodes that came under a name that somebody has.",
+        "Nodes rejected because their name is in use.",
         dict(taken).get("refused_name_taken", 0),
     )
 
@@ -214,7 +214,7 @@ def _discovery(scrape: MetricsInput) -> Iterator[Metric]:
     counts = Counter((row.source.split(" ")[0], row.state) for row in scrape.candidates)
     yield _gauges(
         "discovery_candidates",
-        "Addresses that discovery proposed, by source and what became of them.",
+        "Addresses that discovery proposed, by source and state.",
         ("source", "state"),
         sorted(counts.items()),
     )
@@ -224,27 +224,27 @@ def _traffic(scrape: MetricsInput) -> Iterator[Metric]:
     network, tallied = scrape.daemon.network, scrape.tally
     yield _counts(
         "messages_received",
-        "Valid messages of other nodes, by kind.",
+        "Valid messages from other nodes, by type.",
         ("type",),
         _by_word(tallied.received),
     )
     yield _counts(
         "messages_sent",
-        "Messages to other nodes, by kind; a published one counts once.",
+        "Messages to other nodes, by type; a published one counts once.",
         ("type",),
         _by_word(tallied.sent),
     )
-    yield _count("network_received_bytes", "Before encryption.", network.bytes_in)
-    yield _count("network_sent_bytes", "Before encryption.", network.bytes_out)
+    yield _count("network_received_bytes", "Bytes received, as plaintext.", network.bytes_in)
+    yield _count("network_sent_bytes", "Bytes sent, as plaintext.", network.bytes_out)
     yield _counts(
         "messages_dropped",
-        "Own messages that could not be sent, by reason.",
+        "Outgoing messages that could not be sent, by reason.",
         ("reason",),
         _by_word(network.dropped),
     )
     yield _counts(
         "messages_refused",
-        "What was turned away, by reason: strangers and malformed messages.",
+        "Rejected messages, by reason: unknown senders and malformed input.",
         ("reason",),
         _by_word(_stripped(dict(scrape.status.counters), "refused_")),
     )
@@ -256,12 +256,12 @@ def _replication(scrape: MetricsInput) -> Iterator[Metric]:
         yield _count(key, text, counters.get(key, 0))
     yield _counts(
         "sync_rounds",
-        "Exchanges: those of others that were served, and own ones without an answer.",
+        "Anti-entropy rounds: served for other nodes, or started here and unanswered.",
         ("result",),
         [((result,), counters.get(key, 0)) for key, result in _SYNC_RESULTS.items()],
     )
-    yield _gauge("exit_marks", "Exits kept until every member has seen them.", scrape.exit_marks)
-    yield _gauge("unsaved_events", "Own events that are not on the disk yet.", scrape.log_unsaved)
+    yield _gauge("exit_marks", "Tombstones that await garbage collection.", scrape.exit_marks)
+    yield _gauge("unsaved_events", "Local events that are not durable yet.", scrape.log_unsaved)
 
 
 def _quorum(scrape: MetricsInput) -> Iterator[Metric]:
@@ -269,13 +269,13 @@ def _quorum(scrape: MetricsInput) -> Iterator[Metric]:
     majority, counters = scrape.status.majority, dict(scrape.status.counters)
     if majority is None:
         return
-    yield _gauge("majority_heard", "1 if a majority answers this node.", majority.heard)
+    yield _gauge("majority_heard", "1 if this node reaches an etcd quorum.", majority.heard)
     if majority.round_ms is not None:
         round_s = majority.round_ms / 1_000
-        yield _gauge("majority_round_seconds", "How long its last answer took.", round_s)
+        yield _gauge("majority_round_seconds", "Latency of the last etcd round.", round_s)
     yield _gauge("majority_events_behind", "Agreed events that are missing here.", majority.behind)
     waiting = majority.exits_waiting
-    yield _gauge("exits_waiting", "Exits to be recorded when a majority answers.", waiting)
+    yield _gauge("exits_waiting", "Exits queued until an etcd quorum is reachable.", waiting)
     for key, text in _QUORUM_COUNTERS.items():
         yield _count(f"majority_{key}", text, counters.get(f"engine_{key}", 0))
 
@@ -289,23 +289,23 @@ def _lot(scrape: MetricsInput) -> Iterator[Metric]:
         return
     yield _gauge("lot_spaces", "Spaces of the lot.", lot.spaces)
     yield _gauge("lot_vehicles", "Cars inside.", lot.inside)
-    yield _gauge("lot_overbooked", "Cars inside beyond the spaces.", lot.overbooked)
+    yield _gauge("lot_overbooked", "Cars inside in excess of the spaces.", lot.overbooked)
     yield _gauges(
         "lot_kept_spaces",
-        "Free spaces that this node keeps for a member that it cannot hear.",
+        "Free spaces that this node reserves for an unreachable member.",
         ("member",),
         [((name,), float(spaces)) for name, spaces in lot.kept],
     )
     groups = [((row.group,), row) for row in lot.groups]
     yield _gauges(
         "group_spaces",
-        "Spaces that are kept for a group of known plates.",
+        "Spaces reserved for a group of known plates.",
         ("group",),
         [(labels, float(row.spaces)) for labels, row in groups],
     )
     yield _gauges(
         "group_vehicles",
-        "Cars inside of a group that has spaces of its own.",
+        "Cars inside that belong to a group with reserved spaces.",
         ("group",),
         [(labels, float(row.inside)) for labels, row in groups],
     )
@@ -340,7 +340,7 @@ def _cars(scrape: MetricsInput) -> Iterator[Metric]:
     )
     yield _counts(
         "admissions",
-        "Decisions that clients of this node were told, by gate.",
+        "Admission decisions returned to this node's clients, by gate.",
         ("gate", "decision", "reason"),
         [
             ((str(gate), decision, reason), count)
@@ -348,7 +348,7 @@ def _cars(scrape: MetricsInput) -> Iterator[Metric]:
         ],
     )
     yield _count("imported", "Cars recorded here by import.", tallied.imported)
-    yield _histogram("stay_seconds", "How long cars stayed that left here.", tallied.stays)
+    yield _histogram("stay_seconds", "Length of stay of exits recorded here.", tallied.stays)
 
 
 def _requests(scrape: MetricsInput) -> Iterator[Metric]:
@@ -356,7 +356,7 @@ def _requests(scrape: MetricsInput) -> Iterator[Metric]:
     yield _count("control_requests", "Requests on the control socket.", control.get("requests", 0))
     yield _counts(
         "request_failures",
-        "Requests that were not carried out, by code.",
+        "Failed requests, by error code.",
         ("code",),
         _by_word(scrape.tally.failures),
     )

@@ -181,7 +181,7 @@ def test_a_reset_journal_is_read_from_its_beginning(ctl: Ctl, daemon: JournalDae
     daemon.events += [event(1), event(2)]
     run = ctl("watch", "--from", "500", "--count", "2", "--json")
     assert run.seqs == [1, 2]
-    assert "begun anew" in run.err
+    assert "it was reset" in run.err
 
 
 @pytest.mark.parametrize(

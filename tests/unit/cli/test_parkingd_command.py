@@ -144,8 +144,8 @@ def test_with_the_debug_level_a_bug_shows_its_traceback(
         (["--spaces", "many"], "from --spaces"),
         (["--spaces", "-5"], "from 1 to"),
         (["--name", ""], "is empty"),
-        (["--ops", "localhost:9744"], "is not a port, nor an IP address with one"),
-        (["--srv", "_gossip._tcp.a b"], "is not a name in the DNS"),
+        (["--ops", "localhost:9744"], "is not a port or ADDR:PORT"),
+        (["--srv", "_gossip._tcp.a b"], "is not a valid DNS name"),
         (["--srv", "lot.test", "--dns", "ns.lot.test"], "is not the address of a name server"),
         (["--admission", "strong"], "needs etcd"),
         (["--config", "/does/not/exist"], "No such file"),
@@ -227,7 +227,7 @@ def test_check_config_validates_the_tokens_and_the_certificate_of_the_api(
     tokens = tmp_path / "tokens"
     check = ["--check-config", "--api", "9745", "--api-tokens", str(tokens)]
     assert main(check) == 2
-    assert "cannot read the tokens" in capsys.readouterr().err
+    assert "cannot read token file" in capsys.readouterr().err
     tokens.write_text("lane 0123456789abcdef\n")
     tokens.chmod(0o644)
     assert main(check) == 0
@@ -289,7 +289,7 @@ def test_print_config_output_reads_back_to_the_same_configuration(tmp_path: Path
     for option in OPTIONS:
         assert getattr(first, option.key) == getattr(second, option.key)
     assert first.cameras == second.cameras != ()
-    assert "cameras post to --api, which is not given: they are not used" in first.warnings
+    assert "the cameras are ignored because --api is not given" in first.warnings
 
 
 def test_print_config_names_origins_and_masks_the_cookie(capsys: pytest.CaptureFixture[str]):
