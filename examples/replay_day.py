@@ -210,7 +210,7 @@ class Replay:
         row = hour_row(hour, self._nodes.lot(hour.operator, timeout_s))
         self.rows.append(row)
         self._output(table_line(row))
-        if len(self._nodes.living) < len(NAMES):
+        if len(self._nodes.running) < len(NAMES):
             return  # Events that only the dead node stored are missing until it is back.
         if abs(row.difference) > self._tolerance(is_last=is_last):
             raise Unexpected(
@@ -257,8 +257,8 @@ def replay(day: str, seed: int, output: Output, cameras: Cameras | None = None) 
             nodes.start(*NAMES)
             if not cameras.are_perfect:
                 # The day lasts only seconds, so a car may return within the default 10 s.
-                nodes.ask(NAMES[0], "set_reread_seconds", {"reread_seconds": 1})
-                nodes.ask(NAMES[0], "set_count", {"count": "likely"})
+                nodes.call(NAMES[0], "set_reread_seconds", {"reread_seconds": 1})
+                nodes.call(NAMES[0], "set_count", {"count": "likely"})
             began_s = time.monotonic()
             run = Replay(park, hours, nodes, output, cameras)
             run.run()

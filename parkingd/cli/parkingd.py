@@ -132,10 +132,10 @@ def _run(config: Config) -> int:
 
     # Imported after validation: these modules load the sockets and the database.
     from parkingd.cli.text.banner import print_banner, print_found
-    from parkingd.cli.text.car_lines import is_wanted, show_cars
+    from parkingd.cli.text.car_lines import is_terminal_log, show_cars
     from parkingd.daemon import run_daemon
 
-    show = show_cars if is_wanted(config.log_format) else None
+    show = show_cars if is_terminal_log(config.log_format) else None
     return run_daemon(config, print_banner, print_found, show)
 
 
@@ -228,7 +228,7 @@ def _parse(arguments: Sequence[str]) -> argparse.Namespace:
     parser = daemon_parser()
     given, unknown = parser.parse_known_args(arguments)
     if unknown:
-        parser.misspelt(unknown[0])
+        parser.reject_unknown(unknown[0])
     return given
 
 

@@ -8,7 +8,7 @@ from collections.abc import Iterable, Iterator
 from pathlib import Path
 
 from parkingd import __version__
-from parkingd.cli.grammar.commands import COMMANDS, REPEATING, overview_page, parser_of
+from parkingd.cli.grammar.commands import COMMANDS, RETRY_NOTES, overview_page, parser_of
 from parkingd.cli.grammar.flags import GLOBAL_FLAGS
 from parkingd.cli.parkingd import help_page
 from parkingd.cli.text.flag_parser import Example, HelpPage, Section
@@ -51,7 +51,7 @@ def parkingd_ctl_1() -> str:
         [
             *_section("Description", _paragraphs(_SUMMARY)),
             *_section(COMMANDS_TITLE, _commands()),
-            *_section("Repeating a request", _paragraphs(REPEATING)),
+            *_section("Repeating a request", _paragraphs(RETRY_NOTES)),
             *_flags(page),
             *_section("Environment", _listed(CTL_VARIABLES)),
             *_section("See also", [".BR parkingd (1)"]),

@@ -151,7 +151,7 @@ class FakeNodes(LaneComputers):
     def kill(self, name: str) -> None:
         self.incidents.append(("killed", name))
 
-    def start_alone(self, *names: str) -> None:
+    def start_unsynced(self, *names: str) -> None:
         self.incidents += [("started", name) for name in names]
 
     def root(self) -> str:
@@ -228,7 +228,7 @@ def test_the_demo_uses_the_cars_of_the_day(day: str) -> None:
         (["--speed", "0"], "--speed 0 is out of range"),
         (["--kill-every", "nan"], "--kill-every nan is out of range"),
         (["--seconds", "5", "--minutes", "1"], "mutually exclusive"),
-        (["--day", "sunday"], "--day is trier, oldenburg or ulm"),
+        (["--day", "sunday"], "--day must be trier, oldenburg or ulm"),
     ],
 )
 def test_invalid_arguments_are_rejected_before_anything_starts(

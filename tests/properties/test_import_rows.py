@@ -15,7 +15,7 @@ from parkingd.adapters.ctl_client.import_rows import (
     in_batches,
 )
 from parkingd.cli.lists import text_source
-from parkingd.cli.lists.car_list import CarList, Choices, Row
+from parkingd.cli.lists.car_list import CarList, ListOptions, Row
 from parkingd.cli.lists.records import BadRow
 from parkingd.cli.lists.separated import SeparatedText
 from parkingd.protocol.limits import IMPORT_ROWS_MAX
@@ -40,8 +40,8 @@ ODD_LINES = (
 
 
 def read(text):
-    cars = CarList(io.BytesIO(text.encode()), lambda: {"Nord": 4}, Choices())
-    return cars.understood, list(cars.rows()), cars.warnings()
+    cars = CarList(io.BytesIO(text.encode()), lambda: {"Nord": 4}, ListOptions())
+    return cars.detected, list(cars.rows()), cars.warnings()
 
 
 def table(header, odd):

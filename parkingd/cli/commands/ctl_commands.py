@@ -55,12 +55,12 @@ def run(command: str, session: Session) -> int:
         name: session.plate if name == "plate" else getattr(session.args, name)
         for name in described.sends
     }
-    send = session.change if described.changes else session.ask
-    return session.tell(send(described.verb, args))
+    send = session.change if described.changes else session.call
+    return session.emit(send(described.verb, args))
 
 
 def _track(session: Session) -> int:
-    return session.tell(session.change("track", _reading(session)))
+    return session.emit(session.change("track", _reading(session)))
 
 
 def _reading(session: Session) -> dict[str, Any]:
@@ -77,7 +77,7 @@ def _enter(session: Session) -> int:
     if session.args.seen is not None:
         args["seen"] = parse_fence(session.args.seen)
     answer = session.change("enter", args)
-    status = session.tell(answer)
+    status = session.emit(answer)
     if isinstance(answer, Trouble):
         return status
     may_be_admitted = WARNING_UNKNOWN_MODE not in answer["warnings"]
@@ -91,9 +91,9 @@ def _exit(session: Session) -> int:
     """
     answer = session.change("exit", _reading(session))
     if isinstance(answer, Trouble) or answer["matched"] != "none":
-        return session.tell(answer)
+        return session.emit(answer)
     replica, seq = answer["dot"]
-    unmatched = session.ask("unmatched", {"dot": [int(replica, 16), seq]})
+    unmatched = session.call("unmatched", {"dot": [int(replica, 16), seq]})
     if isinstance(unmatched, Trouble):
         session.show(answer)
         session.warn([f"cannot look up similar plates inside: {unmatched.reason}"])
@@ -108,29 +108,29 @@ def _exit(session: Session) -> int:
 
 def _vehicles(session: Session) -> int:
     if session.args.older_than is None:
-        return session.tell(session.ask("vehicles", {}))
+        return session.emit(session.call("vehicles", {}))
     from parkingd.cli.commands.finding import list_older
 
     return list_older(session)
 
 
 def _where(session: Session) -> int:
-    from parkingd.cli.commands.finding import ANYTHING, find_by_part, name_alike
+    from parkingd.cli.commands.finding import ANYTHING, find_by_part, suggest_similar
 
     if ANYTHING in session.args.plate:
         return find_by_part(session)
-    answer = session.ask("where", {"plate": session.plate})
-    status = session.tell(answer)
+    answer = session.call("where", {"plate": session.plate})
+    status = session.emit(answer)
     if not isinstance(answer, Trouble) and not answer["inside"]:
         if not session.wants_json:
-            name_alike(session, answer["plate"])
+            suggest_similar(session, answer["plate"])
         return EXIT_NOT_FOUND
     return status
 
 
 def _conflicts(session: Session) -> int:
-    answer = session.ask("conflicts", {})
-    status = session.tell(answer)
+    answer = session.call("conflicts", {})
+    status = session.emit(answer)
     if not isinstance(answer, Trouble) and answer["items"]:
         session.advise(
             "remove the stay that is wrong; if the car has left, `parkingd-ctl exit PLATE GATE`"
@@ -142,13 +142,13 @@ def _conflicts(session: Session) -> int:
 
 def _members(session: Session) -> int:
     if session.args.action is None:
-        return session.tell(session.ask("members", {}))
-    return session.tell(session.ask("forget_member", {"name": session.args.member}))
+        return session.emit(session.call("members", {}))
+    return session.emit(session.call("forget_member", {"name": session.args.member}))
 
 
 def _leave(session: Session) -> int:
-    answer = session.ask("leave", {})
-    status = session.tell(answer)
+    answer = session.call("leave", {})
+    status = session.emit(answer)
     if not isinstance(answer, Trouble) and session.socket and not await_end(session.socket):
         session.warn([f"the node has left, but its process still runs after {ENDED_WAIT_S:.0f} s"])
     return status
@@ -158,26 +158,26 @@ def _set(session: Session) -> int:
     given = session.args
     if given.what == GATE_NAME:
         args = {"gate": given.number, "name": given.gate_name, "reason": given.reason}
-        return session.tell(session.change("name_gate", args))
+        return session.emit(session.change("name_gate", args))
     verb, args = setting_of(given.what, given.number, given.group)
     if given.what in THRESHOLDS:
         args["clear"] = given.clear
     args |= {"current": given.if_current, "reason": given.reason}
-    return session.tell(session.change(verb, args))
+    return session.emit(session.change(verb, args))
 
 
 def _gate(session: Session) -> int:
     given = session.args
     mode = "closed" if given.mode == "close" else given.mode
     args = {"gate": given.gate, "mode": mode, "current": given.if_current, "reason": given.reason}
-    return session.tell(session.change("set_mode", args))
+    return session.emit(session.change("set_mode", args))
 
 
 def _correct(session: Session) -> int:
     if session.args.exit:
-        return session.tell(session.change("correct_to_exit", {"plate": session.args.old}))
+        return session.emit(session.change("correct_to_exit", {"plate": session.args.old}))
     args = {"old": session.args.old, "new": session.args.new}
-    return session.tell(session.change("correct", args))
+    return session.emit(session.change("correct", args))
 
 
 def _remove(session: Session) -> int:
@@ -191,7 +191,7 @@ def _remove(session: Session) -> int:
             args[flag] = parse_dot(dot)
     if session.args.reason:
         args["reason"] = session.args.reason
-    return session.tell(session.change("remove", args))
+    return session.emit(session.change("remove", args))
 
 
 def _list(session: Session) -> int:
@@ -205,7 +205,7 @@ def _wait(session: Session) -> int:
     if not conditions:
         raise UsageError("a condition to wait for is missing", "parkingd-ctl wait --for ready")
     answer = _wait_with_retries(session, {"conditions": conditions})
-    status = session.tell(answer)
+    status = session.emit(answer)
     if not isinstance(answer, Trouble) and not answer["met"]:
         return EXIT_TIMED_OUT
     return status
@@ -216,7 +216,7 @@ def _wait_with_retries(session: Session, args: dict[str, Any]) -> Document | Tro
     until_s = time.monotonic() + session.timeout_s
     is_reported = False
     while True:
-        answer = session.ask("wait", args)
+        answer = session.call("wait", args)
         left_s = until_s - time.monotonic() - START_POLL_S
         if not isinstance(answer, Trouble) or answer.code != CODE_NO_DAEMON or left_s <= 0:
             return answer
@@ -228,7 +228,7 @@ def _wait_with_retries(session: Session, args: dict[str, Any]) -> Document | Tro
 
 
 def _backup(session: Session) -> int:
-    return session.tell(session.ask("backup", {"path": str(Path(session.args.file).absolute())}))
+    return session.emit(session.call("backup", {"path": str(Path(session.args.file).absolute())}))
 
 
 def _invite(session: Session) -> int:
@@ -299,7 +299,7 @@ def _version(session: Session) -> int:
     """
     answer: Document | Trouble
     try:
-        answer = session.ask("version", {})
+        answer = session.call("version", {})
     except UsageError as error:
         answer = Trouble("usage", str(error), error.hint)
     here: Document = {"version": __version__, "control": CONTROL_VERSION}

@@ -12,7 +12,7 @@ from parkingd.adapters.documents.document_values import Document
 from parkingd.cli.text.event_words import detail_of
 from parkingd.cli.text.flag_parser import did_you_mean
 from parkingd.cli.text.render import aligned, as_json, text_of, width_of
-from parkingd.cli.text.spreadsheet import csv_line, disarmed
+from parkingd.cli.text.spreadsheet import csv_line, escape_formula
 from parkingd.cli.text.times import local_time
 from parkingd.errors import UsageError
 from parkingd.protocol.api.event_types import EVENT_TYPES
@@ -40,7 +40,7 @@ class EventLines:
             head = [name.upper() for name in COLUMNS] if self.form == "table" else COLUMNS
             yield self._line(head)
 
-    def make_room(self, events: Iterable[Document]) -> None:
+    def widen_for(self, events: Iterable[Document]) -> None:
         """Widen the table's columns to fit these events. Call it before writing the header."""
         for event in events if self.form == "table" else ():
             cells = self._cells(event)
@@ -52,7 +52,7 @@ class EventLines:
         if self.form == "jsonl":
             yield from map(as_json, events)
             return
-        self.make_room(events)
+        self.widen_for(events)
         for event in events:
             yield self._line(self._cells(event))
 
@@ -66,7 +66,7 @@ class EventLines:
 
     def _line(self, cells: Sequence[str]) -> str:
         if self.form == "tsv":
-            return "\t".join(map(disarmed, cells))
+            return "\t".join(map(escape_formula, cells))
         if self.form == "csv":
             return csv_line(cells)
         return aligned(cells, self._widths, _TYPE if self._colour else None)

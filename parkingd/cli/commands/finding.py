@@ -37,7 +37,7 @@ def find_by_part(session: Session) -> int:
     wanted = session.args.plate
     region = region_of(normalise_plate(f"A{REGION_MARK}{session.args.region or ''}") or "")
     pattern = re.compile(".*".join(map(_letters, wanted.split(ANYTHING))), re.DOTALL)
-    found = session.ask("vehicles", {})
+    found = session.call("vehicles", {})
     if isinstance(found, Trouble):
         return session.fail(found)
     items = [
@@ -65,7 +65,7 @@ def list_older(session: Session) -> int:
     """
     before_ms = parse_time("--older-than", session.args.older_than, time.time_ns() // 1_000_000)
     before = rfc3339(before_ms)
-    found = session.ask("vehicles", {})
+    found = session.call("vehicles", {})
     if isinstance(found, Trouble):
         return session.fail(found)
     items = sorted(
@@ -75,9 +75,9 @@ def list_older(session: Session) -> int:
     return EXIT_DONE
 
 
-def name_alike(session: Session, plate: str) -> None:
+def suggest_similar(session: Session, plate: str) -> None:
     """Suggest the cars inside whose plates are similar to this one, which was not found."""
-    found = session.ask("vehicles", {})
+    found = session.call("vehicles", {})
     if isinstance(found, Trouble):
         return
     inside = list(dict.fromkeys(stay["plate"] for stay in found["items"]))

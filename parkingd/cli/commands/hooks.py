@@ -51,7 +51,7 @@ class Hook:
         self.runs = 0
         self.failures = 0
 
-    def tell_socket(self, socket: Path | None) -> None:
+    def set_socket(self, socket: Path | None) -> None:
         """Point every parkingd-ctl inside the hook at the watched daemon."""
         if socket is not None:
             self._environ["PARKINGD_CONTROL"] = f"ipc://{socket}"

@@ -20,8 +20,8 @@ from typing import IO, Any, Final, TypeAlias
 from parkingd.adapters.client import GRACE_S, ControlClient, Trouble
 from parkingd.adapters.ctl_client.import_rows import SentRow, in_batches, row_request
 from parkingd.adapters.documents.document_values import rfc3339
-from parkingd.cli.commands.row_tally import Tally, Words, end
-from parkingd.cli.lists.car_list import CarList, Choices, LeftRow, Row, Understood
+from parkingd.cli.commands.row_tally import Phrases, Tally, summarise
+from parkingd.cli.lists.car_list import CarList, DetectedFormat, LeftRow, ListOptions, Row
 from parkingd.cli.lists.records import BadRow
 from parkingd.cli.lists.source_file import open_file, size_of
 from parkingd.cli.session.ctl_session import Session
@@ -48,14 +48,13 @@ def run_import(session: Session) -> int:
         source = stack.enter_context(open_file(given.file))
         size = size_of(source)
         written_ms = _written_ms(given.file)
-        cars = CarList(
-            source, lambda: _named_gates(client), Choices(given.encoding, given.dates, given.gate)
-        )
-        understood = cars.understood
-        early_warnings = [f"unused columns: {', '.join(understood.unused)}"]
-        early_warnings = early_warnings if understood.unused else []
+        options = ListOptions(given.encoding, given.dates, given.gate)
+        cars = CarList(source, lambda: _named_gates(client), options)
+        detected = cars.detected
+        early_warnings = [f"unused columns: {', '.join(detected.unused)}"]
+        early_warnings = early_warnings if detected.unused else []
         if not session.wants_json:
-            _print_format(session, understood)
+            _print_format(session, detected)
             session.warn(early_warnings)
         if given.dry_run:
             tally.readable = sum(1 for _ in tally.good_rows(cars.rows()))
@@ -69,9 +68,9 @@ def run_import(session: Session) -> int:
             tally.warn(warning)
     body = tally.body()
     if session.wants_json:  # Other formats have printed it before the first row.
-        body |= {"understood": _document(understood)}
-    words = Words("car", "nothing was recorded", "rows already recorded are skipped")
-    return end(session, tally, body, trouble, words)
+        body |= {"understood": _document(detected)}
+    phrases = Phrases("car", "nothing was recorded", "rows already recorded are skipped")
+    return summarise(session, tally, body, trouble, phrases)
 
 
 def _named_gates(client: ControlClient) -> dict[str, int]:
@@ -84,18 +83,18 @@ def _named_gates(client: ControlClient) -> dict[str, int]:
     return {row["name"]: row["gate"] for row in answer["items"] if row.get("name")}
 
 
-def _print_format(session: Session, understood: Understood) -> None:
+def _print_format(session: Session, detected: DetectedFormat) -> None:
     """Print the detected format and the first row."""
-    rows = "1 row" if understood.rows == 1 else f"{understood.rows} rows"
-    encoding = f", {understood.encoding}" if understood.encoding else ""
-    lines = [f"{session.args.file}: {rows}, {understood.form}{encoding}"]
-    if understood.header is not None:
-        lines.append(f"line {understood.header} is the header")
-    named = [f"{what} from {name!r}" for what, name in understood.columns.items()]
-    if understood.rows:
-        lines.append(", ".join(named) + (f", {understood.dates}" if understood.dates else ""))
-    if understood.first is not None:
-        row = understood.first
+    rows = "1 row" if detected.rows == 1 else f"{detected.rows} rows"
+    encoding = f", {detected.encoding}" if detected.encoding else ""
+    lines = [f"{session.args.file}: {rows}, {detected.form}{encoding}"]
+    if detected.header is not None:
+        lines.append(f"line {detected.header} is the header")
+    named = [f"{what} from {name!r}" for what, name in detected.columns.items()]
+    if detected.rows:
+        lines.append(", ".join(named) + (f", {detected.dates}" if detected.dates else ""))
+    if detected.first is not None:
+        row = detected.first
         word = "left" if isinstance(row, LeftRow) else "entered"
         when_shown = "before the file was written" if row[-1] is None else _local(row[-1])
         lines.append(f"line {row.line}: {row.plate} {word} at gate {row.gate}, {when_shown}")
@@ -106,15 +105,15 @@ def _local(wall_ms: int) -> str:
     return datetime.fromtimestamp(wall_ms / 1_000, UTC).astimezone().isoformat(" ", "seconds")
 
 
-def _document(understood: Understood) -> dict[str, Any]:
-    row = understood.first
+def _document(detected: DetectedFormat) -> dict[str, Any]:
+    row = detected.first
     first = None
     if row is not None:
         since = None if row.since_ms is None else rfc3339(row.since_ms)
         first = {"line": row.line, "plate": row.plate, "gate": row.gate, "time": since}
         if isinstance(row, LeftRow):
             first["exit_time"] = None if row.left_ms is None else rfc3339(row.left_ms)
-    return understood._asdict() | {"unused": list(understood.unused), "first": first}
+    return detected._asdict() | {"unused": list(detected.unused), "first": first}
 
 
 def _with_progress(rows: _Rows, source: IO[bytes], show_progress: Callable[[int], None]) -> _Rows:

@@ -57,7 +57,7 @@ def run_invite(session: Session) -> int:
     name, valid_s = session.args.node, _seconds(session.args.valid)
     if name is not None:
         check_name("node", name)
-    members = session.ask("members", {})
+    members = session.call("members", {})
     if isinstance(members, Trouble):
         return session.fail(members)
     states = {item["name"]: item["state"] for item in members["items"]}
@@ -65,7 +65,7 @@ def run_invite(session: Session) -> int:
         name = _free_name(set(states))
     elif states.get(name) == "alive":
         raise UsageError(f"a node named {name} is already running", "choose another name")
-    answer = session.ask("invite", {"valid_s": valid_s})
+    answer = session.call("invite", {"valid_s": valid_s})
     if isinstance(answer, Trouble):
         return session.fail(answer)
     command = joining_command(name, answer["cluster"], answer["invitation"])
@@ -99,12 +99,12 @@ def run_join(session: Session) -> int:
     except (OSError, UnicodeError) as error:
         reason = getattr(error, "strerror", None) or "unknown host"
         return session.fail(Trouble("usage", f"cannot resolve {address.host}: {reason}"))
-    response = session.ask("join", {"host": address.host, "port": address.port})
+    response = session.call("join", {"host": address.host, "port": address.port})
     if isinstance(response, Trouble):
         return session.fail(response)
     wanted = {str(Address(host, address.port)) for host in hosts}
     while True:
-        found = session.ask("discover", {})
+        found = session.call("discover", {})
         if isinstance(found, Trouble):
             return session.fail(found)
         items = [item for item in found["items"] if item["address"] in wanted]

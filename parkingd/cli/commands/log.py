@@ -9,7 +9,7 @@ from parkingd.adapters.client import Trouble
 from parkingd.adapters.ctl_client.journal_pages import JournalPages, Selection
 from parkingd.adapters.system.clock import wall_ms
 from parkingd.cli.commands.event_lines import EventLines, chosen_types
-from parkingd.cli.commands.watching import follow_lines, gap_words
+from parkingd.cli.commands.watching import follow_lines, gap_message
 from parkingd.cli.grammar.journal_arguments import RECONNECT_S
 from parkingd.cli.session.ctl_session import EXIT_DONE, EXIT_INTERRUPTED, Session
 from parkingd.cli.text.times import parse_time
@@ -59,10 +59,10 @@ def _list(session: Session, journal: JournalPages, lines: EventLines, last: int)
         if isinstance(page, Trouble):
             return page
         if page.missed and page.after:  # A gap before the first page is normal expiry.
-            session.note("missed", *gap_words(page))
+            session.note("missed", *gap_message(page))
         if not has_header and (page.events or not is_table):
             has_header = True
-            lines.make_room(page.events)
+            lines.widen_for(page.events)
             session.write(lines.header())
         session.write(lines.lines(page.events))
     if not has_header:

@@ -12,7 +12,7 @@ from typing import Any
 from parkingd.adapters.client import Trouble
 from parkingd.adapters.ctl_client.import_rows import SentRow, in_batches
 from parkingd.adapters.documents.document_values import rfc3339
-from parkingd.cli.commands.row_tally import Tally, Words, end
+from parkingd.cli.commands.row_tally import Phrases, Tally, summarise
 from parkingd.cli.lists.known_list import KnownList, PlateRow
 from parkingd.cli.lists.records import BadRow
 from parkingd.cli.lists.source_file import open_file, size_of
@@ -28,14 +28,14 @@ def run_list(session: Session) -> int:
         case "add":
             access = "deny" if given.deny else "allow"
             args = {"plate": session.plate, "access": access, **_entry_fields(session)}
-            return session.tell(session.ask("list_add", args))
+            return session.emit(session.call("list_add", args))
         case "remove":
-            return session.tell(session.ask("list_remove", {"plate": session.plate}))
+            return session.emit(session.call("list_remove", {"plate": session.plate}))
         case "import":
             return _import(session)
         case _:
             args = {"group": given.group} if given.group else {}
-            return session.tell(session.ask("list", args))
+            return session.emit(session.call("list", args))
 
 
 def _entry_fields(session: Session) -> dict[str, Any]:
@@ -78,8 +78,8 @@ def _import(session: Session) -> int:
             "columns": known.columns,
             "unused": list(known.unused),
         }
-    words = Words("plate", "the list was not changed", "unchanged entries are skipped")
-    return end(session, tally, body, trouble, words)
+    phrases = Phrases("plate", "the list was not changed", "unchanged entries are skipped")
+    return summarise(session, tally, body, trouble, phrases)
 
 
 def _warnings(known: KnownList) -> list[str]:
@@ -127,7 +127,7 @@ def _print_format(session: Session, known: KnownList, rows: list[PlateRow | BadR
 def _send_all(session: Session, rows: list[PlateRow | BadRow], tally: Tally) -> Trouble | None:
     """Send all rows. Returns the error that stopped the import, if any."""
     for batch in in_batches(map(_wire_row, tally.good_rows(rows)), _texts_of):
-        answer = session.ask("list_rows", {"rows": batch})
+        answer = session.call("list_rows", {"rows": batch})
         if isinstance(answer, Trouble):
             return answer
         tally.node = answer["node"]

@@ -26,7 +26,7 @@ def remove_many(session: Session) -> int:
     if given.older_than is not None:
         now_ms = time.time_ns() // 1_000_000
         before = rfc3339(parse_time("--older-than", given.older_than, now_ms))
-    found = session.ask("vehicles", {})
+    found = session.call("vehicles", {})
     if isinstance(found, Trouble):
         return session.fail(found)
     chosen = session.new_request_id()
@@ -37,7 +37,7 @@ def remove_many(session: Session) -> int:
         replica, seq = stay["dot"]
         request = blake2b(chosen + f"{replica}:{seq}".encode(), digest_size=REQUEST_ID_BYTES)
         args = {"plate": stay["plate"], "dot": [int(replica, 16), seq], "request": request.digest()}
-        answer = session.ask("remove", args | ({"reason": given.reason} if given.reason else {}))
+        answer = session.call("remove", args | ({"reason": given.reason} if given.reason else {}))
         if not isinstance(answer, Trouble):
             closed.append(stay["dot"])
         elif answer.code != ErrorCode.NOT_INSIDE:  # The car has left meanwhile.

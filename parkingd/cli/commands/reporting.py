@@ -37,7 +37,7 @@ def run_report(session: Session) -> int:
     if isinstance(client, Trouble):
         return session.fail(client)
     try:
-        lot = session.ask("lot", {})
+        lot = session.call("lot", {})
         if isinstance(lot, Trouble):
             return session.fail(lot)
         found = _counts(session, since_ms)
@@ -85,7 +85,7 @@ def _counts(session: Session, since_ms: int) -> tuple[Quarters, int] | Trouble:
     gates: list[GateCount] = []
     lot: list[LotCount] = []
     while True:
-        answer = session.ask("counts", {"since_ms": since_ms})
+        answer = session.call("counts", {"since_ms": since_ms})
         if isinstance(answer, Trouble):
             if answer.code not in (ErrorCode.USAGE, ErrorCode.STORAGE_FAILED):
                 return answer

@@ -81,7 +81,7 @@ def _show_failures(session: Session, tally: Tally) -> None:
         print(f"... and {more} more rows that failed", file=session.err)
 
 
-class Words(NamedTuple):
+class Phrases(NamedTuple):
     """The phrases that differ between the summaries of the two import commands."""
 
     row: str
@@ -92,8 +92,8 @@ class Words(NamedTuple):
     """What happens to rows that are imported again."""
 
 
-def end(
-    session: Session, tally: Tally, body: dict[str, Any], trouble: Trouble | None, words: Words
+def summarise(
+    session: Session, tally: Tally, body: dict[str, Any], trouble: Trouble | None, phrases: Phrases
 ) -> int:
     """Print the summary and return the exit status. ``trouble``: the error that stopped it."""
     given = session.args
@@ -102,15 +102,15 @@ def end(
     session.show(local_document("ImportResult", body, tally.node))
     _show_failures(session, tally)
     if given.dry_run:
-        found = f"{tally.readable} {words.row}" + ("" if tally.readable == 1 else "s")
-        session.note("dry_run", f"{found} can be read; {words.nothing_done}")
+        found = f"{tally.readable} {phrases.row}" + ("" if tally.readable == 1 else "s")
+        session.note("dry_run", f"{found} can be read; {phrases.nothing_done}")
     if trouble is not None:
-        hint = f"import the same file again: {words.again}"
+        hint = f"import the same file again: {phrases.again}"
         if trouble.code not in SAID:  # For these codes the daemon's hint is about one request.
             hint = f"{trouble.hint}; {hint}".lstrip("; ")
         return session.fail(trouble._replace(hint=hint))
     if not tally.accepted + tally.skipped + tally.readable + tally.failed_count:
-        reason = f"nothing was read: {given.file} contains no {words.row}"
+        reason = f"nothing was read: {given.file} contains no {phrases.row}"
         session.fail(Trouble(CODE_NOTHING_READ, reason))
         return EXIT_NO
     return EXIT_NO if tally.failed_count else EXIT_DONE

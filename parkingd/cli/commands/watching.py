@@ -70,12 +70,12 @@ def _run_hook(session: Session, journal: JournalPages, after: int, hook: Hook) -
                 return False
         return True
 
-    hook.tell_socket(session.socket)
+    hook.set_socket(session.socket)
     journal.watches_output = False
     for number in _SIGNALS:
         signal.signal(number, _exit_on_signal)
     try:
-        status = _follow(session, journal, after, session.args.count, run, gaps_as_events=False)
+        status = _follow(session, journal, after, session.args.count, run, emit_gaps=False)
     finally:
         if hook.failures:
             session.note("hook_failures", f"{hook.failures} of {hook.runs} runs failed")
@@ -88,20 +88,20 @@ def _follow(
     after: int,
     count: int | None,
     consume: Callable[[Sequence[Document]], bool],
-    gaps_as_events: bool,
+    emit_gaps: bool,
 ) -> int:
     """Pass new events to ``consume`` until it returns False or ``count`` events have come.
 
-    ``gaps_as_events``: missed events are passed on as one synthetic event. Otherwise they are reported
+    ``emit_gaps``: missed events are passed on as one synthetic event. Otherwise they are reported
     on standard error.
     """
     for page in journal.follow(after):
         if isinstance(page, Trouble):
             return session.fail(page)
-        if page.missed and gaps_as_events:
+        if page.missed and emit_gaps:
             consume([missed_event(page)])
         elif page.missed:
-            session.note("missed", *gap_words(page))
+            session.note("missed", *gap_message(page))
         events = page.events if count is None else page.events[:count]
         if not consume(events):
             return EXIT_NO
@@ -112,7 +112,7 @@ def _follow(
     raise AssertionError("following a journal ends only with an error")
 
 
-def gap_words(page: Page) -> tuple[str, str]:
+def gap_message(page: Page) -> tuple[str, str]:
     """The message and the hint for a gap in the journal."""
     first, last = page.after + 1, page.after + page.missed
     return f"missed {page.missed} events, {first} to {last}", "the journal no longer has them"

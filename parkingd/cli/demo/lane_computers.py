@@ -48,16 +48,16 @@ class LaneComputers:
 
     def start(self, *names: str) -> None:
         """Start these daemons, and wait until all three are connected and in sync."""
-        self.start_alone(*names)
+        self.start_unsynced(*names)
         wanted = [["members", len(NAMES), False], ["synced", 1, True]]
         for name in names:
-            met = self.ask(name, "wait", {"conditions": wanted}, CONNECT_S_MAX)["met"]
+            met = self.call(name, "wait", {"conditions": wanted}, CONNECT_S_MAX)["met"]
             if not met:
                 raise Unexpected(
                     f"{name} has not synced with the others within {CONNECT_S_MAX:g} s"
                 )
 
-    def start_alone(self, *names: str) -> None:
+    def start_unsynced(self, *names: str) -> None:
         """Start these daemons, and wait only until their control sockets respond."""
         self._cluster.start(names)
         for name in names:
@@ -77,11 +77,11 @@ class LaneComputers:
             client.close()
 
     @property
-    def living(self) -> list[str]:
+    def running(self) -> list[str]:
         """The names of the running daemons, in the order of `NAMES`."""
         return [name for name in NAMES if name in self._clients]
 
-    def ask(
+    def call(
         self, name: str, verb: str, args: dict[str, Any], timeout_s: float = REQUEST_S_MAX
     ) -> dict[str, Any]:
         """Send one request to one node. Raises Unexpected if it fails."""
@@ -96,7 +96,7 @@ class LaneComputers:
             [line, movement.plate, movement.gate, None, movement.request]
             for line, movement in enumerate(movements, 1)
         ]
-        accepted = self.ask(NAMES[0], "import_rows", {"rows": rows})["accepted"]
+        accepted = self.call(NAMES[0], "import_rows", {"rows": rows})["accepted"]
         if accepted != len(rows):
             raise Unexpected(f"{accepted} of {len(rows)} cars were imported")
 
@@ -111,7 +111,7 @@ class LaneComputers:
             rows.append([line, movement.plate, movement.gate, *times])
         for start in range(0, len(rows), IMPORT_ROWS_MAX):
             piece = rows[start : start + IMPORT_ROWS_MAX]
-            accepted = self.ask(NAMES[0], "import_rows", {"rows": piece})["accepted"]
+            accepted = self.call(NAMES[0], "import_rows", {"rows": piece})["accepted"]
             if accepted != len(piece):
                 raise Unexpected(f"{accepted} of {len(piece)} movements were imported")
 
@@ -120,7 +120,7 @@ class LaneComputers:
 
         ``victim`` is killed after all requests are sent and before any response is read.
         """
-        in_flight: dict[str, dict[int, Movement]] = {name: {} for name in self.living}
+        in_flight: dict[str, dict[int, Movement]] = {name: {} for name in self.running}
         for movement in movements:
             name = self._responsible(movement)
             in_flight[name][self._send(name, movement)] = movement
@@ -139,7 +139,7 @@ class LaneComputers:
         """Send one car to its lane's node, as a barrier would. Returns the Decision or the Exit."""
         args = {"plate": movement.plate, "gate": movement.gate, "request": movement.request}
         verb = "enter" if movement.enters else "exit"
-        return self.ask(self._responsible(movement), verb, args)
+        return self.call(self._responsible(movement), verb, args)
 
     def _responsible(self, movement: Movement) -> str:
         """The node of the movement's lane, or the next running one."""
@@ -171,12 +171,12 @@ class LaneComputers:
         """
         condition = {"conditions": [["inside", expected, False]]}
         until_s = time.monotonic() + AGREE_S_MAX
-        all_running = len(self.living) == len(NAMES)
+        all_running = len(self.running) == len(NAMES)
         wait_s = timeout_s if all_running else min(timeout_s, AGREE_WITHOUT_ONE_S_MAX)
         while True:
-            for name in self.living:
-                self.ask(name, "wait", condition, wait_s)
-            lots = {name: self.ask(name, "lot", {}) for name in self.living}
+            for name in self.running:
+                self.call(name, "wait", condition, wait_s)
+            lots = {name: self.call(name, "lot", {}) for name in self.running}
             counts = {name: lot["inside"] for name, lot in lots.items()}
             # A node may reach the expected count only briefly: the exit from one lane has arrived,
             # but the entry from another has not.
@@ -185,12 +185,12 @@ class LaneComputers:
             if time.monotonic() >= until_s:
                 summary = ", ".join(f"{name} {count}" for name, count in counts.items())
                 raise Unexpected(f"the nodes do not agree how many cars are inside: {summary}")
-        return lots[self.living[0]]
+        return lots[self.running[0]]
 
     def check_cars(self, plates: set[str]) -> None:
         """Every node must list exactly these cars, each once."""
         for name in NAMES:
-            listed = [item["plate"] for item in self.ask(name, "vehicles", {})["items"]]
+            listed = [item["plate"] for item in self.call(name, "vehicles", {})["items"]]
             lost, extra = plates.difference(listed), set(listed).difference(plates)
             twice = len(listed) - len(set(listed))
             if lost or extra or twice:
@@ -203,7 +203,7 @@ class LaneComputers:
         """The root (state checksum) of all replicas. Raises Unexpected if they do not converge."""
         until_s = time.monotonic() + AGREE_S_MAX
         while True:
-            digest = self.ask(NAMES[0], "digest", {})
+            digest = self.call(NAMES[0], "digest", {})
             groups = digest["items"]
             if len(groups) == 1 and sorted(groups[0]["nodes"]) == sorted(NAMES):
                 return str(groups[0]["root"])

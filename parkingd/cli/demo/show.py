@@ -154,7 +154,7 @@ class Show:
             self._incident_s += down_s
         else:
             self._dashboard.announce(f"{self._down} is started again")
-            self._nodes.start_alone(self._down)
+            self._nodes.start_unsynced(self._down)
             self._down = None
             self._incident_s += self._kill_every_s - down_s
 

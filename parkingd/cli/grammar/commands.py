@@ -28,7 +28,7 @@ from parkingd.cli.grammar.journal_arguments import (
 )
 from parkingd.cli.text.flag_parser import Entry, Example, FlagParser, HelpPage, Section
 
-REPEATING: Final = """\
+RETRY_NOTES: Final = """\
 For scripts: choose one id per event and pass it with --request-id. After no
 response (exit status 3 or 4) or a disk failure (6), retry the same command with
 the same id, on any node. Within 24 hours it takes effect only once, and a retry
@@ -392,7 +392,7 @@ def parser_of(command: str) -> FlagParser:
         usage,
         described.summary,
         [Example(f"{PROGRAM} {example}") for example in described.examples],
-        REPEATING if described.changes else "",
+        RETRY_NOTES if described.changes else "",
     )
     add_flags(parser, described)
     return parser

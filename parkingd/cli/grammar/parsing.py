@@ -111,5 +111,5 @@ def _unknown_flag(words: Sequence[str]) -> UsageError | None:
 def _parse_intermixed(parser: FlagParser, rest: list[str]) -> argparse.Namespace:
     namespace, unknown = parser.parse_known_intermixed_args(rest)
     if unknown:
-        parser.misspelt(unknown[0])
+        parser.reject_unknown(unknown[0])
     return namespace

@@ -18,7 +18,7 @@ from parkingd.cli.lists.column_names import (
     INWARD,
     OUTWARD,
     Columns,
-    is_sum,
+    is_total,
     plain,
     require_plate,
 )
@@ -61,7 +61,7 @@ class LeftRow(NamedTuple):
     """The exit time; None if the file has none."""
 
 
-class Choices(NamedTuple):
+class ListOptions(NamedTuple):
     """The command-line options that describe a list."""
 
     encoding: str | None = None
@@ -71,7 +71,7 @@ class Choices(NamedTuple):
     """The gate of rows that name none."""
 
 
-class Understood(NamedTuple):
+class DetectedFormat(NamedTuple):
     """The format that the first pass detected."""
 
     form: str
@@ -95,7 +95,7 @@ class CarList:
         self,
         source: IO[bytes],
         named_gates: Callable[[], Mapping[str, int]] = dict,
-        choices: Choices | None = None,
+        options: ListOptions | None = None,
     ) -> None:
         """``named_gates`` returns the gates of the lot by name. It is called at most once, from
         this constructor, if a row names a gate. Raises UsageError if the list as a whole is
@@ -103,23 +103,23 @@ class CarList:
         self._named_gates = named_gates
         self._gates: dict[str, int] | None = None
         """The gates by name; None until the first pass needs them."""
-        self._choices = choices or Choices()
+        self._options = options or ListOptions()
         self._source = source
-        self._records, self._text = open_records(source, self._choices.encoding)
+        self._records, self._text = open_records(source, self._options.encoding)
         self._columns: dict[tuple[str, ...] | None, Columns | None] = {None: HEADERLESS}
         self._directions = False
         """Whether a column distinguishes entries from exits."""
-        self._dates = DateOrders(self._choices.dates)
+        self._dates = DateOrders(self._options.dates)
         self._future_ms = time.time() * 1_000 + FUTURE_MS
         self._skipped: list[str] = []
         self._skipped_count = self._future_count = 0
-        self.understood = self._first_pass()
+        self.detected = self._first_pass()
         # The file may grow, but a request for names now would discard replies to rows in flight.
         self._gates = self._gates or {}
 
     # --- the first pass ------------------------------------------------------------------
 
-    def _first_pass(self) -> Understood:
+    def _first_pass(self) -> DetectedFormat:
         count, is_readable = 0, False
         used: Columns | None = None
         for record in self._records:
@@ -134,14 +134,14 @@ class CarList:
             self._refuse_unreadable(used, is_readable)
         header = getattr(self._records, "header", None) or None
         columns = used or HEADERLESS
-        return Understood(
+        return DetectedFormat(
             self._records.form,
             None if self._text is None else self._text.encoding,
             count,
             header if used is not None and used is not HEADERLESS else None,
             columns.meanings(self._directions),
             columns.unused(self._directions),
-            self._dates.order if self._dates.is_open else None,
+            self._dates.order if self._dates.is_ambiguous else None,
             next((row for row in self.rows() if not isinstance(row, BadRow)), None),
         )
 
@@ -149,9 +149,9 @@ class CarList:
         """Update the detected format from this row. Returns whether the row may be a car."""
         cell = _Cells(record, columns)
         has_gate = self._gate(cell.gate) is not None
-        self._dates.look_at(cell.time)
+        self._dates.observe(cell.time)
         if cell.exit_time:
-            self._dates.look_at(cell.exit_time)
+            self._dates.observe(cell.exit_time)
         if cell.direction and not self._directions:
             self._directions = cell.direction in OUTWARD or cell.direction in INWARD
         return record.names is not None or (has_gate and is_plain_row(record.cells))
@@ -166,15 +166,15 @@ class CarList:
                 "the file has no header, and no line has the form plate,gate",
                 "add a header line, such as plate,gate,time",
             )
-        if used.gate is None and self._choices.gate is None:
+        if used.gate is None and self._options.gate is None:
             raise UsageError(
                 f"no gate column among: {', '.join(filter(None, used.names))}",
                 "name one of them gate, or add --gate N for all rows",
             )
-        if self._dates.is_open and self._dates.order is None:
+        if self._dates.is_ambiguous and self._dates.order is None:
             raise UsageError(
-                f"{self._dates.open} is ambiguous, and no other date shows whether the day or the"
-                " month comes first",
+                f"{self._dates.ambiguous} is ambiguous: no other date shows whether the day or"
+                " the month comes first",
                 "add --dates day-first or --dates month-first",
             )
 
@@ -241,7 +241,7 @@ class CarList:
         if self._text is not None and not isinstance(self._records, SeparatedText):
             return False
         filled = [text for text in record.cells if text]
-        if not cell.time and (is_sum(filled[0]) or is_sum(cell.plate)):
+        if not cell.time and (is_total(filled[0]) or is_total(cell.plate)):
             return True
         if record.names is None or len(record.names) == 1 or len(filled) > 1:
             return False
@@ -258,7 +258,7 @@ class CarList:
         plate = read_plate(cell.plate, cell.region, cell.gate, self._text)
         if isinstance(plate, BadPlate):
             return BadRow(line, plate.reason)
-        gate = self._gate(cell.gate) if cell.gate else self._choices.gate
+        gate = self._gate(cell.gate) if cell.gate else self._options.gate
         if gate is None or not 1 <= gate < 2**31:
             return BadRow(line, _no_gate(cell.gate))
         if not cell.time:

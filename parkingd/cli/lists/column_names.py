@@ -141,7 +141,7 @@ OUTWARD: Final = names_of(
     "uitgang buiten wyjazd výjezd utfart ut ud udkørsel utkjøring ulos kilépés ieșire çıkış выезд",
     "виїзд έξοδος 出 出場 出庫 出口 出场 출차 출구 خروج יציאה",
 )
-_SUMS: Final = tuple(
+_TOTALS: Final = tuple(
     names_of(
         "total totals subtotal grand_total sum count Summe Gesamt Gesamtsumme Zwischensumme Anzahl",
         "somme totale suma razem celkem summa yhteensä összesen toplam итого всего σύνολο",
@@ -164,14 +164,14 @@ _OTHERS: Final = frozenset(
 )
 
 
-def is_sum(cell: str) -> bool:
+def is_total(cell: str) -> bool:
     """Whether a row that begins with this cell is the total below a table, or a heading of one."""
     letters = plain(cell)
     word = plain(cell.replace(":", " ").split(" ")[0]) if cell else ""
-    return letters in _SUMS or word in _SUMS
+    return letters in _TOTALS or word in _TOTALS
 
 
-def names_in(cells: Iterable[str], more: Container[str] = ()) -> int:
+def count_known_names(cells: Iterable[str], more: Container[str] = ()) -> int:
     """The number of cells that name a known column other than the plate; 0 if any cell has a digit,
     because the line is then data. ``more`` has further names."""
     texts = [plain(cell) for cell in cells]
@@ -183,7 +183,7 @@ def names_in(cells: Iterable[str], more: Container[str] = ()) -> int:
 def require_plate(cells: Sequence[str], least: int, more: Container[str] = ()) -> None:
     """Raise UsageError if this line of a table without a plate column names at least ``least``
     other columns. The line is then a header, and the first column is not the plate."""
-    if len(cells) > 1 and names_in(cells, more) >= least:
+    if len(cells) > 1 and count_known_names(cells, more) >= least:
         raise UsageError(
             f"no plate column among: {', '.join(filter(None, cells))}",
             "name one of them plate",

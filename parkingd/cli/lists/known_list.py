@@ -156,7 +156,7 @@ class KnownList:
             first = first or record
             with_digits += any(map(str.isdecimal, _cell(record, indexes.plate)))
             names.update(dict.fromkeys(filter(None, map(str.strip, record.names or ()))))
-            self._dates.look_at(_cell(record, indexes.until))
+            self._dates.observe(_cell(record, indexes.until))
             word = plain(_cell(record, indexes.access))
             self._has_access |= word in _ALLOWED or word in _DENIED
             if record.names is not None:
@@ -170,10 +170,10 @@ class KnownList:
                 "no plate: none of the objects has a key such as plate",
                 'such as {"plate": "KA-PI 314", "group": "season", "until": "2026-12-31"}',
             )
-        if self._dates.is_open and self._dates.order is None:
+        if self._dates.is_ambiguous and self._dates.order is None:
             raise UsageError(
-                f"{self._dates.open} is ambiguous, and no other date shows whether the day or the"
-                " month comes first",
+                f"{self._dates.ambiguous} is ambiguous: no other date shows whether the day or"
+                " the month comes first",
                 "add --dates day-first or --dates month-first",
             )
         self.unused = tuple(name for name in names if name not in self.columns.values())

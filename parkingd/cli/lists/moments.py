@@ -89,10 +89,10 @@ class DateOrders:
         self.day_first: str | None = None
         """A date that can only begin with the day."""
         self.month_first: str | None = None
-        self.open: str | None = None
+        self.ambiguous: str | None = None
         """An ambiguous date."""
 
-    def look_at(self, text: str) -> None:
+    def observe(self, text: str) -> None:
         """Learn from one more time of the list."""
         found = None if text[4:5] == "-" else _YEAR_LAST.match(text)
         if found is None or found["mark"] == ".":
@@ -103,12 +103,12 @@ class DateOrders:
         elif two > 12:
             self.month_first = text
         elif one != two:
-            self.open = text
+            self.ambiguous = text
 
     @property
-    def is_open(self) -> bool:
+    def is_ambiguous(self) -> bool:
         """Whether the list has an ambiguous date."""
-        return self.open is not None
+        return self.ambiguous is not None
 
     @property
     def order(self) -> str | None:

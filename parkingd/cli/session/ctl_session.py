@@ -157,14 +157,14 @@ class Session:
             self._client.close()
             self._client = None
 
-    def ask(self, verb: str, args: dict[str, Any]) -> Document | Trouble:
+    def call(self, verb: str, args: dict[str, Any]) -> Document | Trouble:
         """Send a request to the daemon and return its response."""
         client = self.connect()
         return client if isinstance(client, Trouble) else client.call(verb, args)
 
     def change(self, verb: str, args: dict[str, Any]) -> Document | Trouble:
         """Send a change with the id from `new_request_id` and return the response."""
-        return self.ask(verb, args | {"request": self.new_request_id()})
+        return self.call(verb, args | {"request": self.new_request_id()})
 
     def new_request_id(self) -> bytes:
         """The request id of the command line, or a new one."""
@@ -175,7 +175,7 @@ class Session:
         given = self.args
         return Target(given.name, given.cluster, given.runtime_dir, given.control)
 
-    def typable(self, text: str) -> str:
+    def with_target(self, text: str) -> str:
         """Add this invocation's target flags (such as ``--name``) to each command that the text
         suggests, so that the command reaches the same daemon.
         """
@@ -196,7 +196,7 @@ class Session:
         plate: str = self.args.plate
         return f"{plate}{REGION_MARK}{self.args.region}" if self.args.region else plate
 
-    def tell(self, answer: Document | Trouble) -> int:
+    def emit(self, answer: Document | Trouble) -> int:
         """Print the response or the error, and return the exit status."""
         if isinstance(answer, Trouble):
             return self.fail(answer)
@@ -215,7 +215,7 @@ class Session:
             case _:
                 lines = as_table(document, self.wants_colour)
                 has_commands = document["kind"] in ("ConflictList", "UnmatchedList", "PlateList")
-                self.write(map(self.typable, lines) if has_commands else lines)
+                self.write(map(self.with_target, lines) if has_commands else lines)
         if self.output in ("table", "tsv"):
             self.warn(document.get("warnings", ()))
 
@@ -251,7 +251,7 @@ class Session:
     def warn(self, warnings: Iterable[str]) -> None:
         """Write warnings to standard error."""
         for warning in warnings:
-            text = self.typable(_WARNING_TEXTS.get(warning, warning))
+            text = self.with_target(_WARNING_TEXTS.get(warning, warning))
             print(f"{PROGRAM}: warning: {message(text)}", file=self.err)
 
     def note(self, code: str, text: str, hint: str = "") -> None:
@@ -277,7 +277,7 @@ class Session:
         if repeat:
             hint = f"{self.may_have}; {self._retry_hint()}"
         if hint and self.output in ("table", "tsv"):
-            print(f"  {printable(self.typable(hint))}", file=self.err)
+            print(f"  {printable(self.with_target(hint))}", file=self.err)
 
     def fail(self, trouble: Trouble) -> int:
         """Print the error with a hint, and return the exit status."""
@@ -291,7 +291,7 @@ class Session:
             hint = hint or f"see {PROGRAM} {self._command} --help"
         shown = trouble._replace(reason=reason, hint=hint or _DEFAULT_HINTS.get(trouble.code, ""))
         if not self.wants_json:
-            shown = shown._replace(hint=self.typable(shown.hint))
+            shown = shown._replace(hint=self.with_target(shown.hint))
         report(self.err, self.wants_json, shown)
         return exit_status(trouble.code)
 

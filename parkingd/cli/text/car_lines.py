@@ -21,7 +21,7 @@ RECENT_MS: Final = 60_000
 _log = logging.getLogger("parkingd")
 
 
-def is_wanted(log_format: str | None) -> bool:
+def is_terminal_log(log_format: str | None) -> bool:
     """Whether the log is text on a terminal."""
     return log_format != "json" and sys.stderr.isatty()
 

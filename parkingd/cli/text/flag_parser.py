@@ -124,7 +124,7 @@ class FlagParser(argparse.ArgumentParser):
     def _is_flag(self, word: str) -> bool:
         return word.partition("=")[0] in self._option_string_actions
 
-    def misspelt(self, unknown: str) -> NoReturn:
+    def reject_unknown(self, unknown: str) -> NoReturn:
         """Raise UsageError for a word that no argument consumed."""
         if unknown.startswith(_LITERAL):
             raise UsageError(f"{_unescaped(unknown)!r} is not expected here", self._usage_hint())

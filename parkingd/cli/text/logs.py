@@ -80,7 +80,7 @@ def configure_logging(level: str, format: str | None, stream: TextIO) -> None:
         handler.setFormatter(_JsonFormatter(traces=traces))
     handler.addFilter(_limit_filter(RateLimit()))
     if isinstance(stream, QueuedStream):
-        stream.say_of_lost_lines(lambda count: handler.format(_lost_lines_record(count)))
+        stream.set_loss_formatter(lambda count: handler.format(_lost_lines_record(count)))
     root = logging.getLogger()
     root.handlers[:] = [handler]
     root.setLevel(logging.WARNING)

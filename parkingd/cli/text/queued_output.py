@@ -24,7 +24,7 @@ from typing import Final, TextIO, cast
 QUEUE_BYTES_MAX: Final = 1024 * 1024
 """About 5,000 log lines: hours of a quiet car park, minutes of a busy one."""
 
-PATIENCE_S: Final = 2.0
+FLUSH_TIMEOUT_S: Final = 2.0
 """At exit, the flush is abandoned if a reader makes no progress for this long."""
 
 
@@ -73,7 +73,7 @@ class QueuedStream(io.TextIOBase):
         """A queued stream is always writable."""
         return True
 
-    def say_of_lost_lines(self, describe: Callable[[int], str]) -> None:
+    def set_loss_formatter(self, describe: Callable[[int], str]) -> None:
         """Set the function that formats the notice for a number of dropped lines."""
         self._writer.loss_line = lambda count: (self._fd, f"{describe(count)}\n".encode())
 
@@ -119,7 +119,7 @@ class _Writer:
         written = -1
         while self._thread.is_alive() and written != self._written:
             written = self._written
-            self._thread.join(PATIENCE_S)
+            self._thread.join(FLUSH_TIMEOUT_S)
         return not self._thread.is_alive()
 
     def _append(self, fd: int, lines: bytes) -> None:

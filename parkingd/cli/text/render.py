@@ -17,7 +17,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Any, Final
 
 from parkingd.adapters.documents.document_values import Document
-from parkingd.cli.text.spreadsheet import disarmed
+from parkingd.cli.text.spreadsheet import escape_formula
 from parkingd.cli.text.times import local_time
 from parkingd.protocol.api.denials import Denial
 
@@ -154,7 +154,7 @@ def _columns(document: Document, chosen: Mapping[str, str]) -> list[str] | None:
 
 def _tsv_cell(value: object) -> str:
     text = _text(value, empty="", words=("true", "false"))
-    return text if isinstance(value, int | float) else disarmed(text)
+    return text if isinstance(value, int | float) else escape_formula(text)
 
 
 def as_table(document: Document, colour: bool) -> Iterator[str]:

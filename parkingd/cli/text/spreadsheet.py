@@ -19,7 +19,7 @@ quotes, and accept the full-width operators of East Asia.
 """
 
 
-def disarmed(cell: str) -> str:
+def escape_formula(cell: str) -> str:
     """The cell, escaped so that no spreadsheet evaluates it."""
     return _FORMULA.sub("'", cell)
 
@@ -27,5 +27,5 @@ def disarmed(cell: str) -> str:
 def csv_line(cells: Iterable[str]) -> str:
     """One line of CSV, without the line terminator."""
     line = io.StringIO()
-    csv.writer(line, lineterminator="").writerow(map(disarmed, cells))
+    csv.writer(line, lineterminator="").writerow(map(escape_formula, cells))
     return line.getvalue()

@@ -25,7 +25,7 @@ from parkingd.cli.top.ink import ASCII, UNICODE, Glyphs, Ink, Row, cells, plain_
 from parkingd.cli.top.layout import WIDTH_MIN, Frame, Size, compose, natural_height
 from parkingd.cli.top.model import Model, Moment, after
 from parkingd.cli.top.paint import Painter
-from parkingd.cli.top.screen import Screen, die_of
+from parkingd.cli.top.screen import Screen, exit_by_signal
 from parkingd.cli.top.svg import svg
 from parkingd.cli.top.ui import Extent, Ui, press
 from parkingd.errors import UsageError
@@ -81,7 +81,7 @@ def run_top(session: Session, environ: Mapping[str, str]) -> int:
     if ended_by is signal.SIGINT:
         raise KeyboardInterrupt
     if ended_by is not None:
-        die_of(ended_by)
+        exit_by_signal(ended_by)
     return EXIT_DONE
 
 
@@ -142,8 +142,8 @@ def _poll_once(path: Path, timeout_s: float) -> Model | Trouble:
 
 def _has_history(model: Model) -> bool:
     """Whether events, traffic and the longest stays have arrived, or the daemon lacks them."""
-    has_day = model.traffic is not None and model.tells_stays is not None
-    return model.tells_events is False or (model.tells_events is True and has_day)
+    has_day = model.traffic is not None and model.lists_stays is not None
+    return model.has_stream is False or (model.has_stream is True and has_day)
 
 
 def _show(session: Session, model: Model, ui: Ui, now: Moment) -> int:
@@ -215,17 +215,17 @@ class _Dashboard:
                 self._draw(now)
                 is_due = False
                 not_before_s, tick_s = now.mono_s + FRAME_S_MIN, now.mono_s + TICK_S
-            happened = self._screen.wait((not_before_s if is_due else tick_s) - now.mono_s)
-            if happened.ended_by is not None:
-                return happened.ended_by
+            wakeup = self._screen.wait((not_before_s if is_due else tick_s) - now.mono_s)
+            if wakeup.ended_by is not None:
+                return wakeup.ended_by
             for message in self._feed.take():
                 self._model = after(self._model, message)
                 is_due = True
-            for key in happened.keys:
+            for key in wakeup.keys:
                 self._press(key)
-            if happened.redraw:
+            if wakeup.redraw:
                 self._painter.forget()
-            if happened.keys or happened.redraw:
+            if wakeup.keys or wakeup.redraw:
                 is_due, not_before_s = True, 0.0
         return None
 

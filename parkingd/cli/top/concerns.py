@@ -14,10 +14,10 @@ from parkingd.cli.text.event_words import ago
 from parkingd.client.answers import EqualNodes, LotCounts, Member
 from parkingd.protocol.api.node_warnings import SEVERITIES, Severity, WarningKind
 
-LASTS_S: Final = 10.0
+GRACE_S: Final = 10.0
 """The default grace period. A restarting daemon is usually back within 5 s."""
 
-DIFFER_S: Final = 30.0
+ROOTS_GRACE_S: Final = 30.0
 """The grace period for differing roots. Under constant traffic they differ in about every second
 poll, so one of 15 consecutive polls finds them equal unless something is wrong.
 """
@@ -36,19 +36,19 @@ class Concern(NamedTuple):
     """A stable identity, independent of the numbers in the text."""
     text: str
     """The description, for the second line of the header."""
-    todo: str
+    advice: str
     """The advice, for the first line of the header."""
     lasted_s: float | None = None
     """The duration so far; None: measured from when the dashboard first noticed it."""
-    lasts_s: float = LASTS_S
+    grace_s: float = GRACE_S
     """The grace period, after which the concern needs attention."""
-    is_usual: bool = False
+    is_routine: bool = False
     """Whether the concern is routine, and is hidden during its grace period."""
 
     @property
-    def has_lasted(self) -> bool:
+    def is_overdue(self) -> bool:
         """Whether the concern has outlasted its grace period."""
-        return (self.lasted_s or 0.0) >= self.lasts_s
+        return (self.lasted_s or 0.0) >= self.grace_s
 
 
 def of_node(*, ready: bool, synced: bool) -> Iterator[Concern]:
@@ -87,9 +87,9 @@ def of_warnings(
             yield Concern(f"warning {code}", text, f"see {where}")
 
 
-def of_records(groups: Sequence[EqualNodes] | None) -> Iterator[Concern]:
+def of_roots(groups: Sequence[EqualNodes] | None) -> Iterator[Concern]:
     """A concern if the roots of the replicas differ."""
     if groups is not None and len(groups) > 1:
         names = ", ".join(name for group in groups[1:] for name in group.nodes)
         text = f"the replica of {names} differs from the others"
-        yield Concern("records", text, "see panel 4", lasts_s=DIFFER_S, is_usual=True)
+        yield Concern("records", text, "see panel 4", grace_s=ROOTS_GRACE_S, is_routine=True)

@@ -17,12 +17,12 @@ from parkingd.cli.top.model import (
     BUCKETS,
     Compared,
     Counted,
+    EventPage,
     Listed,
     Message,
     Model,
     Moment,
     Polled,
-    Told,
     after,
 )
 from parkingd.cli.top.reading import MINUTE_MS, Traffic, read, read_traffic
@@ -89,7 +89,7 @@ def _messages() -> list[Message]:
     numbered = tuple(item | {"seq": at + 1} for at, item in enumerate(items))
     return [
         _polled(9.0, received=88_200, sent=80_300, events=1_204),
-        Told(NOW, numbered),
+        EventPage(NOW, numbered),
         Compared(NOW, _digest()),
         Counted(NOW, _traffic()),
         Listed(NOW, read(VehicleList, {"items": _stays()}).items),

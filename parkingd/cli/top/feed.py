@@ -34,13 +34,13 @@ from parkingd.adapters.system.clock import wall_ms
 from parkingd.cli.top.model import (
     Compared,
     Counted,
+    EventPage,
     Listed,
     Lost,
     Message,
     Moment,
+    NoEventStream,
     Polled,
-    TellsNothing,
-    Told,
 )
 from parkingd.cli.top.reading import MINUTE_MS, read, read_traffic
 from parkingd.client.answers import VehicleList
@@ -212,7 +212,7 @@ class Feed:
         """Follow the journal until the connection ends."""
         page = self._page(client, {"limit": 1})
         if isinstance(page, Trouble) and page.code == CODE_USAGE:
-            self._publish(TellsNothing(read_moment(), page.reason))
+            self._publish(NoEventStream(read_moment(), page.reason))
             return self._await_restart(client)
         if not isinstance(page, Reply):
             return page
@@ -242,7 +242,7 @@ class Feed:
         items = tuple(page.body.get("items", ()))
         missed = _number(page, "missed") if wait_s else 0
         if items or missed or not wait_s:
-            self._publish(Told(read_moment(), items, missed))
+            self._publish(EventPage(read_moment(), items, missed))
             if wait_s and any(
                 str(item.get("type", "")).startswith(_POLL_TRIGGERS) for item in items
             ):

@@ -48,7 +48,7 @@ def badges(model: Model, ui: Ui, now: Moment) -> list[Part]:
         found.append((" DISCONNECTED ", "bad badge"))
     elif model.is_stale(now, ui.interval_s):
         found.append((f" STALE {ago(model.age_s(now) or 0)} ", "warn badge"))
-    if model.polled is not None and any(each.has_lasted for each in concerns):
+    if model.polled is not None and any(each.is_overdue for each in concerns):
         found.append((" DEGRADED ", "warn badge"))
     if ui.paused:
         found.append((" PAUSED ", "badge"))
@@ -90,7 +90,7 @@ def _advice(model: Model, ui: Ui, now: Moment) -> Part:
     concerns = model.concerns()
     if not concerns:
         return ("no faults" if model.lot and model.lot.overbooked else "all is well"), "good"
-    return (concerns[0].todo, "warn") if concerns[0].has_lasted else "one moment"
+    return (concerns[0].advice, "warn") if concerns[0].is_overdue else "one moment"
 
 
 def _message(model: Model, ui: Ui, width: int, now: Moment) -> Line:
@@ -119,7 +119,7 @@ def _message(model: Model, ui: Ui, width: int, now: Moment) -> Line:
         shown -= 1
     if rest and width_of(text) > width:
         text = fit(texts[0], width - len(rest), glyphs) + rest
-    return line((fit(text, width, glyphs), "warn" if concerns[0].has_lasted else "plain"))
+    return line((fit(text, width, glyphs), "warn" if concerns[0].is_overdue else "plain"))
 
 
 def _traffic_summary(model: Model) -> str:
@@ -143,7 +143,7 @@ def lot_summary(model: Model, now: Moment) -> str:
     if model.polled is None:
         return ""
     since_s = 0.0 if model.lost is not None else model.age_s(now) or 0.0
-    source = ", in and out are net changes" if model.tells_events is False else ""
+    source = ", in and out are net changes" if model.has_stream is False else ""
     place = f"{model.cluster}, seen by {model.node}, up {duration(model.uptime_s + since_s)}"
     return f"{place}{_quorum_summary(model.majority)}{source}"
 
@@ -155,7 +155,7 @@ def _quorum_summary(majority: Majority | None) -> str:
     if not majority.heard:
         return ", no etcd quorum"
     behind = f", {majority.behind} events behind" if majority.behind else ""
-    return f", etcd round trip {majority.round_ms} ms{behind}"
+    return f", etcd RTT {majority.round_ms} ms{behind}"
 
 
 def lot_lines(model: Model, ui: Ui, width: int, now: Moment) -> list[Line]:

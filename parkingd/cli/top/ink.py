@@ -192,7 +192,7 @@ def plain_text(row: Row) -> str:
     return "".join(cell.text for cell in row).rstrip()
 
 
-class Look(NamedTuple):
+class Attributes(NamedTuple):
     """The attributes of a style, for output other than a terminal."""
 
     colour: str | None
@@ -202,9 +202,9 @@ class Look(NamedTuple):
     reverse: bool
 
 
-def look_of(style: Style) -> Look:
+def attributes_of(style: Style) -> Attributes:
     """The attributes of the style, with the name of its colour."""
     colour = style.color.name if style.color is not None else None
-    return Look(
+    return Attributes(
         colour, bool(style.bold), bool(style.dim), bool(style.underline), bool(style.reverse)
     )

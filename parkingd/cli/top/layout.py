@@ -100,7 +100,7 @@ def compose(
 
 def natural_height(model: Model, ui: Ui, width: int, now: Moment) -> int:
     """The height that shows every line."""
-    ui = replace(ui, whole=False)
+    ui = replace(ui, maximised=False)
     drawn = {panel: _DRAW[panel](model, ui, width // 2, now) for panel in _DRAW}
     wants = {panel: max(PANEL_HEIGHT_MIN, _preferred_height(each)) for panel, each in drawn.items()}
     if width >= TWO_COLUMNS_WIDTH:
@@ -110,7 +110,7 @@ def natural_height(model: Model, ui: Ui, width: int, now: Moment) -> int:
         beside = max(wants[Panel.GATES], wants[Panel.REPLICAS])
         panels_height = wants[Panel.MEMBERS] + beside + wants[Panel.STAYS] + wants[Panel.EVENTS]
     below = panels_height
-    if model.tells_events is not False:
+    if model.has_stream is not False:
         below = max(below, DAY_ROOM)
     while below - _day_height(model, below) < panels_height:
         below += 1
@@ -119,7 +119,7 @@ def natural_height(model: Model, ui: Ui, width: int, now: Moment) -> int:
 
 def _day_height(model: Model, below: int) -> int:
     """The height of the 24-hour curve; 0 if it does not fit or the daemon has no events."""
-    if below < DAY_ROOM or model.tells_events is False:
+    if below < DAY_ROOM or model.has_stream is False:
         return 0
     height = min(round(below * DAY_SHARE), DAY_HEIGHT_MAX)
     return height - 1 + height % 2
@@ -128,7 +128,7 @@ def _day_height(model: Model, below: int) -> int:
 def _body(
     model: Model, ui: Ui, room: Size, now: Moment, extents: dict[Panel, Extent]
 ) -> list[Line]:
-    if ui.whole and ui.focus is not Panel.LOT:
+    if ui.maximised and ui.focus is not Panel.LOT:
         drawing = _DRAW[ui.focus](model, ui, room.width, now)
         return _panel(ui.focus, drawing, ui, room, extents)
     lot = [
@@ -136,11 +136,11 @@ def _body(
         *header.lot_lines(model, ui, room.width, now),
     ]
     below = room.height - LOT_HEIGHT
-    day_height = below if ui.whole else _day_height(model, below)
+    day_height = below if ui.maximised else _day_height(model, below)
     if day_height:
         drawn = day.day_lines(model, ui, room.width, day_height)
         lot += [*drawn, *[line("")] * (day_height - len(drawn))]
-    if ui.whole:
+    if ui.maximised:
         return lot
     rest = Size(room.width, room.height - len(lot))
     arrange = _two_columns if room.width >= TWO_COLUMNS_WIDTH else _stacked

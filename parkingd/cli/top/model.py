@@ -16,7 +16,7 @@ from typing import Any, Final, NamedTuple, TypeAlias, assert_never
 
 from parkingd.adapters.client import CODE_NO_DAEMON
 from parkingd.adapters.documents.document_values import Document
-from parkingd.cli.top.concerns import Concern, of_members, of_node, of_records, of_warnings
+from parkingd.cli.top.concerns import Concern, of_members, of_node, of_roots, of_warnings
 from parkingd.cli.top.reading import Event, Traffic, read, read_event, read_time_ms
 from parkingd.client.answers import (
     Digest,
@@ -85,7 +85,7 @@ class Compared:
 
 
 @dataclass(frozen=True, slots=True)
-class Told:
+class EventPage:
     """A page of the event stream. ``missed``: the number of events that were lost before it."""
 
     at: Moment
@@ -94,7 +94,7 @@ class Told:
 
 
 @dataclass(frozen=True, slots=True)
-class TellsNothing:
+class NoEventStream:
     """The daemon has no event stream, and why."""
 
     at: Moment
@@ -127,7 +127,7 @@ class Lost:
     hint: str = ""
 
 
-Message: TypeAlias = Polled | Compared | Told | TellsNothing | Counted | Listed | Lost
+Message: TypeAlias = Polled | Compared | EventPage | NoEventStream | Counted | Listed | Lost
 
 
 class LastCar(NamedTuple):
@@ -178,7 +178,7 @@ class Model:
     events_before: int = 0
     """The number of events that came before the first of ``events``."""
     events_missed: int = 0
-    tells_events: bool | None = None
+    has_stream: bool | None = None
     """Whether the daemon has an event stream; None: not known yet."""
     no_events_reason: str = ""
     last_cars: Mapping[int, LastCar] = field(default_factory=dict)
@@ -190,7 +190,7 @@ class Model:
     """The last 24 hours; None: not counted yet."""
     stays: tuple[Stay, ...] | None = None
     """The longest stays; None: not known."""
-    tells_stays: bool | None = None
+    lists_stays: bool | None = None
     """Whether the daemon can list the longest stays; None: not known yet."""
 
     noticed: Mapping[str, float] = field(default_factory=dict)
@@ -243,14 +243,14 @@ class Model:
             if since_s is not None and self.polled is not None:
                 lasted_s = self.polled.mono_s - since_s
             found.append(each if each.lasted_s is not None else each._replace(lasted_s=lasted_s))
-        shown = [each for each in found if each.has_lasted or not each.is_usual]
-        return tuple(sorted(shown, key=lambda each: not each.has_lasted))
+        shown = [each for each in found if each.is_overdue or not each.is_routine]
+        return tuple(sorted(shown, key=lambda each: not each.is_overdue))
 
     def _found(self) -> Iterator[Concern]:
         yield from of_node(ready=self.ready, synced=self.synced)
         yield from of_members(self.members)
         yield from of_warnings(self.warnings, self.warning_codes, self.lot)
-        yield from of_records(self.groups)
+        yield from of_roots(self.groups)
 
 
 def after(model: Model, message: Message) -> Model:
@@ -271,14 +271,14 @@ def _folded(model: Model, message: Message) -> Model:
             return _polled(model, message)
         case Compared(digest=digest):
             return _compared(model, read(Digest, digest))
-        case Told():
+        case EventPage():
             return _with_events(model, message)
-        case TellsNothing(reason=reason):
-            return replace(model, tells_events=False, no_events_reason=reason)
+        case NoEventStream(reason=reason):
+            return replace(model, has_stream=False, no_events_reason=reason)
         case Counted(traffic=traffic):
             return replace(model, traffic=traffic)
         case Listed(stays=stays):
-            return replace(model, stays=stays, tells_stays=stays is not None)
+            return replace(model, stays=stays, lists_stays=stays is not None)
         case Lost():
             return model if model.lost is not None else replace(model, lost=message)
         case _:
@@ -297,7 +297,7 @@ def _polled(model: Model, message: Polled) -> Model:
     lot = status.lot
     is_same_process = status.incarnation == model.incarnation
     flows = model.flows
-    if not model.tells_events and is_same_process and lot is not None and model.lot is not None:
+    if not model.has_stream and is_same_process and lot is not None and model.lot is not None:
         change = lot.inside - model.lot.inside
         at_ms = read_time_ms(message.status.get("at"), message.at.wall_ms)
         flows = _with_cars(flows, at_ms, max(0, change), max(0, -change))
@@ -330,7 +330,7 @@ def _polled(model: Model, message: Polled) -> Model:
     )
 
 
-def _with_events(model: Model, message: Told) -> Model:
+def _with_events(model: Model, message: EventPage) -> Model:
     events = tuple(read_event(item, message.at.wall_ms) for item in message.items)
     flows, last_cars = model.flows, dict(model.last_cars)
     for event in events:
@@ -347,7 +347,7 @@ def _with_events(model: Model, message: Told) -> Model:
         events=together[dropped:],
         events_before=model.events_before + dropped,
         events_missed=model.events_missed + message.missed,
-        tells_events=True,
+        has_stream=True,
         last_cars=last_cars,
         flows=flows,
     )

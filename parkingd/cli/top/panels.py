@@ -355,11 +355,11 @@ def _behind(model: Model) -> list[str]:
 
 def events(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
     """The events, the newest last."""
-    if model.tells_events is False:
+    if model.has_stream is False:
         why = model.no_events_reason
         return Drawing(NO_EVENTS, None, fixed([line((why, "dim"))]))
     if not model.events:
-        waiting = "no events yet" if model.tells_events else ""
+        waiting = "no events yet" if model.has_stream else ""
         return Drawing("", None, fixed([line((waiting, "dim"))]))
     wanted = ui.filter_of(Panel.EVENTS)
     chosen = model.events
@@ -395,7 +395,7 @@ def _event_words(event: Event, ui: Ui) -> tuple[object, ...]:
 def stays(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
     """The cars that have been inside longest."""
     if model.stays is None:
-        why = "this daemon is too old to list them" if model.tells_stays is False else ""
+        why = "this daemon is too old to list them" if model.lists_stays is False else ""
         return Drawing("", None, fixed([line((why, "dim"))]))
     names = {gate.gate: gate.name for gate in model.gates}
 

@@ -45,7 +45,7 @@ _HANDLED: Final = (
 _TERMINATING: Final = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 
 
-class Happened(NamedTuple):
+class Wakeup(NamedTuple):
     """Why `Screen.wait` returned."""
 
     keys: tuple[str, ...] = ()
@@ -120,7 +120,7 @@ class Screen:
         self._pending += data
         self._write_some(0.0)
 
-    def wait(self, timeout_s: float) -> Happened:
+    def wait(self, timeout_s: float) -> Wakeup:
         """Wait for a key, a signal, `wake` or a writable terminal, or until the timeout."""
         if self._decoder.is_waiting:
             timeout_s = min(timeout_s, ESCAPE_WAIT_S)
@@ -137,22 +137,22 @@ class Screen:
         elif self._decoder.is_waiting:
             keys = self._decoder.flush()
         if self._is_gone:
-            return Happened(ended_by=signal.SIGHUP)
+            return Wakeup(ended_by=signal.SIGHUP)
         return self._with_signals(tuple(keys))
 
-    def _with_signals(self, keys: tuple[str, ...]) -> Happened:
+    def _with_signals(self, keys: tuple[str, ...]) -> Wakeup:
         redraw = "redraw" in keys
         while self._signals:
             number = self._signals.pop(0)
             if number in _TERMINATING:
-                return Happened(ended_by=number)
+                return Wakeup(ended_by=number)
             if number is signal.SIGTSTP:
                 self._suspend()
             elif number is signal.SIGCONT:
                 self._restore_terminal()
                 self._acquire_terminal()
             redraw = True
-        return Happened(keys, redraw)
+        return Wakeup(keys, redraw)
 
     def _suspend(self) -> None:
         """Restore the terminal and suspend the process; take the terminal again on resume."""
@@ -217,7 +217,7 @@ def _reopened(fd: int) -> int:
         return os.dup(fd)  # As after su: the terminal belongs to another user.
 
 
-def die_of(number: signal.Signals) -> None:
+def exit_by_signal(number: signal.Signals) -> None:
     """Terminate by the signal's default action, so that the parent sees the signal."""
     signal.signal(number, signal.SIG_DFL)
     os.kill(os.getpid(), number)

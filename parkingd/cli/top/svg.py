@@ -13,7 +13,7 @@ from html import escape
 from itertools import groupby
 from typing import Final, NamedTuple
 
-from parkingd.cli.top.ink import PALETTE, UNICODE, Cell, Look, Row, look_of, width_of
+from parkingd.cli.top.ink import PALETTE, UNICODE, Attributes, Cell, Row, attributes_of, width_of
 
 CELL_WIDTH: Final = 8.4
 CELL_HEIGHT: Final = 19
@@ -66,11 +66,11 @@ def _shapes(number: int, row: Row) -> Iterator[str]:
     column = 0
     for (style, kind), run in groupby(row, key=lambda cell: (cell.style, _kind(cell))):
         cells = list(run)
-        look = look_of(style)
+        attrs = attributes_of(style)
         text = "".join(cell.text for cell in cells)
         shape = (_JOINED if style in _CURVES else _DRAWN).get(kind)
-        if text.strip() or look.reverse:
-            yield from (f"    {made}" for made in _run(text, len(cells), column, y, look, shape))
+        if text.strip() or attrs.reverse:
+            yield from (f"    {made}" for made in _run(text, len(cells), column, y, attrs, shape))
         column += len(cells)
 
 
@@ -80,23 +80,23 @@ def _kind(cell: Cell) -> str:
 
 
 def _run(
-    text: str, columns: int, column: int, y: int, look: Look, drawn: _Shape | None
+    text: str, columns: int, column: int, y: int, attrs: Attributes, drawn: _Shape | None
 ) -> Iterator[str]:
     x, width = MARGIN + column * CELL_WIDTH, columns * CELL_WIDTH
-    colour = _COLOURS.get(look.colour or "", FOREGROUND)
-    opacity = DIM_OPACITY if look.dim else 1.0
+    colour = _COLOURS.get(attrs.colour or "", FOREGROUND)
+    opacity = DIM_OPACITY if attrs.dim else 1.0
     if drawn is not None:
         inset, height = drawn.inset * CELL_WIDTH, drawn.height * CELL_HEIGHT
         more = _opacity(opacity * drawn.opacity)
         top = y + drawn.top * CELL_HEIGHT
         yield _rectangle(x + inset, top, width - 2 * inset, height, colour, more)
         return
-    if look.reverse:
+    if attrs.reverse:
         yield _rectangle(x, y, width, CELL_HEIGHT, colour, _opacity(opacity))
         colour = BACKGROUND
     attributes = f' fill="{colour}"' if colour != FOREGROUND else ""
-    attributes += ' font-weight="bold"' if look.bold else ""
-    attributes += ' text-decoration="underline"' if look.underline else ""
+    attributes += ' font-weight="bold"' if attrs.bold else ""
+    attributes += ' text-decoration="underline"' if attrs.underline else ""
     attributes += _opacity(opacity)
     # Blanks are not written, because viewers treat repeated blanks differently.
     for found in _WORDS.finditer(text):

@@ -51,7 +51,7 @@ class Ui:
     """The view state. The maps hold only values that differ from the default."""
 
     focus: Panel = Panel.EVENTS
-    whole: bool = False
+    maximised: bool = False
     """The focused panel fills the window."""
     help: bool = False
     paused: bool = False
@@ -102,16 +102,16 @@ def _focus_panel(ui: Ui, digit: int) -> Ui:
         panel = Panel(digit)
     except ValueError:
         return ui
-    whole = not ui.whole if panel is ui.focus else ui.whole
-    return replace(ui, focus=panel, whole=whole)
+    maximised = not ui.maximised if panel is ui.focus else ui.maximised
+    return replace(ui, focus=panel, maximised=maximised)
 
 
 def _back(ui: Ui) -> Ui:
     """Undo the first that applies: filter, maximised panel, scrolling."""
     if ui.filters.get(ui.focus):
         return _with_filter(ui, "")
-    if ui.whole:
-        return replace(ui, whole=False)
+    if ui.maximised:
+        return replace(ui, maximised=False)
     return replace(ui, tops=_without(ui.tops, ui.focus))
 
 
@@ -194,7 +194,7 @@ _KEYS: Final[Mapping[str, Callable[[Ui], Ui]]] = {
     "?": lambda ui: replace(ui, help=True),
     "tab": lambda ui: _move_focus(ui, 1),
     "backtab": lambda ui: _move_focus(ui, -1),
-    "enter": lambda ui: replace(ui, whole=not ui.whole),
+    "enter": lambda ui: replace(ui, maximised=not ui.maximised),
     "escape": _back,
     " ": lambda ui: replace(ui, paused=not ui.paused),
     "m": lambda ui: replace(ui, masked=not ui.masked),

@@ -64,14 +64,14 @@ def home(tmp_path: Path) -> Path:
     return tmp_path
 
 
-def surroundings(home: Path) -> dict[str, str]:
+def environment(home: Path) -> dict[str, str]:
     path = f"{home / 'bin'}:{os.environ['PATH']}"
     return {"PATH": path, "HOME": str(home), "TERM": "dumb", "LC_ALL": "C.UTF-8", "PS1": "$ "}
 
 
 def run_shell(argv: list[str], home: Path) -> list[str]:
     done = subprocess.run(
-        argv, cwd=home, env=surroundings(home), capture_output=True, text=True, timeout=WAIT_S
+        argv, cwd=home, env=environment(home), capture_output=True, text=True, timeout=WAIT_S
     )
     assert (done.returncode, done.stderr) == (0, "")
     return done.stdout.splitlines()
@@ -110,7 +110,7 @@ def zsh(home: Path) -> Iterator[int]:
     pid, terminal = pty.fork()
     if pid == 0:
         os.chdir(home)
-        os.execve(program, [program, "-f", "-i"], surroundings(home))
+        os.execve(program, [program, "-f", "-i"], environment(home))
     try:
         start = 'autoload -U compinit; compinit -u -D; eval "$(cat script.zsh)"; echo START""ED\n'
         os.write(terminal, start.encode())

@@ -18,13 +18,13 @@ from parkingd.cli.top.feed import WATCH_S, Feed
 from parkingd.cli.top.model import (
     Compared,
     Counted,
+    EventPage,
     Listed,
     Lost,
     Message,
     Model,
+    NoEventStream,
     Polled,
-    TellsNothing,
-    Told,
     after,
 )
 from tests.adapters.control_fake import NOON, NOON_MS
@@ -43,7 +43,7 @@ class ScriptedDaemon(StandIn):
     ) -> None:
         self.journal = journal
         self.incarnation = incarnation
-        self.tells_events = True
+        self.has_stream = True
         self.stays: list[list[object]] | None = None
         """The stays to list; None: the daemon cannot list the longest stays."""
         self.refused: set[str] = set()
@@ -56,7 +56,7 @@ class ScriptedDaemon(StandIn):
         """The test adds events while the daemon's thread responds."""
         super().__init__(path)
 
-    def tell(self, *items: dict[str, Any], missed: int = 0) -> None:
+    def add_events(self, *items: dict[str, Any], missed: int = 0) -> None:
         with self._telling:
             self._missed += missed
             self._events += items
@@ -79,7 +79,7 @@ class ScriptedDaemon(StandIn):
 
     def asked_for(self, link: bytes, request: Request) -> None:
         self.asked.append((request.verb, request.args))
-        if request.verb == "journal" and self.tells_events:
+        if request.verb == "journal" and self.has_stream:
             self._watchers.append((link, request))
         elif request.verb not in self.silent:
             self.send(link, self._answer(request))
@@ -129,7 +129,10 @@ class Listener:
 
     def events(self) -> list[int]:
         return [
-            item["seq"] for each in self.messages if isinstance(each, Told) for item in each.items
+            item["seq"]
+            for each in self.messages
+            if isinstance(each, EventPage)
+            for item in each.items
         ]
 
     @property
@@ -197,18 +200,18 @@ def test_a_node_that_is_not_ready_yet_is_shown_without_gates(path: Path) -> None
 def test_a_member_or_gate_event_triggers_a_poll(path: Path, kind: str) -> None:
     with scripted(path) as daemon, listening(path, interval_s=3_600) as listener:
         until(listener.heard(Polled))
-        until(listener.heard(Told))
-        daemon.tell(event(1, kind))
+        until(listener.heard(EventPage))
+        daemon.add_events(event(1, kind))
         until(listener.heard(Polled, 2))
 
 
 def test_events_are_forwarded_as_they_arrive(path: Path) -> None:
     with scripted(path) as daemon, listening(path) as listener:
-        until(listener.heard(Told))
-        daemon.tell(event(1), event(2))
-        until(listener.heard(Told, 2))
-        daemon.tell(event(3, "exited"), missed=7)
-        until(listener.heard(Told, 3))
+        until(listener.heard(EventPage))
+        daemon.add_events(event(1), event(2))
+        until(listener.heard(EventPage, 2))
+        daemon.add_events(event(3, "exited"), missed=7)
+        until(listener.heard(EventPage, 3))
         assert listener.events() == [1, 2, 3]
         assert listener.model.events_missed == 7
         assert listener.model.last_cars[1].plate == "CAR3"
@@ -216,9 +219,9 @@ def test_events_are_forwarded_as_they_arrive(path: Path) -> None:
 
 def test_a_daemon_without_a_journal_is_queried_for_it_only_once(path: Path) -> None:
     with scripted(path) as daemon:
-        daemon.tells_events = False
+        daemon.has_stream = False
         with listening(path) as listener:
-            until(listener.heard(TellsNothing))
+            until(listener.heard(NoEventStream))
             until(listener.heard(Polled, 5))
             asked = [verb for verb, _ in daemon.asked].count("journal")
             assert asked == 2, "one to follow the events, one to count the cars"
@@ -228,10 +231,10 @@ def test_a_daemon_without_a_journal_is_queried_for_it_only_once(path: Path) -> N
 def test_the_cars_of_the_day_are_counted_and_the_longest_stays_listed(path: Path) -> None:
     with scripted(path) as daemon:
         daemon.stays = [["CAR1", NOON_MS, 1, "gary", 1, 2, False]]
-        daemon.tell(event(1) | {"time": rfc3339(wall_ms() - 60_000)})
+        daemon.add_events(event(1) | {"time": rfc3339(wall_ms() - 60_000)})
         with listening(path) as listener:
             until(listener.heard(Listed))
-            daemon.tell(event(2) | {"time": rfc3339(wall_ms())})
+            daemon.add_events(event(2) | {"time": rfc3339(wall_ms())})
             until(listener.heard(Counted, 2))
             model = listener.model
             assert model.traffic is not None
@@ -242,25 +245,25 @@ def test_the_cars_of_the_day_are_counted_and_the_longest_stays_listed(path: Path
 
 def test_an_older_daemon_that_cannot_list_the_longest_stays_is_detected(path: Path) -> None:
     with scripted(path) as daemon, listening(path) as listener:
-        daemon.tell(event(1))
+        daemon.add_events(event(1))
         until(listener.heard(Listed))
-        assert listener.model.tells_stays is False
+        assert listener.model.lists_stays is False
 
 
 def test_the_feed_reconnects_to_a_restarted_daemon_and_resumes_its_events(path: Path) -> None:
     daemon = ScriptedDaemon(path, incarnation=1)
     try:
         with listening(path) as listener:
-            daemon.tell(event(8), event(9))
-            until(lambda: listener.heard(Told)() and listener.events() == [8, 9])
+            daemon.add_events(event(8), event(9))
+            until(lambda: listener.heard(EventPage)() and listener.events() == [8, 9])
             until(listener.heard(Polled))
             daemon.stop()
             until(listener.heard(Lost))
             assert listener.model.lost is not None
             daemon = ScriptedDaemon(path, incarnation=2, last=9)
             until(lambda: ("journal", follows(9)) in daemon.asked)
-            daemon.tell(event(10))
-            until(lambda: listener.heard(Told)() and 10 in listener.events())
+            daemon.add_events(event(10))
+            until(lambda: listener.heard(EventPage)() and 10 in listener.events())
             until(lambda: listener.heard(Polled)() and listener.model.lost is None)
             assert listener.events() == [8, 9, 10]
     finally:
@@ -271,13 +274,13 @@ def test_events_restart_from_the_beginning_after_the_daemon_loses_its_disk(path:
     daemon = ScriptedDaemon(path, incarnation=1)
     try:
         with listening(path) as listener:
-            daemon.tell(event(8))
-            until(lambda: listener.heard(Told)() and listener.events() == [8])
+            daemon.add_events(event(8))
+            until(lambda: listener.heard(EventPage)() and listener.events() == [8])
             daemon.stop()
             until(listener.heard(Lost))
             daemon = ScriptedDaemon(path, incarnation=2, journal="0b")
-            daemon.tell(event(1), event(9))
-            until(lambda: listener.heard(Told)() and listener.events() == [8, 1, 9])
+            daemon.add_events(event(1), event(9))
+            until(lambda: listener.heard(EventPage)() and listener.events() == [8, 1, 9])
     finally:
         daemon.stop()
 
@@ -286,19 +289,19 @@ def test_an_unobserved_restart_is_detected_and_capabilities_are_probed_again(
     path: Path,
 ) -> None:
     with scripted(path) as daemon:
-        daemon.tells_events = False
+        daemon.has_stream = False
         with listening(path, interval_s=3_600) as listener:
-            until(listener.heard(TellsNothing))
+            until(listener.heard(NoEventStream))
             daemon.stop()
-            daemon.tells_events = True
-            daemon.tell(event(1))
+            daemon.has_stream = True
+            daemon.add_events(event(1))
             daemon.start()
             until(lambda: ("journal", follows(1)) in daemon.asked)
             asked = len(daemon.asked)
             daemon.stop()
             daemon.start()
             until(lambda: ("journal", follows(1)) in daemon.asked[asked:])
-            assert listener.heard(Told)()
+            assert listener.heard(EventPage)()
             assert listener.events() == [1]
 
 

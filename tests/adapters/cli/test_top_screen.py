@@ -15,9 +15,9 @@ from typing import NamedTuple
 import pytest
 
 from parkingd.cli.top.layout import Size
-from parkingd.cli.top.screen import LEAVE_SCREEN, Happened, Screen
+from parkingd.cli.top.screen import LEAVE_SCREEN, Screen, Wakeup
 
-PATIENCE_S = 10.0
+TIMEOUT_S = 10.0
 
 
 class Terminal(NamedTuple):
@@ -44,11 +44,11 @@ def terminal() -> Iterator[Terminal]:
     os.close(follower)
 
 
-def happened(screen: Screen) -> Happened:
+def wakeup(screen: Screen) -> Wakeup:
     """The next wake-up that reports something."""
     for _ in range(100):
-        found = screen.wait(PATIENCE_S / 100)
-        if found != Happened():
+        found = screen.wait(TIMEOUT_S / 100)
+        if found != Wakeup():
             return found
     raise AssertionError("nothing happened")
 
@@ -73,20 +73,20 @@ def test_an_exception_while_drawing_restores_the_terminal(terminal: Terminal) ->
 def test_keys_are_decoded_including_a_lone_escape(terminal: Terminal) -> None:
     with Screen(terminal.fd, terminal.fd) as screen:
         os.write(terminal.leader, b"j\x1b[A")
-        assert happened(screen).keys == ("j", "up")
+        assert wakeup(screen).keys == ("j", "up")
         os.write(terminal.leader, b"\x1b")
-        assert happened(screen).keys == ("escape",)
+        assert wakeup(screen).keys == ("escape",)
 
 
 def test_another_thread_can_wake_the_screen(terminal: Terminal) -> None:
     with Screen(terminal.fd, terminal.fd) as screen:
         waker = threading.Timer(0.05, screen.wake)
         waker.start()
-        assert screen.wait(PATIENCE_S) == Happened()
+        assert screen.wait(TIMEOUT_S) == Wakeup()
         waker.join()
         for _ in range(100_000):  # More than a pipe holds.
             screen.wake()
-        assert screen.wait(PATIENCE_S) == Happened()
+        assert screen.wait(TIMEOUT_S) == Wakeup()
 
 
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM, signal.SIGHUP])
@@ -95,7 +95,7 @@ def test_a_terminating_signal_is_reported_and_not_raised(
 ) -> None:
     with Screen(terminal.fd, terminal.fd) as screen:
         os.kill(os.getpid(), number)
-        assert happened(screen).ended_by is number
+        assert wakeup(screen).ended_by is number
 
 
 def test_a_resize_causes_a_redraw(terminal: Terminal) -> None:
@@ -103,7 +103,7 @@ def test_a_resize_causes_a_redraw(terminal: Terminal) -> None:
         assert screen.size() == Size(80, 24)
         fcntl.ioctl(terminal.leader, termios.TIOCSWINSZ, struct.pack("HHHH", 30, 90, 0, 0))
         os.kill(os.getpid(), signal.SIGWINCH)
-        assert happened(screen).redraw
+        assert wakeup(screen).redraw
         assert screen.size() == Size(90, 30)
 
 
@@ -116,7 +116,7 @@ def test_the_terminal_is_reacquired_after_a_suspend(terminal: Terminal) -> None:
         termios.tcsetattr(terminal.fd, termios.TCSANOW, changed)
         terminal.written()
         os.kill(os.getpid(), signal.SIGCONT)
-        assert happened(screen).redraw
+        assert wakeup(screen).redraw
         assert termios.tcgetattr(terminal.fd) == raw
         assert b"\x1b[?1049h" in terminal.written()
 
@@ -130,7 +130,7 @@ def test_output_to_a_blocked_terminal_is_buffered_while_keys_are_still_read(
         screen.draw(frame)
         assert not screen.is_idle
         os.write(terminal.leader, b"j")
-        assert happened(screen).keys == ("j",)
+        assert wakeup(screen).keys == ("j",)
         taken = b""
         while not screen.is_idle:
             taken += terminal.written()
@@ -145,6 +145,6 @@ def test_a_closed_terminal_ends_the_dashboard() -> None:
             os.close(leader)
             screen.draw(b"for nobody")
             assert screen.is_idle
-            assert screen.wait(PATIENCE_S).ended_by is signal.SIGHUP
+            assert screen.wait(TIMEOUT_S).ended_by is signal.SIGHUP
     finally:
         os.close(follower)

@@ -7,7 +7,7 @@ import time
 
 import pytest
 
-from parkingd.cli.text.car_lines import NEWS_MS, show_cars
+from parkingd.cli.text.car_lines import RECENT_MS, show_cars
 from parkingd.protocol.effects import Occurrence
 
 
@@ -18,7 +18,7 @@ def test_recent_cars_are_logged_with_masked_plates(caplog: pytest.LogCaptureFixt
         [
             Occurrence(1, now_ms, "entered", "KAPI314", 1, "gary"),
             Occurrence(2, now_ms, "gate_claimed", None, 2, "gary"),
-            Occurrence(3, now_ms - NEWS_MS - 1_000, "exited", "OLD1", 1, "gary"),
+            Occurrence(3, now_ms - RECENT_MS - 1_000, "exited", "OLD1", 1, "gary"),
             Occurrence(4, now_ms, "denied", "XY1", 2, "larry", reason="full"),
         ]
     )

@@ -8,7 +8,7 @@ import pytest
 from parkingd.adapters.documents.document_values import Document, envelope
 from parkingd.cli.commands.event_lines import EventLines
 from parkingd.cli.text.render import as_json, as_jsonl, as_table, as_tsv, message, printable
-from parkingd.cli.text.spreadsheet import disarmed
+from parkingd.cli.text.spreadsheet import escape_formula
 
 MEMBERS = envelope(
     "MemberList",
@@ -289,7 +289,7 @@ def test_a_status_shows_versions_only_if_they_differ() -> None:
 def test_formula_escaping_is_effective_and_keeps_distinct_texts_distinct(
     text: str, cell: str
 ) -> None:
-    assert disarmed(text) == cell
+    assert escape_formula(text) == cell
 
 
 def test_tsv_escapes_formulas_in_text_but_not_numbers() -> None:

@@ -27,7 +27,7 @@ Run = Callable[[Config], int]
 
 
 @pytest.fixture(autouse=True)
-def _own_surroundings(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Iterator[None]:
+def _isolated_environment(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Iterator[None]:
     """A private home and runtime directory; pytest's logging is restored afterwards."""
     for variable in [name for name in os.environ if name.startswith(("PARKINGD_", "XDG_"))]:
         monkeypatch.delenv(variable)

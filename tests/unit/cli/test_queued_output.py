@@ -89,7 +89,7 @@ def test_a_stalled_reader_does_not_prevent_exit(
     speaker: Speaker,
 ) -> None:
     process = speaker("""
-module.PATIENCE_S = 0.1
+module.FLUSH_TIMEOUT_S = 0.1
 with module.queued_output():
     print("x" * 100_000)
 print("nobody waits for this either", flush=True)

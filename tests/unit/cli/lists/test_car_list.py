@@ -6,19 +6,19 @@ from typing import Any
 
 import pytest
 
-from parkingd.cli.lists.car_list import CarList, Choices, LeftRow, Row
+from parkingd.cli.lists.car_list import CarList, LeftRow, ListOptions, Row
 from parkingd.cli.lists.records import BadRow
 from parkingd.core.plates.normalization import REGION_MARK, normalise_plate
 from parkingd.errors import UsageError
 
 
-def cars(data: bytes | str, **choices: Any) -> CarList:
+def cars(data: bytes | str, **options: Any) -> CarList:
     source = io.BytesIO(data if isinstance(data, bytes) else data.encode())
-    return CarList(source, lambda: {"Nord 1": 4}, Choices(**choices))
+    return CarList(source, lambda: {"Nord 1": 4}, ListOptions(**options))
 
 
-def rows(data: bytes | str, **choices: Any) -> list[Row | BadRow]:
-    return list(cars(data, **choices).rows())
+def rows(data: bytes | str, **options: Any) -> list[Row | BadRow]:
+    return list(cars(data, **options).rows())
 
 
 NOON_MS = 1_785_585_600_000
@@ -264,13 +264,13 @@ def test_a_column_with_the_region_keeps_equal_plates_apart(name: str) -> None:
         "KA314",
         "KA314",
     ]
-    assert cars(text).understood.columns["region"] == name
+    assert cars(text).detected.columns["region"] == name
 
 
 def test_a_type_column_without_directions_is_unused() -> None:
     found = cars("plate,gate,type\nA1,1,visitor\n")
     assert list(found.rows()) == [Row(2, "A1", 1, None)]
-    assert found.understood.unused == ("type",)
+    assert found.detected.unused == ("type",)
 
 
 @pytest.mark.parametrize(
@@ -338,10 +338,10 @@ def test_a_row_that_is_refused_names_the_cause(text: str, cause: str) -> None:
 
 def test_the_detected_format_and_unused_columns_are_reported() -> None:
     found = cars("My cars\nplate,gate,weather,colour\nA1,1,12:00,red\nSum,1,,\n")
-    understood = found.understood
-    assert (understood.header, understood.unused) == (2, ("weather", "colour"))
-    assert understood.columns == {"plate": "plate", "gate": "gate"}
-    assert understood.first == Row(3, "A1", 1, None)
+    detected = found.detected
+    assert (detected.header, detected.unused) == (2, ("weather", "colour"))
+    assert detected.columns == {"plate": "plate", "gate": "gate"}
+    assert detected.first == Row(3, "A1", 1, None)
     assert list(found.rows()) == [Row(3, "A1", 1, None)]
     assert found.warnings() == ["not read as cars: line 4 ('Sum')"]
 

@@ -78,8 +78,8 @@ def test_the_first_sheet_with_a_header_is_read() -> None:
         Row(3, "KA-PI 314", 1, local_ms("2026-08-01T12:00")),
         Row(4, "12345", 2, None),
     ]
-    assert cars.understood.form == "a spreadsheet, sheet 'S2' of 2"
-    assert cars.understood.unused == ("Farbe",)
+    assert cars.detected.form == "a spreadsheet, sheet 'S2' of 2"
+    assert cars.detected.unused == ("Farbe",)
 
 
 def test_without_the_extra_a_spreadsheet_is_refused_with_an_install_hint(

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from parkingd.cli.top.concerns import DIFFER_S, LASTS_S
+from parkingd.cli.top.concerns import GRACE_S, ROOTS_GRACE_S
 from parkingd.cli.top.header import header
 from parkingd.cli.top.model import Compared, Message, Model, after
 from parkingd.cli.top.ui import Ui
@@ -49,7 +49,7 @@ def test_a_quick_restart_of_a_node_is_not_degraded() -> None:
 
 
 def test_a_long_silent_node_is_degraded_from_the_first_poll() -> None:
-    line = first_line(folded(silent(100, LASTS_S)))
+    line = first_line(folded(silent(100, GRACE_S)))
     assert "check joe" in line
     assert "DEGRADED" in line
 
@@ -68,22 +68,22 @@ def test_a_long_silent_node_is_degraded_from_the_first_poll() -> None:
 def test_a_warning_is_degraded_only_after_its_grace_period(more: dict[str, Any], says: str) -> None:
     model = folded(polled(100), polled(101, **more))
     assert "DEGRADED" not in first_line(model)
-    model = after(model, polled(101 + LASTS_S, **more))
+    model = after(model, polled(101 + GRACE_S, **more))
     assert "DEGRADED" in first_line(model)
     assert says in first_line(model)
-    assert "all is well" in first_line(after(model, polled(102 + LASTS_S)))
+    assert "all is well" in first_line(after(model, polled(102 + GRACE_S)))
 
 
-@pytest.mark.parametrize(("later", "has_lasted"), [("clock_skew", True), ("slow_disk", False)])
-def test_a_warning_lasts_as_long_as_its_code_does(later: str, has_lasted: bool) -> None:
+@pytest.mark.parametrize(("later", "is_overdue"), [("clock_skew", True), ("slow_disk", False)])
+def test_a_warning_lasts_as_long_as_its_code_does(later: str, is_overdue: bool) -> None:
     model = folded(polled(100), polled(101, warnings=["one text"], warning_codes=["clock_skew"]))
-    model = after(model, polled(101 + LASTS_S, warnings=["another text"], warning_codes=[later]))
-    assert ("DEGRADED" in first_line(model)) == has_lasted
+    model = after(model, polled(101 + GRACE_S, warnings=["another text"], warning_codes=[later]))
+    assert ("DEGRADED" in first_line(model)) == is_overdue
 
 
 def test_a_warning_without_a_code_lasts_although_its_text_changes() -> None:
     model = folded(polled(100), polled(101, warnings=["clock joe +3 s"]))
-    model = after(model, polled(101 + LASTS_S, warnings=["clock joe +4 s"]))
+    model = after(model, polled(101 + GRACE_S, warnings=["clock joe +4 s"]))
     assert "DEGRADED" in first_line(model)
     assert [concern.text for concern in model.concerns()] == ["clock joe +4 s"]
 
@@ -96,16 +96,16 @@ def test_critical_warnings_come_first_and_information_is_left_out() -> None:
 
 def test_a_warning_that_was_there_before_the_dashboard_is_as_old_as_the_daemon() -> None:
     warned = {"warnings": ["the disk is slow"]}
-    assert "DEGRADED" in first_line(folded(polled(LASTS_S, **warned)))
-    assert "DEGRADED" not in first_line(folded(polled(LASTS_S - 1, **warned)))
+    assert "DEGRADED" in first_line(folded(polled(GRACE_S, **warned)))
+    assert "DEGRADED" not in first_line(folded(polled(GRACE_S - 1, **warned)))
 
 
 def test_briefly_differing_roots_are_not_a_concern() -> None:
-    model = folded(polled(1), compared(1, "a", "b"), polled(DIFFER_S))
+    model = folded(polled(1), compared(1, "a", "b"), polled(ROOTS_GRACE_S))
     assert "all is well" in first_line(model)
-    assert "DEGRADED" in first_line(after(model, polled(1 + DIFFER_S)))
-    equal = after(model, compared(DIFFER_S, "a"))
-    assert "all is well" in first_line(after(equal, polled(1 + DIFFER_S)))
+    assert "DEGRADED" in first_line(after(model, polled(1 + ROOTS_GRACE_S)))
+    equal = after(model, compared(ROOTS_GRACE_S, "a"))
+    assert "all is well" in first_line(after(equal, polled(1 + ROOTS_GRACE_S)))
 
 
 @pytest.mark.parametrize(

@@ -145,9 +145,9 @@ def test_a_digit_focuses_a_panel_and_maximises_it_when_repeated(panel: Panel) ->
     start = Ui(focus=Panel.LOT if panel is not Panel.LOT else Panel.EVENTS)
     digit = str(panel.value)
     once = press(start, digit, GATES)
-    assert (once.focus, once.whole) == (panel, False)
-    assert press(once, digit, GATES).whole
-    assert not pressed(digit, digit, ui=once).whole
+    assert (once.focus, once.maximised) == (panel, False)
+    assert press(once, digit, GATES).maximised
+    assert not pressed(digit, digit, ui=once).maximised
 
 
 @pytest.mark.parametrize("key", ["0", "9", "x", "é", "left", "²"])

@@ -13,13 +13,13 @@ from parkingd.cli.top.model import (
     BUCKETS,
     EVENTS_MAX,
     Compared,
+    EventPage,
     Lost,
     Message,
     Model,
     Moment,
+    NoEventStream,
     Polled,
-    TellsNothing,
-    Told,
     after,
 )
 from parkingd.cli.top.reading import read, read_event
@@ -55,7 +55,7 @@ def polled(second: float, inside: int = 0, incarnation: int = 1, **more: Any) ->
     )
 
 
-def told(second: float, *events: tuple[int, str, str, int], missed: int = 0) -> Told:
+def event_page(second: float, *events: tuple[int, str, str, int], missed: int = 0) -> EventPage:
     """Events as (second, type, plate, gate)."""
     items = tuple(
         {
@@ -67,7 +67,7 @@ def told(second: float, *events: tuple[int, str, str, int], missed: int = 0) -> 
         }
         for at, (then, kind, plate, gate) in enumerate(events, 1)
     )
-    return Told(moment(second), items, missed)
+    return EventPage(moment(second), items, missed)
 
 
 def folded(*messages: Message) -> Model:
@@ -108,7 +108,7 @@ def test_a_node_without_a_lot_has_none() -> None:
 
 
 def test_without_events_the_flow_is_the_change_in_occupancy() -> None:
-    model = folded(polled(0, 10), polled(1, 13), polled(2, 12), TellsNothing(moment(2), ""))
+    model = folded(polled(0, 10), polled(1, 13), polled(2, 12), NoEventStream(moment(2), ""))
     assert model.per_minute(moment(2)) == (3, 1)
 
 
@@ -122,13 +122,13 @@ def test_a_daemon_restart_does_not_count_as_arrivals_or_departures() -> None:
 
 
 def test_with_events_the_flow_is_counted_and_not_guessed() -> None:
-    events = told(2, (1, "entered", "A", 1), (1, "exited", "B", 2), (2, "entered", "C", 1))
-    model = folded(told(0), polled(0, 10), events, polled(3, 11))
+    events = event_page(2, (1, "entered", "A", 1), (1, "exited", "B", 2), (2, "entered", "C", 1))
+    model = folded(event_page(0), polled(0, 10), events, polled(3, 11))
     assert model.per_minute(moment(3)) == (2, 1)
 
 
 def test_cars_of_a_minute_ago_leave_the_rate_and_stay_in_the_history() -> None:
-    model = folded(told(2, (1, "entered", "A", 1)))
+    model = folded(event_page(2, (1, "entered", "A", 1)))
     assert model.per_minute(moment(59)) == (1, 0)
     later = moment(1 + 7 * BUCKET_S)
     assert model.per_minute(later) == (0, 0)
@@ -137,14 +137,16 @@ def test_cars_of_a_minute_ago_leave_the_rate_and_stay_in_the_history() -> None:
 
 def test_the_history_is_bounded_and_its_last_bucket_is_the_running_one() -> None:
     events = [(second, "entered", "A", 1) for second in range(0, 2 * BUCKETS * BUCKET_S, BUCKET_S)]
-    model = folded(told(1, *events))
+    model = folded(event_page(1, *events))
     history = model.history(moment(events[-1][0]))
     assert history == [(1, 0)] * BUCKETS
     assert len(model.flows) == BUCKETS
 
 
 def test_the_last_car_of_a_gate_is_remembered() -> None:
-    model = folded(told(3, (1, "entered", "A", 1), (2, "entered", "B", 2), (3, "exited", "C", 1)))
+    model = folded(
+        event_page(3, (1, "entered", "A", 1), (2, "entered", "B", 2), (3, "exited", "C", 1))
+    )
     assert {gate: (car.plate, car.direction) for gate, car in model.last_cars.items()} == {
         1: ("C", "out"),
         2: ("B", "in"),
@@ -155,17 +157,17 @@ def test_the_last_car_of_a_gate_is_remembered() -> None:
 
 
 def test_events_are_kept_in_order_and_up_to_a_bound() -> None:
-    first = told(1, *((1, "entered", f"A{n}", 1) for n in range(EVENTS_MAX)))
-    model = folded(first, told(2, (2, "exited", "LAST", 1), missed=4))
+    first = event_page(1, *((1, "entered", f"A{n}", 1) for n in range(EVENTS_MAX)))
+    model = folded(first, event_page(2, (2, "exited", "LAST", 1), missed=4))
     assert len(model.events) == EVENTS_MAX
     assert model.events[-1].plate == "LAST"
     assert (model.events_before, model.events_missed) == (1, 4)
 
 
 def test_a_daemon_counts_as_having_no_event_stream_until_it_sends_events() -> None:
-    model = folded(TellsNothing(moment(0), "no verb 'watch'"))
-    assert model.tells_events is False
-    assert after(model, told(1)).tells_events is True
+    model = folded(NoEventStream(moment(0), "no verb 'watch'"))
+    assert model.has_stream is False
+    assert after(model, event_page(1)).has_stream is True
 
 
 @pytest.mark.parametrize(
@@ -270,6 +272,6 @@ def test_the_largest_group_comes_first_and_ties_favour_the_connected_node() -> N
 
 
 def test_the_quorum_state_is_read_if_present() -> None:
-    told = {"heard": True, "round_ms": 4, "behind": 2, "exits_waiting": 0}
-    assert folded(polled(1, majority=told)).majority == Majority(**told)
+    quorum = {"heard": True, "round_ms": 4, "behind": 2, "exits_waiting": 0}
+    assert folded(polled(1, majority=quorum)).majority == Majority(**quorum)
     assert folded(polled(1)).majority is None

@@ -20,7 +20,7 @@ from parkingd.cli.top.layout import (
     natural_height,
     share,
 )
-from parkingd.cli.top.model import Compared, Lost, Model, Moment, TellsNothing, Told, after
+from parkingd.cli.top.model import Compared, EventPage, Lost, Model, Moment, NoEventStream, after
 from parkingd.cli.top.panels import clock
 from parkingd.cli.top.reading import read
 from parkingd.cli.top.ui import Panel, Ui
@@ -70,7 +70,7 @@ def many_gates(count: int) -> Model:
 
 @pytest.mark.parametrize("size", SIZES, ids=str)
 @pytest.mark.parametrize(
-    "ui", [Ui(), Ui(glyphs=ASCII), Ui(whole=True)], ids=["plain", "ascii", "whole"]
+    "ui", [Ui(), Ui(glyphs=ASCII), Ui(maximised=True)], ids=["plain", "ascii", "maximised"]
 )
 def test_a_frame_fills_its_window_exactly(size: Size, ui: Ui) -> None:
     frame = compose(demo_model(), ui, size, NOW)
@@ -106,15 +106,15 @@ def test_80x24_shows_every_column_and_all_of_a_small_cluster() -> None:
 
 
 def test_a_small_window_shows_the_day_and_the_longest_stays_when_focused() -> None:
-    lot = text(demo_model(), ui=Ui(focus=Panel.LOT, whole=True))
+    lot = text(demo_model(), ui=Ui(focus=Panel.LOT, maximised=True))
     for word in ("103/100", "last hour", "24 hours", "18:00"):
         assert word in lot, word
     stays = text(demo_model(), ui=Ui(focus=Panel.STAYS))
     for word in ("6 Stays", "BMW3310", "3 d 3 h", "3 served", "gate_released"):
         assert word in stays, word
     assert "4 Replicas" not in stays
-    whole = text(demo_model(), ui=Ui(focus=Panel.STAYS, whole=True))
-    assert "Wed 10:02" in whole
+    maximised = text(demo_model(), ui=Ui(focus=Panel.STAYS, maximised=True))
+    assert "Wed 10:02" in maximised
 
 
 def test_a_tall_window_of_80_columns_has_every_panel_and_the_day() -> None:
@@ -205,7 +205,7 @@ def test_an_unresponsive_daemon_is_stale_and_its_members_age() -> None:
 
 def test_a_daemon_without_events_is_reported_and_the_other_panels_work() -> None:
     model = replace(quiet(), events=(), last_cars={})
-    shown = text(after(model, TellsNothing(NOW, "no verb 'watch'")))
+    shown = text(after(model, NoEventStream(NOW, "no verb 'watch'")))
     assert "this daemon has no event stream" in shown
     assert "net changes" in shown
     assert "42/100" in shown
@@ -230,7 +230,7 @@ def test_masked_plates_appear_nowhere() -> None:
 
 def test_a_masked_plate_is_not_in_the_details_of_its_event_either() -> None:
     item = {"seq": 999, "type": "corrected", "plate": "NEW128", "was": "OLD123", "member": "joe"}
-    model = after(demo_model(), Told(NOW, (item,)))
+    model = after(demo_model(), EventPage(NOW, (item,)))
     assert "was OLD123" in text(model)
     masked = text(model, ui=Ui(masked=True))
     assert "OLD123" not in masked
@@ -243,7 +243,7 @@ def test_a_masked_plate_cannot_be_found_either() -> None:
 
 
 def test_a_filter_keeps_matching_rows_and_is_shown_in_the_title() -> None:
-    ui = Ui(focus=Panel.EVENTS, whole=True, filters={Panel.EVENTS: "overb"})
+    ui = Ui(focus=Panel.EVENTS, maximised=True, filters={Panel.EVENTS: "overb"})
     lines = drawn(demo_model(), ui=ui)
     assert "/overb" in lines[2]
     assert [row for row in lines[3:-1] if row] == [
@@ -262,21 +262,21 @@ def test_a_filter_applies_while_it_is_typed() -> None:
     [(0, ["1", "2", "3", "4"]), (1, ["4", "1", "2", "3"]), (4, ["1", "3", "4", "2"])],
 )
 def test_gates_are_sorted(sort: int, order: list[str]) -> None:
-    ui = Ui(focus=Panel.GATES, whole=True, sorts={Panel.GATES: sort})
+    ui = Ui(focus=Panel.GATES, maximised=True, sorts={Panel.GATES: sort})
     rows = drawn(demo_model(), ui=ui)[4:8]
     assert [row.split()[0] for row in rows] == order
 
 
 def test_scrolling_shows_the_position() -> None:
     model = many_gates(40)
-    ui = Ui(focus=Panel.GATES, whole=True, tops={Panel.GATES: 7})
+    ui = Ui(focus=Panel.GATES, maximised=True, tops={Panel.GATES: 7})
     lines = drawn(model, ui=ui)
     assert "8-26 of 40" in lines[2]
     assert lines[4].split()[0] == "8"
 
 
 def test_a_scroll_position_beyond_the_end_shows_the_end() -> None:
-    ui = Ui(focus=Panel.GATES, whole=True, tops={Panel.GATES: 900})
+    ui = Ui(focus=Panel.GATES, maximised=True, tops={Panel.GATES: 900})
     assert drawn(many_gates(40), ui=ui)[-2].split()[0] == "40"
 
 
@@ -287,7 +287,7 @@ def test_events_follow_the_newest_unless_scrolled() -> None:
     standing = Ui(tops={Panel.EVENTS: 2})
     before = drawn(model, size, standing)[-6:-1]
     item = {"seq": 999, "type": "entered", "plate": "NEW1", "gate": 1}
-    later = after(model, Told(NOW, (item,)))
+    later = after(model, EventPage(NOW, (item,)))
     assert drawn(later, size, standing)[-6:-1] == before
     assert "NEW1" in text(later, size)
 
@@ -393,10 +393,10 @@ def test_a_combining_character_stays_with_its_base() -> None:
     ("majority", "said"),
     [
         (None, "seen by gary, up 3 h 25 min ─"),
-        (Majority(heard=True, round_ms=4, behind=0, exits_waiting=0), ", etcd round trip 4 ms "),
+        (Majority(heard=True, round_ms=4, behind=0, exits_waiting=0), ", etcd RTT 4 ms "),
         (
             Majority(heard=True, round_ms=4, behind=12, exits_waiting=0),
-            "etcd round trip 4 ms, 12 events behind",
+            "etcd RTT 4 ms, 12 events behind",
         ),
         (Majority(heard=False, round_ms=4, behind=0, exits_waiting=0), ", no etcd quorum "),
     ],
