@@ -275,7 +275,7 @@ def measure_cut(runs: int, *, quick: bool) -> list[Figure]:
                 logged += shown[2:4]
                 dead += shown[4:]
                 shown = _trigger(
-                    network.mend,
+                    network.heal,
                     *(Expected(each, NAMES, ALIVE) for each in dashboards),
                     *(Expected(each, names, ALIVE, by_event=True) for each, names in far),
                 )

@@ -33,4 +33,4 @@ def _trio(shared_cluster: Cluster) -> tuple[Daemon, ...]:
 def trio(_trio: tuple[Daemon, ...]) -> Iterator[tuple[Daemon, ...]]:
     """Gary, Diane and Joe in one lot. Tests must not stop them, and each uses its own plates."""
     yield _trio
-    assert all(daemon.is_running for daemon in _trio), [daemon.said() for daemon in _trio]
+    assert all(daemon.is_running for daemon in _trio), [daemon.stderr() for daemon in _trio]

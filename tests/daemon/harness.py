@@ -33,7 +33,7 @@ CTL_COMMAND = (
     "-c",
     "import sys; from parkingd.cli.ctl import main; sys.exit(main())",
 )
-PATIENCE_S = 15.0
+TIMEOUT_S = 15.0
 """The default timeout: about ten times what any step takes on an idle machine."""
 
 _living: set[subprocess.Popen[bytes]] = set()
@@ -115,22 +115,22 @@ class Daemon:
         """Whether the process is still running."""
         return self.process.poll() is None
 
-    def said(self) -> str:
+    def stderr(self) -> str:
         """Everything on standard error so far."""
         return self.log.read_text()
 
     def events(self, event: str) -> list[dict[str, Any]]:
         """The log records of this event."""
-        lines = [line for line in self.said().splitlines() if line.startswith("{")]
+        lines = [line for line in self.stderr().splitlines() if line.startswith("{")]
         records = [json.loads(line) for line in lines if line.endswith("}")]
         return [record for record in records if record["event"] == event]
 
-    def told(self, event: str, number: int = 1) -> list[dict[str, Any]]:
+    def wait_for_events(self, event: str, number: int = 1) -> list[dict[str, Any]]:
         """Wait for ``number`` log records of this event, since logging may lag behind it."""
         until(lambda: len(self.events(event)) >= number, f"{number} times {event} in the log")
         return self.events(event)
 
-    def ctl(self, *words: str | int, timeout_s: float = PATIENCE_S) -> Answer:
+    def ctl(self, *words: str | int, timeout_s: float = TIMEOUT_S) -> Answer:
         """Run parkingd-ctl in this process, with JSON output."""
         where = ("--control", f"ipc://{self.control}", "--timeout", str(timeout_s), "--json")
         return ctl_plain(*words, *where)
@@ -141,26 +141,26 @@ class Daemon:
         assert answer.status == 0, (words, answer)
         return answer.document
 
-    def client(self, timeout_s: float = PATIENCE_S) -> ControlClient:
+    def client(self, timeout_s: float = TIMEOUT_S) -> ControlClient:
         """A connection to its control socket."""
         client = ControlClient.connect(self.control, timeout_s)
         assert isinstance(client, ControlClient), client
         return client
 
-    def wait_for(self, *conditions: str, timeout_s: float = PATIENCE_S) -> None:
+    def wait_for(self, *conditions: str, timeout_s: float = TIMEOUT_S) -> None:
         """Run `wait --for` with each condition."""
         words = [word for condition in conditions for word in ("--for", condition)]
         answer = self.ctl("wait", *words, timeout_s=timeout_s)
-        assert answer.status == 0, (self.name, answer.out, answer.err, self.said())
+        assert answer.status == 0, (self.name, answer.out, answer.err, self.stderr())
 
     def answers(self) -> bool:
         """Whether its control socket responds."""
-        assert self.is_running, self.said()
+        assert self.is_running, self.stderr()
         return self.ctl("status", timeout_s=2.0).status == 0
 
     def is_ready(self) -> bool:
         """Whether the daemon reports that it is ready."""
-        assert self.is_running, self.said()
+        assert self.is_running, self.stderr()
         answer = self.ctl("status", timeout_s=2.0)
         return answer.status == 0 and bool(answer.document["ready"])
 
@@ -168,7 +168,7 @@ class Daemon:
         self,
         holds: Callable[[dict[str, Any]], object],
         what: str,
-        timeout_s: float = PATIENCE_S,
+        timeout_s: float = TIMEOUT_S,
     ) -> dict[str, Any]:
         """Poll the status until the condition holds, and return that status."""
         status: dict[str, Any] = {}
@@ -191,7 +191,7 @@ class Daemon:
         """The plate of each stay, sorted."""
         return sorted(item["plate"] for item in self.read("vehicles")["items"])
 
-    def end(self, number: int = signal.SIGKILL, timeout_s: float = PATIENCE_S) -> int:
+    def end(self, number: int = signal.SIGKILL, timeout_s: float = TIMEOUT_S) -> int:
         """Send a signal, wait, and return the exit status."""
         if self.is_running:
             self.process.send_signal(number)
@@ -199,9 +199,9 @@ class Daemon:
 
     def stop(self) -> None:
         """Shut the daemon down gracefully."""
-        assert self.end(signal.SIGTERM) == 0, self.said()
+        assert self.end(signal.SIGTERM) == 0, self.stderr()
 
-    def wait(self, timeout_s: float = PATIENCE_S) -> int:
+    def wait(self, timeout_s: float = TIMEOUT_S) -> int:
         """Wait until the daemon exits by itself, and return the exit status."""
         status = self.process.wait(timeout_s)
         _living.discard(self.process)
@@ -289,7 +289,7 @@ class Cluster:
         self,
         *flags: str | int | Path,
         environment: Mapping[str, str] | None = None,
-        timeout_s: float = PATIENCE_S,
+        timeout_s: float = TIMEOUT_S,
     ) -> Ended:
         """Run parkingd until it exits: for starts that must fail, and for flags that only print."""
         ended = subprocess.run(
@@ -308,7 +308,7 @@ class Cluster:
     def fail_to_start(self, name: str, *flags: str | int | Path, **more: Any) -> Ended:
         """Start a daemon as `start` does; it must end by itself."""
         daemon = self.start(name, *flags, answers=False, **more)
-        return Ended(daemon.wait(), daemon.said())
+        return Ended(daemon.wait(), daemon.stderr())
 
     def ctl_process(self, *words: str, **environment: str) -> Answer:
         """Run parkingd-ctl in a separate process."""
@@ -317,7 +317,7 @@ class Cluster:
             env=self.environment(**environment),
             stdin=subprocess.DEVNULL,
             capture_output=True,
-            timeout=PATIENCE_S,
+            timeout=TIMEOUT_S,
             check=False,
         )
         return Answer(ended.returncode, ended.stdout.decode(), ended.stderr.decode())
@@ -328,7 +328,7 @@ class Cluster:
             daemon.end(signal.SIGKILL)
         shutil.rmtree(self.runtime, ignore_errors=True)
         for daemon in self.daemons:
-            said = daemon.said()
+            said = daemon.stderr()
             assert "Traceback" not in said, said
             assert '"level": "critical"' not in said, said
 
@@ -357,7 +357,7 @@ def same_root(daemons: Sequence[Daemon]) -> str | None:
     return roots.pop() if len(roots) == 1 else None
 
 
-def agree(daemons: Sequence[Daemon], timeout_s: float = PATIENCE_S) -> str:
+def agree(daemons: Sequence[Daemon], timeout_s: float = TIMEOUT_S) -> str:
     """Wait until all daemons have the same root, and return it."""
     root = until(lambda: same_root(daemons), f"{daemons} have one root", timeout_s)
     assert root is not None

@@ -25,7 +25,7 @@ from parkingd.protocol.api.commands import ROLES
 from tests.daemon.harness import Cluster, Daemon
 from tests.polling import until
 
-PATIENCE_S = 15.0
+TIMEOUT_S = 15.0
 TOKENS = {role: f"{role}-0123456789abcdef" for role in ROLES}
 
 
@@ -74,7 +74,7 @@ class Api:
 
     def ask(self, method: str, path: str, body: Any = None, **headers: str) -> tuple[int, Any]:
         """Send a request, and return its status and document."""
-        connection = http.client.HTTPConnection(*self.place, timeout=PATIENCE_S)
+        connection = http.client.HTTPConnection(*self.place, timeout=TIMEOUT_S)
         data = body if isinstance(body, bytes) or body is None else json.dumps(body).encode()
         more = {name.replace("_", "-"): value for name, value in headers.items()}
         try:
@@ -95,7 +95,7 @@ def gary(shared_cluster: Cluster) -> Iterator[Daemon]:
     flags = (*flags, "--config", file)
     daemon = shared_cluster.start("gary", *flags)
     yield daemon
-    assert daemon.is_running, daemon.said()
+    assert daemon.is_running, daemon.stderr()
     daemon.stop()
 
 
@@ -160,10 +160,12 @@ def test_a_message_in_a_vendor_format_is_parsed_and_recorded_once(gary: Daemon) 
 def test_a_malformed_camera_message_is_logged_once(gary: Daemon) -> None:
     for body in ({"plate": "CAM8"}, {"plate": "CAM9"}, {"plate": "CAM8", "gate": 99, "way": "in"}):
         assert Api(gary).ask("POST", "/v1/cameras/yard", body)[0] in (400, 404)
-    told = [(each["camera"], each["warning"]) for each in gary.told("camera_message", 2)]
-    assert [camera for camera, _ in told] == ["yard", "yard"]
-    assert "no gate for the gate" in told[0][1]
-    assert "no gate 99" in told[1][1]
+    logged = [
+        (each["camera"], each["warning"]) for each in gary.wait_for_events("camera_message", 2)
+    ]
+    assert [camera for camera, _ in logged] == ["yard", "yard"]
+    assert "no gate for the gate" in logged[0][1]
+    assert "no gate 99" in logged[1][1]
 
 
 def test_a_message_with_several_cars_gets_a_response_for_each(gary: Daemon) -> None:
@@ -210,7 +212,7 @@ def test_an_event_stream_resumes_after_a_disconnection(gary: Daemon) -> None:
     api = Api(gary, "read")
 
     def follow(query: str, **headers: str) -> Iterator[tuple[str, dict[str, Any] | None]]:
-        connection = http.client.HTTPConnection(*api.place, timeout=PATIENCE_S)
+        connection = http.client.HTTPConnection(*api.place, timeout=TIMEOUT_S)
         connection.request("GET", f"/v1/events{query}", headers=api.headers | headers)
         response = connection.getresponse()
         assert response.headers["Content-Type"] == "text/event-stream"
@@ -351,7 +353,7 @@ def test_a_node_leaves_when_an_operator_names_it(cluster: Cluster) -> None:
 
 
 def test_a_request_body_that_never_arrives_times_out(gary: Daemon) -> None:
-    with socket.create_connection(address(gary), timeout=PATIENCE_S) as client:
+    with socket.create_connection(address(gary), timeout=TIMEOUT_S) as client:
         head = "POST /v1/track HTTP/1.1\r\nHost: gary\r\nContent-Length: 9\r\n"
         client.sendall(f"{head}Expect: 100-continue\r\n\r\n".encode())
         assert client.recv(100).startswith(b"HTTP/1.1 100 ")
@@ -374,7 +376,7 @@ def test_with_a_certificate_the_api_speaks_https_only(cluster: Cluster) -> None:
     with pytest.raises((OSError, http.client.HTTPException)):
         Api(gary).ask("GET", "/v1/lot")
     trusted = ssl.create_default_context(cafile=str(certificate))
-    connection = http.client.HTTPSConnection(*address(gary), timeout=PATIENCE_S, context=trusted)
+    connection = http.client.HTTPSConnection(*address(gary), timeout=TIMEOUT_S, context=trusted)
     for close in ({}, {"Connection": "close"}):
         connection.request("GET", "/v1/lot", headers=Api(gary).headers | close)
         assert json.loads(connection.getresponse().read())["kind"] == "Lot"

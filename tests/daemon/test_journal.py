@@ -12,18 +12,18 @@ from parkingd.adapters.control.control_wire import Reply
 from tests.daemon.harness import Cluster
 from tests.polling import until
 
-PATIENCE_S = 20.0
+TIMEOUT_S = 20.0
 DAY_MS = 24 * 3_600_000
 
 
 def read(client: ControlClient, **asked: Any) -> dict[str, Any]:
-    answer = client.call("journal", asked, PATIENCE_S)
+    answer = client.call("journal", asked, TIMEOUT_S)
     assert not isinstance(answer, Trouble), answer
     return answer
 
 
 def page(client: ControlClient, id_: int) -> Reply:
-    found = client.page(id_, time.monotonic() + PATIENCE_S)
+    found = client.page(id_, time.monotonic() + TIMEOUT_S)
     assert isinstance(found, Reply), found
     return found
 
@@ -37,7 +37,7 @@ def test_a_reader_resumes_after_a_restart_and_expired_events_are_deleted_at_star
     assert (begin["items"], begin["next"], begin["missed"]) == ([], begin["last"], 0)
 
     asked = {"after": begin["last"], "wait": 15, "types": ["entered"]}
-    waiting = client.send("journal", asked, PATIENCE_S)
+    waiting = client.send("journal", asked, TIMEOUT_S)
     gary.read("track", "ka 12", 1)
     (entered,) = page(client, waiting).body["items"]
     assert (entered["type"], entered["plate"], entered["gate"]) == ("entered", "KA12", 1)
@@ -58,16 +58,16 @@ def test_a_reader_resumes_after_a_restart_and_expired_events_are_deleted_at_star
         ({"plate": "?"}, "plate is not a plate"),
         ({b"\xff": 1}, "unknown argument"),
     ):
-        refused = client.call("journal", nonsense, PATIENCE_S)
+        refused = client.call("journal", nonsense, TIMEOUT_S)
         assert isinstance(refused, Trouble)
         assert (refused.code, refused.node) == ("usage", "gary")
         assert said in refused.reason
 
     last = of_car["last"]
-    left = client.send("journal", {"after": last, "wait": 30}, PATIENCE_S)
-    assert not isinstance(client.call("version", {}), Trouble), "what came before is there"
+    left = client.send("journal", {"after": last, "wait": 30}, TIMEOUT_S)
+    assert not isinstance(client.call("version", {}), Trouble), "the earlier request has arrived"
     gary.stop()
-    assert page(client, left).body["items"] == [], "who waits is answered when it stops"
+    assert page(client, left).body["items"] == [], "a waiting reader gets a response at shutdown"
     client.close()
 
     with closing(sqlite3.connect(cluster.data_dir("gary") / "parkingd.db")) as stored:

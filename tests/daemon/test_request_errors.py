@@ -6,7 +6,7 @@ import socket
 
 import pytest
 
-from tests.daemon.harness import COMMAND, PATIENCE_S
+from tests.daemon.harness import COMMAND, TIMEOUT_S
 from tests.daemon.test_api import Api, address, tokens
 from tests.watching.test_ops import get
 
@@ -37,9 +37,9 @@ def start_broken(cluster, target, trigger=""):
 
 
 def assert_logged_once_and_serving(daemon):
-    (line,) = daemon.told("request_failed")
+    (line,) = daemon.wait_for_events("request_failed")
     assert line["exception"] == "KeyError"
-    assert "SECRET1" not in daemon.said()
+    assert "SECRET1" not in daemon.stderr()
     assert Api(daemon).ask("POST", "/v1/enter", {"plate": "B2", "gate": 1})[0] == 200
 
 
@@ -47,7 +47,7 @@ def assert_logged_once_and_serving(daemon):
 def test_a_head_request_with_a_bad_body_is_refused_without_a_body(cluster, length):
     gary = cluster.start("gary", "--api", 0, "--api-tokens", tokens(cluster))
     head = f"HEAD /v1/lot HTTP/1.1\r\nHost: lane\r\nContent-Length: {length}\r\n\r\n".encode()
-    with socket.create_connection(address(gary), PATIENCE_S) as client:
+    with socket.create_connection(address(gary), TIMEOUT_S) as client:
         client.sendall(head + b"x" * (length - 5))
         client.shutdown(socket.SHUT_WR)
         response = client.makefile("rb").read()

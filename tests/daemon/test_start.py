@@ -18,7 +18,7 @@ from parkingd.adapters.system.rundir import find_daemons
 from tests.daemon.harness import (
     COMMAND,
     CTL_COMMAND,
-    PATIENCE_S,
+    TIMEOUT_S,
     Cluster,
     Daemon,
     ctl_plain,
@@ -103,7 +103,7 @@ def test_a_configuration_file_that_is_not_text_is_one_line(tmp_path: Path) -> No
 
 
 @pytest.mark.parametrize("home", ["", "/nowhere/home"])
-def test_without_a_usable_home_the_error_names_the_flags_to_give(
+def test_without_a_usable_home_the_error_names_the_path_or_an_alternative(
     cluster: Cluster, home: str
 ) -> None:
     ended = cluster.run("--name", "gary", "--no-mdns", environment={"HOME": home})
@@ -254,7 +254,7 @@ def test_a_signal_during_startup_stops_the_daemon_without_a_traceback(
     gary = cluster.start("gary", answers=False)
     until(lambda: list(gary.control.parent.glob("*.lock")), "it has begun")
     assert gary.end(number, timeout_s=10.0) == 0
-    assert all(line.startswith('{"ts": "') for line in gary.said().splitlines())
+    assert all(line.startswith('{"ts": "') for line in gary.stderr().splitlines())
 
 
 def test_a_second_signal_stops_the_daemon_at_once(cluster: Cluster) -> None:
@@ -339,7 +339,7 @@ def test_the_documented_script_starts_a_daemon_and_waits_for_it(
         env=cluster.environment(PATH=search_path, PARKINGD_SPACES=spaces, PARKINGD_MDNS="false"),
         capture_output=True,
         text=True,
-        timeout=PATIENCE_S,
+        timeout=TIMEOUT_S,
         check=False,
     )
     assert ended.returncode == status, ended

@@ -54,7 +54,7 @@ class Browser:
         self._left = b""
         self._last = 0
         self._session: str | None = None
-        self.told: list[dict[str, Any]] = []
+        self.events: list[dict[str, Any]] = []
         """Events of the page: its requests, its messages and its exceptions."""
         target = self.do("Target.createTarget", url="about:blank")["targetId"]
         attached = self.do("Target.attachToTarget", targetId=target, flatten=True)
@@ -80,7 +80,7 @@ class Browser:
             message["sessionId"] = self._session
         os.write(self._out, json.dumps(message).encode() + b"\0")
         while (reply := self._next()).get("id") != self._last:
-            self.told.append(reply)
+            self.events.append(reply)
         assert "error" not in reply, reply
         return dict(reply["result"])
 

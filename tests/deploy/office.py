@@ -27,17 +27,17 @@ SCREENS: Final = {"phone": (390, 844, 2.0), "wall": (1920, 1080, 1.0)}
 
 def day_of_cars(now_s: float, seed: int = 7) -> str:
     """A table to import: most cars come six hours ago, and some are still inside."""
-    dice = random.Random(seed)
+    rng = random.Random(seed)
     moves: list[tuple[float, int, int, str]] = []
     cars = 0
     while cars < CARS:
-        ago_s = dice.uniform(300, 86_000)
-        if dice.random() > 0.08 + (1 + cos((ago_s / 3_600 - 6) * pi / 8)) / 2 * (ago_s < 50_400):
+        ago_s = rng.uniform(300, 86_000)
+        if rng.random() > 0.08 + (1 + cos((ago_s / 3_600 - 6) * pi / 8)) / 2 * (ago_s < 50_400):
             continue
         cars += 1
-        bank = dice.random() < 0.25
+        bank = rng.random() < 0.25
         moves.append((now_s - ago_s, cars, 3 if bank else 1, "in"))
-        left_s = now_s - ago_s + dice.lognormvariate(8.4, 0.7)
+        left_s = now_s - ago_s + rng.lognormvariate(8.4, 0.7)
         if left_s < now_s:
             moves.append((left_s, cars, 3 if bank else 2, "out"))
     lines = ["plate,gate,time,direction"]

@@ -108,7 +108,7 @@ def day() -> Iterator[tuple[Prometheus, float, float]]:
 
 
 def _cars(lot: Lot, ports: dict[str, str]) -> None:
-    dice, inside = random.Random(7), deque[str]()
+    rng, inside = random.Random(7), deque[str]()
     clients = {name: lot.nodes[name].connect() for name in NAMES}
     began_s = time.monotonic()
     number = 0
@@ -120,7 +120,7 @@ def _cars(lot: Lot, ports: dict[str, str]) -> None:
             clients[VICTIM] = _back(lot, ports).connect()
             in_sync(clients[VICTIM], len(NAMES), JOIN_S)
         number += 1
-        _car(dice.choice(list(clients.values())), dice, inside, number, is_rush=passed_s > FULL_S)
+        _car(rng.choice(list(clients.values())), rng, inside, number, is_rush=passed_s > FULL_S)
         time.sleep(PAUSE_S)
 
 
@@ -135,11 +135,11 @@ def _back(lot: Lot, ports: dict[str, str]) -> Node:
 
 
 def _car(
-    client: ControlClient, dice: random.Random, inside: deque[str], number: int, *, is_rush: bool
+    client: ControlClient, rng: random.Random, inside: deque[str], number: int, *, is_rush: bool
 ) -> None:
     """Record one entry and, from the fortieth car on, one exit."""
-    plate, gate = f"CAR{number:04d}", dice.randint(1, GATES)
-    car = {"plate": plate, "gate": gate, "request": dice.randbytes(16)}
+    plate, gate = f"CAR{number:04d}", rng.randint(1, GATES)
+    car = {"plate": plate, "gate": gate, "request": rng.randbytes(16)}
     if number % 3:
         answer = ask(client, "enter", car, ENTERS_S)
         if answer["decision"] == "admitted":
@@ -148,5 +148,5 @@ def _car(
         ask(client, "track", car)
         inside.append(plate)
     if inside and len(inside) > 40 and not (is_rush and number % 2):
-        gone = {"plate": inside.popleft(), "gate": dice.randint(1, GATES)}
-        ask(client, "exit", gone | {"request": dice.randbytes(16)})
+        gone = {"plate": inside.popleft(), "gate": rng.randint(1, GATES)}
+        ask(client, "exit", gone | {"request": rng.randbytes(16)})

@@ -16,7 +16,7 @@ import pytest
 from tests.deploy.rendering import CHART, helm_set, named, refusal
 
 SCRIPT = CHART / "files/ask_every_pod.py"
-QUICK = (("PATIENCE_S = 60.0", "PATIENCE_S = 0.5"), ("PAUSE_S = 1.0", "PAUSE_S = 0.1"))
+QUICK = (("TIMEOUT_S = 60.0", "TIMEOUT_S = 0.5"), ("PAUSE_S = 1.0", "PAUSE_S = 0.1"))
 STATUS = {"kind": "Status", "members": {"alive": 3, "dead": 0}, "root": "7ce8"}
 
 

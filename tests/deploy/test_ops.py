@@ -21,7 +21,7 @@ pytestmark = pytest.mark.timeout(900)
 TRIO = ("parkingd-0", "parkingd-1", "parkingd-2")
 PORT = 9744
 OPS = ("--env", f"PARKINGD_OPS=0.0.0.0:{PORT}")
-PATIENCE_S = 60.0
+TIMEOUT_S = 60.0
 PYTHON = "/opt/parkingd/bin/python3"
 FETCH = """
 import sys, urllib.error, urllib.request
@@ -93,7 +93,7 @@ def test_the_ops_port_serves_probes_readers_prometheus_and_helm_test(
     first.kill()
     third.kill()
     second.wait_for("members=1")
-    hasty = script.replace("PATIENCE_S = 60.0", "PATIENCE_S = 0.0")
+    hasty = script.replace("TIMEOUT_S = 60.0", "TIMEOUT_S = 0.0")
     assert engine.attempt(*words, hasty, *nodes, timeout_s=90).returncode == 1
     # The last node keeps serving, and stays ready although the others died.
     for path in ("/livez", "/readyz"):
@@ -118,12 +118,12 @@ def test_a_fourth_joins_and_the_gates_of_a_killed_one_are_served_by_the_others(
         served = {name: list(status["gates"]["owned"]) for name, status in seen.items()}
         return served if sorted(itertools.chain(*served.values())) == [1, 2, 3, 4] else {}
 
-    served = until(lambda: all_served(*everybody), "four serve four gates", PATIENCE_S)
+    served = until(lambda: all_served(*everybody), "four serve four gates", TIMEOUT_S)
     victim = next(pod for pod in trio if served[pod.name])
     others = [pod for pod in everybody if pod is not victim]
     victim.kill()
     killed_s = time.monotonic()
-    until(lambda: all_served(*others), "the others serve its gates", PATIENCE_S)
+    until(lambda: all_served(*others), "the others serve its gates", TIMEOUT_S)
     print(f"its gates were seen served after {time.monotonic() - killed_s:.2f} s")
     for pod in others:
         assert document(engine, pod, pod, "/v1/status")["members"]["dead"] == 1

@@ -35,13 +35,13 @@ def page(office: list[Daemon]) -> Iterator[Browser]:
         yield browser
         complaints = [
             each
-            for each in browser.told
+            for each in browser.events
             if each["method"] in ("Runtime.exceptionThrown", "Log.entryAdded")
         ]
         assert complaints == []
         asked = [
             each["params"]["request"]["url"]
-            for each in browser.told
+            for each in browser.events
             if each["method"] == "Network.requestWillBeSent"
         ]
         assert asked

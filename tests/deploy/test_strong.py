@@ -53,8 +53,8 @@ def test_the_nodes_are_configured_with_every_etcd_member(
     spec = named(manifests, "StatefulSet", ETCD)["spec"]
     members = [f"{ETCD}-{number}" for number in range(spec["replicas"])]
     assert [str(each) for each in config.etcd] == [f"http://{m}.{ETCD}:2379" for m in members]
-    told = variables(manifests)["ETCD_INITIAL_CLUSTER"].split(",")
-    assert told == [f"{member}=http://{member}.{ETCD}:2380" for member in members]
+    listed = variables(manifests)["ETCD_INITIAL_CLUSTER"].split(",")
+    assert listed == [f"{member}=http://{member}.{ETCD}:2380" for member in members]
     assert spec["serviceName"] == ETCD
 
 

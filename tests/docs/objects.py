@@ -52,7 +52,7 @@ def kinds() -> str:
         asked = "a command that fails" if kind == "Error" else commands
         shown = json.dumps(found[kind], indent=2, sort_keys=True, ensure_ascii=False)
         shown = shown.replace("\\u001b[2J", "")  # The stand-in's test of terminal escaping.
-        lines += ["", f"## {kind}", "", f"The answer to {asked}.", "", "```json", shown, "```"]
+        lines += ["", f"## {kind}", "", f"The response to {asked}.", "", "```json", shown, "```"]
     return "\n".join(lines).lstrip("\n")
 
 

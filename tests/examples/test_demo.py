@@ -31,7 +31,7 @@ from parkingd.cli.demo.show import (
 from tests.emulator import Emulator
 
 EXAMPLES = Path(__file__).parents[2] / "examples"
-PATIENCE_S = 60.0
+TIMEOUT_S = 60.0
 
 
 class Window:
@@ -47,7 +47,7 @@ class Window:
         os.set_blocking(self._leader, False)
 
     def until(self, holds: Callable[[], object], what: str) -> None:
-        deadline_s = time.monotonic() + PATIENCE_S
+        deadline_s = time.monotonic() + TIMEOUT_S
         while not holds():
             assert time.monotonic() < deadline_s, f"not {what}:\n{self.screen.text}"
             try:
@@ -55,7 +55,7 @@ class Window:
             except BlockingIOError:
                 time.sleep(0.02)
             except OSError:  # The other end is closed.
-                self.process.wait(PATIENCE_S)
+                self.process.wait(TIMEOUT_S)
                 assert holds(), f"not {what}:\n{self.screen.text}"
 
     def close(self) -> None:

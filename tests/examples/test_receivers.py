@@ -25,7 +25,7 @@ from tests.polling import until
 from tests.ports import free_port
 
 EXAMPLES = Path(__file__).parents[2] / "examples"
-PATIENCE_S = 30.0
+TIMEOUT_S = 30.0
 
 FIRST_CAR = ("--from", "1", "--plate", "KA PI 314", "--count")
 
@@ -65,7 +65,7 @@ def ended_afterwards(process: subprocess.Popen[str]) -> Iterator[None]:
     finally:
         if process.poll() is None:
             process.terminate()
-            process.communicate(timeout=PATIENCE_S)
+            process.communicate(timeout=TIMEOUT_S)
 
 
 def needs(*programs: str) -> pytest.MarkDecorator:
@@ -86,10 +86,10 @@ def test_the_barrier_opens_for_cars_of_its_own_gate(gary: Daemon, tmp_path: Path
             gary.read("enter", f"OWN{number}", 1)
             return opened.exists()
 
-        until(come, "the barrier opens", PATIENCE_S)
+        until(come, "the barrier opens", TIMEOUT_S)
         gary.read("enter", "OTHERLAST", 2)
         gary.read("enter", "OWNLAST", 1)
-        until(lambda: "OWNLAST" in opened.read_text(), "it opens again", PATIENCE_S)
+        until(lambda: "OWNLAST" in opened.read_text(), "it opens again", TIMEOUT_S)
     assert all(plate.startswith("OWN") for plate in opened.read_text().split())
 
 
@@ -98,13 +98,13 @@ def test_a_late_event_opens_no_barrier(tmp_path: Path) -> None:
     with journal_daemon(tmp_path) as daemon:
         relay = start(daemon.path, "barrier_relay.sh", "1", "touch", str(opened))
         with ended_afterwards(relay):
-            until(lambda: len(daemon.asked) > 1, "it is watching", PATIENCE_S)
+            until(lambda: len(daemon.asked) > 1, "it is watching", TIMEOUT_S)
             daemon.events.append(event(1, gate=1, time=rfc3339(wall_ms() - 60_000)))
             assert relay.stderr is not None
             assert relay.stderr.readline() == "too late\n"
             assert not opened.exists()
             daemon.events.append(event(2, gate=1, time=rfc3339(wall_ms())))
-            until(opened.exists, "the next one opens it", PATIENCE_S)
+            until(opened.exists, "the next one opens it", TIMEOUT_S)
 
 
 class Receiver(HTTPServer):
@@ -146,7 +146,7 @@ def test_the_webhook_posts_every_event_once_through_a_refusal_and_a_restart(
             url = f"http://127.0.0.1:{receiver.server_port}/parking"
             webhook = start(gary.control, "webhook.sh", url, *FIRST_CAR, "4")
             with webhook, ended_afterwards(webhook):
-                until(lambda: len(receiver.taken) == 2, "both are posted", PATIENCE_S)
+                until(lambda: len(receiver.taken) == 2, "both are posted", TIMEOUT_S)
                 gary.end()
                 assert webhook.stderr is not None
                 err = ""
@@ -157,7 +157,7 @@ def test_the_webhook_posts_every_event_once_through_a_refusal_and_a_restart(
                 again = cluster.start("gary", lot=False)
                 again.read("track", "KA-PI 314", 3)
                 again.read("exit", "KA-PI 314", 4)
-                webhook.wait(PATIENCE_S)
+                webhook.wait(TIMEOUT_S)
                 err += webhook.stderr.read()
         finally:
             receiver.shutdown()
@@ -180,14 +180,16 @@ def test_the_bridge_publishes_every_event_on_a_broker(gary: Daemon) -> None:
     port = free_port()
     broker = ["mosquitto", "-p", str(port)]
     with ended_afterwards(subprocess.Popen(broker, stderr=subprocess.PIPE, text=True)):
-        until(lambda: accepts(port), "the broker listens", PATIENCE_S)
+        until(lambda: accepts(port), "the broker listens", TIMEOUT_S)
         ask = ["mosquitto_sub", "-h", "127.0.0.1", "-p", str(port), "-i", "test", "-c", "-q", "1"]
-        ask += ["-t", "parkingd/#", "-W", str(int(PATIENCE_S))]
+        ask += ["-t", "parkingd/#", "-W", str(int(TIMEOUT_S))]
         subprocess.run([*ask, "-E"], check=True)  # From now on the broker queues messages.
         bridge = start(gary.control, "mqtt_bridge.sh", f"127.0.0.1:{port}", *FIRST_CAR, "2")
-        assert bridge.communicate(timeout=PATIENCE_S) == ("", "")
-        told = subprocess.run([*ask, "-C", "2", "-v"], check=True, capture_output=True, text=True)
-        lines = told.stdout.splitlines()
+        assert bridge.communicate(timeout=TIMEOUT_S) == ("", "")
+        received = subprocess.run(
+            [*ask, "-C", "2", "-v"], check=True, capture_output=True, text=True
+        )
+        lines = received.stdout.splitlines()
     topics, payloads = zip(*(line.split(" ", 1) for line in lines), strict=True)
     assert topics == ("parkingd/gary/admitted", "parkingd/gary/exited")
     assert {json.loads(payload)["plate"] for payload in payloads} == {"KAPI314"}

@@ -49,7 +49,7 @@ def trio(_shared: list[NetLab], tmp_path_factory: pytest.TempPathFactory) -> Ite
     try:
         yield lab
         assert all(daemon.is_running for daemon in lab.all()), "a test left it without a node"
-        lab.network.mend()
+        lab.network.heal()
         whole(lab.all())
     except BaseException:
         _shared.clear()

@@ -16,7 +16,7 @@ from typing import Any, Final, Self
 
 from parkingd.adapters.client import ControlClient, Trouble
 from tests.daemon.harness import Daemon, plate_numbers
-from tests.net.lab import PATIENCE_S, Document
+from tests.net.lab import TIMEOUT_S, Document
 from tests.polling import until
 
 LOOK_S: Final = 0.05
@@ -94,7 +94,7 @@ class Watch(Workers):
         return {item[key] for document in self.seen for item in document["items"]}
 
     def _read(self, daemon: Daemon, verb: str) -> Generator[None, None, None]:
-        with closing(daemon.client(PATIENCE_S)) as client:
+        with closing(daemon.client(TIMEOUT_S)) as client:
             while True:
                 answer = client.call(verb, {})
                 assert not isinstance(answer, Trouble), (daemon.name, answer)
@@ -124,7 +124,7 @@ class Load(Workers):
         def is_enough() -> bool:
             return self.have_failed or len(self.decisions) >= wanted
 
-        until(is_enough, f"{more} more cars", PATIENCE_S)
+        until(is_enough, f"{more} more cars", TIMEOUT_S)
 
     def plates(self) -> list[str]:
         """The plates of all admitted cars, sorted."""

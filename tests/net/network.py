@@ -138,7 +138,7 @@ class Network:
         self._cuts = {(sender.port, receiver.port) for sender, receiver in pairs}
         self._apply()
 
-    def mend(self) -> None:
+    def heal(self) -> None:
         """Heal all partitions."""
         self._cuts.clear()
         self._apply()

@@ -11,7 +11,7 @@ import pytest
 from tests.daemon.harness import Daemon, agree
 from tests.net.lab import (
     GATES,
-    PATIENCE_S,
+    TIMEOUT_S,
     TRIO,
     NetLab,
     admitted,
@@ -33,7 +33,7 @@ FLAPS = ((0.4, 0.4),) * 6 + ((1.5, 0.5),) * 2 + ((3.0, 1.0),) * 2
 """Seconds for which the link is down and then up. Only some outages exceed the timeout."""
 
 
-def tells_of_all_gates(daemon: Daemon) -> None:
+def assert_all_gates_contested(daemon: Daemon) -> None:
     """Assert that the status and the journal report every gate as contested, once each."""
     daemon.until_status(
         lambda status: any(
@@ -76,11 +76,11 @@ def test_both_sides_of_a_partition_serve_and_no_car_is_lost_when_it_heals(
     for daemon in (diane, joe):
         assert len(daemon.plates()) == 7
 
-    lab.network.mend()
-    mended_s = time.monotonic()
+    lab.network.heal()
+    healed_s = time.monotonic()
     whole(lab.all())
     served_once(lab.all(), GATES)
-    print(f"one root and one owner {time.monotonic() - mended_s:.2f} s after the cable was mended")
+    print(f"one root and one owner {time.monotonic() - healed_s:.2f} s after the partition healed")
     wanted = sorted(["BEFORE2", *(f"{side}{n}" for n in range(6) for side in ("ONE", "TWO"))])
     after = epochs(gary)
     assert all(after[gate] >= before[gate] for gate in after)
@@ -90,7 +90,7 @@ def test_both_sides_of_a_partition_serve_and_no_car_is_lost_when_it_heals(
         assert (lot["inside"], lot["overbooked"], lot["conflicts"]) == (13, 3, 0)
         status = daemon.read("status")
         assert (status["lot"]["overbooked"], "overbooked" in status["warning_codes"]) == (3, True)
-        tells_of_all_gates(daemon)
+        assert_all_gates_contested(daemon)
         full = daemon.ctl("enter", "TOOMANY1", 1)
         assert (full.status, full.document["reason"]) == (1, "full")
     shared_out(lab.all(), GATES)
@@ -106,10 +106,10 @@ def test_a_one_way_partition_loses_no_car_and_affects_no_other_node(trio: NetLab
         diane.read("track", "ONEWAY2", 2)
         last(ONE_WAY_S)
         joe.read("track", "ONEWAY3", 3)
-        agree(trio.all(), PATIENCE_S)
+        agree(trio.all(), TIMEOUT_S)
         served_once(trio.all(), GATES)
         assert any("gary" in warning for warning in diane.read("status")["warnings"])
-        trio.network.mend()
+        trio.network.heal()
         whole(trio.all())
     assert "dead" not in at_joe.items("state")
     for daemon in trio.all():
@@ -126,7 +126,7 @@ def test_a_node_that_can_receive_but_not_send_is_replaced_and_comes_back(trio: N
     diane.read("track", "UNHEARD1", 1)
     taken_over(rest, "diane", GATES)
     rest[0].read("track", "UNHEARD2", 2)
-    trio.network.mend()
+    trio.network.heal()
     whole(trio.all())
     served_once(trio.all(), GATES)
     for daemon in trio.all():
@@ -144,7 +144,7 @@ def test_a_flapping_link_loses_no_car_and_settles_when_it_stops(trio: NetLab) ->
             plate = f"FLAP{daemon.name}{number}".upper()
             daemon.read("track", plate, 1 + number % GATES)
             plates.add(plate)
-        trio.network.mend()
+        trio.network.heal()
         last(up_s)
     whole(trio.all())
     for daemon in trio.all():
@@ -168,7 +168,7 @@ def test_with_fair_shares_a_partition_overbooks_by_one_car_an_owner_at_most(lab)
         last(PARTITION_S)
     came = [[it.plate for it in side.result() if it.answer["reason"] == "ok"] for side in sides]
     assert "kept for gary" in diane.ctl("enter", "LATE1", 1).out
-    lab.network.mend()
+    lab.network.heal()
     whole(lab.all())
     print(f"cars that came in on each side: {list(map(len, came))}")
     assert gary.plates() == sorted(came[0] + came[1])

@@ -10,7 +10,7 @@ from pathlib import Path
 
 from parkingd.adapters.secrets.keys import DEFAULT_FILE
 from tests.daemon.harness import Daemon, ctl_plain
-from tests.net.lab import PATIENCE_S, NetLab
+from tests.net.lab import TIMEOUT_S, NetLab
 from tests.net.network import Machine
 from tests.polling import until
 
@@ -47,7 +47,7 @@ def test_two_machines_a_page_and_a_camera_work_as_the_page_says(lab: NetLab) -> 
     typed(first, home, make_tokens)
     (home / "park.toml").write_text(configuration, encoding="utf-8")
     lane_1 = start(lab, "lane-1", "--config", "park.toml")
-    until(lane_1.is_ready, "lane-1 is ready", PATIENCE_S)
+    until(lane_1.is_ready, "lane-1 is ready", TIMEOUT_S)
 
     assert "parkingd-ctl invite" in PAGE
     line = ctl_plain("invite", "--control", f"ipc://{lane_1.control}", "-o", "table").out

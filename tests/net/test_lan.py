@@ -53,7 +53,7 @@ def test_a_new_node_with_the_name_of_a_living_node_on_another_machine_exits(trio
         environment={"HOME": str(trio.home_of("twin"))},
     )
     try:
-        ended = Ended(newcomer.wait(), newcomer.said())
+        ended = Ended(newcomer.wait(), newcomer.stderr())
     finally:
         newcomer.end()
     assert ended.status == 2

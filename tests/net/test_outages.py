@@ -13,7 +13,7 @@ from parkingd.adapters.client import Trouble
 from tests.daemon.harness import agree
 from tests.net.lab import (
     GATES,
-    PATIENCE_S,
+    TIMEOUT_S,
     NetLab,
     admitted,
     epochs,
@@ -75,7 +75,7 @@ def test_a_frozen_node_blocks_no_other_node_and_each_gate_has_one_owner_when_it_
     before = epochs(asker)
     inside = asker.read("lot")["inside"]
     deaths = len(sleeper.events("member_dead"))
-    with closing(sleeper.client(PATIENCE_S)) as client:
+    with closing(sleeper.client(TIMEOUT_S)) as client:
         client.call("lot", {})  # Connect first, so that the request below is queued.
         with frozen(sleeper):
             if not sleeper_hears:
@@ -96,9 +96,9 @@ def test_a_frozen_node_blocks_no_other_node_and_each_gate_has_one_owner_when_it_
                     "request": os.urandom(16),
                 }
                 client.send("enter", car)
-            trio.network.mend()
+            trio.network.heal()
         woken_s = time.monotonic()
-        answers = [client.receive(woken_s + PATIENCE_S) for _ in lost]
+        answers = [client.receive(woken_s + TIMEOUT_S) for _ in lost]
 
     for answer in answers:
         assert not isinstance(answer, Trouble), answer
@@ -107,7 +107,7 @@ def test_a_frozen_node_blocks_no_other_node_and_each_gate_has_one_owner_when_it_
         # unless its connections return so late that it has declared all others dead.
         if decision["decision"] == "admitted" and decision["epoch"] < during[decision["gate"]]:
             assert not sleeper_hears, decision
-            judged = sleeper.told("member_dead", deaths + len(rest))[deaths:]
+            judged = sleeper.wait_for_events("member_dead", deaths + len(rest))[deaths:]
             assert {each["member"] for each in judged} == {other.name for other in rest}
     served_once(trio.all(), GATES)
     whole(trio.all())
@@ -127,7 +127,7 @@ def test_a_node_that_stalls_briefly_is_not_declared_dead_and_keeps_its_gates(
         for pause_s in STUTTERS_S:
             with frozen(stutterer):
                 last(pause_s)
-            stutterer.wait_for("members=3", timeout_s=PATIENCE_S)
+            stutterer.wait_for("members=3", timeout_s=TIMEOUT_S)
             last(1.0)
     assert "dead" not in members.items("state")
     assert served_once(trio.all(), GATES) == before
@@ -140,7 +140,7 @@ def test_a_node_that_was_frozen_for_long_suspects_no_member_when_it_resumes(trio
             last(FREEZE_S)
             taken_over(trio.others("gary"), "gary", GATES)
         seen_before = len(members.seen)
-        until(lambda: len(members.seen) > seen_before + 20, "it was looked at", PATIENCE_S)
+        until(lambda: len(members.seen) > seen_before + 20, "it was looked at", TIMEOUT_S)
     assert members.items("state") == {"alive"}
     whole(trio.all())
     served_once(trio.all(), GATES)

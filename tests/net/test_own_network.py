@@ -10,7 +10,7 @@ from collections.abc import Callable
 import pytest
 
 from tests.daemon.harness import Daemon
-from tests.net.lab import PATIENCE_S, PORT, NetLab, last
+from tests.net.lab import PORT, TIMEOUT_S, NetLab, last
 from tests.net.network import Machine, run
 from tests.polling import until
 
@@ -71,7 +71,7 @@ def answering(lab: NetLab) -> list[Daemon]:
     """Both daemons, as soon as they respond."""
     daemons = [lab.boot("gary"), lab.boot("diane")]
     for daemon in daemons:
-        until(daemon.answers, f"{daemon.name} answers", PATIENCE_S)
+        until(daemon.answers, f"{daemon.name} answers", TIMEOUT_S)
     return daemons
 
 
@@ -96,7 +96,7 @@ def test_nodes_connect_when_the_switch_starts_after_them(lab: NetLab) -> None:
     lab.cut(["gary"], ["diane"])
     answering(lab)
     last(LATE_S)
-    lab.network.mend()
+    lab.network.heal()
     lab.until_together()
 
 
@@ -112,7 +112,7 @@ def test_a_new_lease_is_followed_though_the_old_address_is_still_proposed(lab: N
         items = lab.nodes["gary"].read("members")["items"]
         return [(m["address"], m["state"]) for m in items[1:]] == [(f"10.77.0.99:{PORT}", "alive")]
 
-    until(is_followed, "gary knows the new address", PATIENCE_S)
+    until(is_followed, "gary knows the new address", TIMEOUT_S)
     last(3.0)
     for _ in range(20):
         last(0.5)
@@ -125,5 +125,5 @@ def test_an_adapter_that_is_unplugged_and_plugged_in_again_is_used_again(lab: Ne
     answering(lab)
     for machine in (gary, diane):
         lab.network.replug(machine)
-    lab.network.mend()
+    lab.network.heal()
     lab.until_together()

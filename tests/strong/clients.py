@@ -19,7 +19,7 @@ ANSWER_S = 5.0
 GIVE_UP_S = 60.0
 
 
-class Told(NamedTuple):
+class Result(NamedTuple):
     """The final decision for one car."""
 
     plate: str
@@ -64,10 +64,10 @@ def rush(
     *,
     clients: int = 24,
     before: Callable[[str], None] = lambda plate: None,
-) -> list[Told]:
+) -> list[Result]:
     """Request admission for all these cars concurrently. Each car's client calls ``before`` first,
     while the other clients keep sending."""
-    told: list[Told] = []
+    results: list[Result] = []
     waiting = list(enumerate(plates))[::-1]
     failures: list[BaseException] = []
 
@@ -85,7 +85,7 @@ def rush(
             except BaseException as error:  # noqa: BLE001 - the test has to hear of it
                 failures.append(error)
                 return
-            told.append(Told(plate, answer, time.monotonic() - started_s))
+            results.append(Result(plate, answer, time.monotonic() - started_s))
 
     threads = [threading.Thread(target=client) for _ in range(clients)]
     for thread in threads:
@@ -93,4 +93,4 @@ def rush(
     for thread in threads:
         thread.join()
     assert not failures, failures
-    return told
+    return results

@@ -23,7 +23,7 @@ def cluster(tmp_path: Path) -> Iterator[Cluster]:
     with Cluster(tmp_path) as cluster:
         yield cluster
     for daemon in cluster.daemons:
-        assert "this is a bug" not in daemon.said(), list(cluster.home.rglob("*crash*"))
+        assert "this is a bug" not in daemon.stderr(), list(cluster.home.rglob("*crash*"))
 
 
 @pytest.fixture

@@ -13,7 +13,7 @@ from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
 
-class Told(NamedTuple):
+class Operation(NamedTuple):
     """One request with all its retries, from the first attempt to the last response."""
 
     verb: str
@@ -22,16 +22,16 @@ class Told(NamedTuple):
     answer: object
     """None: there was no response, so it may have taken effect at any time, or never."""
     asked: int
-    told: int
+    responded: int
 
 
-Moment = tuple[frozenset[str], frozenset[int]]
+State = tuple[frozenset[str], frozenset[int]]
 """The cars inside, and the indexes of the linearized requests that have no response yet."""
 
 
-def after(inside: frozenset[str], told: Told, spaces: int) -> frozenset[str] | None:
+def after(inside: frozenset[str], operation: Operation, spaces: int) -> frozenset[str] | None:
     """The cars inside after this request; None if its response is wrong in this state."""
-    verb, plate, answer = told.verb, told.plate, told.answer
+    verb, plate, answer = operation.verb, operation.plate, operation.answer
     is_inside = plate in inside
     right: bool
     match verb, answer:
@@ -51,66 +51,70 @@ def after(inside: frozenset[str], told: Told, spaces: int) -> frozenset[str] | N
         case "count", int():
             right = len(inside) == answer
         case _:
-            raise AssertionError(f"no such answer: {told}")
+            raise AssertionError(f"no such answer: {operation}")
     return inside if right else None
 
 
-def first_wrong(history: Iterable[Told], spaces: int) -> Told | None:
+def first_wrong(history: Iterable[Operation], spaces: int) -> Operation | None:
     """The first response that cannot be linearized; None if the history is linearizable."""
-    requests = sorted(history, key=lambda told: told.asked)
-    steps = [(told.asked, 0, place) for place, told in enumerate(requests)]
-    steps += [(t.told, 1, place) for place, t in enumerate(requests) if t.answer is not None]
-    twins = _twins(requests)
-    unanswered = frozenset(place for place, told in enumerate(requests) if told.answer is None)
+    requests = sorted(history, key=lambda operation: operation.asked)
+    steps = [(operation.asked, 0, place) for place, operation in enumerate(requests)]
+    steps += [(t.responded, 1, place) for place, t in enumerate(requests) if t.answer is not None]
+    equivalents = _equivalents(requests)
+    unanswered = frozenset(
+        place for place, operation in enumerate(requests) if operation.answer is None
+    )
     pending: set[int] = set()
-    moments: set[Moment] = {(frozenset(), frozenset())}
+    states: set[State] = {(frozenset(), frozenset())}
     for _, is_answer, place in sorted(steps):
         if not is_answer:
             pending.add(place)
             continue
-        moments = _sparing(_with(place, moments, pending, requests, twins, spaces), unanswered)
+        states = _prune(
+            _linearize(place, states, pending, requests, equivalents, spaces), unanswered
+        )
         pending.remove(place)
-        if not moments:
+        if not states:
             return requests[place]
     return None
 
 
-def _sparing(moments: Iterable[Moment], unanswered: frozenset[int]) -> set[Moment]:
+def _prune(states: Iterable[State], unanswered: frozenset[int]) -> set[State]:
     """Drop each state that equals another one but has used more unanswered requests."""
-    least: dict[Moment, list[frozenset[int]]] = {}
-    for inside, done in sorted(moments, key=lambda moment: len(moment[1])):
+    least: dict[State, list[frozenset[int]]] = {}
+    for inside, done in sorted(states, key=lambda state: len(state[1])):
         others = least.setdefault((inside, done - unanswered), [])
         if not any(other <= done for other in others):
             others.append(done)
     return {(inside, done) for (inside, _), kept in least.items() for done in kept}
 
 
-def _twins(requests: list[Told]) -> dict[int, int]:
+def _equivalents(requests: list[Operation]) -> dict[int, int]:
     """For each unanswered request, the previous one with the same effect.
 
     Such requests are interchangeable, so the earlier one is always linearized first. Otherwise the
     search would try them in every order.
     """
-    twins: dict[int, int] = {}
+    equivalents: dict[int, int] = {}
     last: dict[tuple[str, str], int] = {}
-    for place, told in enumerate(requests):
-        if told.answer is None:
-            if (kind := (told.verb, told.plate)) in last:
-                twins[place] = last[kind]
+    for place, operation in enumerate(requests):
+        if operation.answer is None:
+            if (kind := (operation.verb, operation.plate)) in last:
+                equivalents[place] = last[kind]
             last[kind] = place
-    return twins
+    return equivalents
 
 
-def _with(
+def _linearize(
     place: int,
-    moments: set[Moment],
+    states: set[State],
     pending: set[int],
-    requests: list[Told],
-    twins: dict[int, int],
+    requests: list[Operation],
+    equivalents: dict[int, int],
     spaces: int,
-) -> Iterator[Moment]:
+) -> Iterator[State]:
     """Every state in which this request is linearized too."""
-    seen, waiting = set(moments), list(moments)
+    seen, waiting = set(states), list(states)
     while waiting:
         inside, done = waiting.pop()
         # A request that changes nothing can safely be linearized as early as possible.
@@ -119,7 +123,7 @@ def _with(
             yield inside, done - {place}
             continue
         for other in pending - done:
-            if other in twins and twins[other] not in done:
+            if other in equivalents and equivalents[other] not in done:
                 continue
             then = after(inside, requests[other], spaces)
             if then is not None and (found := (then, done | {other})) not in seen:

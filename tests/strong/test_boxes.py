@@ -10,7 +10,7 @@ from uuid import uuid4
 import pytest
 
 from parkingd.adapters.client import Trouble
-from tests.net.lab import PATIENCE_S, NetLab, last, shared_out, taken_over, whole
+from tests.net.lab import TIMEOUT_S, NetLab, last, shared_out, taken_over, whole
 from tests.net.network import refusal
 from tests.polling import until
 from tests.strong.clients import persist, rush
@@ -49,12 +49,12 @@ def cut_off(lab, etcd, role):
 def test_responses_are_linearizable_while_a_machine_is_partitioned(boxes, role):
     lab, etcd = boxes
 
-    def trouble():
+    def fault():
         cut_off(lab, etcd, role)
         last(6)
-        lab.network.mend()
+        lab.network.heal()
 
-    check_history(lab.all(), trouble)
+    check_history(lab.all(), fault)
 
 
 def test_a_partition_under_200_arrivals_on_each_side_ends_with_exactly_100_cars(boxes):
@@ -74,25 +74,25 @@ def test_a_partition_under_200_arrivals_on_each_side_ends_with_exactly_100_cars(
         together = pool.submit(rush, others, [f"TWO{n}" for n in range(200)], clients=8)
         taken_over(others, lone.name, GATES)
         print(f"other nodes serve its gates {time.monotonic() - cut_s:.1f} s after the cut")
-    told = together.result()
-    print(f"the longest wait on the side of the majority: {max(t.took_s for t in told):.1f} s")
+    results = together.result()
+    print(f"the longest wait on the side of the quorum: {max(t.took_s for t in results):.1f} s")
     assert {it.code if isinstance(it, Trouble) else str(it) for it in alone.result()} == {
         "no_majority"
     }
-    lab.network.mend()
-    mended_s = time.monotonic()
+    lab.network.heal()
+    healed_s = time.monotonic()
     member = etcd.members[NAMES.index(lone.name)]
-    until(member.answers, "its member of etcd is back", PATIENCE_S)
-    print(f"etcd answers there {time.monotonic() - mended_s:.1f} s after the cable is mended")
-    until(lambda: lone.ctl("lot").status == 0, "the machine is back", PATIENCE_S)
-    print(f"the machine answers {time.monotonic() - mended_s:.1f} s after the cable is mended")
+    until(member.answers, "its member of etcd is back", TIMEOUT_S)
+    print(f"etcd answers there {time.monotonic() - healed_s:.1f} s after the partition healed")
+    until(lambda: lone.ctl("lot").status == 0, "the machine is back", TIMEOUT_S)
+    print(f"the machine answers {time.monotonic() - healed_s:.1f} s after the partition healed")
     whole(lab.all())
-    assert len(admitted(told)) == SPACES
+    assert len(admitted(results)) == SPACES
     for place in range(len(NAMES)):
         listed = persist(lab.all(), place, "vehicles", {})
-        assert sorted(item["plate"] for item in listed["items"]) == admitted(told)
+        assert sorted(item["plate"] for item in listed["items"]) == admitted(results)
 
-    persist(lab.all(), 0, "exit", {"plate": admitted(told)[0], "gate": 1})
+    persist(lab.all(), 0, "exit", {"plate": admitted(results)[0], "gate": 1})
     for place in range(len(NAMES)):  # Retry the first refused car on every node.
         assert persist(lab.all(), place, "enter", cars[0])["decision"] == "admitted"
     assert persist(lab.all(), 0, "lot", {})["inside"] == SPACES

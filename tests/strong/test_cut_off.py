@@ -20,7 +20,7 @@ def code(daemon: Daemon, *words: str | int) -> str:
 
 
 def until_heard(daemon: Daemon) -> None:
-    until(lambda: daemon.ctl("lot").status == 0, f"{daemon.name} hears a majority", ELECTION_S)
+    until(lambda: daemon.ctl("lot").status == 0, f"{daemon.name} reaches a quorum", ELECTION_S)
 
 
 def test_a_minority_serves_no_reads_of_cars_but_lets_cars_out(
@@ -54,7 +54,7 @@ def test_a_minority_serves_no_reads_of_cars_but_lets_cars_out(
     assert gary.read("enter", "KA2", 2)["decision"] == "admitted"  # It has come back.
 
     three.members[1].send(signal.SIGSTOP)
-    until(lambda: code(harry, "lot") == "no_majority", "one of three is no majority")
+    until(lambda: code(harry, "lot") == "no_majority", "one of three is not a quorum")
     for member in three.members[:2]:
         member.send(signal.SIGCONT)
     for daemon in (larry, gary, harry):

@@ -18,7 +18,7 @@ from tests.net.lab import frozen, last
 from tests.strong.clients import persist
 from tests.strong.etcd import EtcdCluster
 from tests.strong.far_away import far_away
-from tests.strong.linear import Told, first_wrong
+from tests.strong.linear import Operation, first_wrong
 from tests.strong.test_rush import NAMES, start, start_all
 
 CLIENTS = 8
@@ -68,23 +68,23 @@ def disk_lost(cluster: Cluster, daemons: list[Daemon], etcd: EtcdCluster) -> Non
     )
 
 
-def history_of(daemons: list[Daemon], seed: int, until: threading.Event) -> list[Told]:
+def history_of(daemons: list[Daemon], seed: int, until: threading.Event) -> list[Operation]:
     """Run eight clients until the event is set, and return their history."""
-    history: list[Told] = []
+    history: list[Operation] = []
     failures: list[BaseException] = []
 
     def client(number: int) -> None:
-        dice = random.Random(f"{seed} {number}")
+        rng = random.Random(f"{seed} {number}")
         while not until.is_set() and not failures:
-            verb = dice.choice(("enter", "enter", "exit", "where", "lot"))
-            plate = dice.choice(PLATES) if verb != "lot" else ""
+            verb = rng.choice(("enter", "enter", "exit", "where", "lot"))
+            plate = rng.choice(PLATES) if verb != "lot" else ""
             args = {"plate": plate} if plate else {}
             if verb in ("enter", "exit"):
-                args["gate"] = dice.randrange(1, 5)
+                args["gate"] = rng.randrange(1, 5)
             asked = time.monotonic_ns()
             try:
-                answer = persist(daemons, dice.randrange(3), verb, args, ANSWER_S)
-                history.append(told_of(verb, plate, answer, asked))
+                answer = persist(daemons, rng.randrange(3), verb, args, ANSWER_S)
+                history.append(operation_of(verb, plate, answer, asked))
             except BaseException as error:  # noqa: BLE001 - the test has to hear of it
                 failures.append(error)
 
@@ -97,7 +97,7 @@ def history_of(daemons: list[Daemon], seed: int, until: threading.Event) -> list
     return history
 
 
-def told_of(verb: str, plate: str, answer: dict[str, object], asked: int) -> Told:
+def operation_of(verb: str, plate: str, answer: dict[str, object], asked: int) -> Operation:
     """Convert a response to an operation for the checker."""
     said: object = {
         "enter": answer.get("reason") if answer.get("decision") == "denied" else "admitted",
@@ -105,15 +105,15 @@ def told_of(verb: str, plate: str, answer: dict[str, object], asked: int) -> Tol
         "where": answer.get("inside"),
         "lot": answer.get("inside"),
     }[verb]
-    return Told("count" if verb == "lot" else verb, plate, said, asked, time.monotonic_ns())
+    return Operation("count" if verb == "lot" else verb, plate, said, asked, time.monotonic_ns())
 
 
 @pytest.mark.parametrize(
-    "trouble", [leader_killed, leader_frozen, majority_frozen, daemons_killed_and_frozen, disk_lost]
+    "fault", [leader_killed, leader_frozen, majority_frozen, daemons_killed_and_frozen, disk_lost]
 )
-def test_responses_are_linearizable(cluster: Cluster, three: EtcdCluster, trouble: Trouble) -> None:
+def test_responses_are_linearizable(cluster: Cluster, three: EtcdCluster, fault: Trouble) -> None:
     daemons = start_all(cluster, three)
-    check_history(daemons, lambda: trouble(cluster, daemons, three))
+    check_history(daemons, lambda: fault(cluster, daemons, three))
 
 
 def test_responses_are_linearizable_while_clocks_are_an_hour_apart(cluster, one):
@@ -150,7 +150,7 @@ def test_a_node_60_ms_from_etcd_is_not_starved_by_two_busy_nodes(cluster, one):
         assert far.plates() == near[0].plates()
 
 
-def check_history(daemons: list[Daemon], trouble: Callable[[], None]) -> None:
+def check_history(daemons: list[Daemon], fault: Callable[[], None]) -> None:
     """Run the clients before, during and after this fault, and check their history."""
     for words in (("spaces", SPACES), ("reread-seconds", 0), ("policy", "strict")):
         daemons[0].read("set", *words)
@@ -159,7 +159,7 @@ def check_history(daemons: list[Daemon], trouble: Callable[[], None]) -> None:
     def disturb() -> None:
         time.sleep(CALM_S)
         try:
-            trouble()
+            fault()
             time.sleep(CALM_S)
         finally:
             is_over.set()
@@ -169,5 +169,5 @@ def check_history(daemons: list[Daemon], trouble: Callable[[], None]) -> None:
     history = history_of(daemons, NAMES.index("gary"), is_over)
     thread.join()
     assert len(history) > 50
-    assert {told.answer for told in history} >= {"admitted", "full", "exact", True, False}
+    assert {operation.answer for operation in history} >= {"admitted", "full", "exact", True, False}
     assert first_wrong(history, SPACES) is None

@@ -11,7 +11,7 @@ import pytest
 
 from tests.daemon.harness import Cluster, Daemon
 from tests.polling import until
-from tests.strong.clients import GIVE_UP_S, Told, rush
+from tests.strong.clients import GIVE_UP_S, Result, rush
 from tests.strong.etcd import EtcdCluster
 
 NAMES = ("larry", "gary", "harry")
@@ -31,17 +31,17 @@ def start_all(cluster: Cluster, etcd: EtcdCluster) -> list[Daemon]:
     return daemons
 
 
-def admitted(told: list[Told]) -> list[str]:
-    return sorted(each.plate for each in told if each.answer["decision"] == "admitted")
+def admitted(results: list[Result]) -> list[str]:
+    return sorted(each.plate for each in results if each.answer["decision"] == "admitted")
 
 
-def check(told: list[Told], daemons: list[Daemon]) -> None:
+def check(results: list[Result], daemons: list[Daemon]) -> None:
     """Exactly as many cars as spaces, and every daemon shows the same ones."""
-    assert len(told) == len(CARS)
-    answers = Counter((each.answer["decision"], each.answer["reason"]) for each in told)
+    assert len(results) == len(CARS)
+    answers = Counter((each.answer["decision"], each.answer["reason"]) for each in results)
     assert answers == {("admitted", "ok"): SPACES, ("denied", "full"): len(CARS) - SPACES}
     for daemon in daemons:
-        assert daemon.plates() == admitted(told)
+        assert daemon.plates() == admitted(results)
         assert daemon.read("lot")["overbooked"] == 0
 
 
@@ -65,11 +65,11 @@ def daemon_killed(daemons: list[Daemon], etcd: EtcdCluster) -> None:
     daemons[1].end()
 
 
-@pytest.mark.parametrize("trouble", [leader_killed, all_killed, daemon_killed])
+@pytest.mark.parametrize("fault", [leader_killed, all_killed, daemon_killed])
 def test_exactly_as_many_cars_as_spaces_come_in_whatever_dies_meanwhile(
     cluster: Cluster,
     three: EtcdCluster,
-    trouble: Callable[[list[Daemon], EtcdCluster], None],
+    fault: Callable[[list[Daemon], EtcdCluster], None],
 ) -> None:
     daemons = start_all(cluster, three)
 
@@ -78,13 +78,13 @@ def test_exactly_as_many_cars_as_spaces_come_in_whatever_dies_meanwhile(
     def before(plate: str) -> None:
         """Inject the fault with requests in flight, before the last spaces are taken."""
         if plate == CARS[40]:
-            trouble(daemons, three)
+            fault(daemons, three)
             has_struck.set()
         elif plate >= CARS[SPACES - 10]:
             assert has_struck.wait(GIVE_UP_S)
 
-    told = rush(daemons, CARS, before=before)
-    if trouble is daemon_killed:
+    results = rush(daemons, CARS, before=before)
+    if fault is daemon_killed:
         daemons[1] = start(cluster, daemons[1].name, three)
     three.start()
-    check(told, daemons)
+    check(results, daemons)

@@ -64,7 +64,7 @@ class Cable:
         """Start the partition."""
         self._do(self._set(whole=False))
 
-    def mend(self) -> None:
+    def heal(self) -> None:
         """Heal the partition: new connections are forwarded again."""
         self._do(self._set(whole=True))
 

@@ -10,7 +10,7 @@ from pathlib import Path
 import zmq
 
 from parkingd.adapters.control.control_wire import Request, decode_reply, encode_request
-from tests.daemon.harness import PATIENCE_S, Cluster, Daemon
+from tests.daemon.harness import TIMEOUT_S, Cluster, Daemon
 
 FLOOD_S = 4.0
 """Twice the timeout after which a silent member is declared dead."""
@@ -31,7 +31,7 @@ IMPORT = encode_request(
                 for line in range(1, ROWS + 1)
             ]
         },
-        int(PATIENCE_S * 1_000),
+        int(TIMEOUT_S * 1_000),
     )
 )
 """An import that is recorded once and then retried. Each retry costs the daemon much more than the
@@ -61,7 +61,7 @@ def flood(sockets: list[zmq.Socket[bytes]], seconds: float) -> int:
             socket.send(IMPORT)
     end_s = time.monotonic() + seconds
     while time.monotonic() < end_s:
-        ready = dict(poller.poll(int(PATIENCE_S * 1_000)))
+        ready = dict(poller.poll(int(TIMEOUT_S * 1_000)))
         assert ready, "no answer"
         for socket in ready:
             reply = decode_reply(socket.recv())
@@ -71,7 +71,7 @@ def flood(sockets: list[zmq.Socket[bytes]], seconds: float) -> int:
     return answered
 
 
-def times_said(peer: Daemon, event: str, other: Daemon) -> int:
+def times_logged(peer: Daemon, event: str, other: Daemon) -> int:
     """The number of this peer's log records of this event about the other daemon."""
     return sum(1 for record in peer.events(event) if record["member"] == other.name)
 
@@ -84,8 +84,8 @@ def test_a_loop_that_never_idles_still_sends_heartbeats(cluster: Cluster) -> Non
     assert answered > CLIENTS * PIPELINED, "more than were on their way at once"
     for peer in (diane, joe):
         # An overloaded machine may stall a process for a second, but not repeatedly.
-        assert times_said(peer, "member_suspect", gary) <= 1
-        assert times_said(peer, "member_dead", gary) == 0
+        assert times_logged(peer, "member_suspect", gary) <= 1
+        assert times_logged(peer, "member_dead", gary) == 0
         states = {item["name"]: item["state"] for item in peer.read("members")["items"]}
         assert states["gary"] == "alive"
     gary.wait_for("members=3", "synced")

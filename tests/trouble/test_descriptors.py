@@ -20,13 +20,13 @@ pytestmark = pytest.mark.skipif(
 
 @contextmanager
 def without_descriptors(daemon, more=None):
-    """Limit the daemon to ``more`` further descriptors. With None, even closed ones are lost."""
+    """Limit the daemon to ``more`` further descriptors. With None it can open none at all."""
     pid = daemon.process.pid
     limit = 3 if more is None else len(os.listdir(f"/proc/{pid}/fd")) + more
     limits = resource.prlimit(pid, resource.RLIMIT_NOFILE)
     resource.prlimit(pid, resource.RLIMIT_NOFILE, (limit, limits[1]))
     yield
-    assert daemon.is_running, daemon.said()
+    assert daemon.is_running, daemon.stderr()
     resource.prlimit(pid, resource.RLIMIT_NOFILE, limits)
 
 

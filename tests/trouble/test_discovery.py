@@ -88,7 +88,7 @@ def test_a_daemon_of_another_cluster_shows_in_discover_by_mdns(
 
     until(lambda: states() == {"other_cluster"}, "gary has heard of the other", FOUND_S)
     assert other.read("status")["members"]["alive"] == 1
-    assert len(gary.told("mdns_other_cluster")) == 1
+    assert len(gary.wait_for_events("mdns_other_cluster")) == 1
 
 
 def test_without_multicast_local_daemons_find_each_other_and_report_the_mdns_failure(
@@ -111,7 +111,7 @@ def test_without_multicast_local_daemons_find_each_other_and_report_the_mdns_fai
             for daemon in started:
                 until(daemon.is_ready, "it is ready")
                 daemon.wait_for("members=2", "synced")
-                assert len(daemon.told("mdns_off")) == 1
+                assert len(daemon.wait_for_events("mdns_off")) == 1
         finally:
             holder.kill()
 
@@ -222,7 +222,7 @@ def test_the_banner_shows_the_existing_lot_and_the_url_of_the_page(
 def test_in_a_log_file_there_is_no_banner_and_every_line_is_an_event(cluster: Cluster) -> None:
     gary = cluster.start("gary", lot=False)
     assert gary.end(signal.SIGTERM) == 0
-    lines = gary.said().splitlines()
+    lines = gary.stderr().splitlines()
     assert lines
     assert all(line.startswith('{"ts": "') for line in lines), lines
     assert gary.events("leaving")

@@ -54,10 +54,10 @@ def test_both_sides_have_all_writes_after_a_partition_heals(cluster: Cluster, ca
         assert repeated["warnings"] == []
 
     time.sleep(2 * SIMULTANEOUS_MS / 1_000)  # Else the two entries of BOTH1 count as one reading.
-    cable.mend()
-    mended_s = time.monotonic()
+    cable.heal()
+    healed_s = time.monotonic()
     agree(ends)
-    print(f"one root {time.monotonic() - mended_s:.2f} s after the cable was mended")
+    print(f"one root {time.monotonic() - healed_s:.2f} s after the partition healed")
     for daemon in ends:
         assert daemon.plates() == ["BOTH1", "BOTH1", "CAMEBACK1", "RETRIED1"]
         assert lot(daemon) == {"inside": 4, "conflicts": 1, "conflict_plates": ["BOTH1"]}

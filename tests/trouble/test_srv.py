@@ -64,7 +64,7 @@ def test_three_daemons_find_each_other_through_the_name_server_only(
 ) -> None:
     daemons = [start(cluster, stub, name) for name in NAMES]
     for daemon in daemons:
-        assert not daemon.events("member_found"), "nobody else can have told it"
+        assert not daemon.events("member_found"), "it has no other source of peers"
         (row,) = found(daemon)
         assert (row["source"], row["address"], row["state"]) == ("srv", SERVICE, "nxdomain")
         assert f"asked 127.0.0.1:{stub.port}: there is no such name" in row["detail"]
@@ -76,14 +76,14 @@ def test_three_daemons_find_each_other_through_the_name_server_only(
     agree(daemons)
     assert [daemon.plates() for daemon in daemons] == [["KAPI314"]] * 3
     # The node that got the first hello is no longer alone, so its next lookup is later.
-    until(lambda: all(is_told(daemon) for daemon in daemons), "all know what SRV says")
+    until(lambda: all(has_resolved_all(daemon) for daemon in daemons), "all know what SRV says")
 
 
-def is_told(daemon: Daemon) -> bool:
+def has_resolved_all(daemon: Daemon) -> bool:
     """Whether SRV has listed all three nodes, itself included, and no lookup has failed."""
     rows = found(daemon)
-    told = [row for row in rows if row["detail"].startswith(f"SRV {SERVICE} -> ")]
-    states = sorted(row["state"] for row in told)
+    listed = [row for row in rows if row["detail"].startswith(f"SRV {SERVICE} -> ")]
+    states = sorted(row["state"] for row in listed)
     return len(rows) == 3 and states == ["connected", "connected", "self"]
 
 
@@ -100,7 +100,7 @@ def test_a_later_name_server_failure_loses_no_member_and_is_shown(
     def states() -> dict[str, str]:
         return {row["address"]: row["state"] for row in found(gary)}
 
-    until(lambda: states().get("127.0.0.1:1") == "refused", "the one who is not there is told")
+    until(lambda: states().get("127.0.0.1:1") == "refused", "the absent node is listed")
     (ghost,) = (row for row in found(gary) if row["address"] == "127.0.0.1:1")
     assert ghost["detail"] == f"SRV {SERVICE} -> ghost.lot.test:1; nobody listens there"
     stub.says(SERVICE, "SRV", code("SERVFAIL"))
@@ -108,7 +108,7 @@ def test_a_later_name_server_failure_loses_no_member_and_is_shown(
     assert states()[f"127.0.0.1:{diane.port}"] == "connected"
     assert states()["127.0.0.1:1"] == "refused"
     assert gary.read("status")["members"]["alive"] == 2
-    assert "SERVFAIL" in gary.told("srv_failed")[-1]["reason"]
+    assert "SERVFAIL" in gary.wait_for_events("srv_failed")[-1]["reason"]
 
 
 def test_without_a_name_server_a_daemon_founds_its_lot_after_a_timeout(

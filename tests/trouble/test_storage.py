@@ -106,11 +106,11 @@ def test_a_full_disk_refuses_writes_serves_reads_and_recovers_automatically(
     assert len(vehicles["warnings"]) == 1
     assert gary.read("where", "BEFORE1")["warnings"] == vehicles["warnings"]
     assert vehicles["warnings"][0] in gary.read("status")["warnings"]
-    assert len(gary.told("storage_failed")) == 1
+    assert len(gary.wait_for_events("storage_failed")) == 1
 
     disk.free(gary)
     until(lambda: gary.ctl("track", plate, 1, *request).status == 0, "it recovers")
-    assert gary.told("storage_recovered")
+    assert gary.wait_for_events("storage_recovered")
     assert gary.plates() == sorted([*acknowledged, plate])
     assert vehicles["warnings"][0] not in gary.read("status")["warnings"]
     gary.end(signal.SIGKILL)
@@ -174,7 +174,7 @@ def test_a_removed_data_directory_counts_as_a_failing_disk_and_is_named_in_the_w
     status = gary.read("status")
     line = status["warnings"][status["warning_codes"].index("storage_failed")]
     assert str(cluster.data_dir("gary")) in line
-    (event,) = gary.told("storage_failed")
+    (event,) = gary.wait_for_events("storage_failed")
     assert event["reason"] in line
     assert "KEPT1" in gary.ctl("export").out
 
@@ -204,7 +204,7 @@ def test_a_start_on_a_full_disk_reports_it_and_waits_for_free_space(
         disk.free(gary)
         until(again.is_ready, "it has started")
         assert again.plates() == ["KEPT1"]
-        (event,) = again.told("waiting")
+        (event,) = again.wait_for_events("waiting")
         assert str(disk.path) in event["reason"]
     finally:
         for daemon in cluster.daemons:
@@ -243,7 +243,7 @@ def test_a_copied_data_directory_takes_a_new_replica_id_and_keeps_its_cars(
     clone = cluster.start("gary", "--data-dir", copy, apart=True)
     assert replica(original) == before
     assert replica(clone) != before
-    assert any("copy" in record["warning"] for record in clone.told("storage"))
+    assert any("copy" in record["warning"] for record in clone.wait_for_events("storage"))
     dots = [daemon.read("track", "NEXT1", 1)["dot"] for daemon in (original, clone)]
     assert [origin for origin, _ in dots] == [before, replica(clone)]
     assert original.plates() == clone.plates() == ["COPIED1", "NEXT1"]
@@ -268,7 +268,7 @@ def test_a_corrupt_database_is_set_aside_and_the_record_comes_back_from_the_othe
     agree([gary, diane])
     assert gary.read("track", "AFTER1", 1)["warnings"] == []
     assert "new_replica_id" in gary.read("status")["warning_codes"]
-    assert any("damaged" in record["warning"] for record in gary.told("storage"))
+    assert any("damaged" in record["warning"] for record in gary.wait_for_events("storage"))
     (aside,) = cluster.data_dir("gary").glob("parkingd.db.corrupt-*")
     assert aside.read_bytes() == content
 

@@ -9,14 +9,14 @@ from pathlib import Path
 
 import pytest
 
-from tests.daemon.harness import COMMAND, PATIENCE_S, Cluster, Daemon
+from tests.daemon.harness import COMMAND, TIMEOUT_S, Cluster, Daemon
 from tests.polling import until
 from tests.ports import free_port
 
 WATCHDOG_USEC = 1_000_000
 
 
-class HeartbeatNews:
+class NotifySocket:
     """A notify socket that collects the daemon's messages."""
 
     def __init__(self, path: Path) -> None:
@@ -41,77 +41,79 @@ class HeartbeatNews:
 
 
 @pytest.fixture
-def heard(tmp_path: Path) -> Iterator[HeartbeatNews]:
-    heard = HeartbeatNews(tmp_path / "notify")
-    yield heard
-    heard.close()
+def notified(tmp_path: Path) -> Iterator[NotifySocket]:
+    notified = NotifySocket(tmp_path / "notify")
+    yield notified
+    notified.close()
 
 
-def start(cluster: Cluster, heard: HeartbeatNews) -> Daemon:
-    told = {"NOTIFY_SOCKET": str(heard.path), "WATCHDOG_USEC": str(WATCHDOG_USEC)}
-    return cluster.start("gary", environment=told)
+def start(cluster: Cluster, notified: NotifySocket) -> Daemon:
+    variables = {"NOTIFY_SOCKET": str(notified.path), "WATCHDOG_USEC": str(WATCHDOG_USEC)}
+    return cluster.start("gary", environment=variables)
 
 
 def test_the_daemon_notifies_readiness_with_its_address_then_status_and_watchdog_pings(
-    cluster: Cluster, heard: HeartbeatNews
+    cluster: Cluster, notified: NotifySocket
 ) -> None:
-    gary = start(cluster, heard)
-    heard.until("READY=1")
-    assert heard.lines()[:2] == [
+    gary = start(cluster, notified)
+    notified.until("READY=1")
+    assert notified.lines()[:2] == [
         "READY=1",
         f"STATUS=listening on TCP ports {gary.port} and {gary.port + 1}",
     ]
     gary.read("track", "ABC123", 1)
-    heard.until(
+    notified.until(
         "STATUS=ready; members: 1 alive; gates here: 1, 2, 3, 4 of 4; 1 of 100 spaces taken"
     )
-    until(lambda: heard.lines().count("WATCHDOG=1") > 3, "signs of life go on")
+    until(lambda: notified.lines().count("WATCHDOG=1") > 3, "signs of life go on")
 
 
-def test_a_stalled_daemon_sends_no_watchdog_ping(cluster: Cluster, heard: HeartbeatNews) -> None:
-    gary = start(cluster, heard)
-    heard.until("WATCHDOG=1")
+def test_a_stalled_daemon_sends_no_watchdog_ping(cluster: Cluster, notified: NotifySocket) -> None:
+    gary = start(cluster, notified)
+    notified.until("WATCHDOG=1")
     gary.process.send_signal(signal.SIGSTOP)
     state = Path(f"/proc/{gary.process.pid}/stat")
-    until(lambda: state.read_text().rsplit(")")[-1].split()[0] == "T", "gary stands still")
-    before = len(heard.lines())
+    until(lambda: state.read_text().rsplit(")")[-1].split()[0] == "T", "gary is paused")
+    before = len(notified.lines())
     with pytest.raises(AssertionError, match="not within"):
-        until(lambda: len(heard.lines()) > before, "a sign", timeout_s=3 * WATCHDOG_USEC / 1e6)
+        until(lambda: len(notified.lines()) > before, "a sign", timeout_s=3 * WATCHDOG_USEC / 1e6)
     gary.process.send_signal(signal.SIGCONT)
-    until(lambda: len(heard.lines()) > before, "gary goes on")
+    until(lambda: len(notified.lines()) > before, "gary goes on")
 
 
 @pytest.mark.parametrize("way", ["TERM", "leave"])
 def test_the_daemon_notifies_stopping_and_sends_no_status_afterwards(
-    way: str, cluster: Cluster, heard: HeartbeatNews
+    way: str, cluster: Cluster, notified: NotifySocket
 ) -> None:
-    gary = start(cluster, heard)
+    gary = start(cluster, notified)
     if way == "leave":
         assert gary.ctl("leave").status == 0
     else:
         gary.process.send_signal(signal.SIGTERM)
-    assert gary.wait(PATIENCE_S) == 0
-    after = heard.lines()[heard.lines().index("STOPPING=1") :]
+    assert gary.wait(TIMEOUT_S) == 0
+    after = notified.lines()[notified.lines().index("STOPPING=1") :]
     assert [line for line in after if line != "WATCHDOG=1"] == ["STOPPING=1", "STATUS=leaving"]
 
 
 def start_too_early(
-    cluster: Cluster, heard: HeartbeatNews, *flags: str | int, command: Sequence[str] = COMMAND
+    cluster: Cluster, notified: NotifySocket, *flags: str | int, command: Sequence[str] = COMMAND
 ) -> Daemon:
     """A daemon that waits for the address of its API."""
     tokens = cluster.root / "tokens"
     tokens.write_text("lane 0123456789abcdef")
     api = ("--api", "192.0.2.99:9745", "--api-tokens", tokens)
-    told = {"NOTIFY_SOCKET": str(heard.path)}
-    return cluster.start("gary", *api, *flags, answers=False, command=command, environment=told)
+    variables = {"NOTIFY_SOCKET": str(notified.path)}
+    return cluster.start(
+        "gary", *api, *flags, answers=False, command=command, environment=variables
+    )
 
 
 def test_a_start_that_waits_for_an_address_releases_its_other_ports(
-    cluster: Cluster, heard: HeartbeatNews
+    cluster: Cluster, notified: NotifySocket
 ) -> None:
-    gary = start_too_early(cluster, heard, "--ops", free_port())
-    gary.told("ops_listening", 3)
-    assert "192.0.2.99:9745" in gary.told("waiting")[0]["reason"]
+    gary = start_too_early(cluster, notified, "--ops", free_port())
+    gary.wait_for_events("ops_listening", 3)
+    assert "192.0.2.99:9745" in gary.wait_for_events("waiting")[0]["reason"]
     gary.stop()
 
 
@@ -130,7 +132,7 @@ sys.exit(main(sys.argv[1:]))
 
 
 def test_a_signal_during_a_start_attempt_ends_the_retries(
-    cluster: Cluster, heard: HeartbeatNews
+    cluster: Cluster, notified: NotifySocket
 ) -> None:
-    gary = start_too_early(cluster, heard, command=(COMMAND[0], "-c", SIGNALLED))
+    gary = start_too_early(cluster, notified, command=(COMMAND[0], "-c", SIGNALLED))
     assert gary.wait() == 0

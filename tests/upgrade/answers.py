@@ -13,7 +13,7 @@ Form = dict[str, set[str]]
 """Path of a key ([] for any list item) -> its value types or enumerated values, without null."""
 
 
-class Said(NamedTuple):
+class Response(NamedTuple):
     """One response."""
 
     status: int
@@ -21,7 +21,7 @@ class Said(NamedTuple):
     err: str
 
 
-def lost(was: Said, now: Said) -> list[str]:
+def lost(was: Response, now: Response) -> list[str]:
     """What ``was`` has and ``now`` lacks; empty if existing programs still work."""
     found = [] if was.status == now.status else [f"exit status {was.status}, now {now.status}"]
     found += _lost(form(was.out), form(now.out))

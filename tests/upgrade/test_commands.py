@@ -17,7 +17,7 @@ import pytest
 
 from tests.daemon.harness import COMMAND, Cluster, Daemon
 from tests.polling import until
-from tests.upgrade.answers import Said, lost
+from tests.upgrade.answers import Response, lost
 from tests.upgrade.release import ROOT, Release
 
 pytestmark = pytest.mark.timeout(600)
@@ -143,17 +143,17 @@ class Ctl:
     def __exit__(self, *_: object) -> None:
         self._process.communicate()
 
-    def ask(self, daemon: Daemon, *words: str) -> Said:
+    def ask(self, daemon: Daemon, *words: str) -> Response:
         """Run one command."""
         stdin, stdout = self._process.stdin, self._process.stdout
         assert stdin is not None
         assert stdout is not None
         stdin.write(json.dumps([*words, "--control", f"ipc://{daemon.control}"]) + "\n")
         stdin.flush()
-        return Said(*json.loads(stdout.readline()))
+        return Response(*json.loads(stdout.readline()))
 
 
-def answers(version: str, python: str, command: Sequence[str], root: Path) -> dict[str, Said]:
+def answers(version: str, python: str, command: Sequence[str], root: Path) -> dict[str, Response]:
     """Run a version's commands with this interpreter's parkingd-ctl against these daemons."""
     (root / "cars.csv").write_text(CARS)
     said = {}
@@ -166,7 +166,7 @@ def answers(version: str, python: str, command: Sequence[str], root: Path) -> di
                 until(lambda: "dead" in states(first), "the death of second is seen")
             typed = words.replace(f":{PORT}", f":{port}").replace(FILES, str(root)).split()
             if words in DRAWN:
-                said[f"{number}. {words}"] = Said(ctl.ask(first, *typed).status, "", "")
+                said[f"{number}. {words}"] = Response(ctl.ask(first, *typed).status, "", "")
                 continue
             if words in TABLES:
                 said[f"{number}. {words} -o tsv"] = ctl.ask(first, *typed, "-o", "tsv")
@@ -191,7 +191,7 @@ def states(daemon: Daemon) -> list[str]:
 
 
 @pytest.fixture(scope="module")
-def promised(release: Release, tmp_path_factory: pytest.TempPathFactory) -> dict[str, Said]:
+def promised(release: Release, tmp_path_factory: pytest.TempPathFactory) -> dict[str, Response]:
     """The baseline: the responses of the release's daemon to its own parkingd-ctl."""
     return answers(
         release.version, release.python, release.daemon, tmp_path_factory.mktemp("promised")
@@ -215,7 +215,7 @@ def test_every_command_of_the_release_is_covered(release: Release) -> None:
 
 @pytest.mark.parametrize("is_ctl_old", [True, False], ids=["old-ctl", "old-daemon"])
 def test_a_program_written_for_the_release_works_with_a_pair_of_two_versions(
-    is_ctl_old: bool, release: Release, promised: dict[str, Said], tmp_path: Path
+    is_ctl_old: bool, release: Release, promised: dict[str, Response], tmp_path: Path
 ) -> None:
     python = release.python if is_ctl_old else sys.executable
     said = answers(release.version, python, COMMAND if is_ctl_old else release.daemon, tmp_path)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from tests.daemon.harness import COMMAND, Cluster
-from tests.net.lab import PATIENCE_S, served_once, whole
+from tests.net.lab import TIMEOUT_S, served_once, whole
 from tests.polling import until
 from tests.trouble.cable import Cable
 from tests.upgrade.release import Release
@@ -34,10 +34,10 @@ def test_a_lot_of_the_release_merges_with_a_lot_of_this_version(
             daemon.read("exit", plates[0], 2)
             inside += plates[1:]
 
-        cable.mend()
+        cable.heal()
         whole(both)
         for daemon in both:
-            until(lambda daemon=daemon: daemon.plates() == inside, f"{daemon} has all", PATIENCE_S)
+            until(lambda daemon=daemon: daemon.plates() == inside, f"{daemon} has all", TIMEOUT_S)
         for daemon in both:
             daemon.read("track", f"AFTER{daemon.name.upper()}", 1)
         served_once(both, GATES)

@@ -8,7 +8,7 @@ from collections.abc import Sequence
 import pytest
 
 from tests.daemon.harness import COMMAND, Cluster, Daemon
-from tests.net.lab import PATIENCE_S, served_once, whole
+from tests.net.lab import TIMEOUT_S, served_once, whole
 from tests.polling import until
 from tests.upgrade.release import Release
 from tests.upgrade.traffic import Traffic
@@ -51,5 +51,5 @@ def holds(nodes: Sequence[Daemon], inside: list[str]) -> None:
     """Assert that all nodes have one root, exactly these cars, and one owner for each gate."""
     whole(nodes)
     for node in nodes:
-        until(lambda node=node: node.plates() == inside, f"{node} has all cars", PATIENCE_S)
+        until(lambda node=node: node.plates() == inside, f"{node} has all cars", TIMEOUT_S)
     served_once(nodes, GATES)

@@ -14,7 +14,7 @@ from contextlib import ExitStack, closing, contextmanager
 from typing import Any, Final
 
 from tests.daemon.harness import Daemon, plate_numbers
-from tests.net.lab import PATIENCE_S
+from tests.net.lab import TIMEOUT_S
 from tests.net.meanwhile import CAR_S, Caller, Workers
 from tests.polling import until
 
@@ -41,7 +41,7 @@ class Traffic(Workers):
         until(
             lambda: self.have_failed or self.answered >= wanted,
             f"{more} more cars, {self.answered} so far",
-            PATIENCE_S,
+            TIMEOUT_S,
         )
 
     @contextmanager

@@ -15,7 +15,7 @@ from prometheus_client.parser import text_string_to_metric_families
 from tests.daemon.harness import COMMAND, Cluster, Daemon, agree
 from tests.polling import until
 
-PATIENCE_S = 10.0
+TIMEOUT_S = 10.0
 
 WITHOUT = """
 import sys
@@ -46,7 +46,7 @@ def ops_address(daemon: Daemon) -> tuple[str, int]:
 
 def get(daemon: Daemon, target: str) -> Seen:
     host, port = ops_address(daemon)
-    connection = http.client.HTTPConnection(host, port, timeout=PATIENCE_S)
+    connection = http.client.HTTPConnection(host, port, timeout=TIMEOUT_S)
     try:
         connection.request("GET", target)
         return Seen(connection.getresponse())
@@ -169,13 +169,13 @@ def test_the_ops_port_waits_for_a_free_descriptor_and_shutdown_waits_for_no_clie
     pid = gary.process.pid
     limits = resource.prlimit(pid, resource.RLIMIT_NOFILE)
     resource.prlimit(pid, resource.RLIMIT_NOFILE, (3, limits[1]))
-    with socket.create_connection(address, timeout=PATIENCE_S) as client:
+    with socket.create_connection(address, timeout=TIMEOUT_S) as client:
         client.sendall(b"GET /livez HTTP/1.1\r\nHost: gary\r\n\r\nGET /me")
         client.settimeout(0.3)
         with pytest.raises(TimeoutError):
             client.recv(1)
         resource.prlimit(pid, resource.RLIMIT_NOFILE, limits)
-        client.settimeout(PATIENCE_S)
+        client.settimeout(TIMEOUT_S)
         assert client.recv(12) == b"HTTP/1.1 200"
         gary.stop()
         while client.recv(4_096):

@@ -6,13 +6,13 @@ import http.client
 import re
 
 from tests.daemon.harness import Cluster, Daemon
-from tests.watching.test_ops import PATIENCE_S, get, ops_address
+from tests.watching.test_ops import TIMEOUT_S, get, ops_address
 
 CHROMIUM = "text/html,application/xhtml+xml,application/xml;q=0.9,image/avif,*/*;q=0.8"
 
 
 def ask(daemon: Daemon, accept: str) -> tuple[int, dict[str, str], str]:
-    connection = http.client.HTTPConnection(*ops_address(daemon), timeout=PATIENCE_S)
+    connection = http.client.HTTPConnection(*ops_address(daemon), timeout=TIMEOUT_S)
     try:
         connection.request("GET", "/", headers={"Accept": accept} if accept else {})
         response = connection.getresponse()

@@ -19,7 +19,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.daemon.harness import PATIENCE_S, Answer, Cluster, Daemon
+from tests.daemon.harness import TIMEOUT_S, Answer, Cluster, Daemon
 from tests.emulator import Emulator
 
 SHELL = """
@@ -97,7 +97,7 @@ class Window:
         return bool(data)
 
     def until(self, holds: Callable[[], object], what: str) -> None:
-        deadline_s = time.monotonic() + PATIENCE_S
+        deadline_s = time.monotonic() + TIMEOUT_S
         while not holds():
             assert time.monotonic() < deadline_s, f"{what}:\n{self.screen.text}"
             assert self.read() or holds(), f"it ended before: {what}:\n{self.screen.text}"
@@ -111,7 +111,7 @@ class Window:
 
     def end(self) -> int:
         """Wait for the exit status, reading what is still written."""
-        deadline_s = time.monotonic() + PATIENCE_S
+        deadline_s = time.monotonic() + TIMEOUT_S
         while self.shell.poll() is None:
             assert time.monotonic() < deadline_s, f"it does not end:\n{self.screen.text}"
             self.read()
@@ -123,9 +123,9 @@ class Window:
         """Quit with the dashboard's key, and assert a clean exit and a restored terminal."""
         self.type(b"q")
         assert self.end() == 0
-        assert self.is_at_rest()
+        assert self.is_restored()
 
-    def is_at_rest(self) -> bool:
+    def is_restored(self) -> bool:
         """Whether the terminal has its original settings."""
         return self.screen.modes == AT_REST and termios.tcgetattr(self.leader) == self.settings
 
@@ -160,7 +160,7 @@ def test_the_first_frame_shows_node_and_gates_and_q_restores_the_terminal(
     with dashboard(shared_cluster, trio[0]) as window:
         window.until_shown("gary", "4 served", "inside", "all 3 equal")
         assert window.screen.modes == {ALTERNATE_SCREEN}
-        assert not window.is_at_rest()
+        assert not window.is_restored()
         window.leave()
 
 
@@ -224,7 +224,7 @@ def test_control_c_exits_with_130_and_restores_the_terminal(
         window.until_shown("gary", "inside")
         window.type(b"\x03")
         assert window.end() == 130
-        assert window.is_at_rest()
+        assert window.is_restored()
         assert "Traceback" not in window.screen.text
 
 
@@ -235,7 +235,7 @@ def test_suspending_restores_the_terminal_and_fg_redraws_the_dashboard(
         window.until_shown("gary", "inside")
         window.type(b"\x1a")
         window.until_shown("stopped")
-        assert window.is_at_rest()
+        assert window.is_restored()
         window.resize(100, 30)
         window.type(b"fg\n")
         window.until_shown("gary", "inside", "q quit")
@@ -251,7 +251,7 @@ def test_every_kind_of_exit_restores_the_terminal(
         window.until_shown("gary", "inside")
         os.killpg(os.tcgetpgrp(window.leader), number)
         assert window.end() == 256 - number
-        assert window.is_at_rest()
+        assert window.is_restored()
 
 
 def test_a_blocked_terminal_gets_only_the_newest_frame_when_it_resumes(
@@ -280,7 +280,7 @@ def test_quitting_works_while_the_terminal_is_blocked(shared_cluster: Cluster, t
             window.resize(80 + number % 2, 24)
             time.sleep(0.005)
         window.type(b"q")
-        assert window.shell.wait(PATIENCE_S) == 0
+        assert window.shell.wait(TIMEOUT_S) == 0
         assert termios.tcgetattr(window.leader) == window.settings
 
 
@@ -303,7 +303,7 @@ def test_a_terminal_without_cursor_movement_gets_a_hint(
     with dashboard(shared_cluster, trio[0], TERM=term) as window:
         assert window.end() == 2
         assert "top --once" in window.screen.text.replace("\n", "")
-        assert window.is_at_rest()
+        assert window.is_restored()
 
 
 # --- without a terminal --------------------------------------------------------------------------

@@ -64,7 +64,7 @@ class Load:
             threading.Thread(target=self._lane, args=(gate,), daemon=True).start()
         self._resting.wait()
 
-    def go_on(self) -> None:
+    def resume(self) -> None:
         """Resume the traffic."""
         self.longest_s = 0.0
         self._drives.set()

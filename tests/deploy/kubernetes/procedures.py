@@ -101,7 +101,7 @@ class Procedures:
         print(f"   {nodes} nodes hold one record with all {len(inside)} cars", flush=True)
 
     def _under_load(self, work: Callable[[], object], nodes: int = 3) -> None:
-        self._load.go_on()
+        self._load.resume()
         work()
         self._is_whole(nodes)
 
@@ -111,14 +111,14 @@ class Procedures:
         self._manual.follow(MINIKUBE)
         self._holds(3, set())
         shown = self._manual.follow(MINIKUBE, 1)
-        assert_said(shown, "ABC123", "parkingd-2")
+        assert_shown(shown, "ABC123", "parkingd-2")
 
     def _restart(self) -> None:
         self._under_load(lambda: self._manual.follow(MINIKUBE, 2))
 
     def _look_inside(self) -> None:
-        assert_said(self._manual.follow("Look inside"), "connected")
-        assert_said(self._manual.follow("Look inside", 1), '"kind": "Lot"')
+        assert_shown(self._manual.follow("Look inside"), "connected")
+        assert_shown(self._manual.follow("Look inside", 1), '"kind": "Lot"')
 
     def _upgrade(self) -> None:
         self._under_load(lambda: self._manual.follow("Upgrade"))
@@ -130,7 +130,7 @@ class Procedures:
 
     def _scale(self) -> None:
         self._under_load(lambda: self._manual.follow("Scale"), nodes=5)
-        self._load.go_on()
+        self._load.resume()
         self._manual.follow("Scale", 0, ("count: 5", "count: 3"))
         self._load.rest()
         until(lambda: len(pods()) == 3, "two pods have left", READY_S, pause_s_max=POLL_S)
@@ -153,7 +153,7 @@ class Procedures:
     def _lose_a_pod(self) -> None:
         """The machine of one pod dies and is repaired later."""
         pod, machine = self._somebody_on(NODES[1])
-        self._load.go_on()
+        self._load.resume()
         self._cluster.power_off(machine)
         self._manual.follow("Lose a pod", 0, ("parkingd-1", pod))
         self._manual.type("kubectl -n parking rollout status statefulset/parkingd --timeout=300s")
@@ -217,7 +217,7 @@ class Procedures:
         self._manual.use(programs.FOLDER / version)
         print(f"   {self._manual.type('helm version --short').strip()}", flush=True)
         until(lambda: not pods(), "all pods are gone", READY_S, pause_s_max=POLL_S)
-        assert_said(self._manual.follow(HELM), "hold the same record")
+        assert_shown(self._manual.follow(HELM), "hold the same record")
         self._holds(3, self._load.inside | {"ABC123"})
         self._under_load(lambda: self._manual.follow("Scale", 1), nodes=5)
         self._under_load(lambda: self._manual.follow("Upgrade", 1), nodes=5)
@@ -232,10 +232,10 @@ class Procedures:
         for tag in (default, "0.3.0"):
             self._cluster.name_image(f"{REGISTRY}:{tag}")
         shown = self._manual.type(STRANGERS)
-        assert_said(shown, "rollout has not ended", "elsewhere.test", "[-]met failed")
+        assert_shown(shown, "rollout has not ended", "elsewhere.test", "[-]met failed")
 
 
-def assert_said(shown: str, *words: str) -> None:
+def assert_shown(shown: str, *words: str) -> None:
     """Assert that the terminal output contains each of these words."""
     assert [word for word in words if word not in shown] == [], shown
 

@@ -15,7 +15,7 @@ from tests.deploy.kubernetes.procedures import (
     PODS,
     READY_S,
     Procedures,
-    assert_said,
+    assert_shown,
 )
 from tests.polling import until
 
@@ -38,7 +38,7 @@ class StrongProcedures(Procedures):
         """Run the six commands except the last two, which are run with the component."""
         self._manual.follow(MINIKUBE, 0, *((command, "true") for command in APPLY))
         shown = self._manual.follow(MAJORITY)
-        assert_said(shown, "majority")
+        assert_shown(shown, "majority")
         self._holds(3, set())
         assert ask("parkingd-0", "status")["majority"]["heard"]
 
@@ -47,7 +47,7 @@ class StrongProcedures(Procedures):
 
     def _lose_its_volume(self) -> None:
         """The member is rejected, and rejoins by the documented procedure."""
-        self._load.go_on()
+        self._load.resume()
         shutil.rmtree(self._volumes / "parking" / f"data-{MEMBER}" / "member")
         self._manual.type(f"kubectl -n parking delete pod {MEMBER}")
         until(self._is_refused, f"{MEMBER} is refused", READY_S, pause_s_max=POLL_S)

@@ -23,11 +23,11 @@ from typing import Final
 
 from tests.daemon.harness import Daemon
 from tests.net.lab import NetLab, served_once, whole
+from tests.net.mixture.checker import Finding, Reading, check
 from tests.net.mixture.disks import Disk
 from tests.net.mixture.drivers import Drivers
 from tests.net.mixture.faults import Faults
 from tests.net.mixture.history import FAULT, History
-from tests.net.mixture.judge import Finding, Reading, judge
 from tests.net.network import refusal
 
 NAMES: Final = ("anna", "bert", "carl", "dora", "emil")
@@ -49,12 +49,12 @@ def main() -> int:
     with tempfile.TemporaryDirectory(prefix="mixture-") as folder:
         findings, history = play(arguments.seed, arguments.seconds, Path(folder))
     print(f"{len(history.acts)} acts of cars, {len(findings)} broken promises")
-    told = set[str]()
+    printed = set[str]()
     for finding in findings:
         about = finding.plate or FAULT
         print(f"\n{finding}")
-        if about not in told:
-            told.add(about)
+        if about not in printed:
+            printed.add(about)
             print("\n".join(map(str, history.story_of(about))))
     if findings:
         print(f"\nrepeat it with: python -m tests.net.mixture --seed {arguments.seed}")
@@ -63,9 +63,9 @@ def main() -> int:
 
 def play(seed: int, lasts_s: float, folder: Path) -> tuple[list[Finding], History]:
     """One run from the first start to the verdict."""
-    dice = random.Random(f"{seed}/cluster")
-    names = NAMES[: dice.choice((3, 3, 4, 5))]
-    gate_count = dice.choice((3, 4, 6))
+    rng = random.Random(f"{seed}/cluster")
+    names = NAMES[: rng.choice((3, 3, 4, 5))]
+    gate_count = rng.choice((3, 4, 6))
     history = History()
     with ExitStack() as ends:
         disks = {name: Disk(folder / "disks" / name) for name in names}
@@ -73,7 +73,7 @@ def play(seed: int, lasts_s: float, folder: Path) -> tuple[list[Finding], Histor
             ends.callback(disk.close)
         lab = ends.enter_context(NetLab(folder))
         for disk in disks.values():
-            ends.callback(disk.go_on)
+            ends.callback(disk.resume)
         for name in names:
             lab.boot(name, *("--gates", gate_count, "--spaces", SPACES), *data_of(disks[name]))
         lab.until_together()
@@ -83,7 +83,7 @@ def play(seed: int, lasts_s: float, folder: Path) -> tuple[list[Finding], Histor
         with Drivers(seed, controls, gate_count, history) as drivers:
             faults.play(lasts_s)
             history.say(FAULT, "everything works again")
-            mended_s = time.monotonic()
+            healed_s = time.monotonic()
             has_answers = drivers.stop(ANSWERS_S)
         findings = []
         if not has_answers:
@@ -94,8 +94,8 @@ def play(seed: int, lasts_s: float, folder: Path) -> tuple[list[Finding], Histor
             served_once(lab.all(), gate_count)
         except AssertionError as error:
             return [*findings, Finding("P1", f"they are not one cluster again: {error}")], history
-        print(f"one record and one owner for each gate {time.monotonic() - mended_s:.1f} s later")
-        findings += judge(history, {node.name: read(node) for node in lab.all()})
+        print(f"one record and one owner for each gate {time.monotonic() - healed_s:.1f} s later")
+        findings += check(history, {node.name: read(node) for node in lab.all()})
     return findings, history
 
 

@@ -59,7 +59,7 @@ class Disk:
         run("fsfreeze", "--freeze", str(self._at))
         self._is_hanging = True
 
-    def go_on(self) -> None:
+    def resume(self) -> None:
         """Unblock writes."""
         if self._is_hanging:
             run("fsfreeze", "--unfreeze", str(self._at))
@@ -71,7 +71,7 @@ class Disk:
         try:
             shutil.copyfile(self._image, self._copy)
         finally:
-            self.go_on()
+            self.resume()
 
     def set_back(self) -> None:
         """Restore the snapshot. No daemon may be running."""
@@ -81,7 +81,7 @@ class Disk:
 
     def close(self) -> None:
         """Remove the disk. Unblock it first, because a blocked writer cannot be killed."""
-        self.go_on()
+        self.resume()
         run("umount", "-l", str(self._at))
         self._image.unlink()
         self._copy.unlink(missing_ok=True)

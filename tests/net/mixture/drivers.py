@@ -74,66 +74,66 @@ class Drivers(Workers):
             self._lane(lane, random.Random(f"{seed}/lane {lane}")) for lane in range(LANES)
         )
 
-    def stop(self, patience_s: float) -> bool:
+    def stop(self, timeout_s: float) -> bool:
         """Start no new requests, and return whether all pending ones completed in time."""
-        self._give_up_s = time.monotonic() + patience_s
+        self._give_up_s = time.monotonic() + timeout_s
         self._stopped.set()
         while len(self._ended) < LANES and not self.have_failed:
             time.sleep(0.05)
         return time.monotonic() < self._give_up_s
 
-    def _lane(self, lane: int, dice: random.Random) -> Generator[None, None, None]:
+    def _lane(self, lane: int, rng: random.Random) -> Generator[None, None, None]:
         is_inside = {f"L{lane}CAR{number}": False for number in range(CARS)}
         free_s = dict.fromkeys(is_inside, 0.0)
-        with closing(Client(self._controls, dice, self._history)) as client:
+        with closing(Client(self._controls, rng, self._history)) as client:
             while not self._stopped.is_set():
                 due = [plate for plate, at_s in free_s.items() if at_s <= time.monotonic()]
                 if due:
-                    plate = dice.choice(due)
+                    plate = rng.choice(due)
                     act = self._leave if is_inside[plate] else self._come
-                    is_inside[plate] = act(client, plate, dice)
+                    is_inside[plate] = act(client, plate, rng)
                     free_s[plate] = time.monotonic() + GAP_S
                 yield
-                time.sleep(dice.uniform(0.02, 0.2))
+                time.sleep(rng.uniform(0.02, 0.2))
         self._ended.add(lane)
         while True:
             yield
             time.sleep(0.05)
 
-    def _come(self, client: Client, plate: str, dice: random.Random) -> bool:
+    def _come(self, client: Client, plate: str, rng: random.Random) -> bool:
         """Whether the car is inside afterwards."""
-        args = {"plate": plate, "gate": dice.randrange(1, self._gates + 1)}
-        if dice.random() < 0.5:
+        args = {"plate": plate, "gate": rng.randrange(1, self._gates + 1)}
+        if rng.random() < 0.5:
             answer = client.insist("track", args, self._is_over)
-            self._history.acted(plate, is_inside=True, vouchers=vouchers(answer))
+            self._history.acted(plate, is_inside=True, acknowledgers=acknowledgers(answer))
             return True
-        args["request"] = dice.randbytes(16)
+        args["request"] = rng.randbytes(16)
         while True:
             answer = client.insist("enter", args, self._is_over)
             if answer is None or answer["decision"] != "admitted":
                 # The car turns round. An attempt without a response may have been recorded.
-                self._history.acted(plate, is_inside=False, vouchers=frozenset())
+                self._history.acted(plate, is_inside=False, acknowledgers=frozenset())
                 return False
             epoch, score, owner = answer["fence"]
             seen = self._barriers.refuses(args["gate"], (epoch, score, owner))
             if seen is None:
-                self._history.acted(plate, is_inside=True, vouchers=vouchers(answer))
+                self._history.acted(plate, is_inside=True, acknowledgers=acknowledgers(answer))
                 return True
             self._history.say(plate, f"the barrier refuses {answer['fence']}, it has seen {seen}")
             args["seen"] = [seen[0], int(seen[1], 16), seen[2]]
             time.sleep(0.05)
 
-    def _leave(self, client: Client, plate: str, dice: random.Random) -> bool:
-        args = {"plate": plate, "gate": dice.randrange(1, self._gates + 1)}
+    def _leave(self, client: Client, plate: str, rng: random.Random) -> bool:
+        args = {"plate": plate, "gate": rng.randrange(1, self._gates + 1)}
         answer = client.insist("exit", args, self._is_over)
-        self._history.acted(plate, is_inside=False, vouchers=vouchers(answer))
+        self._history.acted(plate, is_inside=False, acknowledgers=acknowledgers(answer))
         return False
 
     def _is_over(self) -> bool:
         return time.monotonic() > self._give_up_s
 
 
-def vouchers(answer: Document | None) -> frozenset[str]:
+def acknowledgers(answer: Document | None) -> frozenset[str]:
     """The nodes that have stored this event, according to the response."""
     if answer is None:
         return frozenset()
@@ -143,9 +143,9 @@ def vouchers(answer: Document | None) -> frozenset[str]:
 class Client:
     """Tries the nodes in turn. Some connections are reused, and some serve one request."""
 
-    def __init__(self, controls: Mapping[str, Path], dice: random.Random, history: History) -> None:
+    def __init__(self, controls: Mapping[str, Path], rng: random.Random, history: History) -> None:
         self._controls = controls
-        self._dice = dice
+        self._dice = rng
         self._history = history
         self._kept: dict[str, ControlClient] = {}
 

@@ -17,7 +17,7 @@ from typing import Final
 from tests.net.lab import NetLab
 from tests.net.meanwhile import Workers
 from tests.net.mixture.disks import Disk
-from tests.net.mixture.history import FAULT, History, SetBack
+from tests.net.mixture.history import FAULT, History, Rollback
 
 AT_ONCE: Final = 2
 KINDS_MIN: Final = 3
@@ -54,8 +54,8 @@ class Faults:
             "power cut": self._power_cut,
             "split": self._split,
         }
-        dice = random.Random(f"{seed}/faults")
-        self.kinds = sorted(dice.sample(sorted(kinds), dice.randint(KINDS_MIN, KINDS_MAX)))
+        rng = random.Random(f"{seed}/faults")
+        self.kinds = sorted(rng.sample(sorted(kinds), rng.randint(KINDS_MIN, KINDS_MAX)))
         self._faults = [kinds[kind] for kind in self.kinds]
 
     def play(self, lasts_s: float) -> None:
@@ -67,10 +67,10 @@ class Faults:
 
     def _chain(self, number: int) -> Generator[None, None, None]:
         """Each step is a whole fault, so stopping the chain waits for the fault to end."""
-        dice = random.Random(f"{self._seed}/chain {number}")
+        rng = random.Random(f"{self._seed}/chain {number}")
         while time.monotonic() < self._end_s:
-            dice.choice(self._faults)(dice)
-            self._last(dice.uniform(0.0, PAUSE_S))
+            rng.choice(self._faults)(rng)
+            self._last(rng.uniform(0.0, PAUSE_S))
             yield
 
     def _say(self, text: str) -> None:
@@ -81,11 +81,11 @@ class Faults:
         time.sleep(max(0.0, min(seconds, self._end_s - time.monotonic())))
 
     @contextmanager
-    def _take(self, dice: random.Random, count: int = 1) -> Iterator[list[str]]:
+    def _take(self, rng: random.Random, count: int = 1) -> Iterator[list[str]]:
         """Reserve up to ``count`` nodes that have no other fault; possibly none."""
         with self._lock:
             free = sorted(self._lab.nodes.keys() - self._taken)
-            names = dice.sample(free, min(count, len(free)))
+            names = rng.sample(free, min(count, len(free)))
             self._taken.update(names)
         yield names
         with self._lock:
@@ -104,27 +104,27 @@ class Faults:
         self._say(f"{name} starts")
         self._lab.boot(name, "--data-dir", self._disks[name].data, mdns=False)
 
-    def _kill(self, dice: random.Random) -> None:
-        self._kill_and_start(dice, 1)
+    def _kill(self, rng: random.Random) -> None:
+        self._kill_and_start(rng, 1)
 
-    def _power_cut(self, dice: random.Random) -> None:
-        self._kill_and_start(dice, len(self._lab.nodes))
+    def _power_cut(self, rng: random.Random) -> None:
+        self._kill_and_start(rng, len(self._lab.nodes))
 
-    def _kill_and_start(self, dice: random.Random, count: int) -> None:
-        with self._take(dice, count) as names:
+    def _kill_and_start(self, rng: random.Random, count: int) -> None:
+        with self._take(rng, count) as names:
             self._say(f"killed: {', '.join(names)}")
             self._end(names)
             for name in names:
-                self._last(dice.choice((0.0, 0.0, 2.0, 6.0)))
+                self._last(rng.choice((0.0, 0.0, 2.0, 6.0)))
                 self._start(name)
 
-    def _freeze(self, dice: random.Random) -> None:
-        with self._take(dice) as names:
+    def _freeze(self, rng: random.Random) -> None:
+        with self._take(rng) as names:
             for name in names:
                 process = self._lab.nodes[name].process
-                self._say(f"{name} stands still")
+                self._say(f"{name} is paused")
                 process.send_signal(signal.SIGSTOP)
-                self._last(dice.choice((0.8, 2.0, 6.0, 15.0)))
+                self._last(rng.choice((0.8, 2.0, 6.0, 15.0)))
                 process.send_signal(signal.SIGCONT)
                 self._say(f"{name} goes on")
 
@@ -139,70 +139,70 @@ class Faults:
         with self._lock:
             self._cuts.remove(pairs)
             self._apply_cuts()
-        self._say("this cut is mended")
+        self._say("this partition is healed")
 
     def _apply_cuts(self) -> None:
         machines = self._lab.machines
         pairs = set[tuple[str, str]]().union(*self._cuts)
         self._lab.network.cut_only((machines[one], machines[other]) for one, other in pairs)
 
-    def _isolate(self, dice: random.Random) -> None:
-        self._cut(self._between(dice, 1), dice.uniform(1.0, 15.0))
+    def _isolate(self, rng: random.Random) -> None:
+        self._cut(self._between(rng, 1), rng.uniform(1.0, 15.0))
 
-    def _split(self, dice: random.Random) -> None:
-        self._cut(self._between(dice, len(self._lab.nodes) // 2), dice.uniform(1.0, 15.0))
+    def _split(self, rng: random.Random) -> None:
+        self._cut(self._between(rng, len(self._lab.nodes) // 2), rng.uniform(1.0, 15.0))
 
-    def _one_way(self, dice: random.Random) -> None:
+    def _one_way(self, rng: random.Random) -> None:
         """Drop one node's traffic to some or all others, while it still receives theirs."""
-        name, *others = dice.sample(sorted(self._lab.nodes), len(self._lab.nodes))
-        deaf = others[: dice.randint(1, len(others))]
-        self._cut({(name, other) for other in deaf}, dice.uniform(1.0, 15.0))
+        name, *others = rng.sample(sorted(self._lab.nodes), len(self._lab.nodes))
+        deaf = others[: rng.randint(1, len(others))]
+        self._cut({(name, other) for other in deaf}, rng.uniform(1.0, 15.0))
 
-    def _between(self, dice: random.Random, count: int) -> Pairs:
+    def _between(self, rng: random.Random, count: int) -> Pairs:
         """The pairs of a two-way partition between some nodes and the others."""
-        names = dice.sample(sorted(self._lab.nodes), len(self._lab.nodes))
+        names = rng.sample(sorted(self._lab.nodes), len(self._lab.nodes))
         ones, others = names[:count], names[count:]
         pairs = {(one, other) for one in ones for other in others}
         return pairs | {(other, one) for one, other in pairs}
 
     # --- disks -----------------------------------------------------------------------------------
 
-    def _fill(self, dice: random.Random) -> None:
+    def _fill(self, rng: random.Random) -> None:
         """Fill a disk, and sometimes restart its node meanwhile."""
-        with self._take(dice) as names:
+        with self._take(rng) as names:
             for name in names:
                 self._say(f"the disk of {name} is full")
                 self._disks[name].fill()
-                self._last(dice.uniform(1.0, 8.0))
-                if dice.random() < 0.5:
+                self._last(rng.uniform(1.0, 8.0))
+                if rng.random() < 0.5:
                     self._end(names)
                     self._start(name)
-                    self._last(dice.uniform(1.0, 8.0))
+                    self._last(rng.uniform(1.0, 8.0))
                 self._disks[name].free()
                 self._say(f"the disk of {name} has room")
 
-    def _hang(self, dice: random.Random) -> None:
-        with self._take(dice) as names:
+    def _hang(self, rng: random.Random) -> None:
+        with self._take(rng) as names:
             for name in names:
                 self._say(f"the disk of {name} hangs")
                 self._disks[name].hang()
-                self._last(dice.choice((1.0, 7.0, 15.0)))
-                self._disks[name].go_on()
+                self._last(rng.choice((1.0, 7.0, 15.0)))
+                self._disks[name].resume()
                 self._say(f"the disk of {name} answers")
 
-    def _set_back(self, dice: random.Random) -> None:
+    def _set_back(self, rng: random.Random) -> None:
         """Roll a disk back, as a VM snapshot would; sometimes the node restarts isolated."""
-        with self._take(dice) as names:
+        with self._take(rng) as names:
             for name in names:
                 since_s = self._history.now_s()
                 self._disks[name].keep_copy()
                 self._say(f"a copy of the disk of {name} is kept")
-                self._last(dice.uniform(3.0, 12.0))
+                self._last(rng.uniform(3.0, 12.0))
                 self._end(names)
                 self._disks[name].set_back()
-                self._history.set_back.append(SetBack(name, since_s, self._history.now_s()))
+                self._history.set_back.append(Rollback(name, since_s, self._history.now_s()))
                 self._say(f"the disk of {name} is set back")
-                if dice.random() < 0.5:
+                if rng.random() < 0.5:
                     others = self._lab.nodes.keys() - {name}
                     pairs = {(name, other) for other in others}
                     alone = threading.Thread(

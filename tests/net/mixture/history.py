@@ -33,11 +33,11 @@ class Act(NamedTuple):
     plate: str
     is_inside: bool
     """Whether the car is inside afterwards."""
-    vouchers: frozenset[str]
+    acknowledgers: frozenset[str]
     """The nodes that acknowledged it; empty if none did."""
 
 
-class SetBack(NamedTuple):
+class Rollback(NamedTuple):
     """The disk of a node was rolled back."""
 
     node: str
@@ -52,7 +52,7 @@ class History:
 
     def __init__(self) -> None:
         self.acts: list[Act] = []
-        self.set_back: list[SetBack] = []
+        self.set_back: list[Rollback] = []
         self.refusals: list[Line] = []
         """Valid requests that a node refused permanently."""
         self.lines: list[Line] = []
@@ -70,11 +70,13 @@ class History:
             self.lines.append(line)
             return line
 
-    def acted(self, plate: str, *, is_inside: bool, vouchers: frozenset[str]) -> None:
+    def acted(self, plate: str, *, is_inside: bool, acknowledgers: frozenset[str]) -> None:
         """Record that a car has entered or left."""
         with self._lock:
-            self.acts.append(Act(self.now_s(), plate, is_inside, vouchers))
-        known = f"known to {', '.join(sorted(vouchers))}" if vouchers else "perhaps on record"
+            self.acts.append(Act(self.now_s(), plate, is_inside, acknowledgers))
+        known = (
+            f"known to {', '.join(sorted(acknowledgers))}" if acknowledgers else "perhaps on record"
+        )
         self.say(plate, f"is {'inside' if is_inside else 'outside'}, {known}")
 
     def refused(self, plate: str, text: str) -> None:

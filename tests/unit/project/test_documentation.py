@@ -182,8 +182,8 @@ def test_every_variable_that_a_page_names_exists(page: Path) -> None:
 
 
 def test_the_variables_of_watch_match_the_reference_and_are_not_settings() -> None:
-    told = set(re.findall(r"`(PARKINGD_[A-Z]+)`", text_of(EVENT_PAGE)))
-    assert told == OF_EVENTS | {"PARKINGD_CONTROL"}
+    listed = set(re.findall(r"`(PARKINGD_[A-Z]+)`", text_of(EVENT_PAGE)))
+    assert listed == OF_EVENTS | {"PARKINGD_CONTROL"}
     assert not OF_EVENTS & SETTINGS
 
 

@@ -6,41 +6,41 @@ import random
 
 import pytest
 
-from tests.strong.linear import Told, after, first_wrong
+from tests.strong.linear import Operation, after, first_wrong
 
-A_IN = Told("enter", "A", "admitted", 1, 4)
+A_IN = Operation("enter", "A", "admitted", 1, 4)
 
 
 @pytest.mark.parametrize(
     "history",
     [
-        [A_IN, Told("enter", "B", "full", 2, 3)],
-        [A_IN, Told("where", "A", False, 2, 5), Told("where", "A", True, 6, 7)],
-        [A_IN, Told("exit", "A", None, 5, 0), Told("enter", "B", "admitted", 8, 9)],
-        [A_IN, Told("exit", "A", None, 5, 0), Told("enter", "B", "full", 8, 9)],
+        [A_IN, Operation("enter", "B", "full", 2, 3)],
+        [A_IN, Operation("where", "A", False, 2, 5), Operation("where", "A", True, 6, 7)],
+        [A_IN, Operation("exit", "A", None, 5, 0), Operation("enter", "B", "admitted", 8, 9)],
+        [A_IN, Operation("exit", "A", None, 5, 0), Operation("enter", "B", "full", 8, 9)],
     ],
 )
-def test_a_linearizable_history_is_accepted(history: list[Told]) -> None:
+def test_a_linearizable_history_is_accepted(history: list[Operation]) -> None:
     assert first_wrong(history, 1) is None
 
 
 @pytest.mark.parametrize(
     "wrong_reply",
     [
-        Told("enter", "B", "admitted", 2, 9),  # Two cars in one space.
-        Told("where", "A", False, 5, 6),  # Stale.
-        Told("count", "", 2, 5, 6),
-        Told("exit", "A", "none", 5, 6),
-        Told("enter", "A", "full", 5, 6),
+        Operation("enter", "B", "admitted", 2, 9),  # Two cars in one space.
+        Operation("where", "A", False, 5, 6),  # Stale.
+        Operation("count", "", 2, 5, 6),
+        Operation("exit", "A", "none", 5, 6),
+        Operation("enter", "A", "full", 5, 6),
     ],
 )
-def test_a_history_that_is_not_linearizable_is_rejected(wrong_reply: Told) -> None:
+def test_a_history_that_is_not_linearizable_is_rejected(wrong_reply: Operation) -> None:
     assert first_wrong([A_IN, wrong_reply], 1) == wrong_reply
 
 
 def test_reads_must_be_monotonic() -> None:
-    first, second = Told("where", "A", True, 2, 3), Told("where", "A", False, 4, 5)
-    history = [A_IN._replace(told=9), first, second]
+    first, second = Operation("where", "A", True, 2, 3), Operation("where", "A", False, 4, 5)
+    history = [A_IN._replace(responded=9), first, second]
     assert first_wrong(history, 1) == second
 
 
@@ -52,14 +52,14 @@ def test_a_generated_history_is_accepted_until_one_reply_is_changed(seed: int) -
     history = []
     for moment in range(0, 4_000, 10):
         plate = rng.choice("ABCDEFG")
-        asked, told = moment - rng.randrange(40), moment + rng.randrange(1, 40)
-        wishes = [Told(*each, asked, told) for each in answers(plate)]
+        asked, responded = moment - rng.randrange(40), moment + rng.randrange(1, 40)
+        wishes = [Operation(*each, asked, responded) for each in answers(plate)]
         rng.shuffle(wishes)
         right = next(wish for wish in wishes if after(inside, wish, 4) is not None)
         history.append(right)
         inside = after(inside, right, 4) or frozenset()
     assert first_wrong(history, 4) is None
-    wrong_reply = Told("count", "", 5, 4_100, 4_101)
+    wrong_reply = Operation("count", "", 5, 4_100, 4_101)
     assert first_wrong([*history, wrong_reply], 4) == wrong_reply
 
 

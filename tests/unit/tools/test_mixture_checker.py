@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from tests.net.mixture.history import Act, History, Line, SetBack
-from tests.net.mixture.judge import Reading, is_certain, judge
+from tests.net.mixture.checker import Reading, check, is_certain
+from tests.net.mixture.history import Act, History, Line, Rollback
 
 GATE = {"gate": 1, "state": "served", "owner": "anna", "claims": ["anna"]}
 
@@ -21,12 +21,12 @@ def history(*acts: Act) -> History:
     return recorded
 
 
-def act(at_s: float, plate: str, is_inside: bool, *vouchers: str) -> Act:
-    return Act(at_s, plate, is_inside, frozenset(vouchers))
+def act(at_s: float, plate: str, is_inside: bool, *acknowledgers: str) -> Act:
+    return Act(at_s, plate, is_inside, frozenset(acknowledgers))
 
 
 def found(recorded: History, **readings: Reading) -> list[tuple[str, str | None]]:
-    return [(finding.promise, finding.plate) for finding in judge(recorded, readings)]
+    return [(finding.promise, finding.plate) for finding in check(recorded, readings)]
 
 
 def test_a_state_that_matches_the_history_has_no_finding() -> None:
@@ -65,7 +65,7 @@ def test_an_admitted_car_that_turned_back_may_be_inside_twice_until_it_leaves() 
 
 
 def test_a_disk_rollback_excuses_only_events_recorded_after_the_copy() -> None:
-    set_back = [SetBack("anna", 10, 20)]
+    set_back = [Rollback("anna", 10, 20)]
     assert is_certain(act(5, "CAR", True, "anna"), set_back)
     assert not is_certain(act(15, "CAR", True, "anna"), set_back)
     assert not is_certain(act(15, "CAR", True, "anna", "bert"), set_back)

@@ -9,7 +9,7 @@ import sys
 import time
 import urllib.request
 
-PATIENCE_S = 60.0
+TIMEOUT_S = 60.0
 PAUSE_S = 1.0
 ANSWER_S = 3.0
 
@@ -31,7 +31,7 @@ def ask(node):
 
 def main(nodes):
     """The exit status."""
-    deadline_s = time.monotonic() + PATIENCE_S
+    deadline_s = time.monotonic() + TIMEOUT_S
     while True:
         answers = {node: ask(node) for node in nodes}
         said = set(answers.values())

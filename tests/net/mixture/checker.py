@@ -17,7 +17,7 @@ from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, Final, NamedTuple
 
-from tests.net.mixture.history import Act, History, SetBack
+from tests.net.mixture.history import Act, History, Rollback
 
 Document = dict[str, Any]
 
@@ -44,7 +44,7 @@ class Reading(NamedTuple):
     settings: list[Document]
 
 
-def judge(history: History, readings: Mapping[str, Reading]) -> Iterator[Finding]:
+def check(history: History, readings: Mapping[str, Reading]) -> Iterator[Finding]:
     """Every promise that was broken. ``readings``: by the name of the node."""
     set_back = history.set_back
     for refusal in history.refusals:
@@ -61,34 +61,34 @@ def judge(history: History, readings: Mapping[str, Reading]) -> Iterator[Finding
         last[act.plate] = act
     for name, reading in readings.items():
         shown = Counter(str(item["plate"]) for item in reading.vehicles)
-        yield from _judge_gates(name, reading.gates)
+        yield from _check_gates(name, reading.gates)
         for plate, act in sorted(last.items()):
             if is_certain(act, set_back):
-                yield from _judge_car(name, act, shown[plate])
+                yield from _check_car(name, act, shown[plate])
                 if shown[plate] > 1 and act.is_inside and plate not in unsettled:
                     yield Finding("P4", f"{name} shows {plate} {shown[plate]} times", plate)
         for plate in sorted(shown.keys() - last.keys()):
             yield Finding("P3", f"{name} shows {plate}, which has never come", plate)
 
 
-def is_certain(act: Act, set_back: Sequence[SetBack]) -> bool:
+def is_certain(act: Act, set_back: Sequence[Rollback]) -> bool:
     """Whether the act must be on record: nodes acknowledged it, and none of their disks was rolled
     back to a time before it."""
-    return bool(act.vouchers) and not any(
-        disk.node in act.vouchers
+    return bool(act.acknowledgers) and not any(
+        disk.node in act.acknowledgers
         and disk.since_s - WRITTEN_S <= act.at_s <= disk.until_s + WRITTEN_S
         for disk in set_back
     )
 
 
-def _judge_car(name: str, act: Act, count: int) -> Iterator[Finding]:
+def _check_car(name: str, act: Act, count: int) -> Iterator[Finding]:
     if act.is_inside and not count:
         yield Finding("P2", f"{name} does not show {act.plate}, which is inside", act.plate)
     elif not act.is_inside and count:
         yield Finding("P3", f"{name} shows {act.plate}, which has left", act.plate)
 
 
-def _judge_gates(name: str, gates: Sequence[Document]) -> Iterator[Finding]:
+def _check_gates(name: str, gates: Sequence[Document]) -> Iterator[Finding]:
     for item in gates:
         if item["state"] != "served" or len(item["claims"]) != 1:
             yield Finding("P5", f"{name} shows gate {item['gate']} as {item['state']}: {item}")
