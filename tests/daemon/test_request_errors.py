@@ -60,7 +60,7 @@ def test_a_head_request_with_a_bad_body_is_refused_without_a_body(cluster, lengt
 @pytest.mark.parametrize(
     ("target", "trigger"),
     [
-        ("parkingd.adapters.api.service:ApiService._room", "track"),
+        ("parkingd.adapters.api.service:ApiService._body_limit", "track"),
         ("parkingd.adapters.api.answers:Answers.ask", "track"),
         ("parkingd.adapters.control.server:parse_command", "track"),
         ("parkingd.protocol.node:Node.submit_tracks", "A1"),
