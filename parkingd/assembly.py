@@ -114,7 +114,7 @@ def etcd_access(config: Config) -> EtcdAccess | None:
             password = decoded(file.read_bytes()).strip("\n")
         except (OSError, UnicodeDecodeError) as error:
             raise ConfigError(
-                f"cannot read the password of etcd in {file}: {error}", "see --etcd-password-file"
+                f"cannot read the etcd password from {file}: {error}", "see --etcd-password-file"
             ) from error
     return EtcdAccess(
         addresses=config.etcd,
@@ -142,8 +142,8 @@ def check_stored_admission(config: Config, admission: str | None) -> None:
     if admission is None or (admission == STRONG) == (config.admission == STRONG):
         return
     raise ConfigError(
-        f"{config.data_dir} holds the record of a car park with --admission {admission}",
-        f"start it so, or give another --data-dir and take the cars along: see {STRONG_PAGE}",
+        f"{config.data_dir} holds the data of a car park with --admission {admission}",
+        f"start with that mode, or give another --data-dir and migrate the cars: see {STRONG_PAGE}",
     )
 
 
@@ -212,7 +212,7 @@ def describe_start(
 ) -> Started:
     """Build the start banner. ``size`` holds the spaces and gates of the stored lot, if any."""
     spaces, gates = (config.spaces, config.gates) if size is None else size
-    origin = "if this node founds the lot" if size is None else "by the record on the disk"
+    origin = "if this node founds the lot" if size is None else "from the data on disk"
     scheme = "http" if config.api_cert is None else "https"
     return Started(
         config.name,

@@ -354,8 +354,8 @@ class Daemon:
             check_stored_admission(config, self._node.admission)
         except WireError as error:
             raise StorageError(
-                f"what is stored in {self._store.place} is not what was written: {error}",
-                "set the file aside and start again: the other nodes have its record",
+                f"what is stored in {self._store.place} is corrupt: {error}",
+                "move the file aside and restart: the other nodes have its data",
             ) from error
 
     def _announce_start(self, keys: KeyPair) -> None:

@@ -142,7 +142,7 @@ def _refusing_requests(
 ) -> Iterator[None]:
     """Within this context, reply to every control request with the reason for the wait. Does
     nothing if the control socket cannot be opened."""
-    failure = Failure(ErrorCode.NOT_READY, f"this node waits: {reason}", hint)
+    failure = Failure(ErrorCode.NOT_READY, f"this node is waiting to start: {reason}", hint)
     with contextlib.ExitStack() as cleanup:
         with contextlib.suppress(LocalError, OSError):
             lock = ControlLock.acquire(config.control_path)

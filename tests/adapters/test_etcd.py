@@ -123,9 +123,9 @@ def test_the_client_fails_over_after_a_timeout(fake: EtcdFake) -> None:
     ("fault", "reason"),
     [
         ((503, b'{"error": "etcdserver: no leader", "code": 14}'), "no leader"),
-        ((200, b"<html>"), "no answer of etcd: no JSON object but '<html>'"),
+        ((200, b"<html>"), "invalid response from etcd: expected a JSON object, got '<html>'"),
         ((400, b"Client sent an HTTP request to an HTTPS server.\n"), "to an HTTPS server"),
-        ((200, b"[]"), "no JSON object"),
+        ((200, b"[]"), "expected a JSON object"),
         ((200, b'{"header": {}}'), "responses"),
         ((404, b"{}"), "HTTP status 404"),
     ],
@@ -143,7 +143,7 @@ def test_an_invalid_response_is_reported_with_its_reason(
 def test_https_to_a_plain_text_etcd_suggests_http(fake: EtcdFake) -> None:
     (fact,) = ask(found(), fakes=(fake,), is_tls=True)
     assert isinstance(fact, ConsultFailed)
-    assert fact.reason.endswith("it has no certificate: write http:// in --etcd")
+    assert fact.reason.endswith("it does not use TLS: write http:// in --etcd")
 
 
 def test_the_timeout_grows_when_etcd_is_always_slow(fake: EtcdFake) -> None:

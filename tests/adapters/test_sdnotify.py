@@ -124,7 +124,7 @@ def test_a_failed_send_is_retried_at_the_next_tick_and_logged_once(
         manager.tick(0)
         manager.tick(100)
     assert [record.values["warning"] for record in caplog.records] == [  # type: ignore[attr-defined]
-        "cannot tell the service manager: No such file or directory"
+        "cannot notify the service manager: No such file or directory"
     ]
     listener = Listener(path)
     manager.tick(200)
@@ -158,8 +158,8 @@ def test_no_status_is_requested_without_a_service_manager(caplog: pytest.LogCapt
 @pytest.mark.parametrize(
     ("environ", "said"),
     [
-        ({"NOTIFY_SOCKET": "vsock:2:1234"}, "NOTIFY_SOCKET=vsock:2:1234 is no socket of this"),
-        ({"NOTIFY_SOCKET": "@"}, "NOTIFY_SOCKET=@ is no socket of this machine"),
+        ({"NOTIFY_SOCKET": "vsock:2:1234"}, "NOTIFY_SOCKET=vsock:2:1234 is not a valid socket"),
+        ({"NOTIFY_SOCKET": "@"}, "NOTIFY_SOCKET=@ is not a valid socket address"),
         ({"NOTIFY_SOCKET": "/x", "WATCHDOG_USEC": "soon"}, "WATCHDOG_USEC=soon is not a number"),
         ({"NOTIFY_SOCKET": "/x", "WATCHDOG_USEC": "0"}, "WATCHDOG_USEC=0 is not a number of"),
     ],

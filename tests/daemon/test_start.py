@@ -158,7 +158,9 @@ def test_a_second_daemon_with_the_same_name_exits_with_status_2_and_the_first_co
     gary = cluster.start("gary", lot=False)
     ended = cluster.fail_to_start("gary")
     assert ended.status == 2
-    assert f"a daemon named gary already runs here (pid {gary.process.pid})" in ended.complaint
+    assert (
+        f"a daemon named gary is already running here (pid {gary.process.pid})" in ended.complaint
+    )
     assert "--name" in ended.complaint
     assert gary.answers()
 
@@ -356,4 +358,4 @@ def test_a_daemon_is_reachable_again_after_its_runtime_directory_was_removed(
     until(lambda: find_daemons([cluster.runtime / "all"], None), "gary holds its lock")
     until(lambda: gary.ctl("status", timeout_s=2.0).status == 0, "gary answers")
     again = cluster.fail_to_start("gary")
-    assert "already runs here" in again.complaint
+    assert "is already running here" in again.complaint

@@ -45,7 +45,7 @@ def test_a_second_machine_joins_with_the_invitation_of_the_first(strangers: NetL
     second = strangers.boot("lane-2", *flags, mdns=False)
     strangers.until_together()
     agree([first, second])
-    for name, why in (("lane-2", "is already running"), ("lane 3", "is not a node name")):
+    for name, why in (("lane-2", "is already running"), ("lane 3", "is not a valid node name")):
         refused = first.ctl("invite", name)
         assert (refused.status, why in refused.error["reason"]) == (2, True)
     assert second.plates() == ["ABC123"]

@@ -235,8 +235,13 @@ def test_all_nodes_of_a_car_park_have_one_admission_mode(
     assert gary.status == 2
     assert "a different --admission; this node uses local" in gary.complaint
     larry.stop()
-    assert "with --admission strong; start it so" in cluster.fail_to_start("larry").complaint
+    assert (
+        "with --admission strong; start with that mode" in cluster.fail_to_start("larry").complaint
+    )
     local = cluster.start("harry")
     local.stop()
     flags = ("--admission", "strong", *one.flags)
-    assert "with --admission local; start it so" in cluster.fail_to_start("harry", *flags).complaint
+    assert (
+        "with --admission local; start with that mode"
+        in cluster.fail_to_start("harry", *flags).complaint
+    )

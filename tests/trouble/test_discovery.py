@@ -213,7 +213,7 @@ def test_the_banner_shows_the_existing_lot_and_the_url_of_the_page(
     cluster.start("gary").stop()
     screen = Screen(cluster, "--name", "gary", "--spaces", "400", "--ops", "0")
     try:
-        screen.read_until(r"^ *lot +100 spaces, 4 gates by the record on the disk$")
+        screen.read_until(r"^ *lot +100 spaces, 4 gates from the data on disk$")
         screen.read_until(r"^ *page +http://127\.0\.0\.1:\d+/$")
     finally:
         screen.close()

@@ -197,7 +197,7 @@ def test_a_start_on_a_full_disk_reports_it_and_waits_for_free_space(
         asked = until(lambda: answered(again.ctl("status")), "the control socket answers")
         assert asked.status == 6
         assert str(disk.path) in asked.error["reason"]
-        assert "make room" in asked.error["hint"]
+        assert "free some space" in asked.error["hint"]
         again.stop()
         again = cluster.start("gary", "--data-dir", disk.path, answers=False)
         until(lambda: answered(again.ctl("status")), "the control socket answers")

@@ -224,7 +224,7 @@ class MdnsSource:
                 await self._own_received.wait()
         if not self._own_received.is_set():
             where = ", ".join(interfaces)
-            what = f"nothing sent by multicast comes back on {where}: is UDP port 5353 blocked?"
+            what = f"multicast is not looped back on {where}: is UDP port 5353 blocked?"
             self._fail("mdns_blocked", "", what)
 
     # --- the announcements of others -----------------------------------------------------

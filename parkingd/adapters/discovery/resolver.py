@@ -116,7 +116,7 @@ async def _look_up(service: str, server: Address | None, resolv_conf: Path) -> A
     try:
         client = _DnsClient(server, resolv_conf)
     except (dns.exception.DNSException, OSError, ValueError) as error:
-        detail = f"no name server to ask: {error}; --dns can name one"
+        detail = f"no usable name server: {error}; specify one with --dns"
         return DnsFailure(service, "no_resolver", _truncated(detail))
     answer = await client.service(dns.name.from_text(service))
     if isinstance(answer, DnsFailure):
@@ -144,9 +144,11 @@ def _additional(answer: dns.resolver.Answer) -> dict[dns.name.Name, _Found]:
 def _found(host: dns.name.Name, port: int, known: Mapping[dns.name.Name, _Found]) -> _Found:
     question = f"{_text(host)}:{port}"
     if host == dns.name.root:
-        return DnsFailure(question, "unusable", "a target '.' says that the service is not offered")
+        return DnsFailure(
+            question, "unusable", "a target '.' means that the service is not offered"
+        )
     if not port:
-        return DnsFailure(question, "unusable", "nobody listens on port 0")
+        return DnsFailure(question, "unusable", "port 0 is not a valid port")
     return known[host]
 
 
@@ -202,7 +204,7 @@ class _DnsClient:
         except TimeoutError:  # The wall clock was set back during the query.
             return self._failure(name, "timeout", timed_out)
         except dns.resolver.NXDOMAIN:
-            detail = f"there is no such name as {_text(name)}"
+            detail = f"there is no such name: {_text(name)}"
             return self._failure(name, "nxdomain", detail)
         except dns.resolver.NoAnswer:
             detail = f"the name has no {dns.rdatatype.to_text(kind)} record"
@@ -260,7 +262,7 @@ def _last_error(errors: Iterable[dns.resolver.ErrorTuple]) -> tuple[str, str]:
         over = " over TCP" if by_tcp else ""
         match error:
             case str(code):
-                state, detail = code.lower(), f"the server says {code}"
+                state, detail = code.lower(), f"the server returned {code}"
             case dns.exception.Timeout():
                 pass
             case OSError():
@@ -269,10 +271,10 @@ def _last_error(errors: Iterable[dns.resolver.ErrorTuple]) -> tuple[str, str]:
                     f"{error.strerror or str(error) or type(error).__name__}{over}",
                 )
             case dns.message.Truncated():
-                detail = "the answer is too long for UDP, and over TCP there is none"
+                detail = "the response is too long for UDP, and none arrived over TCP"
             case _:
                 detail = str(error) or type(error).__name__
-                state, detail = "malformed", f"what came back{over} is no answer: {detail}"
+                state, detail = "malformed", f"invalid response{over}: {detail}"
     return state, detail
 
 

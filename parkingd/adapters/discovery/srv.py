@@ -141,7 +141,7 @@ class SrvSource:
                     for candidate in candidates:
                         proposals.setdefault(candidate.address, _Proposal(where, candidate))
         if not proposals:
-            what = f"asked {answer.servers}: of {answer.named} targets none can be dialled"
+            what = f"asked {answer.servers}: of {answer.named} targets none has a usable address"
             self._failed(DnsFailure(self._service, "unusable", what), errors)
             return
         if answer.named > len(answer.targets):
@@ -186,7 +186,7 @@ class SrvSource:
         hosts = [host for host in dict.fromkeys(target.found) if dialable(host)]
         if not hosts:
             shown = ", ".join(target.found[:ADDRESSES_PER_TARGET_MAX])
-            return DnsFailure(where, "unusable", f"it leads to {shown}, where nobody can be")
+            return DnsFailure(where, "unusable", f"it resolves to {shown}, which is not usable")
         return [
             Candidate(Address(host, target.port), self.name, detail=detail)
             for host in hosts[:ADDRESSES_PER_TARGET_MAX]

@@ -130,7 +130,7 @@ class StaticSource:
                 reason = getattr(error, "strerror", None) or str(error)
                 is_unknown = getattr(error, "errno", None) in _UNKNOWN
                 state = "unknown_name" if is_unknown else "failed"
-                self._failed(peer, state, f"the resolver of this system says: {reason}")
+                self._failed(peer, state, f"the system resolver reports: {reason}")
 
     def _failed(self, peer: _Peer, state: str, detail: str) -> None:
         """Report a failed or unusable lookup. All candidates remain."""
@@ -145,7 +145,7 @@ class StaticSource:
         addresses = [Address(host, peer.address.port) for host in hosts if dialable(host)]
         if not addresses:
             shown = ", ".join(hosts[:ADDRESSES_PER_PEER_MAX]) or "no address"
-            self._failed(peer, "unusable", f"it leads to {shown}, where nobody can be")
+            self._failed(peer, "unusable", f"it resolves to {shown}, which is not usable")
             return
         if peer.failure is not None:
             self._found(replace(peer.failure, gone=True))

@@ -255,12 +255,12 @@ def _reason(error: Exception) -> str:
     if isinstance(error, ConnectionError) and error.errno is not None:
         return os.strerror(error.errno)  # asyncio's own text repeats the address.
     if isinstance(error, ssl.SSLError) and error.reason in _NO_TLS:
-        return "it has no certificate: write http:// in --etcd"
+        return "it does not use TLS: write http:// in --etcd"
     if not isinstance(error, OSError):
-        return f"no answer of etcd: {error!r}"
+        return f"invalid response from etcd: {error!r}"
     # asyncio's message starts like this when a name, such as localhost, has several addresses.
     all_failed = str(error).startswith("Multiple exceptions")
-    return "no connection to any address of that name" if all_failed else str(error)
+    return "cannot connect to any address of that name" if all_failed else str(error)
 
 
 def _fact_of(request: Consult, response: dict[str, Any]) -> Consulted:

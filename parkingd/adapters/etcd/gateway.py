@@ -41,7 +41,7 @@ class Gateway:
         except BaseException as error:
             self.close()
             if isinstance(error, EOFError | ValueError | asyncio.LimitOverrunError):
-                raise OSError(f"no answer of etcd: {error}") from error
+                raise OSError(f"invalid response from etcd: {error}") from error
             raise
         if not keep_alive:
             self.close()
@@ -73,7 +73,7 @@ def _object(data: bytes) -> dict[str, Any]:
     except ValueError:
         response = None
     if not isinstance(response, dict):
-        raise ValueError(f"no JSON object but {data[:80].decode('latin-1').strip()!r}")
+        raise ValueError(f"expected a JSON object, got {data[:80].decode('latin-1').strip()!r}")
     return response
 
 
@@ -81,7 +81,7 @@ async def _read_response(reader: asyncio.StreamReader) -> tuple[int, bytes, bool
     """Read a response: its status, its body, and whether the connection can be reused."""
     version, _, rest = (await _line(reader)).partition(" ")
     if version not in ("HTTP/1.1", "HTTP/1.0"):
-        raise ValueError("this is no HTTP server")
+        raise ValueError("this is not an HTTP server")
     status = int(rest[:3])
     headers: dict[str, str] = {}
     for line in (await reader.readuntil(b"\r\n\r\n")).decode("latin-1").split("\r\n"):
@@ -117,5 +117,5 @@ async def _line(reader: asyncio.StreamReader) -> str:
 def _size(text: str, base: int, largest: int = RESPONSE_BYTES_MAX) -> int:
     size = int(text, base)
     if not 0 <= size <= largest:
-        raise ValueError("the answer is too long")
+        raise ValueError("the response is too long")
     return size

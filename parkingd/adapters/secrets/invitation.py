@@ -60,17 +60,19 @@ def read_invitation(text: str) -> Invitation:
     printed. Raises ConfigError."""
     found = _TOKEN.search(text)
     if found is None:
-        raise ConfigError("there is no invitation in what --join was given", _INVITE_HINT)
+        raise ConfigError("the value of --join contains no invitation", _INVITE_HINT)
     token = found[1]
     packed = (
         base64.urlsafe_b64decode(token + "=" * (-len(token) % 4)) if len(token) % 4 != 1 else b""
     )
     content = packed[_CHECKSUM_DIGITS:]
     if packed[:_CHECKSUM_DIGITS] != _checksum(content):
-        raise ConfigError("the invitation is not complete", "copy the whole line once more")
+        raise ConfigError("the invitation is not complete", "copy the whole line again")
     invitation = _parsed(content)
     if invitation is None:
-        raise ConfigError("this version cannot read the invitation", "install the same on both")
+        raise ConfigError(
+            "this version cannot read the invitation", "install the same version on both machines"
+        )
     return invitation
 
 
@@ -97,7 +99,7 @@ def peer_address(text: str) -> Address:
     return Address(host, DEFAULT_PORT if port is None else port)
 
 
-_INVITE_HINT: Final = "`parkingd-ctl invite`, on a machine that runs, prints one"
+_INVITE_HINT: Final = "run `parkingd-ctl invite` on a running node to get one"
 
 
 def _checksum(content: bytes) -> bytes:

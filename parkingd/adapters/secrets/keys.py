@@ -114,12 +114,13 @@ def save_cookie(
             return
         if text is not None or file is not None:
             raise ConfigError(
-                f"the invitation has another cookie than {known.origin}", "leave one of them out"
+                f"the invitation's cookie differs from that in {known.origin}",
+                "use only one of them",
             )
     if is_expired:
         raise ConfigError(
-            "the time of this invitation is over, or the clock of this machine is wrong",
-            "`parkingd-ctl invite`, on a machine that runs, prints another",
+            "this invitation has expired, or the clock of this machine is wrong",
+            "run `parkingd-ctl invite` on a running node to get a new one",
         )
     _checked(cookie, "the invitation")
     if file is not None:
@@ -132,13 +133,13 @@ def save_cookie(
             kept.unlink(missing_ok=True)
         except OSError as error:
             raise ConfigError(
-                f"cannot keep the cookie in {kept.parent}: {error.strerror}",
-                "name another folder with --data-dir",
+                f"cannot save the cookie in {kept.parent}: {error.strerror}",
+                "give another directory with --data-dir",
             ) from error
         _create(kept, cookie)
     else:
         raise ConfigError(
-            f"{default} has another cookie than the invitation, and --ephemeral keeps none",
+            f"{default} differs from the invitation's cookie, which --ephemeral cannot save",
             "start without --ephemeral",
         )
 
@@ -149,7 +150,7 @@ def _read_own(path: Path) -> Cookie:
     mode = stat.S_IMODE(found.st_mode)
     if mode & (stat.S_IRWXG | stat.S_IRWXO):
         raise ConfigError(
-            f"others may use the cookie {path} (mode {mode:04o})", f"chmod 600 {path}"
+            f"other users can access the cookie {path} (mode {mode:04o})", f"chmod 600 {path}"
         )
     return Cookie(_checked(content, str(path)), str(path))
 
@@ -159,8 +160,8 @@ def weak_cookie_warnings(cookie: Cookie) -> tuple[str, ...]:
     if len(cookie.text) >= STRONG_LENGTH_MIN and len(set(cookie.text)) >= STRONG_DISTINCT_MIN:
         return ()
     return (
-        f"the cookie from {cookie.origin} is short enough to be guessed: whoever finds it can join."
-        " Give all nodes a random one, such as `openssl rand -hex 32` makes",
+        f"the cookie from {cookie.origin} is short enough to be guessed by an intruder."
+        " Give all nodes a random one, for example from `openssl rand -hex 32`",
     )
 
 
@@ -180,8 +181,8 @@ def derive_keys(cookie_text: str, cluster: str) -> KeyPair:
         )
     except (ValueError, AttributeError) as error:  # Python 3.15 leaves the function out.
         raise ConfigError(
-            f"OpenSSL on this machine refuses scrypt, which makes the keys of the cluster: {error}",
-            "it does so in FIPS mode: start parkingd with an OPENSSL_CONF that does not ask for it",
+            f"OpenSSL on this machine refuses scrypt, which derives the cluster's keys: {error}",
+            "this happens in FIPS mode: start parkingd with an OPENSSL_CONF that disables it",
         ) from error
     return key_pair(secret)
 
@@ -257,6 +258,6 @@ def _create(file: Path, cookie: str) -> None:
     except OSError as error:
         # A container image's home is permanently read-only, so EROFS must not count as transient.
         raise ConfigError(
-            f"cannot make a cookie in {folder}: {error.strerror}",
+            f"cannot create a cookie in {folder}: {error.strerror}",
             f"make the directory writable, or {NAME_A_COOKIE}",
         ) from (None if error.errno == errno.EROFS else error)

@@ -309,7 +309,7 @@ class DataDir:
     def _failed(self, error: OSError) -> StorageError:
         return StorageError(
             f"the data directory {self.path} cannot be written: {error.strerror}",
-            hint="make room or repair the disk, or give --data-dir another directory",
+            hint="free some space or repair the disk, or give --data-dir another directory",
         )
 
     def close(self) -> None:
@@ -339,7 +339,7 @@ def _refuse_foreign_directory(path: Path) -> None:
 
 def _unusable(path: Path, error: OSError) -> ConfigError:
     if error.errno == errno.ENOLCK:
-        needed = "on a local disk: this file system has no locks"
+        needed = "on a local disk: this file system does not support locks"
     else:
         needed = "that can be written"
     return ConfigError(

@@ -182,7 +182,7 @@ class Database:
         """The values that the store keeps for itself."""
         own: dict[str, str] = dict(self._connection.execute("SELECT key, value FROM store"))
         if not all(isinstance(value, str) for value in own.values()):
-            raise sqlite3.DatabaseError("a value of the store is malformed")
+            raise sqlite3.DatabaseError("a store metadata value is malformed")
         return own
 
     def replace_own(self, values: dict[str, str]) -> None:
@@ -228,7 +228,7 @@ class Database:
             ):
                 more = unpack_events(packed)
                 if len(more) != row_last - row_first + 1:
-                    raise sqlite3.DatabaseError("a run has another number of events than it says")
+                    raise sqlite3.DatabaseError("a run does not match its event count")
                 adjoins = row_origin + shift == origin and row_first == first + len(events)
                 if not adjoins or len(events) + len(more) > LOADED_RUN_EVENTS_MAX:
                     if events:

@@ -55,7 +55,7 @@ def create_or_migrate(connection: sqlite3.Connection, path: Path) -> None:
             statements += _UPGRADES[step]
         statements.append(f"PRAGMA user_version = {FORMAT}")
     elif connection.execute("SELECT 1 FROM sqlite_master LIMIT 1").fetchone() is not None:
-        raise sqlite3.DatabaseError("not a database of parkingd")
+        raise sqlite3.DatabaseError("not a parkingd database")
     else:
         statements += _SCHEMA
     connection.execute("BEGIN IMMEDIATE")

@@ -166,7 +166,7 @@ class JournalReader:
         the control server). The handles of pending requests must be unique."""
         sink = sink or self._sink
         if len(self._reading) + len(self._waiting) >= WAITING_MAX:
-            reason = f"{WAITING_MAX} readers of the journal wait already"
+            reason = f"{WAITING_MAX} journal readers are already waiting"
             failure = Failure(ErrorCode.OVERLOADED, reason, "try again in a moment")
             sink.reply(handle, failure)
             return

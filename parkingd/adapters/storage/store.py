@@ -412,8 +412,8 @@ class SqliteStore:
         self._take(wait=False)
         if not self._try_commit():
             raise StorageError(
-                "the disk of this node fails or is full: no backup was made",
-                hint="make room there, or ask another node",
+                "the disk of this node is failing or full: no backup was made",
+                hint="free some space there, or ask another node",
             )
         if self._ended:
             raise StorageError("the daemon stopped before the backup was made")
@@ -487,7 +487,7 @@ def _copy(database: Database, path: Path, between_steps: Callable[[], None]) -> 
     partial = path.with_name(path.name + ".partial")
     try:
         if path.exists():
-            raise StorageError(f"{path} exists", hint="name a file that does not")
+            raise StorageError(f"{path} exists", hint="give the name of a new file")
         partial.unlink(missing_ok=True)  # A daemon that was killed during a backup has left it.
         os.close(os.open(partial, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600))
         try:
@@ -500,5 +500,5 @@ def _copy(database: Database, path: Path, between_steps: Callable[[], None]) -> 
         why = error.strerror if isinstance(error, OSError) else error
         raise StorageError(
             f"cannot write the backup {path}: {why}",
-            hint="name a file in a folder that the daemon can write to",
+            hint="give a file in a folder that the daemon can write to",
         ) from error

@@ -185,5 +185,5 @@ def _reason_for_new_id(own: dict[str, str], data_dir: DataDir) -> str | None:
 def _unusable(path: Path, error: sqlite3.Error | OSError) -> StorageError:
     return StorageError(
         f"cannot use the database {path}: {error}",
-        hint="make room, repair the disk or the permissions; the data is still there",
+        hint="free some space, repair the disk or fix the permissions; the data is still there",
     )

@@ -117,7 +117,7 @@ def ensure_runtime_dir(path: Path) -> None:
     except OSError as error:
         raise ConfigError(
             f"cannot create the runtime directory {path}: {error.strerror}",
-            "name another one with --runtime-dir",
+            "give another directory with --runtime-dir",
         ) from error
 
 
@@ -132,7 +132,7 @@ def _check_parent(path: Path) -> None:
     if path.lstat().st_uid not in trusted or found.st_uid not in trusted:
         raise ConfigError(
             f"the runtime directory {path} belongs to another user",
-            "name another one with --runtime-dir",
+            "give another directory with --runtime-dir",
         )
     is_open = found.st_mode & stat.S_IWOTH and not found.st_mode & stat.S_ISVTX
     if is_open and found.st_uid == os.geteuid():
@@ -140,7 +140,7 @@ def _check_parent(path: Path) -> None:
 
 
 def _check_directory(path: Path) -> None:
-    hint = "name another one with --runtime-dir"
+    hint = "give another directory with --runtime-dir"
     try:
         found = path.lstat()
     except OSError as error:
@@ -153,7 +153,7 @@ def _check_directory(path: Path) -> None:
         raise ConfigError(f"the runtime directory {path} belongs to another user", hint)
     if found.st_mode & stat.S_IWOTH and not found.st_mode & stat.S_ISVTX:
         raise ConfigError(
-            f"everybody can write to the runtime directory {path}", f"chmod 700 {path}"
+            f"all users can write to the runtime directory {path}", f"chmod 700 {path}"
         )
 
 
@@ -169,8 +169,8 @@ def control_socket_path(runtime_dir: Path, cluster: str, name: str) -> Path:
     if length > SOCKET_PATH_BYTES_MAX:
         raise ConfigError(
             f"the control socket's path has {length} bytes,"
-            f" {SOCKET_PATH_BYTES_MAX} are possible: {path}",
-            "name a shorter directory with --runtime-dir",
+            f" but the limit is {SOCKET_PATH_BYTES_MAX}: {path}",
+            "give a shorter directory with --runtime-dir",
         )
     return path
 
@@ -179,7 +179,7 @@ def check_name(what: str, text: str) -> None:
     """Raise ConfigError unless ``text`` is a valid name. This also prevents path traversal."""
     if len(text) > NAME_LENGTH_MAX or _NAME.fullmatch(text) is None:
         raise ConfigError(
-            f"{text!r} is not a {what} name",
+            f"{text!r} is not a valid {what} name",
             f"1-{NAME_LENGTH_MAX} of letters, digits, '.', '_', '-', the first a letter or digit",
         )
 
@@ -210,13 +210,13 @@ class ControlLock:
         except OSError as error:
             raise ConfigError(
                 f"cannot open the lock file {path}: {error.strerror}",
-                "name another directory with --runtime-dir",
+                "give another directory with --runtime-dir",
             ) from error
         if not _try_lock(fd):
             pid = _read_pid(fd)
             os.close(fd)
             raise ConfigError(
-                f"a daemon named {name} already runs here"
+                f"a daemon named {name} is already running here"
                 + (f" (pid {pid})" if pid is not None else ""),
                 "stop it, or give this one another --name",
             )
@@ -227,7 +227,7 @@ class ControlLock:
             os.close(fd)
             raise ConfigError(
                 f"cannot write the lock file {path}: {error.strerror}",
-                "make room there, or name another directory with --runtime-dir",
+                "free some space there, or give another directory with --runtime-dir",
             ) from error
         return cls(path, fd)
 
@@ -263,7 +263,7 @@ def _try_lock(fd: int) -> bool:
             if error.errno not in (errno.EWOULDBLOCK, errno.EINTR):
                 raise ConfigError(
                     f"cannot lock a file in the runtime directory: {error.strerror}",
-                    "name a directory on a local file system with --runtime-dir",
+                    "give a directory on a local file system with --runtime-dir",
                 ) from error
         else:
             return True

@@ -58,7 +58,7 @@ class ServiceManager:
         if not named:
             return cls(None, None)
         if not named.startswith(("/", "@")) or len(named) == 1:
-            _warn(f"{SOCKET_VARIABLE}={named} is no socket of this machine")
+            _warn(f"{SOCKET_VARIABLE}={named} is not a valid socket address")
             return cls(None, None)
         # An abstract socket's name begins with a zero byte, which no variable can hold.
         address = "\0" + named[1:] if named.startswith("@") else named
@@ -118,7 +118,7 @@ class ServiceManager:
         except OSError as error:
             if not self._has_warned:
                 self._has_warned = True
-                _warn(f"cannot tell the service manager: {error.strerror}")
+                _warn(f"cannot notify the service manager: {error.strerror}")
             return False
         return True
 

@@ -38,7 +38,7 @@ def key_pair(secret: bytes) -> KeyPair:
     assert len(secret) == SECRET_BYTES
     if not zmq.has("curve"):
         raise ConfigError(
-            "this build of libzmq has no CURVE encryption",
+            "this build of libzmq does not support CURVE encryption",
             "install pyzmq from a wheel: pip install --force-reinstall --only-binary :all: pyzmq",
         )
     secret_z85 = z85.encode(secret)

@@ -52,7 +52,9 @@ def bind_pair(router: Socket, pub: Socket, host: str | None, port: int | None) -
         candidates = (port,)
         message = f"port {port} is in use"
     else:
-        raise ConfigError(f"port {port} is out of range", "give 1 to 65534; the PUB takes the next")
+        raise ConfigError(
+            f"port {port} is out of range", "give a port from 1 to 65534; the next port is used too"
+        )
     for candidate in candidates:
         match _bind_both(router, pub, interface, candidate):
             case (router_port, pub_port):
@@ -62,7 +64,7 @@ def bind_pair(router: Socket, pub: Socket, host: str | None, port: int | None) -
             case _Taken():
                 pass
     raise ConfigError(
-        message, "stop what listens there, or give another --port; --port 0 takes any free pair"
+        message, "stop the process that uses it, or give another --port; --port 0 picks a free pair"
     )
 
 
@@ -93,7 +95,7 @@ def _bind(socket: Socket, interface: str, port: int) -> int | None:
             case errno.EADDRNOTAVAIL | errno.ENODEV | errno.EAFNOSUPPORT:
                 raise ConfigError(
                     f"this machine has no address {interface}",
-                    "give --host one of its addresses, or leave it out",
+                    "give --host one of its addresses, or omit --host",
                 ) from error
             case errno.EACCES | errno.EPERM:
                 raise ConfigError(

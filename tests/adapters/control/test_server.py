@@ -135,7 +135,7 @@ def test_only_the_owner_may_open_the_socket(server: RunningServer) -> None:
 
 
 def test_a_second_daemon_does_not_steal_the_socket(server: RunningServer) -> None:
-    with pytest.raises(ConfigError, match="already runs here"):
+    with pytest.raises(ConfigError, match="is already running here"):
         ControlLock.acquire(server.path)
     assert lot_is_answered(server)
 

@@ -149,16 +149,16 @@ def test_aliases_are_followed_for_the_service_and_for_a_target(stub: DnsStub) ->
     [
         (code("NXDOMAIN"), "nxdomain", "there is no such name"),
         (code("NOERROR"), "empty", "the name has no SRV record"),
-        (code("SERVFAIL"), "servfail", "the server says SERVFAIL"),
-        (code("REFUSED"), "refused", "the server says REFUSED"),
+        (code("SERVFAIL"), "servfail", "the server returned SERVFAIL"),
+        (code("REFUSED"), "refused", "the server returned REFUSED"),
         (records_of((SERVICE, "A", "10.0.0.1")), "empty", "no SRV record"),
-        (records_of((SERVICE, "CNAME", f"{SERVICE}.")), "malformed", "no answer"),
+        (records_of((SERVICE, "CNAME", f"{SERVICE}.")), "malformed", "invalid response"),
         (silence, "timeout", "no answer within"),
         (raw(b""), "timeout", "no answer within"),
         (raw(b"\xff" * 500), "timeout", "no answer within"),
         (with_id(1, code("NXDOMAIN")), "timeout", "no answer within"),
         (to_another_question("other.test", code("NXDOMAIN")), "timeout", "no answer within"),
-        (by_tcp(silence), "timeout", "too long for UDP, and over TCP there is none"),
+        (by_tcp(silence), "timeout", "too long for UDP, and none arrived over TCP"),
         (by_tcp(reset), "unreachable", "over TCP"),
         (by_tcp(raw(b"")), "malformed", "over TCP"),
         (by_tcp(raw(b"\xff" * 500)), "malformed", "over TCP"),
@@ -335,7 +335,7 @@ def test_a_short_name_is_looked_up_below_the_search_domains_as_in_a_pod(tmp_path
         absent = look_up(short, None, file)
         assert isinstance(absent, DnsFailure)
         assert (absent.question, absent.state) == (short, "nxdomain")
-        assert absent.detail.endswith(f"no such name as {full}")
+        assert absent.detail.endswith(f"no such name: {full}")
         names = [full, "_gossip._tcp.lot.svc.example.test", short]
         assert [each.name for each in stub.asked] == names
         stub.asked.clear()

@@ -75,7 +75,7 @@ def test_an_existing_machine_cookie_is_kept_and_the_node_saves_its_own(tmp_path:
 
 
 def test_an_expired_invitation_cannot_install_a_new_cookie(tmp_path: Path) -> None:
-    with pytest.raises(ConfigError, match="time of this invitation is over"):
+    with pytest.raises(ConfigError, match="invitation has expired"):
         keep("new", tmp_path, is_expired=True)
     assert list(tmp_path.iterdir()) == []
 
@@ -84,9 +84,9 @@ def test_a_configured_cookie_is_created_if_missing_and_must_match_otherwise(tmp_
     named = tmp_path / "named"
     assert keep("new", tmp_path, file=named) == "new"
     assert keep("new", tmp_path, file=named) == "new"
-    with pytest.raises(ConfigError, match="another cookie"):
+    with pytest.raises(ConfigError, match="cookie differs"):
         keep("other", tmp_path, file=named)
-    with pytest.raises(ConfigError, match="another cookie"):
+    with pytest.raises(ConfigError, match="cookie differs"):
         keep("other", tmp_path, text="mine")
 
 

@@ -683,7 +683,7 @@ def test_a_database_of_another_program_is_set_aside(tmp_path: Path) -> None:
         other.execute("CREATE TABLE music (title TEXT)")
     state = started(path)
     assert state.fresh
-    assert "not a database of parkingd" in state.warnings[0].text
+    assert "not a parkingd database" in state.warnings[0].text
 
 
 def test_an_orphaned_wal_is_not_applied_to_the_next_database(tmp_path: Path) -> None:

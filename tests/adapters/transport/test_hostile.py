@@ -82,43 +82,43 @@ async def wait_for_close(connection: socket.socket) -> None:
 
 def test_a_wrong_cookie_is_refused_and_reported_on_both_sides() -> None:
     async def act(scene: Scene) -> None:
-        node, stranger = scene.station().bind(), scene.station(OTHER_KEYS).bind()
-        node.transport.send(stranger.address, b"secret of the node")
-        stranger.transport.send(node.address, b"secret of the stranger")
-        await until_async(lambda: node.links and stranger.links)
-        assert node.links == [(stranger.address, LinkState.OTHER_COOKIE)]
-        assert stranger.links == [(node.address, LinkState.OTHER_COOKIE)]
-        await until_async(lambda: "auth" in node.refused and "auth" in stranger.refused)
-        assert node.messages == stranger.messages == []
+        node, outsider = scene.station().bind(), scene.station(OTHER_KEYS).bind()
+        node.transport.send(outsider.address, b"secret of the node")
+        outsider.transport.send(node.address, b"secret of the stranger")
+        await until_async(lambda: node.links and outsider.links)
+        assert node.links == [(outsider.address, LinkState.OTHER_COOKIE)]
+        assert outsider.links == [(node.address, LinkState.OTHER_COOKIE)]
+        await until_async(lambda: "auth" in node.refused and "auth" in outsider.refused)
+        assert node.messages == outsider.messages == []
 
     play(act)
 
 
 def test_a_subscriber_with_a_wrong_cookie_receives_nothing() -> None:
     async def act(scene: Scene) -> None:
-        node, stranger, member = (
+        node, outsider, member = (
             scene.station().bind(),
             scene.station(OTHER_KEYS),
             scene.station(),
         )
-        stranger.transport.subscribe("127.0.0.1", node.pub_port)
+        outsider.transport.subscribe("127.0.0.1", node.pub_port)
         await until_async(lambda: "auth" in node.refused)
         await subscribed(node, member)
-        assert stranger.messages == []
+        assert outsider.messages == []
 
     play(act)
 
 
 def test_a_refused_peer_connects_once_per_message_and_does_not_retry() -> None:
     async def act(scene: Scene) -> None:
-        node, stranger, member = (
+        node, outsider, member = (
             scene.station(echo=True).bind(),
             scene.station(OTHER_KEYS),
             scene.station(),
         )
         for attempt in range(3):
-            stranger.transport.send(node.address, b"let me in")
-            await until_async(lambda expected=attempt + 1: len(stranger.links) == expected)
+            outsider.transport.send(node.address, b"let me in")
+            await until_async(lambda expected=attempt + 1: len(outsider.links) == expected)
         for number in range(20):
             await served(node, member, str(number).encode())
         assert node.refused.count("auth") == 3

@@ -88,7 +88,7 @@ def test_another_users_directory_is_refused(
 
 def test_a_world_writable_directory_is_refused(tmp_path: Path) -> None:
     tmp_path.chmod(0o777)
-    with pytest.raises(ConfigError, match="everybody"):
+    with pytest.raises(ConfigError, match="all users can write"):
         ensure_runtime_dir(tmp_path)
     tmp_path.chmod(0o1777)
     ensure_runtime_dir(tmp_path)
@@ -116,7 +116,7 @@ def test_a_name_that_escapes_the_directory_is_invalid(name: str) -> None:
 def test_a_second_daemon_of_a_name_is_refused_with_the_pid_of_the_first(tmp_path: Path) -> None:
     socket = control_socket_path(tmp_path, "default", "gary")
     lock = ControlLock.acquire(socket)
-    with pytest.raises(ConfigError, match=rf"gary already runs here \(pid {os.getpid()}\)"):
+    with pytest.raises(ConfigError, match=rf"gary is already running here \(pid {os.getpid()}\)"):
         ControlLock.acquire(socket)
     lock.release()
     lock.release()

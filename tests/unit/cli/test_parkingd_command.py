@@ -208,7 +208,7 @@ def test_check_config_validates_the_etcd_credentials(
     assert "cannot use the certificates for etcd" in capsys.readouterr().err
     password = tmp_path / "password"
     assert main([*check, "--etcd-user", "larry", "--etcd-password-file", str(password)]) == 2
-    assert "cannot read the password of etcd" in capsys.readouterr().err
+    assert "cannot read the etcd password" in capsys.readouterr().err
 
 
 def test_an_etcd_password_file_saved_on_windows_is_read(tmp_path: Path) -> None:
