@@ -8,7 +8,7 @@ an I/O error would be a signal instead of an error.
     run      origin, first, last, events    one row per run of the log
     record   origin, seq, packed            stays and marks
     request  id, packed                     remembered effects
-    pending  n, packed                      stays of a younger lot, to be recorded anew
+    pending  n, packed                      stays of a younger lot, to be recorded again
     journal  seq, at_ms, type, ...          what happened; `detail` is a JSON object
     *_count  quarter, ...                   cars by quarter of an hour, counted from the journal
     meta     key, value                     the node's small values
