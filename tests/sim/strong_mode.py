@@ -115,7 +115,7 @@ class World(Stage):
         """Send a request to etcd. It or its response may be lost, delayed or duplicated."""
         rng, process = self.rng, box.process
         give_up = partial(
-            self.deliver, box, process, ConsultFailed(asked.number, "no answer in time")
+            self.report_fact, box, process, ConsultFailed(asked.number, "no answer in time")
         )
         if box.name in self.cut_from_etcd:
             self.after(ETCD_TIMEOUT_MS, give_up)
@@ -124,7 +124,7 @@ class World(Stage):
         self.counts[fate] += 1
         if fate == "full" and asked.run is not None:
             full = ConsultFailed(asked.number, "no space", is_full=True)
-            self.after(rng.randrange(1, 9), partial(self.deliver, box, process, full))
+            self.after(rng.randrange(1, 9), partial(self.report_fact, box, process, full))
         elif fate in ("well", "twice", "full"):
             self.after(rng.expovariate(1 / 4), partial(self.arrive, box, process, asked, True))
             if fate == "twice":
@@ -141,12 +141,12 @@ class World(Stage):
         self.read_log()
         if is_heard:
             wait_ms = self.rng.expovariate(1 / 4)
-            self.after(wait_ms, partial(self.deliver, box, process, fact))
+            self.after(wait_ms, partial(self.report_fact, box, process, fact))
 
-    def deliver(self, box: Box, process: int, fact: object) -> None:
+    def report_fact(self, box: Box, process: int, fact: object) -> None:
         if box.runs and box.process == process:
             if box.is_paused:
-                self.after(50, partial(self.deliver, box, process, fact))
+                self.after(50, partial(self.report_fact, box, process, fact))
             else:
                 box.observe(fact)  # type: ignore[arg-type]
 
