@@ -188,9 +188,9 @@ def journal_of(box: Box) -> tuple[list[tuple[object, ...]], int]:
     """
     lines = [
         (it.type, it.plate, it.gate, it.request, [each for each in it.detail if each[0] != MORE])
-        for it in box.told
+        for it in box.journal
     ]
-    return lines, sum(map(count_change, box.told))
+    return lines, sum(map(count_change, box.journal))
 
 
 @settings(max_examples=30, deadline=None)

@@ -209,7 +209,7 @@ def test_a_subset_of_the_events_shows_the_view_of_that_subset(
 def test_collection_at_any_point_changes_no_view(script: list[Act], skew: list[int]) -> None:
     def sync_and_collect(members: list[Site]) -> None:
         for site in members:
-            site.hear(*members)
+            site.learn_vectors(*members)
             site.collect()
             assert_shows(site.state, list(site.log.values()))
 
@@ -219,7 +219,7 @@ def test_collection_at_any_point_changes_no_view(script: list[Act], skew: list[i
         assert_shows(site.state, world.events)
     for _ in range(2):
         for site in world.sites:
-            site.hear(*world.sites)
+            site.learn_vectors(*world.sites)
             site.collect()
     for site in world.sites:
         stays = site.state.stays
@@ -239,27 +239,27 @@ def test_a_snapshot_joined_into_any_state_is_the_union_of_their_events(
 ) -> None:
     def maybe_collect(members: list[Site]) -> None:
         for site in members if collects else ():
-            site.hear(*members)
+            site.learn_vectors(*members)
             site.collect()
 
     world = play(script, skew, between=maybe_collect)
     for source in world.sites:
-        frozen = source.freeze()
+        frozen = source.snapshot()
         for target in world.sites:
             if target is source:
                 continue
             union = {**target.log, **source.log}
             twin = replayed(target)
-            twin.thaw(frozen)
+            twin.join_snapshot(frozen)
             assert_shows(twin.state, list(union.values()))
             assert twin.state.context == context_of(union)
             assert not set(twin.state.stays.early) & set(union)
             once = (twin.state.root(), dict(twin.state.stays.early), twin.state.context.parts())
-            twin.thaw(frozen)
+            twin.join_snapshot(frozen)
             again = (twin.state.root(), dict(twin.state.stays.early), twin.state.context.parts())
             assert once == again
             back = replayed(source)
-            back.thaw(target.freeze())
+            back.join_snapshot(target.snapshot())
             assert back.state.root() == twin.state.root()
             assert set(back.state.stays.early) == set(twin.state.stays.early)
             for event in world.events:
@@ -277,18 +277,18 @@ def test_snapshots_interleaved_with_events_and_collection_keep_every_view_correc
 
     def transfer(members: list[Site]) -> None:
         for site in members:
-            site.hear(*members)
+            site.learn_vectors(*members)
             site.collect()
         if moves:
             source, target = (members[place] for place in moves.pop())
-            in_flight.append((len(moves) % 3, target, (source.freeze(), dict(source.log))))
+            in_flight.append((len(moves) % 3, target, (source.snapshot(), dict(source.log))))
         for waiting in list(in_flight):
             steps, target, (frozen, log) = waiting  # type: ignore[misc]
             in_flight.remove(waiting)
             if steps:
                 in_flight.append((steps - 1, target, (frozen, log)))
                 continue
-            target.thaw(frozen)
+            target.join_snapshot(frozen)
             target.log.update(log)
             assert_shows(target.state, list(target.log.values()))
 
@@ -301,7 +301,7 @@ def test_snapshots_interleaved_with_events_and_collection_keep_every_view_correc
 def replayed(site: Site) -> Site:
     """A site with the same id and events, restored from a snapshot."""
     twin = Site(site.id, site.clock)
-    twin.thaw(site.freeze())
+    twin.join_snapshot(site.snapshot())
     twin.log = dict(site.log)
     assert view(twin.state) == view(site.state)
     return twin

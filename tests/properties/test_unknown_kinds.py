@@ -46,7 +46,7 @@ def test_unknown_events_take_effect_as_if_they_had_just_arrived(
         st.lists(st.sampled_from([(0, 1), (1, 0), (1, 2), (2, 1), (2, 0), (0, 2)]), max_size=4)
     ):
         three = (newer, *older)
-        three[target].thaw(three[source].freeze())
+        three[target].join_snapshot(three[source].snapshot())
         if target == 0:
             upgrade(newer, known)
     for site in (newer, *older):

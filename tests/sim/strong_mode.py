@@ -83,7 +83,7 @@ class World(Stage):
         self.cut_from_etcd: set[str] = set()
         self.asked: list[Operation] = []
         self.counts: Counter[str] = Counter()
-        self.engine.kept = self.rng.choice((1_000_000, 1_000_000, 6))
+        self.etcd.kept = self.rng.choice((1_000_000, 1_000_000, 6))
         self.faults_ms, self.pause_ms = self.rng.choice(FAULT_PHASES)
         self.lot = LotState()
         self.moments: list[tuple[frozenset[str], int]] = [(frozenset(), SPACES)]
@@ -137,7 +137,7 @@ class World(Stage):
                 self.after(late_ms, partial(self.arrive, box, process, asked, False))
 
     def arrive(self, box: Box, process: int, asked: Consult, is_heard: bool) -> None:
-        fact = self.engine.answer(asked)
+        fact = self.etcd.answer(asked)
         self.read_log()
         if is_heard:
             wait_ms = self.rng.expovariate(1 / 4)
@@ -152,7 +152,7 @@ class World(Stage):
 
     def read_log(self) -> None:
         """Record the state of the lot after each new event of the log."""
-        for run in self.engine.runs:
+        for run in self.etcd.runs:
             for place, packed in enumerate(run.events, run.first):
                 if place == len(self.log) + 1:
                     self.log.append(packed)
@@ -237,7 +237,7 @@ class World(Stage):
             box.pause()
             self.after(lasts_ms, partial(self.wake, box, box.process))
         elif what == "cut":
-            self.cut(box.name)
+            self.partition(box.name)
             self.after(lasts_ms, self.heal)
         elif what in ("deaf", "all deaf"):
             names = {box.name} if what == "deaf" else set(NAMES)
@@ -360,7 +360,7 @@ class ClientBox(Box):
         else:
             self.persist()
 
-    def ask_engine(self) -> None:
+    def answer_consults(self) -> None:
         while self.consults:
             self.world.consulted(self, self.consults.pop(0))
 

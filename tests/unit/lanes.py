@@ -122,7 +122,7 @@ def take(lane: Lane, source: Lane) -> None:
     lane.commit()
 
 
-def greet(one: Lane, other: Lane) -> None:
+def exchange_hellos(one: Lane, other: Lane) -> None:
     """Exchange hellos between two lanes."""
     for lane, sender, hello in (
         (one, other.sender, other.hello()),

@@ -1,12 +1,12 @@
 """A scripted cluster: the test controls every message, every commit and the clock.
 
 By default messages are delivered at once and in order, which a test uses for its setup. With
-``stage.flows = False`` they queue up in ``stage.letters`` for the test to deliver, duplicate or
-drop. The message kinds in ``stage.holds`` always queue up. `Box.give` delivers chosen events,
-whatever was sent. With ``commits = False`` a machine's disk queues its batches until `Box.persist`.
-`Box.stop` is a power cut, which peers see only as silence. After `Box.kill` the machine stays up
-and refuses connections. A paused node does nothing, and its messages queue up until `Box.wake`.
-Every message is encoded when it is sent and decoded when it arrives.
+``stage.auto_deliver = False`` they queue up in ``stage.packets`` for the test to deliver, duplicate
+or drop. The message kinds in ``stage.holds`` always queue up. `Box.receive_events` delivers chosen
+events, whatever was sent. With ``commits = False`` a machine's disk queues its batches until
+`Box.persist`. `Box.stop` is a power cut, which peers see only as silence. After `Box.kill` the
+machine stays up and refuses connections. A paused node does nothing, and its messages queue up
+until `Box.wake`. Every message is encoded when it is sent and decoded when it arrives.
 """
 
 from __future__ import annotations
@@ -58,7 +58,7 @@ O = TypeVar("O", bound=Outcome)  # noqa: E741 - an outcome
 
 
 @dataclass(frozen=True)
-class Letter:
+class Packet:
     """A message in flight: its frame, source and target."""
 
     source: str
@@ -97,12 +97,12 @@ class Box:
         self.skew_ms = 0
         self.runs = self.is_paused = False
         self.subscribed: set[str] = set()
-        self.hears_engine = True
+        self.reaches_etcd = True
         self.consults: list[Consult] = []
-        """Pending requests to etcd: see `ask_engine`."""
+        """Pending requests to etcd: see `answer_consults`."""
         self.replies: dict[int, list[Outcome]] = {}
         self.notices: list[Notice] = []
-        self.told: list[Occurrence] = []
+        self.journal: list[Occurrence] = []
         self.batches: list[Persist] = []
         self.sent: list[Message] = []
         self.minted: dict[Dot, bytes] = {}
@@ -140,10 +140,10 @@ class Box:
     def kill(self) -> None:
         """Kill only the process. Its connections break, and its subscribers try to reconnect."""
         self.stop()
-        self.stage.knocks += [
+        self.stage.connection_attempts += [
             (box, self.address) for box in self.stage.boxes.values() if self.name in box.subscribed
         ]
-        self.stage.flow()
+        self.stage.deliver_all()
 
     def pause(self) -> None:
         """Pause the process, as SIGSTOP does."""
@@ -153,7 +153,7 @@ class Box:
         """Resume the process, starting with either its queued messages or its overdue timer."""
         self.is_paused = False
         if sockets_first:
-            self.stage.flow()
+            self.stage.deliver_all()
         self.tick()
 
     @property
@@ -218,7 +218,7 @@ class Box:
             if self.runs:
                 self.observe(fact)
 
-    def give(self, source: Box, *dots: Dot) -> None:
+    def receive_events(self, source: Box, *dots: Dot) -> None:
         """Deliver exactly these events, in this order, each in its own delta."""
         for origin, seq in dots:
             packed = self.stage.packed(origin, seq)
@@ -248,25 +248,25 @@ class Box:
         self.notices.extend(effects.notices)
         if effects.consult is not None:
             self.consults.append(effects.consult)
-        self.told.extend(effects.occurrences)
+        self.journal.extend(effects.occurrences)
         if effects.end is not None:
             self.end, self.runs = effects.end, False
         elif self.commits and self.disk.queued:
             self.persist()
-        if self.hears_engine:
-            self.ask_engine()
-        self.stage.flow()
+        if self.reaches_etcd:
+            self.answer_consults()
+        self.stage.deliver_all()
 
-    def ask_engine(self) -> None:
+    def answer_consults(self) -> None:
         """Let etcd answer all pending requests."""
         while self.consults:
             asked = self.consults.pop(0)
-            self.observe(self.stage.engine.answer(asked))
+            self.observe(self.stage.etcd.answer(asked))
 
-    def ask_engine_once(self) -> None:
+    def answer_one_consult(self) -> None:
         """Let etcd answer the oldest pending request."""
         if self.consults:
-            self.observe(self.stage.engine.answer(self.consults.pop(0)))
+            self.observe(self.stage.etcd.answer(self.consults.pop(0)))
 
     def encode(self, message: Message) -> bytes:
         return codec.encode(
@@ -311,7 +311,7 @@ class Box:
                 if other is not None:
                     self.subscribed.discard(other.name)
             case Probe(address=address):
-                stage.knocks.append((self, address))
+                stage.connection_attempts.append((self, address))
             case _:
                 pass
 
@@ -321,13 +321,13 @@ class Box:
         """The dots of the stays that count as inside."""
         return {(stay[ORIGIN], stay[SEQ]) for stay in self.node.state.stays.visible(plate)}
 
-    def heard(self, name: str) -> bool:
+    def has_logged(self, name: str) -> bool:
         """Whether the node has logged an event of this name."""
         return any(notice.event == name for notice in self.notices)
 
     def lines(self, *types: str) -> list[Occurrence]:
         """The published journal lines of these types; all lines if no type is given."""
-        return [line for line in self.told if not types or line.type in types]
+        return [line for line in self.journal if not types or line.type in types]
 
     def has_sent(self, kind: type[M]) -> list[M]:
         """Every message of this kind sent so far, delivered or not."""
@@ -339,17 +339,17 @@ class Stage:
 
     def __init__(self) -> None:
         self.mono_ms = 1_000_000
-        self.engine = FakeEtcd()
+        self.etcd = FakeEtcd()
         self.boxes: dict[str, Box] = {}
-        self.letters: list[Letter] = []
-        self.flows = True
+        self.packets: list[Packet] = []
+        self.auto_deliver = True
         self.holds: tuple[type[Message], ...] = ()
-        self.cuts: set[frozenset[str]] = set()
-        self.deaf: set[tuple[str, str]] = set()
+        self.partitions: set[frozenset[str]] = set()
+        self.one_way_partitions: set[tuple[str, str]] = set()
         """One-way partitions, as (source, target)."""
-        self.knocks: list[tuple[Box, Address]] = []
+        self.connection_attempts: list[tuple[Box, Address]] = []
         """Pending connection attempts: the dialling machine, and the address."""
-        self._is_flowing = False
+        self._is_delivering = False
 
     def box(self, name: str, replica: ReplicaId, **settings: object) -> Box:
         """Add a machine, without starting it."""
@@ -390,45 +390,47 @@ class Stage:
     ) -> None:
         if self._reaches(source, target):
             frame = source.encode(message)
-            letter = Letter(source.name, target.name, process, sender, type(message), frame)
-            self.letters.append(letter)
+            packet = Packet(source.name, target.name, process, sender, type(message), frame)
+            self.packets.append(packet)
 
-    def cut(self, *names: str) -> None:
+    def partition(self, *names: str) -> None:
         """Partition these nodes from the others until `heal`."""
         others = [name for name in self.boxes if name not in names]
-        self.cuts |= {frozenset((one, other)) for one in names for other in others}
+        self.partitions |= {frozenset((one, other)) for one in names for other in others}
 
-    def cut_one_way(self, source: Box, *targets: Box) -> None:
+    def partition_one_way(self, source: Box, *targets: Box) -> None:
         """Drop all messages from the source to these targets until `heal`."""
-        self.deaf |= {(source.name, target.name) for target in targets}
+        self.one_way_partitions |= {(source.name, target.name) for target in targets}
 
     def heal(self) -> None:
-        self.cuts.clear()
-        self.deaf.clear()
+        self.partitions.clear()
+        self.one_way_partitions.clear()
 
     def _reaches(self, source: Box, target: Box) -> bool:
-        is_cut = self.cuts and frozenset((source.name, target.name)) in self.cuts
-        return not is_cut and (source.name, target.name) not in self.deaf
+        is_partitioned = (
+            self.partitions and frozenset((source.name, target.name)) in self.partitions
+        )
+        return not is_partitioned and (source.name, target.name) not in self.one_way_partitions
 
-    def flow(self) -> None:
+    def deliver_all(self) -> None:
         """Deliver messages until none are left, if automatic delivery is on."""
-        if self._is_flowing or not (self.letters or self.knocks):
+        if self._is_delivering or not (self.packets or self.connection_attempts):
             return
-        self._is_flowing = True
-        while self.flows:
-            letter = next(filter(self._is_deliverable, self.letters), None)
-            if letter is not None:
-                self.deliver(letter)
-            elif self.knocks:
-                self._answer_connection(*self.knocks.pop(0))
+        self._is_delivering = True
+        while self.auto_deliver:
+            packet = next(filter(self._is_deliverable, self.packets), None)
+            if packet is not None:
+                self.deliver(packet)
+            elif self.connection_attempts:
+                self._answer_connection(*self.connection_attempts.pop(0))
             else:
                 break
-        self._is_flowing = False
+        self._is_delivering = False
 
-    def _is_deliverable(self, letter: Letter) -> bool:
-        if self.boxes[letter.target].is_paused:
+    def _is_deliverable(self, packet: Packet) -> bool:
+        if self.boxes[packet.target].is_paused:
             return False
-        return letter.kind not in self.holds
+        return packet.kind not in self.holds
 
     def _answer_connection(self, box: Box, address: Address) -> None:
         """A machine without a process refuses the connection. An unreachable machine is silent."""
@@ -441,22 +443,22 @@ class Stage:
     def release(self, *holds: type[Message]) -> None:
         """Deliver the held messages in order, and from now on hold only these kinds."""
         self.holds = holds
-        self.flow()
+        self.deliver_all()
 
-    def deliver(self, letter: Letter, *, keep: bool = False) -> None:
+    def deliver(self, packet: Packet, *, keep: bool = False) -> None:
         """Deliver one message. ``keep``: leave it in the queue, so that it arrives twice."""
         if not keep:
-            self.letters.remove(letter)
-        target = self.boxes[letter.target]
-        if target.runs and letter.process in (0, target.process):
-            target.receive(letter.sender, letter.message)
+            self.packets.remove(packet)
+        target = self.boxes[packet.target]
+        if target.runs and packet.process in (0, target.process):
+            target.receive(packet.sender, packet.message)
 
-    def waiting(self, kind: type[Message], target: Box | None = None) -> list[Letter]:
+    def waiting(self, kind: type[Message], target: Box | None = None) -> list[Packet]:
         """The messages of this kind that are in flight."""
         return [
-            letter
-            for letter in self.letters
-            if letter.kind is kind and target in (None, self.boxes[letter.target])
+            packet
+            for packet in self.packets
+            if packet.kind is kind and target in (None, self.boxes[packet.target])
         ]
 
     def pass_ms(self, ms: int) -> None:

@@ -1,8 +1,8 @@
 """Bare replicas for tests of the CRDT, without a node or a network.
 
 A `Site` is a `LotState` with a log of the events that it applied. It mints as a node does: an event
-covers the records that the site holds. The test does all replication: `take` applies events, `hear`
-learns durable vectors, `freeze` creates a snapshot and `thaw` joins one.
+covers the records that the site holds. The test does all replication: `take` applies events,
+`learn_vectors` learns durable vectors, `snapshot` creates a snapshot and `join_snapshot` joins one.
 
 Time is counted in steps of ten seconds, one for each operation anywhere; ``skew`` shifts one site's
 clock by as many steps.
@@ -56,7 +56,7 @@ class Clock:
         self.steps = 0
 
 
-class Frozen(NamedTuple):
+class Snapshot(NamedTuple):
     """A snapshot: the content of its header and chunks."""
 
     context: CausalContext
@@ -160,7 +160,7 @@ class Site:
                 self.state.stays.pack()
         return self
 
-    def hear(self, *others: Site) -> Site:
+    def learn_vectors(self, *others: Site) -> Site:
         """Learn that these sites and this one have all their events on disk."""
         for other in (self, *others):
             self.state.roster.heard(other.id, other.state.context.vector)
@@ -180,9 +180,9 @@ class Site:
 
     # --- snapshots -----------------------------------------------------------------------
 
-    def freeze(self) -> Frozen:
+    def snapshot(self) -> Snapshot:
         state = self.state
-        return Frozen(
+        return Snapshot(
             state.context.copy(),
             state.records(),
             tuple(state.stays.early),
@@ -191,7 +191,7 @@ class Site:
             list(state.stays.requests.items()),
         )
 
-    def thaw(self, frozen: Frozen) -> Site:
+    def join_snapshot(self, frozen: Snapshot) -> Site:
         """The causal join, in the same steps as `protocol.replication.snapshots`."""
         state = self.state
         own = state.records()
@@ -224,7 +224,7 @@ def sites(count: int, skews: Iterable[int] = ()) -> list[Site]:
     made = [Site(number, clock, shifts[number - 1]) for number in range(1, count + 1)]
     first = [made[0].found(), *(site.join() for site in made)]
     for site in made:
-        site.take(*first).hear(*made)
+        site.take(*first).learn_vectors(*made)
     for site in made:
-        site.hear(*made)
+        site.learn_vectors(*made)
     return made

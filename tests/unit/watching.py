@@ -56,12 +56,12 @@ def beats(box: Box) -> list[Heartbeat]:
     return box.has_sent(Heartbeat)
 
 
-def accused(beat: Heartbeat) -> set[str]:
+def suspected_by(beat: Heartbeat) -> set[str]:
     """The members that this heartbeat suspects."""
     return {suspicion.name for suspicion in beat.suspicions}
 
 
-def say(source: Box, target: Box, beat: int, *suspicions: Suspicion) -> None:
+def forge_heartbeat(source: Box, target: Box, beat: int, *suspicions: Suspicion) -> None:
     """Deliver a forged heartbeat from the source to the target."""
     head, wall_ms = source.node.durable_seq, source.now.wall_ms
     target.receive(source.sender(None), Heartbeat(beat, head, wall_ms, 0, False, suspicions, ()))
@@ -100,7 +100,7 @@ def claims(box: Box) -> dict[int, tuple[int, str]]:
     return {gate: (claim(box, gate).epoch, claim(box, gate).owner) for gate in gates}
 
 
-def is_whole(boxes: list[Box]) -> bool:
+def gates_are_settled(boxes: list[Box]) -> bool:
     """Whether the nodes agree on the owners, and each gate is served by exactly its owner."""
     first = owners(boxes[0])
     return (

@@ -80,7 +80,7 @@ def test_nothing_of_the_plate_is_left_in_the_file(tmp_path: Path, box: Box, is_o
         found = answers.get(timeout=PATIENCE_S)
     assert b"KA31" not in content(tmp_path), "while it runs: the WAL too"
     assert isinstance(found, LineSlice)
-    assert [line.type for line in found.lines] == [line.type for line in box.told]
+    assert [line.type for line in found.lines] == [line.type for line in box.journal]
     assert store.close(PATIENCE_S)
     data_dir.close()
     store, state, data_dir = open_store(tmp_path)

@@ -173,7 +173,7 @@ def test_every_gate_is_owned_once_over_all_nodes() -> None:
 def test_both_sides_of_a_partition_own_every_gate() -> None:
     """The sum over both nodes is then 2, which shows the partition."""
     gary, diane = pair()
-    gary.stage.cut("gary")
+    gary.stage.partition("gary")
     gary.stage.pass_ms(6_000)
     for box in (gary, diane):
         with OpsOnStage(box) as ops:
@@ -241,7 +241,7 @@ def test_the_clock_offset_is_signed() -> None:
 def test_a_dead_member_that_returns_counts_as_a_flap() -> None:
     gary, _ = pair()
     with OpsOnStage(gary) as ops:
-        gary.stage.cut("gary")
+        gary.stage.partition("gary")
         gary.stage.pass_ms(6_000)
         values = scrape(ops)
         assert values["member_transitions_total"]["dead",] == 1
@@ -262,10 +262,10 @@ def test_a_dead_member_that_returns_counts_as_a_flap() -> None:
 def test_an_event_lost_with_a_dead_node_does_not_affect_readiness() -> None:
     """Only the second of roy's two events arrived, and no surviving node has the first."""
     gary, _, roy = Stage().found("gary", "diane", "roy", gates=1)
-    gary.stage.cut("roy")
+    gary.stage.partition("roy")
     _, second = roy.track("LOST1"), roy.track("SEEN2")
     roy.kill()
-    gary.give(roy, second)
+    gary.receive_events(roy, second)
     with OpsOnStage(gary) as ops:
         gary.stage.pass_ms(6_000)
         values = scrape(ops)
@@ -433,7 +433,7 @@ def test_no_plate_is_shown_anywhere(steps: list[tuple[bool, object]]) -> None:
     """Two partitioned nodes record cars, which causes conflicts when the partition heals."""
     gary, diane = pair()
     with OpsOnStage(gary) as ops:
-        gary.stage.cut("gary")
+        gary.stage.partition("gary")
         for is_gary, act in steps:
             (gary if is_gary else diane).submit(act)  # type: ignore[arg-type]
         gary.stage.pass_ms(1_000)  # Keeps the exits above from matching the next car.

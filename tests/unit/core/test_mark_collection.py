@@ -65,7 +65,7 @@ def test_a_mark_that_hides_a_stay_is_kept_until_that_stay_is_closed() -> None:
     zero, one = a.enter(), b.exit()
     a.take(one)
     c.take(one)
-    assert a.hear(b, c).collect() == 0
+    assert a.learn_vectors(b, c).collect() == 0
     (mark,) = a.state.stays.marks_of("P")
     assert hidden_by(a.state.stays, mark) == {"P": [dot(zero)]}
     removal = a.mint(Removal("P", None, (dot(zero),)))
@@ -93,7 +93,7 @@ def test_an_exit_replaces_the_mark_that_it_covers_and_can_be_collected() -> None
     b.take(*a.log.values())
     for site in (a, b):
         assert site.state.stays.mark_count == 1
-        assert site.hear(a, b).hear(a, b).collect() == 1
+        assert site.learn_vectors(a, b).learn_vectors(a, b).collect() == 1
         assert site.state.stays.mark_count == 0
 
 
@@ -104,10 +104,10 @@ def test_a_mark_is_collected_only_when_it_is_durable_on_every_replica() -> None:
     one = b.exit()
     a.take(one)
     c.take(one)
-    b.hear(a)
+    b.learn_vectors(a)
     b.state.roster.heard(c.id, before)
     assert b.collect() == 0
-    b.hear(c)
+    b.learn_vectors(c)
     assert b.collect() == 1
 
 
@@ -120,7 +120,7 @@ def test_a_silent_replica_stays_in_the_roster() -> None:
     zero, one = b.enter(), a.exit()
     c.take(one)
     for _ in range(100):
-        a.hear(c)
+        a.learn_vectors(c)
         assert a.collect() == 0
     a.take(zero)
     assert a.shown() == set()
@@ -133,10 +133,10 @@ def test_a_replica_named_in_any_vector_heard_must_have_seen_the_mark() -> None:
     c.take(*b.log.values())
     joined, zero = c.join(), c.enter()
     b.take(joined)
-    a.hear(b)
+    a.learn_vectors(b)
     one = a.exit()
     b.take(one)
-    a.hear(b)
+    a.learn_vectors(b)
     assert a.collect() == 0
     a.take(joined, zero)
     assert a.shown() == set()
@@ -171,7 +171,7 @@ def test_a_duplicate_event_is_not_applied_again_after_collection() -> None:
     b.take(zero)
     b.exit()
     a.take(*b.log.values())
-    assert a.hear(b).hear(b).collect() == 1
+    assert a.learn_vectors(b).learn_vectors(b).collect() == 1
     a.take(zero)
     assert a.shown() == set()
     assert dot(zero) in a.log

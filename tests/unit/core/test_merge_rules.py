@@ -19,7 +19,7 @@ from parkingd.core.state.merge_rules import Source
 from parkingd.protocol.api.commands import SetMode, SetSpaces, SetThreshold
 from parkingd.protocol.api.node_warnings import Value
 from parkingd.protocol.requests.queries.dropped_settings import DroppedSettings
-from tests.unit.lanes import DAY_MS, Clock, Lane, exchange, greet, record, settle
+from tests.unit.lanes import DAY_MS, Clock, Lane, exchange, exchange_hellos, record, settle
 
 YEARS_MS = 10 * 365 * DAY_MS
 CLOCKS = {"right": 0, "behind": -YEARS_MS, "ahead": YEARS_MS}
@@ -227,9 +227,9 @@ def merge(records: list[Lanes], order: int | str) -> Lanes:
         pairs = pairs[first:] + pairs[:first]
     else:
         for pair in pairs:
-            greet(*pair)
+            exchange_hellos(*pair)
     for pair in pairs:
-        greet(*pair)
+        exchange_hellos(*pair)
         exchange(*pair)
     settle(lanes)
     return lanes
@@ -264,9 +264,9 @@ def test_a_car_park_keeps_its_settings_when_several_machines_join_at_once(seed: 
     pairs = list(combinations(lanes, 2))
     rng.shuffle(pairs)
     for pair in rng.sample(pairs, rng.randrange(len(pairs))):
-        greet(*pair)
+        exchange_hellos(*pair)
     for pair in pairs:
-        greet(*pair)
+        exchange_hellos(*pair)
         exchange(*pair)
         clock.ms += rng.choice((0, 100, 600))
     settle(lanes)

@@ -23,7 +23,7 @@ def test_a_snapshot_brings_the_senders_early_removals() -> None:
     one = a.enter()
     c.take(one)
     assert set(c.state.stays.early) == dots(zero)
-    b.thaw(c.freeze())
+    b.join_snapshot(c.snapshot())
     assert b.shown() == dots(one)
 
 
@@ -32,7 +32,7 @@ def test_an_early_removal_that_a_snapshot_brings_applies_to_what_arrives_later()
     a, b, c = sites(3)
     zero, one = a.enter(), a.enter()
     c.take(one)
-    b.thaw(c.freeze())
+    b.join_snapshot(c.snapshot())
     assert set(b.state.stays.early) == dots(zero)
     b.take(zero)
     assert b.shown() == dots(one)
@@ -45,7 +45,7 @@ def test_the_receivers_early_removals_are_honoured() -> None:
     b.take(zero)
     one = a.enter()
     c.take(one)
-    c.thaw(b.freeze())
+    c.join_snapshot(b.snapshot())
     assert c.shown() == dots(one)
     assert not c.state.stays.early
     assert c.state.root() == a.state.root()
@@ -55,10 +55,10 @@ def test_what_was_covered_while_the_snapshot_was_in_flight_is_not_inserted() -> 
     """Freeze A -> B with 0; E1@A covers 0; B gets 1; the snapshot arrives."""
     a, b, _ = sites(3)
     a.enter()
-    frozen = a.freeze()
+    frozen = a.snapshot()
     one = a.enter()
     b.take(one)
-    b.thaw(frozen)
+    b.join_snapshot(frozen)
     assert b.shown() == dots(one)
     assert b.state.context == a.state.context
 
@@ -67,10 +67,10 @@ def test_what_arrived_before_a_frozen_snapshot_and_was_covered_in_it_is_dropped(
     """E0, E1 covers 0 at A; freeze A -> B; B gets 0; the snapshot arrives."""
     a, b, _ = sites(3)
     zero, one = a.enter(), a.enter()
-    frozen = a.freeze()
+    frozen = a.snapshot()
     b.take(zero)
     assert b.shown() == dots(zero)
-    b.thaw(frozen)
+    b.join_snapshot(frozen)
     assert b.shown() == dots(one)
 
 
@@ -78,10 +78,10 @@ def test_a_snapshot_from_a_site_that_has_dropped_a_mark_hides_what_the_mark_hid(
     """E0@A; X1@B; A gets 1, closes 0 and drops 1; snapshot A -> B; B gets 0."""
     a, b = sites(2)
     zero, one = a.enter(), b.exit()
-    a.take(one).hear(b)
+    a.take(one).learn_vectors(b)
     a.mint(Removal("P", None, (dot(zero),)))
     assert a.collect() == 1
-    b.thaw(a.freeze())
+    b.join_snapshot(a.snapshot())
     assert b.state.stays.mark_count == 0
     b.take(zero)
     assert b.shown() == set()
@@ -91,13 +91,13 @@ def test_the_highest_hybrid_time_travels_with_the_snapshot() -> None:
     """Clocks (0, +4, 0): X0@B; A gets and collects it; snapshot to C; E1@C follows the exit."""
     a, b = sites(2, skews=(0, 4))
     zero = b.exit()
-    a.take(zero).hear(b)
+    a.take(zero).learn_vectors(b)
     assert a.collect() == 1
     c = empty(a, 3)
-    frozen = a.freeze()
+    frozen = a.snapshot()
     assert frozen.hybrid_high >= zero.time
     assert all(record[TIME] < zero.time for record in frozen.records), "no record has that time"
-    c.thaw(frozen)
+    c.join_snapshot(frozen)
     one = c.enter()
     b.take(one)
     assert one.time > zero.time
@@ -109,10 +109,10 @@ def test_the_join_of_the_receiver_is_in_the_senders_context_before_it_freezes() 
     seen."""
     a, b = sites(2)
     c = empty(a, 3)
-    c.thaw(a.freeze())
+    c.join_snapshot(a.snapshot())
     zero, one = c.enter(), a.exit()
     b.take(one)
-    a.hear(b)
+    a.learn_vectors(b)
     assert a.collect() == 0
     a.take(zero)
     assert a.shown() == set()
@@ -121,17 +121,17 @@ def test_the_join_of_the_receiver_is_in_the_senders_context_before_it_freezes() 
 def test_a_snapshot_adds_every_replica_of_the_sender_to_the_receivers_roster() -> None:
     a, b = sites(2)
     c = empty(a, 3)
-    c.thaw(a.freeze())
+    c.join_snapshot(a.snapshot())
     roster, vector = c.state.roster, c.state.context.vector
     assert roster.members(vector, {}) == [a.id, b.id, c.id]
-    assert c.hear(a).collect() == 0
+    assert c.learn_vectors(a).collect() == 0
 
 
 def test_a_snapshot_preserves_the_gaps_of_its_context() -> None:
     a, b, c = sites(3)
     zero, one = a.enter("P"), a.enter("Q")
     b.take(one)
-    c.thaw(b.freeze())
+    c.join_snapshot(b.snapshot())
     assert not c.state.context.contains(a.id, zero.seq)
     assert c.state.context.contains(a.id, one.seq)
     c.take(zero)
@@ -144,9 +144,9 @@ def test_the_join_of_two_states_is_commutative() -> None:
     b.enter("P")
     a.enter("Q")
     b.exit("Q")
-    one_way, other_way = a.freeze(), b.freeze()
-    a.thaw(other_way)
-    b.thaw(one_way)
+    one_way, other_way = a.snapshot(), b.snapshot()
+    a.join_snapshot(other_way)
+    b.join_snapshot(one_way)
     assert a.state.context == b.state.context
     assert a.state.root() == b.state.root()
     assert a.shown("P") == b.shown("P")
@@ -158,20 +158,20 @@ def test_a_snapshot_joined_twice_changes_nothing() -> None:
     a, b = sites(2)
     a.enter("P")
     a.exit("Q")
-    frozen = a.freeze()
-    b.thaw(frozen)
-    before = b.freeze()
-    b.thaw(frozen)
-    after = b.freeze()
+    frozen = a.snapshot()
+    b.join_snapshot(frozen)
+    before = b.snapshot()
+    b.join_snapshot(frozen)
+    after = b.snapshot()
     assert before == after
 
 
 def test_an_older_snapshot_does_not_revert_newer_state() -> None:
     a, b = sites(2)
-    frozen = b.freeze()
+    frozen = b.snapshot()
     one = a.enter()
     context = CausalContext(dict(a.state.context.vector))
-    a.thaw(frozen)
+    a.join_snapshot(frozen)
     assert a.shown() == dots(one)
     assert a.state.context == context
 
@@ -180,7 +180,7 @@ def test_a_snapshot_includes_the_effects_of_requests() -> None:
     a, b = sites(2)
     request = b"r" * 16
     leave = a.exit(request=request)
-    b.thaw(a.freeze())
+    b.join_snapshot(a.snapshot())
     effect = b.state.stays.request_effect(request)
     assert effect is not None
     assert (effect[EFFECT_ORIGIN], effect[EFFECT_SEQ]) == (leave.origin, leave.seq)
@@ -193,5 +193,5 @@ def test_a_snapshot_brings_the_request_of_a_stay_that_was_covered_early() -> Non
     zero = a.enter(cause=request)
     b.take(zero)
     c.take(a.enter())
-    c.thaw(b.freeze())
+    c.join_snapshot(b.snapshot())
     assert c.state.stays.request_effect(request) == a.state.stays.request_effect(request)

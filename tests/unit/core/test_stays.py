@@ -360,9 +360,9 @@ def test_applying_any_event_again_changes_nothing() -> None:
     b.enter()
     b.correct("P", "Q")
     exchange(a, b)
-    before = (a.freeze(), a.state.root(), a.state.stays.visible_count, a.state.stays.mark_count)
+    before = (a.snapshot(), a.state.root(), a.state.stays.visible_count, a.state.stays.mark_count)
     a.take(*b.log.values()).take(*a.log.values())
-    after = (a.freeze(), a.state.root(), a.state.stays.visible_count, a.state.stays.mark_count)
+    after = (a.snapshot(), a.state.root(), a.state.stays.visible_count, a.state.stays.mark_count)
     assert before == after
     assert dot(next(iter(b.log.values()))) in a.log
 

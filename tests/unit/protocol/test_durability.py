@@ -273,7 +273,7 @@ def test_a_request_retried_after_disk_recovery_takes_effect_once() -> None:
     a.disk.recover()
     a.commits = True
     a.persist()
-    assert a.heard("storage_recovered")
+    assert a.has_logged("storage_recovered")
     again = a.ask(Track("KA1", 1, REQUEST), Entry)
     assert again.warnings == ("repeated",)
     stage.pass_ms(100)

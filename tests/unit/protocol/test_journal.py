@@ -32,7 +32,7 @@ def alone(**settings: object) -> tuple[Stage, Box]:
 
 
 def line_types(box: Box, since: int = 0) -> list[str]:
-    return [line.type for line in box.told[since:]]
+    return [line.type for line in box.journal[since:]]
 
 
 def detail(box: Box, type_: str) -> list[dict[str, object]]:
@@ -44,7 +44,7 @@ def detail(box: Box, type_: str) -> list[dict[str, object]]:
 
 def test_lines_have_the_plate_gate_time_and_reason_of_each_request() -> None:
     stage, a = alone(spaces=2)
-    before = len(a.told)
+    before = len(a.journal)
     a.ask(AskToEnter("ka 1", 1, REQUEST), Decision)
     a.ask(AskToEnter("KA1", 2, b"r" * 16), Decision)
     a.track("KB2", gate=2)
@@ -55,7 +55,7 @@ def test_lines_have_the_plate_gate_time_and_reason_of_each_request() -> None:
     stage.pass_ms(7_000)
     a.exit("KA1", gate=2)
     a.exit("XX9")
-    told = a.told[before:]
+    told = a.journal[before:]
     assert line_types(a, before) == [
         *("admitted", "denied", "entered", "denied", "entered", "overbooked"),
         *("corrected", "removed", "overbooking_ended", "exited", "unmatched_exit"),
@@ -83,7 +83,7 @@ def test_the_lines_sum_to_the_number_of_cars_inside() -> None:
     assert [each.get("more") for each in detail(a, "entered")] == [None, None, 0]
     a.exit("KA1")
     a.exit("KC3")
-    assert sum(map(count_change, a.told)) == a.ask(ReadLot(), Lot).inside == 1
+    assert sum(map(count_change, a.journal)) == a.ask(ReadLot(), Lot).inside == 1
 
 
 def test_the_same_event_has_the_same_dot_and_time_in_every_journal() -> None:
@@ -100,7 +100,7 @@ def test_the_same_event_has_the_same_dot_and_time_in_every_journal() -> None:
 def test_a_remote_event_from_the_future_gets_its_arrival_time() -> None:
     stage = Stage()
     a, b = stage.found("a", "b", gates=1)
-    stage.cut("b")
+    stage.partition("b")
     b.skew_ms = 40 * DAY_MS
     b.start(knows=["a"])
     stage.pass_ms(5_000)
@@ -116,7 +116,7 @@ def test_a_remote_event_from_the_future_gets_its_arrival_time() -> None:
 def test_a_conflict_gets_a_line_when_it_begins_and_when_it_is_settled() -> None:
     stage = Stage()
     a, b = stage.found("a", "b", gates=2)
-    stage.cut("b")
+    stage.partition("b")
     a.track("KA1", gate=1)
     b.track("KA1", gate=2)
     stage.heal()
@@ -137,7 +137,7 @@ def test_a_setting_has_its_old_value_and_the_node_that_changed_it() -> None:
     stage = Stage()
     a, b = stage.found("a", "b", gates=1, spaces=10)
     a.ask(SetSpaces(20, None), Change)
-    stage.cut("b")
+    stage.partition("b")
     b.ask(SetSpaces(25, None), Change)
     stage.pass_ms(1_000)
     a.ask(SetSpaces(30, REQUEST), Change)
@@ -158,8 +158,8 @@ def test_a_setting_has_its_old_value_and_the_node_that_changed_it() -> None:
 def test_every_change_of_a_member_state_gets_a_line() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c", gates=3)
-    before = len(a.told)
-    stage.cut("b")
+    before = len(a.journal)
+    stage.partition("b")
     stage.pass_ms(4_000)
     stage.heal()
     stage.pass_ms(8_000)
@@ -167,7 +167,7 @@ def test_every_change_of_a_member_state_gets_a_line() -> None:
     stage.pass_ms(2_000)
     c.submit(Leave())
     stage.pass_ms(2_000)
-    told = [(line.type, line.member, line.reason) for line in a.told[before:]]
+    told = [(line.type, line.member, line.reason) for line in a.journal[before:]]
     members = [each for each in told if each[0].startswith("member_")]
     assert members == [
         ("member_suspect", "b", "silent"),
@@ -186,7 +186,7 @@ def test_claimed_contested_and_unowned_gates_get_lines() -> None:
     a, b = stage.found("a", "b", gates=2)
     assert {"owner", "epoch"} == set(detail(a, "gate_claimed")[0])
     assert "target" in detail(a, "gate_released")[0]
-    stage.cut("b")
+    stage.partition("b")
     stage.pass_ms(6_000)
     stage.heal()
     stage.pass_ms(3_000)
@@ -209,7 +209,7 @@ def test_claimed_contested_and_unowned_gates_get_lines() -> None:
 def test_a_snapshot_is_one_line() -> None:
     stage = Stage()
     a, b = stage.found("a", "b", gates=1, log_events_max=3)
-    stage.cut("b")
+    stage.partition("b")
     for number in range(12):
         a.track(f"CAR{number}")
     stage.pass_ms(4_000)
@@ -247,11 +247,11 @@ def test_a_warning_gets_one_start_and_one_end_line_even_if_its_numbers_change() 
 def test_a_line_is_committed_with_its_event_and_published_only_afterwards() -> None:
     _, a = alone()
     a.commits = False
-    before = len(a.told)
+    before = len(a.journal)
     dot = a.node.own_seq + 1
     a.node.submit(1, AskToEnter("KA1", 1, REQUEST), a.now.mono_ms + 5_000, a.now)
     a.take()
-    assert len(a.told) == before
+    assert len(a.journal) == before
     batch = next(batch for batch in a.batches if any(run.last == dot for run in batch.runs))
     assert [line.type for line in batch.journal] == ["admitted"]
     a.persist()
@@ -261,7 +261,7 @@ def test_a_line_is_committed_with_its_event_and_published_only_afterwards() -> N
 def test_seqs_continue_after_a_power_cut_and_no_line_is_published_twice() -> None:
     stage, a = alone()
     a.track("KA1")
-    last = a.told[-1].seq
+    last = a.journal[-1].seq
     a.commits = False
     a.node.submit(1, AskToEnter("KB2", 1, REQUEST), a.now.mono_ms + 5_000, a.now)
     a.take()
@@ -270,10 +270,10 @@ def test_seqs_continue_after_a_power_cut_and_no_line_is_published_twice() -> Non
     a.start()
     stage.pass_ms(3_000)
     a.track("KC3")
-    seqs = [line.seq for line in a.told]
+    seqs = [line.seq for line in a.journal]
     assert seqs == list(range(1, len(seqs) + 1))
-    assert a.told[-1].plate == "KC3"
-    assert a.told[-1].seq > last
+    assert a.journal[-1].plate == "KC3"
+    assert a.journal[-1].seq > last
     assert [line.plate for line in a.lines("entered", "admitted")] == ["KA1", "KC3"]
 
 
@@ -296,7 +296,7 @@ def test_a_duplicate_event_gets_no_second_line() -> None:
     a, b = stage.found("a", "b", gates=1)
     dot = a.track("KA1")
     assert a.has_sent(Delta)
-    b.give(a, dot)
+    b.receive_events(a, dot)
     assert len(b.lines("entered")) == 1
 
 
@@ -315,7 +315,7 @@ def test_a_delayed_correction_keeps_the_time_at_which_it_was_made() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     a.track("KA1")
-    stage.cut("a")
+    stage.partition("a")
     stage.pass_ms(60_000)
     a.ask(Correct("KA1", "KA2", None), Change)
     made_ms = a.now.wall_ms

@@ -27,7 +27,7 @@ def test_a_restarted_node_works_while_the_disk_of_its_only_peer_fails() -> None:
     b.observe(StorageFailed("disk full"))
     a.start(knows=["b"])
     stage.pass_ms(3_000 + FIRST_EXCHANGE_TIMEOUT_MS)
-    assert a.heard("replica_renewed")
+    assert a.has_logged("replica_renewed")
     assert {a.track("KB1")} == a.shown("KB1")
     assert admits(a, "KB2")
     assert a.node.is_ready()
@@ -37,7 +37,7 @@ def test_a_node_that_worked_alone_keeps_working_if_no_exchange_completes() -> No
     """Seed 612250491."""
     stage = Stage()
     a, _ = stage.found("a", "b", gates=1)
-    stage.cut("a")
+    stage.partition("a")
     a.start(knows=["b"])
     stage.pass_ms(5_000)
     a.track("KB1")
@@ -77,7 +77,7 @@ def test_a_node_that_serves_gates_without_an_exchange_claims_its_share_of_new_ga
     """Members rely on a node whose heartbeats list gates."""
     stage = Stage()
     a, b = stage.found("a", "b", gates=8)
-    stage.cut("a")
+    stage.partition("a")
     a.start(knows=["b"])
     stage.pass_ms(5_000)
     stage.holds = (PullReply,)

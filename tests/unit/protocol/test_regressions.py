@@ -80,15 +80,15 @@ def test_a_delayed_hello_from_a_restarted_member_causes_no_clock_warning() -> No
     its sockets for a minute. The node then concluded that its own clock was wrong."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c", gates=1)
-    stage.flows = False
+    stage.auto_deliver = False
     for box in (b, c):
         box.start(knows=["a"])
         box.tick()
     hellos = [stage.waiting(Hello, a)[0], stage.waiting(Hello, a)[-1]]
-    assert {letter.source for letter in hellos} == {"b", "c"}
+    assert {packet.source for packet in hellos} == {"b", "c"}
     stage.mono_ms += 60_000
-    for letter in hellos:
-        stage.deliver(letter)
+    for packet in hellos:
+        stage.deliver(packet)
     assert {box.name: box.incarnation for box in (b, c)} == {
         member.name: member.incarnation for member in a.node.members
     }
@@ -100,7 +100,7 @@ def test_a_backlog_of_old_heartbeats_causes_no_clock_warning() -> None:
     """Seed 867: a paused node reads the old heartbeats from its sockets before the newest one."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c", gates=1)
-    stage.flows = False
+    stage.auto_deliver = False
     for late in range(30):
         for box in (b, c):
             sent_ms = WALL_MS + stage.mono_ms - 60_000 + 1_000 * late
@@ -143,11 +143,11 @@ def test_a_restarted_process_may_reuse_a_nonce() -> None:
 def test_a_duplicate_header_is_ignored_and_a_different_header_aborts_the_transfer() -> None:
     """Seed 3303: chunks of the second snapshot were joined under the context of the first."""
     stage, a, c = a_joiner()
-    letter = header(stage)
-    stage.deliver(letter, keep=True)
-    stage.deliver(letter, keep=True)
+    packet = header(stage)
+    stage.deliver(packet, keep=True)
+    stage.deliver(packet, keep=True)
     assert c.node.counters["snapshots_dropped"] == 0
-    first = letter.message
+    first = packet.message
     assert isinstance(first, SnapshotHeader)
     c.receive(a.sender(a.address), replace(first, records=first.records - 1))
     assert c.node.counters["snapshots_dropped"] == 1

@@ -68,7 +68,7 @@ def entry(fields: Any, _: int) -> Body:
 def test_an_unknown_event_leaves_no_gap_and_reaches_every_node_unchanged() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c", gates=1)
-    stage.cut("c")
+    stage.partition("c")
     dot = mint_later(a, OUTSIDE_ROOT, 7, "a text", ["an", b"array"])
     a.track("KA1")
     a.stop()

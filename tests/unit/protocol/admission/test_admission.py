@@ -137,7 +137,7 @@ def test_an_admission_carries_the_latest_fencing_token_if_the_gate_moved_during_
     old = fence_of(claim(b, gate))
     b.commits = False
     handle = ask_in(b, "KB1", gate, wait_ms=60_000)
-    stage.cut("b")
+    stage.partition("b")
     stage.pass_ms(5_000)
     stage.heal()
     stage.pass_ms(1_000)
@@ -242,8 +242,8 @@ def arrive(stage: Stage, boxes: list[Box], cars: int) -> Counter[str]:
         (box := dice.choice(boxes), ask_in(box, f"K{number}", dice.choice(gates), wait_ms=60_000))
         for number in range(cars)
     ]
-    stage.flows = True
-    stage.flow()
+    stage.auto_deliver = True
+    stage.deliver_all()
     wait_until(stage, lambda: all(box.answer(handle) is not None for box, handle in handles))
     return Counter(decision(box, handle).reason for box, handle in handles)
 
@@ -253,19 +253,19 @@ def test_of_600_arrivals_at_three_owners_of_100_spaces_at_most_102_are_let_in(mo
     stage = Stage()
     boxes = stage.found("a", "b", "c", spaces=100, gates=3)
     if mode == "late":
-        stage.flows = False  # No message is delivered until all requests have arrived.
+        stage.auto_deliver = False  # No message is delivered until all requests have arrived.
     elif mode == "busy disks":
         for box in boxes:
             box.commits = False
-        stage.flows = False
+        stage.auto_deliver = False
         for number in range(60):
             box = boxes[number % 3]
             ask_in(box, f"E{number}", gate_of_owner(box, boxes), wait_ms=60_000)
         for box in boxes:
             box.commits = True
             box.persist()
-        stage.flows = True
-        stage.flow()
+        stage.auto_deliver = True
+        stage.deliver_all()
     reasons = arrive(stage, boxes, 600)
     stage.pass_ms(2_000)
     (cars,) = inside(*boxes)
@@ -334,7 +334,7 @@ def test_a_partition_may_overbook_the_lot_and_every_node_reports_it() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c", spaces=10)
     fill(a, 8)
-    stage.cut("a")
+    stage.partition("a")
     stage.pass_ms(5_000)
     for box, letter in ((a, "A"), (b, "B")):
         gate = gate_of(box)
@@ -352,7 +352,7 @@ def test_requests_beyond_the_queue_limit_are_refused_at_once() -> None:
     a, b = stage.found("a", "b")
     gate = gate_of(b)
     b.pause()
-    stage.flows = False
+    stage.auto_deliver = False
     handles = [ask_in(a, f"K{number}", gate, wait_ms=60_000) for number in range(4_097)]
     assert a.answer(handles[-2]) is None
     failure = a.answer(handles[-1])

@@ -111,8 +111,8 @@ def test_after_not_owner_the_request_is_retried_with_the_same_id_at_the_new_owne
     stage.holds = (Delta, Pull, PullReply, Heartbeat)
     b.submit(Leave(), 10_000)
     stage.pass_ms(1)
-    for letter in stage.waiting(Delta, c):
-        stage.deliver(letter)
+    for packet in stage.waiting(Delta, c):
+        stage.deliver(packet)
     handle = ask_in(a, "KA1", gate, REQUEST)
     stage.pass_ms(300)
     assert a.node.counters["enter_not_owner"] >= 1
@@ -170,7 +170,7 @@ def test_when_the_owner_dies_after_it_decided_its_decision_stands() -> None:
     gate = gate_of(b)
     stage.holds = (EnterAsk,)
     handle = ask_in(a, "KA1", gate, REQUEST, 10_000)
-    stage.cut_one_way(b, a)
+    stage.partition_one_way(b, a)
     stage.release()
     (dot,) = c.shown("KA1")
     assert dot[DOT_ORIGIN] == b.replica
@@ -186,9 +186,9 @@ def test_a_duplicate_response_reaches_the_client_once() -> None:
     a, b, _ = stage.found("a", "b", "c")
     stage.holds = (EnterAnswer, Delta)
     handle = ask_in(a, "KA1", gate_of(b))
-    (letter,) = stage.waiting(EnterAnswer, a)
-    stage.deliver(letter, keep=True)
-    stage.deliver(letter)
+    (packet,) = stage.waiting(EnterAnswer, a)
+    stage.deliver(packet, keep=True)
+    stage.deliver(packet)
     assert decision(a, handle).decision == "admitted"
     assert len(a.replies[handle]) == 1
     assert a.node.counters["enter_answers_unasked"] == 1
@@ -201,7 +201,7 @@ def test_a_request_that_times_out_is_retried_with_the_same_id_and_has_one_effect
     handle = ask_in(a, "KA1", gate_of(b), REQUEST)
     stage.pass_ms(950)
     assert len(forwarded(a)) == 1
-    stage.letters = [each for each in stage.letters if not isinstance(each.message, EnterAnswer)]
+    stage.packets = [each for each in stage.packets if not isinstance(each.message, EnterAnswer)]
     stage.holds = (Delta, PullReply)
     stage.pass_ms(100)
     assert [ask.request for ask in forwarded(a)] == [REQUEST, REQUEST]
@@ -228,7 +228,7 @@ def test_an_admission_waits_for_a_greater_claim_that_is_still_in_transit() -> No
     a, b, c = stage.found("a", "b", "c")
     gate = gate_of(a)
     a.pause()
-    stage.cut("a")
+    stage.partition("a")
     stage.pass_ms(6_000)
     owner = next(box for box in (b, c) if gate in serves(box))
     stage.heal()
@@ -249,8 +249,8 @@ def test_a_duplicate_forwarded_request_has_one_effect() -> None:
     a, b, c = stage.found("a", "b", "c")
     stage.holds = (EnterAsk,)
     handle = ask_in(a, "KA1", gate_of(b), REQUEST)
-    (letter,) = stage.waiting(EnterAsk, b)
-    stage.deliver(letter, keep=True)
+    (packet,) = stage.waiting(EnterAsk, b)
+    stage.deliver(packet, keep=True)
     stage.release()
     stage.pass_ms(100)
     assert decision(a, handle).decision == "admitted"
@@ -264,8 +264,8 @@ def test_a_delayed_duplicate_of_a_denied_request_admits_no_car() -> None:
     a.track("KA1")
     stage.holds = (EnterAsk,)
     handle = ask_in(a, "KA1", gate_of(b), REQUEST)
-    (letter,) = stage.waiting(EnterAsk, b)
-    stage.deliver(letter, keep=True)
+    (packet,) = stage.waiting(EnterAsk, b)
+    stage.deliver(packet, keep=True)
     assert decision(a, handle).reason == "already_inside"
     a.exit("KA1")
     stage.pass_ms(10_000)
@@ -567,7 +567,7 @@ def test_a_car_is_not_counted_twice_when_the_barrier_refuses_and_the_owner_is_go
     decision(a, ask_in(a, "KA1", gate, REQUEST))
     stage.pass_ms(500)
     seen = token(gate, 12, "gone", 7)
-    stage.cut("b")
+    stage.partition("b")
     handle = a.submit(AskToEnter("KA1", gate, REQUEST, seen), 10_000)
     assert outcome(a, handle) is None, "nobody can open this barrier now"
     stage.pass_ms(4_000)
@@ -581,7 +581,7 @@ def test_an_admitted_car_is_not_denied_by_an_owner_that_lacks_its_admission() ->
     """a has the admission. b, the new owner, lacks it and has another stay of that plate."""
     stage = Stage()
     a, b, _ = stage.found("a", "b", "c")
-    stage.cut("a")
+    stage.partition("a")
     stage.pass_ms(5_000)
     gate = next(g for g in serves(b) if fence_of(claim(b, g)) > fence_of(claim(a, g)))
     decision(a, ask_in(a, "KA1", gate, REQUEST))

@@ -50,7 +50,7 @@ def test_a_partition_overbooks_by_at_most_one_car_per_owner(
     boxes = sharing(stage, *names)
     inside = arrive(stage, *boxes, cars=2)
     stage.pass_ms(10_000)  # By then all admissions are acknowledged.
-    stage.cut("a")
+    stage.partition("a")
     stage.pass_ms(4_000)
     inside += arrive(stage, *boxes)
     assert SPACES - len(boxes) <= inside <= SPACES + len(boxes)
@@ -66,14 +66,14 @@ def test_free_spaces_reported_by_a_member_that_changes_sides_are_shared_too() ->
     for number in range(SPACES):
         c.track(f"KC{number}")
     stage.pass_ms(10_000)
-    stage.cut("a")
+    stage.partition("a")
     stage.pass_ms(4_000)
     assert arrive(stage, a, cars=3) <= 1
     for number in range(20):
         c.exit(f"KC{number}")
     stage.pass_ms(5_000)
     stage.heal()
-    stage.cut("c")
+    stage.partition("c")
     wait_until(stage, lambda: a.ask(ReadLot(), Lot).free >= 19)
     stage.pass_ms(4_000)
     assert 20 - len(boxes) <= arrive(stage, a, b, c, cars=30) <= 20 + len(boxes)
@@ -82,7 +82,7 @@ def test_free_spaces_reported_by_a_member_that_changes_sides_are_shared_too() ->
 def test_without_the_rule_each_side_fills_the_lot() -> None:
     stage = Stage()
     boxes = stage.found("a", "b", spaces=SPACES)
-    stage.cut("a")
+    stage.partition("a")
     stage.pass_ms(4_000)
     assert arrive(stage, *boxes) == 2 * SPACES
     assert reserved(boxes[0]) == {}
@@ -91,7 +91,7 @@ def test_without_the_rule_each_side_fills_the_lot() -> None:
 def test_a_denial_names_the_silent_member_and_decommissioning_releases_its_share() -> None:
     stage = Stage()
     a, b = sharing(stage, "a", "b")
-    stage.cut("b")
+    stage.partition("b")
     stage.pass_ms(4_000)
     assert reserved(a) == {"b": 15}
     arrive(stage, a, cars=20)
@@ -118,7 +118,7 @@ def test_nothing_is_reserved_for_a_member_whose_process_has_ended() -> None:
 def test_reservations_survive_a_restart_and_a_lone_survivor_still_admits() -> None:
     stage = Stage()
     a, b, c = sharing(stage, "a", "b", "c")
-    stage.cut("a")
+    stage.partition("a")
     stage.pass_ms(4_000)
     assert reserved(a) == {"b": 10, "c": 10}
     arrive(stage, a, cars=4)
@@ -128,7 +128,7 @@ def test_reservations_survive_a_restart_and_a_lone_survivor_still_admits() -> No
     assert arrive(stage, a, cars=20) == 6
     for box in (b, c):
         box.stop()
-    stage.cut("b")
+    stage.partition("b")
     b.start()
     stage.pass_ms(6_000)
     assert arrive(stage, b, cars=30) == 10
@@ -137,7 +137,7 @@ def test_reservations_survive_a_restart_and_a_lone_survivor_still_admits() -> No
 def test_a_reconnected_member_keeps_its_share_until_an_exchange_completes() -> None:
     stage = Stage()
     a, b = sharing(stage, "a", "b")
-    stage.cut("b")
+    stage.partition("b")
     stage.pass_ms(4_000)
     admitted = arrive(stage, b, cars=20)
     stage.heal()
@@ -148,7 +148,7 @@ def test_a_reconnected_member_keeps_its_share_until_an_exchange_completes() -> N
 def test_the_rule_can_be_disabled_while_a_member_is_silent() -> None:
     stage = Stage()
     a, _ = sharing(stage, "a", "b")
-    stage.cut("b")
+    stage.partition("b")
     stage.pass_ms(4_000)
     a.ask(SetRule("apart", "admit", None, current="share"), Change)
     stage.pass_ms(1_000)

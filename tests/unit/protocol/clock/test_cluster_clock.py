@@ -96,7 +96,7 @@ def test_the_substituted_time_advances_with_the_monotonic_clock() -> None:
 def test_a_partitioned_node_continues_from_the_last_agreed_time() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
-    stage.cut("b")
+    stage.partition("b")
     stage.pass_ms(3_000)
     b.skew_ms = HOUR_MS
     assert minted_ms(b, "KB1") == wall_ms(stage)
@@ -217,7 +217,7 @@ def test_a_new_node_with_a_wrong_date_expires_no_exit_of_the_lot_that_it_joins()
     a.start(knows=["b"])
     stage.pass_ms(5_000)
     assert clock_warnings(a) == {"a": -b.skew_ms // 1000}
-    stage.cut("b")
+    stage.partition("b")
     stage.pass_ms(30_000)
     for box in (a, b):
         assert box.node.state.stays.marks_of("KA1")
@@ -254,7 +254,7 @@ def test_an_event_from_the_future_does_not_advance_the_local_clock() -> None:
     assert entry.time == wall_ms(stage) + HOUR_MS, "alone it cannot know"
     wrong.stop()
     a.receive(wrong.sender(None), a.has_sent(Heartbeat)[-1])
-    a.give(b, *[dot for dot in wrong.minted if dot[DOT_SEQ] <= entry.dot[DOT_SEQ]])
+    a.receive_events(b, *[dot for dot in wrong.minted if dot[DOT_SEQ] <= entry.dot[DOT_SEQ]])
     assert a.shown("KC1") == {entry.dot}, "it is applied as it is"
     assert minted_ms(a, "KA1") == wall_ms(stage)
     left = a.ask(RecordExit("KC1", 1, None), Exit)
@@ -268,7 +268,7 @@ def test_heartbeats_delayed_by_a_minute_cause_no_clock_warning() -> None:
     """A paused node finds such heartbeats in its sockets."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
-    stage.flows = False
+    stage.auto_deliver = False
     for late in range(1, 60):
         for box in (b, c):
             beat = Heartbeat(10_000 + late, 0, wall_ms(stage) - 60_000 + 1_000 * late)

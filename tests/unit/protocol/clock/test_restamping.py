@@ -50,7 +50,7 @@ def wrong_from_boot(
     (a,) = stage.found("a", gates=1)
     stage.pass_ms(running_ms)
     b = stage.box("b", 2, gates=1, **settings)
-    stage.cut("b")
+    stage.partition("b")
     b.skew_ms = skew_ms
     b.start(knows=["a"])
     stage.pass_ms(6_000)
@@ -69,7 +69,7 @@ def test_a_request_made_before_the_daemon_started_is_restamped_to_its_true_time(
     came_ms, asked_ms = wall_ms(stage), stage.mono_ms
     stage.pass_ms(8_000)
     b = stage.box("b", 2, gates=1)
-    stage.cut("b")
+    stage.partition("b")
     b.skew_ms = -HOUR_MS
     b.start(knows=["a"])
     b.submit(Track("KB1", 1, REQUEST, asked_ms=asked_ms))
@@ -155,7 +155,7 @@ def with_an_exit_from_the_future(stage: Stage) -> tuple[Box, Box]:
     a.start()
     stage.pass_ms(60_000)
     b = stage.box("b", 2, gates=1)
-    stage.cut("b")
+    stage.partition("b")
     b.start(knows=["a"])
     stage.pass_ms(6_000)
     b.track("KB1")
@@ -164,7 +164,7 @@ def with_an_exit_from_the_future(stage: Stage) -> tuple[Box, Box]:
     stage.heal()
     while not a.node.state.stays.marks_of("KB1"):
         stage.pass_ms(100)
-    stage.cut("b")
+    stage.partition("b")
     stage.pass_ms(20_000)
     return a, b
 
@@ -302,7 +302,7 @@ def test_a_plate_corrected_on_another_node_is_restamped_with_its_entry(
     while not a.shown("KB1"):
         stage.pass_ms(10)
     if is_late:
-        stage.cut("a")
+        stage.partition("a")
     a.ask(Correct("KB1", "KA9", None), Change)
     stage.pass_ms(10_000)
     stage.heal()
@@ -325,7 +325,7 @@ def test_events_that_a_restored_disk_receives_from_members_keep_their_times() ->
     stage.pass_ms(20_000)
     b.stop()
     b.disk.restore(older, noticed=False)
-    stage.cut("b")
+    stage.partition("b")
     b.skew_ms = HOUR_MS - WALL_MS
     b.start(knows=["a"])
     stage.pass_ms(5_000)
@@ -372,7 +372,7 @@ def corrected_in_a_partition(skew_ms: int, **settings: object) -> tuple[Stage, B
     stage.heal()
     while not a.shown("KB1"):
         stage.pass_ms(10)
-    stage.cut("a")
+    stage.partition("a")
     a.ask(Correct("KB1", "KA9", None), Change)
     b.skew_ms = 0
     stage.pass_ms(10_000)
@@ -397,10 +397,10 @@ def test_a_corrected_plate_is_restamped_after_a_snapshot_a_new_id_or_a_restart(
         a.start()
         stage.pass_ms(5_000)
     else:  # The node saves the restamped entry, and restarts before it has processed it.
-        a.give(b, *sorted(b.minted))
+        a.receive_events(b, *sorted(b.minted))
         a.start()
     heal_and_sync(stage)
-    assert a.heard("snapshot_joined") or way != "snapshot"
+    assert a.has_logged("snapshot_joined") or way != "snapshot"
     for box in (a, b):
         assert abs(since_ms(box, "KA9") - came_ms) < 1_000
 
@@ -411,7 +411,7 @@ def test_a_corrected_plate_follows_the_last_of_two_times_that_arrive_together() 
     a, b = stage.found("a", "b", gates=1)
     came_ms = wall_ms(stage)
     b.track("KB1", REQUEST)
-    stage.cut("a")
+    stage.partition("a")
     a.ask(Correct("KB1", "KA9", None), Change)
     for skew_ms in (HOUR_MS, 0):
         replica = b.node._shared.replica

@@ -58,7 +58,7 @@ def inside(box: Box) -> int:
 def silence(stage: Stage, *boxes: Box, ms: int = 5_500) -> None:
     """Partition these nodes from etcd, and let ``ms`` pass."""
     for box in boxes:
-        box.hears_engine = False
+        box.reaches_etcd = False
     for _ in range(ms // 100):
         stage.pass_ms(100)
         for box in boxes:
@@ -68,8 +68,8 @@ def silence(stage: Stage, *boxes: Box, ms: int = 5_500) -> None:
 
 def test_a_write_is_visible_on_every_other_node_at_once() -> None:
     stage, (a, b, c) = found()
-    stage.cut("a", "b")  # The nodes need no connection to each other.
-    stage.cut("a")
+    stage.partition("a", "b")  # The nodes need no connection to each other.
+    stage.partition("a")
     assert a.track("KA1")
     assert b.ask(Where("KA1"), Vehicle).inside
     assert c.ask(RecordExit("KA1", 2, None), Exit).matched == "exact"
@@ -79,13 +79,13 @@ def test_a_write_is_visible_on_every_other_node_at_once() -> None:
 def test_concurrent_admissions_never_exceed_the_capacity() -> None:
     stage, boxes = found(spaces=4)
     for box in boxes:
-        box.hears_engine = False  # All nodes decide before etcd responds to any.
+        box.reaches_etcd = False  # All nodes decide before etcd responds to any.
     handles = [
         (box, box.submit(AskToEnter(f"{box.name}{n}", 1, None))) for box in boxes for n in range(5)
     ]
     for box in boxes:
-        box.hears_engine = True
-        box.ask_engine()
+        box.reaches_etcd = True
+        box.answer_consults()
     stage.pass_ms(100)
     responses = [box.answer(handle) for box, handle in handles]
     assert [isinstance(each, Decision) for each in responses] == [True] * 15
@@ -113,7 +113,7 @@ def test_reads_and_writes_of_cars_fail_without_a_quorum(command: Command) -> Non
     assert not status(a).majority.heard  # type: ignore[union-attr]
     assert warns(a, WarningKind.NO_QUORUM, reason="no answer in time")
     assert inside(b) == 0
-    a.hears_engine = True
+    a.reaches_etcd = True
     stage.pass_ms(1_500)
     assert not isinstance(a.answer(a.submit(command)), Failure)
     assert not warns(a, WarningKind.NO_QUORUM)
@@ -122,7 +122,7 @@ def test_reads_and_writes_of_cars_fail_without_a_quorum(command: Command) -> Non
 def test_a_node_that_is_far_from_etcd_does_not_starve() -> None:
     """Its rounds take 60 ms, while two other nodes record a car every 10 ms."""
     stage, (a, b, c) = found(900)
-    a.hears_engine = False
+    a.reaches_etcd = False
     handle, passed_ms = a.submit(Track("KA1", 1, None)), 0
     while a.answer(handle) is None:
         for box in (b, c):
@@ -130,7 +130,7 @@ def test_a_node_that_is_far_from_etcd_does_not_starve() -> None:
         stage.pass_ms(10)
         passed_ms += 10
         if passed_ms % 60 == 0:
-            a.ask_engine_once()
+            a.answer_one_consult()
         assert passed_ms < 1_000
     assert passed_ms > 120
 
@@ -143,7 +143,7 @@ def test_erasing_a_plate_does_not_change_the_head_of_the_log() -> None:
     stage.pass_ms(3_000)
     assert a.ask(ForgetPlate("KA1"), Change).created
     stage.pass_ms(5_000)
-    stage.engine.kept = 1
+    stage.etcd.kept = 1
     a.track("KA2")
     d = stage.box("d", 4, admission="strong").start(knows=["a", "b"])
     stage.pass_ms(9_000)
@@ -156,24 +156,24 @@ def test_erasing_a_plate_does_not_change_the_head_of_the_log() -> None:
 
 def test_a_short_etcd_outage_fails_no_request() -> None:
     stage, (a, _, _) = found()
-    a.hears_engine = False
+    a.reaches_etcd = False
     handle = a.submit(AskToEnter("KA1", 1, REQUEST))
     silence(stage, a, ms=2_000)
     assert a.answer(handle) is None
-    a.hears_engine = True
+    a.reaches_etcd = True
     stage.pass_ms(300)
     assert isinstance(a.answer(handle), Decision)
 
 
 def test_a_commit_whose_response_was_lost_has_one_effect() -> None:
     stage, (a, b, _) = found()
-    a.hears_engine = False
+    a.reaches_etcd = False
     handle = a.submit(AskToEnter("KA1", 1, REQUEST))
     (consult,) = a.consults
     a.consults.clear()
-    assert stage.engine.answer(consult).is_agreed
+    assert stage.etcd.answer(consult).is_agreed
     assert enter(b, "KA1", request=REQUEST).warnings == ("repeated",)
-    a.hears_engine = True
+    a.reaches_etcd = True
     a.observe(ConsultFailed(consult.number, "no answer in time"))
     stage.pass_ms(100)
     response = a.answer(handle)
@@ -195,7 +195,7 @@ def test_an_exit_without_a_quorum_is_recorded_later() -> None:
     b.exit("KA2", gate=3)
     assert enter(b, "KA2").decision == "admitted"  # It re-enters at another node.
     a.stop()
-    a.hears_engine = True
+    a.reaches_etcd = True
     a.consults.clear()
     a.start(knows=["b", "c"])  # The exits were on its disk.
     stage.pass_ms(9_000)
@@ -210,11 +210,11 @@ def test_a_wrong_clock_does_not_affect_the_timestamp_of_a_queued_exit(skew_ms, r
     """The machine boots without a network, so it cannot detect that its clock is wrong."""
     stage, (a, b, _) = found()
     enter(a, "KA2")
-    stage.cut("a")
+    stage.partition("a")
     a.stop()
     stage.pass_ms(60_000)
     enter(b, "KA1")
-    a.skew_ms, a.hears_engine = skew_ms, False
+    a.skew_ms, a.reaches_etcd = skew_ms, False
     a.settings = replace(a.settings, boot="second")
     a.start(knows=["b", "c"])
     silence(stage, a, ms=12_000)
@@ -225,7 +225,7 @@ def test_a_wrong_clock_does_not_affect_the_timestamp_of_a_queued_exit(skew_ms, r
     assert enter(b, "KA2").decision == "admitted"  # It re-enters at another node.
     if restarts:
         a.start(knows=["b", "c"])
-    a.hears_engine = True  # Before any member is reachable.
+    a.reaches_etcd = True  # Before any member is reachable.
     stage.pass_ms(2_500)
     stage.heal()
     stage.pass_ms(20_000)
@@ -235,7 +235,7 @@ def test_a_wrong_clock_does_not_affect_the_timestamp_of_a_queued_exit(skew_ms, r
 def test_an_admission_is_returned_once_the_quorum_has_it_without_the_local_disk() -> None:
     """The machine dies before the entry is on its disk or has reached another node."""
     stage, (a, b, _) = found()
-    stage.cut("a")
+    stage.partition("a")
     a.commits = False
     assert enter(a, "KA1", request=REQUEST).decision == "admitted"
     a.stop()
@@ -261,29 +261,29 @@ def test_an_exit_without_a_quorum_waits_for_the_local_disk() -> None:
 
 def test_nodes_refuse_requests_while_etcd_lacks_committed_events() -> None:
     stage, (a, b, _) = found()
-    engine = stage.engine
-    backup = engine.end, list(engine.runs)
+    etcd = stage.etcd
+    backup = etcd.end, list(etcd.runs)
     a.track("KA1")
-    lost = engine.end, engine.runs
-    engine.end, engine.runs = backup
+    lost = etcd.end, etcd.runs
+    etcd.end, etcd.runs = backup
     failure = b.ask(ReadLot(), Failure)
     assert failure.code == "engine_lost"
     assert lost[0] in failure.reason
     assert a.ask(Track("KA2", 1, None), Failure).code == "engine_lost"
-    engine.end = lost[0]  # Restore the head as documented; members supply the events.
+    etcd.end = lost[0]  # Restore the head as documented; members supply the events.
     stage.pass_ms(1_500)
     assert inside(a) == inside(b) == 1
 
 
 def test_a_full_etcd_still_serves_reads() -> None:
     stage, (a, _, _) = found()
-    a.hears_engine = False
+    a.reaches_etcd = False
     handle = a.submit(Track("KA1", 1, None))
     a.observe(ConsultFailed(a.consults.pop().number, "no space", is_full=True))
     response = a.answer(handle)
     assert isinstance(response, Failure)
     assert response.code == "engine_full"
-    a.hears_engine = True
+    a.reaches_etcd = True
     stage.pass_ms(300)
     assert inside(a) == 0
     assert warns(a, WarningKind.ENGINE_FULL)
@@ -293,7 +293,7 @@ def test_a_full_etcd_still_serves_reads() -> None:
 
 def test_a_new_node_gets_from_members_the_events_that_etcd_has_deleted() -> None:
     stage, (a, _, _) = found()
-    stage.engine.kept = 2
+    stage.etcd.kept = 2
     for number in range(9):
         a.track(f"KA{number}")
     d = stage.box("d", 4, admission="strong").start(knows=["a", "b"])
@@ -305,12 +305,12 @@ def test_a_node_that_lost_its_disk_during_an_etcd_outage_recovers_the_record() -
     stage, (a, b, c) = found()
     a.track("KA1")
     c.stop(keep=False)
-    c.hears_engine = False
+    c.reaches_etcd = False
     c.consults.clear()
     c.start(knows=["a", "b"])
     silence(stage, c)
     assert c.ask(ReadLot(), Failure).code == "no_majority"
-    c.hears_engine = True
+    c.reaches_etcd = True
     stage.pass_ms(3_000)
     assert c.track("KA2")
     assert inside(a) == inside(b) == inside(c) == 2
@@ -326,7 +326,7 @@ def test_an_import_with_several_rows_of_one_car_is_recorded_in_order() -> None:
 
 def test_applying_events_in_bulk_yields_the_same_head_as_one_by_one(monkeypatch):
     stage, (a, b, c) = found(spaces=600)
-    stage.cut("c")
+    stage.partition("c")
     rows = [ImportRow(n, f"ka-{n}", 1, None, n.to_bytes(16, "big")) for n in range(50)]
     a.ask(ImportRows(tuple(rows)), ImportResult)
     assert b.node.state.inside == 50
@@ -347,7 +347,7 @@ def test_settings_go_through_the_quorum_too() -> None:
 
 def test_a_change_of_the_known_plates_applies_on_every_node_at_once() -> None:
     stage, (a, b, c) = found(spaces=2)
-    stage.cut("a", "b")
+    stage.partition("a", "b")
     a.ask(ListPlate(ListRow(1, "DENIED1", is_denied=True, reason="left in May")), Change)
     a.ask(ListPlate(ListRow(1, "SEASON1", group="season")), Change)
     b.ask(SetGroupSpaces("season", 1, None), Change)
@@ -383,7 +383,7 @@ def test_a_node_without_a_quorum_hands_its_gates_to_the_others() -> None:
     silence(stage, a, ms=7_000)
     assert set(owners(b).values()) == {"b", "c"}
     assert enter(b, "KA1", gate=1).decision == "admitted"
-    a.hears_engine = True
+    a.reaches_etcd = True
     stage.pass_ms(9_000)
     assert set(owners(c).values()) == {"a", "b", "c"}
 
@@ -394,14 +394,14 @@ def test_a_partitioned_node_claims_no_gate_of_the_others() -> None:
     a, b, _ = boxes
     stage.pass_ms(8_000)
     before = {gate: name for gate, name in owners(b).items() if name != "a"}
-    stage.cut("a")
+    stage.partition("a")
     silence(stage, a, ms=9_000)
     assert set(owners(a).values()) == {None}
     stage.heal()
     silence(stage, a, ms=1_000)
     assert owners(b).items() >= before.items()
-    a.hears_engine = True
-    a.ask_engine()
+    a.reaches_etcd = True
+    a.answer_consults()
     stage.pass_ms(9_000)
     assert set(owners(a).values()) == {"a", "b", "c"}
     for box in boxes:
@@ -416,8 +416,8 @@ def test_nodes_keep_their_gates_through_a_loss_of_quorum_that_affects_all() -> N
     silence(stage, *boxes, ms=9_000)
     assert set(owners(boxes[0]).values()) == {None}
     for box in boxes:  # One after the other.
-        box.hears_engine = True
-        box.ask_engine()
+        box.reaches_etcd = True
+        box.answer_consults()
         stage.pass_ms(90)
     stage.pass_ms(3_000)
     for box in boxes:
@@ -429,7 +429,7 @@ def test_nodes_keep_their_gates_through_a_loss_of_quorum_that_affects_all() -> N
 def test_a_duplicate_reading_is_recorded_once_while_a_member_is_unreachable() -> None:
     stage, (a, _, _) = found()
     stage.pass_ms(3_000)
-    stage.cut("a")
+    stage.partition("a")
     a.track("KA1")
     position = a.node._shared.replica.agreed_position
     stage.pass_ms(3_000)
@@ -453,14 +453,14 @@ def test_a_node_of_another_admission_mode_does_not_found_its_own_lot() -> None:
 def test_a_founding_whose_response_was_lost_remains_valid() -> None:
     stage = Stage()
     a = stage.box("a", 1, admission="strong")
-    a.hears_engine = False
+    a.reaches_etcd = False
     a.start()
     stage.pass_ms(100)
     (consult,) = a.consults
     a.consults.clear()
-    assert stage.engine.answer(consult).is_agreed
+    assert stage.etcd.answer(consult).is_agreed
     a.observe(ConsultFailed(consult.number, "no answer in time"))
-    a.hears_engine = True
+    a.reaches_etcd = True
     stage.pass_ms(3_000)
     assert status(a).ready
     assert enter(a, "KA1").decision == "admitted"

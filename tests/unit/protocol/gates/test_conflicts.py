@@ -19,7 +19,7 @@ from tests.unit.watching import (
     claim,
     claims,
     gate_states,
-    is_whole,
+    gates_are_settled,
     rows,
     serves,
     state,
@@ -38,7 +38,7 @@ CUTS = [("abc", "a", 3_000), ("abc", "a", 15_000), ("abcd", "ab", 30_000), ("abc
 def partitioned(stage: Stage, ms: int = 10_000) -> tuple[Box, Box, Box]:
     """Partition a from b and c for long enough that each side serves every gate."""
     a, b, c = stage.found("a", "b", "c")
-    stage.cut("a")
+    stage.partition("a")
     stage.pass_ms(ms)
     assert serves(a) == {1, 2, 3, 4}
     assert serves(b) | serves(c) == {1, 2, 3, 4}
@@ -53,8 +53,8 @@ def test_an_owner_steps_down_as_soon_as_a_greater_claim_arrives() -> None:
     event = b.node.state.metadata.claim_event(lost)
     assert event is not None
     assert lost in serves(a)
-    stage.flows = False
-    a.give(b, (event.origin, event.seq))
+    stage.auto_deliver = False
+    a.receive_events(b, (event.origin, event.seq))
     seq = a.node.own_seq
     handle = ask_in(a, "KA1", lost)
     assert a.node.own_seq == seq
@@ -69,12 +69,12 @@ def test_after_a_partition_each_gate_goes_to_the_owner_with_the_greatest_fencing
         gate: max(fence_of(claim(a, gate)), fence_of(claim(b, gate))) for gate in (1, 2, 3, 4)
     }
     stage.heal()
-    wait_until(stage, lambda: is_whole([a, b, c]), 5_000)
+    wait_until(stage, lambda: gates_are_settled([a, b, c]), 5_000)
     first = {gate: fence_of(claim(a, gate)) for gate in (1, 2, 3, 4)}
     assert all(first[gate] >= greatest[gate] for gate in greatest)
     assert any(first[gate] == greatest[gate] for gate in greatest)
     stage.pass_ms(15_000)
-    assert is_whole([a, b, c])
+    assert gates_are_settled([a, b, c])
     assert all(serves(box) for box in (a, b, c))
 
 
@@ -97,7 +97,7 @@ def test_every_node_eventually_reports_all_contested_gates(names: str, alone: st
     """Nodes on both sides report the disputes and their owners, even of gates they never served."""
     stage = Stage()
     boxes = stage.found(*names, gates=5)
-    stage.cut(*alone)
+    stage.partition(*alone)
     stage.pass_ms(ms)
     sides = [
         [box for box in boxes if (box.name in alone) is is_alone] for is_alone in (True, False)
@@ -123,7 +123,7 @@ def test_a_node_that_missed_a_dispute_learns_of_it_when_it_reconnects() -> None:
     stage = Stage()
     a, b, c = partitioned(stage)
     stage.heal()
-    stage.cuts.add(frozenset(("a", "c")))
+    stage.partitions.add(frozenset(("a", "c")))
     stage.pass_ms(4_000)
     stage.heal()
     stage.pass_ms(1_000)
@@ -138,7 +138,7 @@ def test_a_dispute_is_detected_even_if_one_owner_steps_down_before_the_other_hea
     lost = {gate for gate in taken if fence_of(claim(a, gate)) < fence_of(claim(b, gate))}
     assert lost
     stage.heal()
-    stage.cuts.add(frozenset(("a", "b")))
+    stage.partitions.add(frozenset(("a", "b")))
     stage.pass_ms(500)
     assert not serves(a) & lost
     assert not disputed(b) & lost
@@ -152,7 +152,7 @@ def test_a_gate_is_contested_while_some_node_hears_two_nodes_that_serve_it() -> 
     stage = Stage()
     a, b, c = partitioned(stage)
     stage.holds = (Delta, PullReply)
-    stage.cuts = {frozenset(("a", "b"))}
+    stage.partitions = {frozenset(("a", "b"))}
     stage.pass_ms(1_000)
     both = serves(a) & serves(b)
     assert both
@@ -163,7 +163,7 @@ def test_a_gate_is_contested_while_some_node_hears_two_nodes_that_serve_it() -> 
     stage.heal()
     stage.release()
     stage.pass_ms(500)
-    assert is_whole([a, b, c])
+    assert gates_are_settled([a, b, c])
 
 
 def test_an_owner_steps_down_when_a_heartbeat_names_a_greater_claim_that_has_not_arrived() -> None:
@@ -182,7 +182,7 @@ def test_an_owner_steps_down_when_a_heartbeat_names_a_greater_claim_that_has_not
     assert [claims(box) for box in (a, b, c)] == before, "a served gate is not an orphan"
     stage.release()
     stage.pass_ms(500)
-    assert is_whole([a, b, c])
+    assert gates_are_settled([a, b, c])
     assert warns(a, WarningKind.GATES_CONTESTED) or warns(a, WarningKind.GATES_WERE_CONTESTED)
 
 
@@ -195,19 +195,19 @@ def test_an_unseen_claim_expires_when_its_owner_is_gone() -> None:
     stage.pass_ms(1_000)
     stepped_down = {1, 2, 3, 4} - serves(a)
     assert stepped_down & serves(b)
-    stage.cut("a")
+    stage.partition("a")
     wait_until(stage, lambda: serves(a) == {1, 2, 3, 4}, 5_000)
     stage.heal()
     wait_until(stage, lambda: serves(a) == {1, 2, 3, 4} - stepped_down, 1_500)
     b.kill()
-    stage.cut("a")
+    stage.partition("a")
     wait_until(stage, lambda: serves(a) == {1, 2, 3, 4}, 5_000)
 
 
 def test_an_unseen_claim_expires_when_its_owner_gives_the_gate_up() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
-    stage.cut("a")
+    stage.partition("a")
     stage.pass_ms(5_000)
     stage.holds = (Delta, PullReply)
     stage.heal()
@@ -231,7 +231,7 @@ def test_fencing_tokens_never_decrease_at_a_barrier() -> None:
     boxes = [a, b, c]
 
     def check_barrier() -> None:
-        whole = is_whole([box for box in boxes if box.runs])
+        whole = gates_are_settled([box for box in boxes if box.runs])
         for box in boxes:
             for gate in serves(box) if whole and box.runs else ():
                 assert barrier.admits(gate, fence_of(claim(box, gate)))
@@ -241,7 +241,7 @@ def test_fencing_tokens_never_decrease_at_a_barrier() -> None:
         b.kill,
         lambda: b.start(knows=["a", "c"]),
         lambda: c.start(knows=["a", "b"]),
-        lambda: stage.cut("c"),
+        lambda: stage.partition("c"),
         stage.heal,
     ]
     for step in steps:
@@ -249,7 +249,7 @@ def test_fencing_tokens_never_decrease_at_a_barrier() -> None:
         for _ in range(150):
             stage.pass_ms(100)
             check_barrier()
-    assert is_whole(boxes)
+    assert gates_are_settled(boxes)
 
 
 # --- pauses ----------------------------------------------------------------------------------
@@ -268,18 +268,18 @@ def test_gates_stop_before_anything_else_after_a_pause_of_two_seconds(first: str
         stage.holds = (EnterAsk,)
         ask_in(a, "KA1", gate)
         stage.holds = ()
-    stage.flows = False
+    stage.auto_deliver = False
     stage.pass_ms(300)
     b.is_paused = False
     if first == "sockets":
-        stage.deliver(next(each for each in stage.letters if each.target == "b"))
+        stage.deliver(next(each for each in stage.packets if each.target == "b"))
     elif first == "timers":
         b.tick()
     elif first == "command":
         b.submit(AskToEnter("KB1", gate, None))
     else:
         stage.deliver(stage.waiting(EnterAsk, b)[0])
-    assert b.heard("gates_stopped")
+    assert b.has_logged("gates_stopped")
     assert b.node.own_seq == seq, "nothing was decided"
     assert claim(b, gate) == held, "the claim is still the greatest it knows"
     assert not serves(b)
@@ -316,14 +316,14 @@ def test_a_node_that_was_paused_past_a_failover_never_serves_the_gates_that_othe
     assert serves(b)
     b.pause()
     stage.pass_ms(ms)
-    assert is_whole([a, c])
+    assert gates_are_settled([a, c])
     b.wake(sockets_first=sockets_first)
     for _ in range(400):
         both = serves(b) & (serves(a) | serves(c))
         assert not both
         stage.pass_ms(5)
     stage.pass_ms(8_000)
-    assert is_whole([a, b, c])
+    assert gates_are_settled([a, b, c])
     assert serves(b)
 
 
@@ -347,7 +347,7 @@ def test_a_node_that_resumes_behind_a_partition_serves_nothing_until_all_others_
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     a.pause()
-    stage.cut("a")
+    stage.partition("a")
     stage.pass_ms(3_000)
     a.wake(sockets_first=False)
     while "alive" in states(a).values() or "suspect" in states(a).values():
@@ -357,7 +357,7 @@ def test_a_node_that_resumes_behind_a_partition_serves_nothing_until_all_others_
     assert serves(a) == {1, 2, 3, 4}
     stage.heal()
     stage.pass_ms(3_000)
-    assert is_whole([a, b, c])
+    assert gates_are_settled([a, b, c])
 
 
 @pytest.mark.parametrize("sockets_first", [True, False])
@@ -367,7 +367,7 @@ def test_a_node_that_was_alone_before_a_pause_checks_for_new_members_first(
     """It knew no members when the pause began, but that view is stale."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
-    stage.cut("a")
+    stage.partition("a")
     a.stop()
     stage.pass_ms(3_000)
     a.start()
@@ -380,7 +380,7 @@ def test_a_node_that_was_alone_before_a_pause_checks_for_new_members_first(
     assert not serves(a)
     assert a.node.counters["gates_claimed"] == 0
     stage.pass_ms(5_000)
-    assert is_whole([a, b, c])
+    assert gates_are_settled([a, b, c])
 
 
 def test_a_lone_node_serves_again_soon_after_a_pause() -> None:
@@ -423,7 +423,7 @@ def test_a_death_during_a_pause_causes_no_dispute_warning(
     assert state(c, "b") == "dead"
     a.wake(sockets_first=sockets_first)
     stage.pass_ms(5_000)
-    assert is_whole([a, c])
+    assert gates_are_settled([a, c])
     for box in (a, c):
         assert not warns(box, WarningKind.GATES_CONTESTED)
         assert not warns(box, WarningKind.GATES_WERE_CONTESTED)
@@ -443,7 +443,7 @@ def test_a_gate_that_its_owner_gave_up_is_not_reported_as_contested() -> None:
     stage, a, b, c = with_a_failing_disk()
     wait_until(stage, lambda: serves(a) | serves(c) == {1, 2, 3, 4}, 5_000)
     assert not any(map(disputed, (a, b, c)))
-    stage.cut("b")
+    stage.partition("b")
     stage.pass_ms(10_000)
     stage.heal()
     stage.pass_ms(3_000)
@@ -456,7 +456,7 @@ def test_a_disk_that_recovers_after_a_takeover_causes_no_dispute() -> None:
     b.disk.recover()
     b.persist()
     stage.pass_ms(3_000)
-    assert is_whole([a, b, c])
+    assert gates_are_settled([a, b, c])
     assert not any(map(disputed, (a, b, c)))
 
 
@@ -473,14 +473,14 @@ def test_a_disk_that_recovers_just_before_a_takeover_causes_no_dispute() -> None
     wait_until(stage, lambda: not serves(b), 500)
     stage.release()
     stage.pass_ms(3_000)
-    assert is_whole([a, b, c])
+    assert gates_are_settled([a, b, c])
     assert not any(map(disputed, (a, b, c)))
 
 
 def test_more_disputes_than_fit_into_a_heartbeat_are_announced_in_rotation() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c", gates=400)
-    stage.cut("a")
+    stage.partition("a")
     stage.pass_ms(3_000)
     stage.heal()
     stage.pass_ms(3_000)

@@ -16,7 +16,7 @@ from tests.unit.watching import (
     claim,
     claims,
     gate_states,
-    is_whole,
+    gates_are_settled,
     owners,
     rows,
     serves,
@@ -57,7 +57,7 @@ def test_a_joiner_gets_its_share_of_the_gates_after_three_seconds() -> None:
     assert not serves(b)
     stage.pass_ms(800)
     assert len(serves(a)) == len(serves(b)) == 2
-    assert is_whole([a, b])
+    assert gates_are_settled([a, b])
 
 
 def test_a_node_that_died_three_times_in_a_minute_gets_no_gate_for_half_a_minute() -> None:
@@ -82,7 +82,7 @@ def test_a_move_waits_until_the_view_has_been_stable_for_300_ms() -> None:
     b.disk.fail("disk full")
     b.submit(Track("KB1", 1, None))
     stage.pass_ms(12_000)
-    assert is_whole([a, c])
+    assert gates_are_settled([a, c])
     b.disk.recover()
     b.persist()
     wait_until(stage, lambda: beats(b)[-1].gates is not None)
@@ -117,7 +117,7 @@ def test_a_gate_does_not_move_for_five_seconds_when_a_snapshot_hides_a_rival_cla
     b.observe(Candidate(c.address, "static"))
     stage.pass_ms(1_000)
     won = serves(b)
-    assert b.heard("snapshot_joined")
+    assert b.has_logged("snapshot_joined")
     assert len(won) > 8, "the names and start times must give b more than its share"
     stage.pass_ms(3_900)
     assert serves(b) == won
@@ -139,9 +139,9 @@ def test_the_owner_releases_and_the_target_accepts_at_the_next_epoch() -> None:
         stage.holds = (Delta,)
         stage.pass_ms(5)
         for box in (a, b):
-            letters = stage.waiting(Delta, box)
-            if letters:
-                stage.deliver(letters[0])
+            packets = stage.waiting(Delta, box)
+            if packets:
+                stage.deliver(packets[0])
     stage.release()
     for gate in serves(b):
         assert seen[gate] == [(1, "a", PHASE_OWNED, None), (2, "a", PHASE_RELEASED, "b")]
@@ -210,8 +210,8 @@ def test_a_late_acceptance_loses_to_the_reclaim() -> None:
     stage.deliver(first)
     b.tick()
     assert claims(b)[gate] == (3, "b")
-    for letter in later:
-        stage.deliver(letter)
+    for packet in later:
+        stage.deliver(packet)
     assert claims(b)[gate] == claims(a)[gate] == (4, "a")
     stage.release()
     stage.pass_ms(100)
@@ -225,20 +225,20 @@ def test_a_gate_whose_target_died_is_reclaimed_at_once() -> None:
     b.kill()
     stage.pass_ms(200)
     assert claims(a)[gate] == (4, "a")
-    assert is_whole([a])
+    assert gates_are_settled([a])
 
 
 def test_a_gate_whose_releaser_died_is_accepted_by_its_target() -> None:
     stage = Stage()
     a, b, gate = released_and_unheard(stage)
-    (letter, *_) = stage.waiting(Delta, b)
+    (packet, *_) = stage.waiting(Delta, b)
     a.kill()
-    stage.letters = [letter]
+    stage.packets = [packet]
     stage.release()
     stage.pass_ms(1)
     assert claims(b)[gate] == (3, "b")
     stage.pass_ms(500)
-    assert is_whole([b])
+    assert gates_are_settled([b])
 
 
 def test_a_gate_whose_releaser_and_target_died_is_claimed_by_another() -> None:
@@ -249,16 +249,16 @@ def test_a_gate_whose_releaser_and_target_died_is_claimed_by_another() -> None:
     c, _ = joins(stage, "c", 3, "a")
     stage.holds = (Delta, PullReply)
     wait_until(stage, lambda: len(serves(a)) < 4)
-    for letter in stage.waiting(Delta, c):
-        stage.deliver(letter)
+    for packet in stage.waiting(Delta, c):
+        stage.deliver(packet)
     given = {gate for gate in (1, 2, 3, 4) if claim(c, gate).phase == PHASE_RELEASED}
     assert given
     a.kill()
     b.kill()
-    stage.letters.clear()
+    stage.packets.clear()
     stage.release()
     stage.pass_ms(500)
-    assert is_whole([c])
+    assert gates_are_settled([c])
     assert serves(c) == {1, 2, 3, 4}
 
 
@@ -306,7 +306,7 @@ def test_nothing_moves_to_a_node_that_was_suspected_a_moment_ago() -> None:
     (a,) = stage.found("a")
     b, joined_ms = joins(stage, "b", 2, "a")
     stage.pass_ms(joined_ms + 2_300 - stage.mono_ms)
-    stage.cut("b")
+    stage.partition("b")
     wait_until(stage, lambda: state(a, "b") == "suspect")
     stage.heal()
     wait_until(stage, lambda: state(a, "b") == "alive")
@@ -331,7 +331,7 @@ def test_a_node_that_leaves_has_handed_over_every_gate_before_its_goodbye() -> N
         stage.pass_ms(1)
     assert served == [1, 2, 3, 4, 5, 6]
     assert "b" not in owners(a).values()
-    assert is_whole([a, c])
+    assert gates_are_settled([a, c])
     assert isinstance(b.end, Stop)
 
 
@@ -342,7 +342,7 @@ def test_a_gate_released_by_a_leaving_node_is_served_again_at_once() -> None:
     b.submit(Leave(), 10_000)
     wait_until(stage, lambda: set(owners(a).values()) == {"a", "c"})
     assert stage.mono_ms - start_ms < 50
-    assert is_whole([a, c])
+    assert gates_are_settled([a, c])
 
 
 def test_a_node_that_leaves_waits_until_the_last_of_its_gates_is_accepted() -> None:
@@ -357,7 +357,7 @@ def test_a_node_that_leaves_waits_until_the_last_of_its_gates_is_accepted() -> N
     c.wake(sockets_first=True)
     stage.pass_ms(300)
     assert isinstance(b.end, Stop)
-    assert is_whole([a, c])
+    assert gates_are_settled([a, c])
 
 
 def test_a_leaving_node_waits_for_the_acceptance_of_its_gates_only_until_a_timeout() -> None:
@@ -372,14 +372,14 @@ def test_a_leaving_node_waits_for_the_acceptance_of_its_gates_only_until_a_timeo
     assert isinstance(b.end, Stop)
     stage.release()
     stage.pass_ms(500)
-    assert is_whole([a])
+    assert gates_are_settled([a])
 
 
 def test_a_leaving_node_releases_its_gates_to_live_members_rather_than_suspects() -> None:
     """c has left, and b has missed its goodbye."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c", gates=6)
-    stage.cuts = {frozenset("bc")}
+    stage.partitions = {frozenset("bc")}
     c.submit(Leave(), 10_000)
     wait_until(stage, lambda: isinstance(c.end, Stop))
     stage.heal()

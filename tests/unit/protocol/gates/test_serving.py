@@ -14,7 +14,7 @@ from parkingd.protocol.wire.messages import (
     PullReply,
     SnapshotRequest,
 )
-from tests.unit.scripted import Box, Letter, Stage
+from tests.unit.scripted import Box, Packet, Stage
 from tests.unit.watching import (
     ask_in,
     beats,
@@ -22,7 +22,7 @@ from tests.unit.watching import (
     claims,
     enter,
     gate_states,
-    is_whole,
+    gates_are_settled,
     rows,
     serves,
     state,
@@ -81,7 +81,7 @@ def test_a_joiner_claims_nothing_before_one_exchange() -> None:
     assert claims(a) == dict.fromkeys(range(1, 5), (1, "a"))
     stage.release()
     wait_until(stage, lambda: len(serves(a)) == 2)
-    assert is_whole([a, b])
+    assert gates_are_settled([a, b])
 
 
 def test_a_restarted_node_claims_nothing_before_one_exchange() -> None:
@@ -101,7 +101,7 @@ def test_a_restarted_node_claims_nothing_before_one_exchange() -> None:
     assert claims(b) == before
     stage.release()
     wait_until(stage, lambda: bool(serves(a)))
-    assert is_whole([a, b])
+    assert gates_are_settled([a, b])
 
 
 def test_an_exchange_with_an_empty_joiner_does_not_permit_claims() -> None:
@@ -111,7 +111,7 @@ def test_an_exchange_with_an_empty_joiner_does_not_permit_claims() -> None:
     a.stop()
     stage.pass_ms(3_000)
     stage.holds = (SnapshotRequest,)
-    stage.cuts.add(frozenset(("a", "b")))
+    stage.partitions.add(frozenset(("a", "b")))
     c = stage.box("c", 3).start(knows=["b"])
     stage.pass_ms(300)
     a.start(knows=["c"])
@@ -121,7 +121,7 @@ def test_an_exchange_with_an_empty_joiner_does_not_permit_claims() -> None:
     stage.heal()
     stage.release()
     stage.pass_ms(10_000)
-    assert is_whole([a, b, c])
+    assert gates_are_settled([a, b, c])
 
 
 def test_a_restarted_node_does_not_assume_it_is_alone_when_its_first_contact_leaves() -> None:
@@ -131,7 +131,7 @@ def test_a_restarted_node_does_not_assume_it_is_alone_when_its_first_contact_lea
     a.stop()
     stage.pass_ms(3_000)
     stage.holds = (PullReply, Delta)
-    stage.cuts.add(frozenset(("a", "c")))
+    stage.partitions.add(frozenset(("a", "c")))
     a.start(knows=["b", "c"])
     wait_until(stage, lambda: states(a) == {"b": "alive"})
     a.receive(b.sender(None), Goodbye(b.node.durable_seq))
@@ -141,7 +141,7 @@ def test_a_restarted_node_does_not_assume_it_is_alone_when_its_first_contact_lea
     assert a.node.counters["gates_claimed"] == 0
     stage.heal()
     stage.release()
-    wait_until(stage, lambda: is_whole([a, c]))
+    wait_until(stage, lambda: gates_are_settled([a, c]))
 
 
 def test_no_orphan_is_claimed_before_the_first_heartbeat_of_a_new_member() -> None:
@@ -156,8 +156,8 @@ def test_no_orphan_is_claimed_before_the_first_heartbeat_of_a_new_member() -> No
     stage.holds = (Delta, PullReply, Heartbeat)
     a.start(knows=("b", "c"))
     wait_until(stage, lambda: bool(pull_replies(stage, other, a)))
-    for letter in pull_replies(stage, other, a):
-        stage.deliver(letter)
+    for packet in pull_replies(stage, other, a):
+        stage.deliver(packet)
     stage.pass_ms(100)
     assert a.node.is_joined()
     assert gate not in serves(a)
@@ -167,7 +167,7 @@ def test_no_orphan_is_claimed_before_the_first_heartbeat_of_a_new_member() -> No
     assert gate not in serves(a)
 
 
-def pull_replies(stage: Stage, source: Box, target: Box) -> list[Letter]:
+def pull_replies(stage: Stage, source: Box, target: Box) -> list[Packet]:
     """The pull replies in transit from ``source`` to ``target``."""
     return [each for each in stage.waiting(PullReply, target) if each.source == source.name]
 
@@ -231,7 +231,7 @@ def test_a_restarted_node_serves_no_gate_under_an_old_claim() -> None:
         old = {gate for gate in serves(b) if claim(b, gate).incarnation != b.incarnation}
         assert not old
     stage.pass_ms(5_000)
-    assert is_whole([a, b, c])
+    assert gates_are_settled([a, b, c])
     assert all(epochs(a)[gate] > epoch for gate, epoch in before.items())
 
 
@@ -244,7 +244,7 @@ def test_orphans_are_claimed_the_moment_their_owner_is_dead() -> None:
     wait_until(stage, lambda: "dead" in (state(a, "b"), state(c, "b")))
     wait_until(stage, lambda: state(a, "b") == state(c, "b") == "dead", 300)
     stage.pass_ms(1)
-    assert is_whole([a, c])
+    assert gates_are_settled([a, c])
     assert {gate: epochs(a)[gate] - before[gate] for gate in left_over} == dict.fromkeys(
         left_over, 1
     )
@@ -261,7 +261,7 @@ def test_with_fewer_gates_than_nodes_each_is_served_once_and_nothing_moves() -> 
     before = claims(boxes[0])
     stage.pass_ms(20_000)
     assert claims(boxes[0]) == before
-    assert is_whole(boxes)
+    assert gates_are_settled(boxes)
     assert shares(boxes) == [0, 0, 1]
 
 
@@ -270,7 +270,7 @@ def test_added_gates_are_claimed_and_balanced() -> None:
     boxes = stage.found("a", "b", "c", gates=3)
     boxes[1].ask(SetGates(9, None), Change)
     stage.pass_ms(100)
-    assert is_whole(boxes)
+    assert gates_are_settled(boxes)
     assert shares(boxes) == [3, 3, 3]
 
 
@@ -284,7 +284,7 @@ def test_removed_gates_are_not_served_and_admit_no_car() -> None:
     assert [enter(box, "KA1", 3).reason for box in boxes] == ["unknown_gate"] * 3
     boxes[0].ask(SetGates(6, None), Change)
     stage.pass_ms(10_000)
-    assert is_whole(boxes)
+    assert gates_are_settled(boxes)
 
 
 def test_nodes_that_start_together_serve_every_gate_once() -> None:
@@ -294,7 +294,7 @@ def test_nodes_that_start_together_serve_every_gate_once() -> None:
     for box in boxes:
         box.start(knows=names.replace(box.name, ""))
     stage.pass_ms(12_000)
-    assert is_whole(boxes)
+    assert gates_are_settled(boxes)
     assert shares(boxes) == [2, 2, 2, 2, 3]
     assert not any(warns(box, WarningKind.GATES_WERE_CONTESTED) for box in boxes)
 
@@ -309,7 +309,7 @@ def test_nodes_that_stop_together_and_start_again_serve_every_gate_once() -> Non
     for box in boxes:
         box.start(knows=[other.name for other in boxes if other is not box])
     stage.pass_ms(12_000)
-    assert is_whole(boxes)
+    assert gates_are_settled(boxes)
     assert shares(boxes) == [2, 2, 3]
     assert all(epoch > before[gate] for gate, epoch in epochs(boxes[0]).items())
     assert not any(warns(box, WarningKind.GATES_WERE_CONTESTED) for box in boxes)
@@ -341,7 +341,7 @@ def test_a_node_whose_disk_fails_gives_up_its_gates_and_others_take_them() -> No
     stage.pass_ms(1_500)
     assert {claim(a, gate).owner for gate in given_up} == {"b"}
     stage.pass_ms(1_000)
-    assert is_whole([a, c])
+    assert gates_are_settled([a, c])
     assert state(a, "b") == "alive"
 
 
@@ -353,7 +353,7 @@ def test_a_node_whose_disk_has_recovered_gets_gates_again() -> None:
     repair_disk(b)
     wait_until(stage, lambda: bool(serves(b)))
     stage.pass_ms(1_000)
-    assert is_whole([a, b, c])
+    assert gates_are_settled([a, b, c])
 
 
 def test_a_disk_that_recovers_quickly_loses_no_gate() -> None:
@@ -365,7 +365,7 @@ def test_a_disk_that_recovers_quickly_loses_no_gate() -> None:
     repair_disk(b)
     stage.pass_ms(5_000)
     assert claims(a) == claims(b) == before
-    assert is_whole([a, b, c])
+    assert gates_are_settled([a, b, c])
 
 
 def test_all_gates_are_unowned_while_no_node_is_eligible() -> None:
@@ -377,7 +377,7 @@ def test_all_gates_are_unowned_while_no_node_is_eligible() -> None:
     assert warns(a, WarningKind.GATES_UNOWNED, gates=(1, 2, 3, 4))
     repair_disk(a)
     stage.pass_ms(500)
-    assert is_whole([a])
+    assert gates_are_settled([a])
 
 
 # --- reported state --------------------------------------------------------------------------
@@ -395,7 +395,7 @@ def test_a_gate_is_moving_while_its_release_is_not_accepted() -> None:
     assert {row.claims for row in shown.values()} == {()}
     stage.release()
     stage.pass_ms(10)
-    assert is_whole([a])
+    assert gates_are_settled([a])
 
 
 def test_wait_for_gates_holds_when_each_is_served_once_and_none_is_contested() -> None:

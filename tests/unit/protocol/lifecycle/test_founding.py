@@ -52,7 +52,7 @@ def test_of_nodes_that_start_together_the_lowest_replica_founds() -> None:
         box.start(knows=[other.name for other in boxes if other is not box])
     stage.pass_ms(4_500)
     assert len({box.node.lot for box in boxes}) == 1
-    assert [box.heard("lot_founded") for box in boxes] == [False, True, False]
+    assert [box.has_logged("lot_founded") for box in boxes] == [False, True, False]
     assert all(box.node.is_synced() for box in boxes)
 
 
@@ -63,7 +63,7 @@ def test_a_node_that_starts_later_joins_instead_of_founding() -> None:
     b = stage.box("b", 10).start(knows=["a"])
     stage.pass_ms(300)
     assert b.node.lot == a.node.lot
-    assert b.heard("lot_joined")
+    assert b.has_logged("lot_joined")
     stage.pass_ms(3_000)
     assert b.node.is_synced()
     entry = b.track("KB1")
@@ -90,7 +90,7 @@ def test_a_lotless_node_with_a_lower_id_that_dies_is_not_waited_for() -> None:
     stage.pass_ms(500)
     a.stop()
     stage.pass_ms(4_000)
-    assert b.heard("lot_founded")
+    assert b.has_logged("lot_founded")
 
 
 def test_a_lot_is_not_announced_before_it_is_on_disk() -> None:
@@ -100,7 +100,7 @@ def test_a_lot_is_not_announced_before_it_is_on_disk() -> None:
     a.start(knows=["b"])
     b.start(knows=["a"])
     stage.pass_ms(4_000)
-    assert a.heard("lot_founded")
+    assert a.has_logged("lot_founded")
     assert a.node.durable_seq == 0
     assert b.node.lot is None
     assert not any(message.founded for message in a.has_sent(Hello))
@@ -178,9 +178,9 @@ def test_a_joiner_that_never_receives_the_state_founds_a_lot_itself() -> None:
     assert b.node.lot == a.node.lot
     a.stop(keep=False)
     stage.pass_ms(9_000)
-    assert not b.heard("lot_founded")
+    assert not b.has_logged("lot_founded")
     stage.pass_ms(3_000)
-    assert b.heard("lot_founded")
+    assert b.has_logged("lot_founded")
     b.track("KB1")
 
 
@@ -252,12 +252,12 @@ def test_a_car_inside_in_both_lots_is_a_conflict_unless_its_cause_is_the_same() 
 def test_messages_of_another_lot_are_refused_and_counted() -> None:
     stage, a, b = two_lots()
     mine = b.track("KB1")
-    stage.flows = False
+    stage.auto_deliver = False
     b.node._peering.send_hello(a.address, b.now)
     b.tick()
-    (letter,) = stage.waiting(Hello, a)
-    stage.deliver(letter)
-    a.give(b, mine)
+    (packet,) = stage.waiting(Hello, a)
+    stage.deliver(packet)
+    a.receive_events(b, mine)
     assert a.shown("KB1") == set()
     assert b.replica not in a.node.state.context.vector
     assert a.node.counters["refused_other_lot"] == 1
@@ -291,6 +291,6 @@ def test_no_endless_hello_loop_arises_with_a_lotless_member_that_is_marked_dead(
     stage.holds = (Hello,)
     a.receive(b.sender(b.route), b.has_sent(Hello)[0])
     for _ in range(10):
-        for letter in stage.waiting(Hello):
-            stage.deliver(letter)
+        for packet in stage.waiting(Hello):
+            stage.deliver(packet)
     assert not stage.waiting(Hello)

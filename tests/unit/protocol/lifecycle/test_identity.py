@@ -68,7 +68,7 @@ def test_a_copied_disk_that_has_recorded_nothing_yet_mints_under_another_id() ->
     entered = b.track("KB1")
     c = stage.box("c", 3)
     c.disk.restore(copy, noticed=False)
-    stage.cut("c")
+    stage.partition("c")
     c.start(knows=["a"])
     stage.pass_ms(500)
     assert copy.replica == entered[DOT_ORIGIN]
@@ -90,7 +90,7 @@ def test_a_node_takes_a_new_id_if_a_peer_knows_of_later_events_without_holding_t
     stage.pass_ms(300)
     a.stop()
     a.disk.restore(older, noticed=False)
-    stage.letters.clear()
+    stage.packets.clear()
     stage.release()
     a.start(knows=["b"])
     stage.pass_ms(3_000)
@@ -100,7 +100,7 @@ def test_a_node_takes_a_new_id_if_a_peer_knows_of_later_events_without_holding_t
 def test_a_restarted_node_confirms_its_id_before_minting_and_waits_at_most_two_seconds() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
-    stage.cut("a")
+    stage.partition("a")
     b.start(knows=["a"])
     handle = b.submit(Track("KB1", 1, None), 5_000)
     stage.pass_ms(1_900)
@@ -120,13 +120,13 @@ def test_one_unreachable_member_forces_a_new_id() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c", gates=1)
     older, old = b.disk.snapshot(), b.replica
-    stage.cut("a")
+    stage.partition("a")
     b.track("KB1")
     stage.pass_ms(3_000)
     b.stop()
     b.disk.restore(older, noticed=False)
     stage.heal()
-    stage.cut("c")
+    stage.partition("c")
     b.start(knows=["a"])
     stage.pass_ms(3_000)
     assert b.replica != old, "c could not confirm the id"
@@ -147,7 +147,7 @@ def test_a_node_serves_gates_soon_after_taking_a_new_id_although_a_reply_was_los
     while b.replica == old:
         stage.pass_ms(10)
     stage.pass_ms(50)
-    stage.letters[:] = [letter for letter in stage.letters if letter.kind is not PullReply]
+    stage.packets[:] = [packet for packet in stage.packets if packet.kind is not PullReply]
     stage.release()
     stage.pass_ms(500)
     assert b.node._gates.can_serve(b.now)
@@ -204,7 +204,7 @@ def test_messages_under_the_old_id_are_sent_before_the_new_id_is_taken() -> None
     stage = Stage()
     a, b, _ = stage.found("a", "b", "c")
     old = b.replica
-    stage.cut("c")
+    stage.partition("c")
     b.start(knows=["a"])
     stage.pass_ms(1_900)
     stage.mono_ms += 200  # The timeout for c has passed.
@@ -220,7 +220,7 @@ def test_a_late_message_under_an_abandoned_id_does_not_restore_that_id() -> None
     """c was partitioned, and never learned the id under which b's process started."""
     stage = Stage()
     _, b, c = stage.found("a", "b", "c", gates=1)
-    stage.cut("c")
+    stage.partition("c")
     b.start(knows=["a"])
     before = b.sender(None)
     stage.pass_ms(3_000)

@@ -42,7 +42,7 @@ def test_a_node_leaves_when_a_members_disk_covers_its_head() -> None:
     (member,) = b.node.members
     assert member.state.value == "left"
     assert member.final_seq == left.final_seq
-    assert b.heard("member_left")
+    assert b.has_logged("member_left")
 
 
 def test_a_copy_in_a_members_memory_is_not_enough_to_leave() -> None:

@@ -29,7 +29,7 @@ def car_park(stage: Stage) -> list[Box]:
 def spare(stage: Stage, name: str, replica: int, *tried: SetSpaces | SetMode) -> Box:
     """A spare machine that was tested alone, with three cars and other settings."""
     box = stage.box(name, replica)
-    stage.cut(name)
+    stage.partition(name)
     box.start()
     stage.pass_ms(6_000)
     for number in range(3):
@@ -93,7 +93,7 @@ def test_a_healed_partition_is_not_treated_as_a_merge() -> None:
     stage = Stage()
     lanes = car_park(stage)
     joiner = stage.box("lane-4", 4)
-    stage.cut("lane-3", "lane-4")
+    stage.partition("lane-3", "lane-4")
     stage.pass_ms(5_000)
     joiner.start(knows=["lane-3"])
     stage.pass_ms(8_000)
@@ -115,7 +115,7 @@ def test_a_lot_keeps_its_settings_against_a_spare_that_has_received_one_of_its_e
     for number in range(40):
         box.track(f"DESK{number}")
     stage.heal()
-    stage.cut_one_way(box, *lanes)
+    stage.partition_one_way(box, *lanes)
     lanes[0].observe(Candidate(box.address, "static", box.name))
     stage.pass_ms(100)
     heard = lanes[0].track("KB1")
@@ -131,10 +131,10 @@ def test_a_value_set_under_a_new_id_after_a_merge_is_not_attributed_to_another_l
     boxes = [*car_park(stage), spare(stage, "spare", 90)]
     connect(stage)
     stage.pass_ms(10_000)
-    stage.cut("lane-1")
+    stage.partition("lane-1")
     restarted, *_ = [box.start() for box in boxes[1:]]
     stage.pass_ms(5_000)
-    assert restarted.heard("replica_renewed")
+    assert restarted.has_logged("replica_renewed")
     restarted.ask(SetSpaces(450, None), Change)
     stage.holds = (Delta, PullReply)  # The hellos come first.
     stage.heal()
@@ -154,14 +154,14 @@ def test_a_merge_does_not_undo_a_value_that_a_member_set_behind_a_partition(
     *near, far = car_park(stage)
     if is_set_before:
         far.ask(SetSpaces(426, None), Change)
-    stage.cut(far.name)
+    stage.partition(far.name)
     stage.pass_ms(3_000)
     far.ask(SetSpaces(756, None), Change)
     new = stage.box("new", 90, spaces=configured).start()
     new.node._shared.configured = frozenset({"spaces"})
     stage.pass_ms(5_000)
     new.observe(Candidate(near[0].address, "static", near[0].name))
-    stage.cut(far.name)
+    stage.partition(far.name)
     stage.pass_ms(5_000)
     for number in range(20):
         near[0].track(f"KB{number}")

@@ -112,9 +112,9 @@ def test_a_nodes_own_late_hello_under_its_old_id_is_not_a_name_conflict(is_answe
     if is_answer:
         stage.deliver(*stage.waiting(Hello, a))
     (late,) = stage.waiting(Hello, a)
-    stage.letters.remove(late)
+    stage.packets.remove(late)
     renew(a, b)
-    stage.letters.insert(0, late)
+    stage.packets.insert(0, late)
     stage.release()
     assert len(a.node._gates.served()) == 1
     assert a.ask(ReadStatus(), Status).warnings == ()
@@ -186,7 +186,7 @@ def test_a_lone_node_records_its_level_before_its_first_car() -> None:
     """Otherwise, if the disk fails after that car, members treat the new id as version 0.1.0."""
     stage = Stage()
     a, _ = stage.found("a", "b", gates=1)
-    stage.cut("a")
+    stage.partition("a")
     a.start()
     stage.pass_ms(2_600)
     a.receive(a.sender(None), forgotten_refusal(a.replica, ()))

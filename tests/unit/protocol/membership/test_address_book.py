@@ -42,7 +42,7 @@ def test_an_absent_member_gets_a_hello_at_its_last_address_every_few_seconds() -
     """The switch starts ten minutes after the nodes."""
     stage = Stage()
     a, b = stage.found("a", "b")
-    stage.cut("a")
+    stage.partition("a")
     for box in (a, b):
         box.stop()
         box.start()
@@ -115,7 +115,7 @@ def test_the_book_is_bounded_and_keeps_the_addresses_of_live_members() -> None:
 def two_nodes_with_a_common_peer(stage: Stage) -> list[Box]:
     """Three members of one lot. The first knows the other two, which do not know each other."""
     a, b, c = boxes = [stage.box(name, place) for place, name in enumerate("abc", start=1)]
-    stage.cuts.add(frozenset(("b", "c")))
+    stage.partitions.add(frozenset(("b", "c")))
     a.start()
     b.start(knows=["a"])
     c.start(knows=["a"])
@@ -137,9 +137,9 @@ def test_two_members_that_a_third_contacts_at_the_same_moment_learn_of_each_othe
     stage.holds = (Hello,)
     a.start()
     stage.pass_ms(1)
-    hellos = [each for each in stage.letters if each.source == "a"]
+    hellos = [each for each in stage.packets if each.source == "a"]
     assert {each.target for each in hellos} == {"b", "c"}
-    stage.letters = hellos
+    stage.packets = hellos
     stage.pass_ms(5)
     stage.release()
     stage.pass_ms(1_000)
@@ -242,7 +242,7 @@ def test_a_returning_member_causes_no_storm_of_hellos() -> None:
     """Until the next failure check it is still marked dead, so each reply looks like a return."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
-    stage.cut("a")
+    stage.partition("a")
     stage.pass_ms(18_000)
     stage.heal()
     before = sum(len(box.has_sent(Hello)) for box in (a, b, c))

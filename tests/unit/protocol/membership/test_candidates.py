@@ -134,12 +134,12 @@ def test_an_address_with_a_new_holder_gets_a_hello_when_a_member_gossips_it() ->
     sent = [each for each in stage.waiting(Hello, a) if each.source == "b"][-1]
     assert isinstance(sent.message, Hello)
     assert c.address in sent.message.peers
-    stage.letters = [sent]
+    stage.packets = [sent]
     stage.deliver(sent)
     stage.pass_ms(10)
-    targets = [each.target for each in stage.letters if each.source == "a"]
+    targets = [each.target for each in stage.packets if each.source == "a"]
     assert "c" in targets
-    stage.letters.clear()
+    stage.packets.clear()
     for _ in range(3):
         a.receive(sent.sender, sent.message)
     assert not stage.waiting(Hello, c), "repeated hellos are rate-limited"
@@ -159,7 +159,7 @@ def test_an_address_with_a_new_holder_gets_a_hello_when_that_node_sends_a_reques
     stage.pass_ms(6_000)
 
     def hellos() -> int:
-        return sum(letter.source == "a" for letter in stage.waiting(Hello, b))
+        return sum(packet.source == "a" for packet in stage.waiting(Hello, b))
 
     assert not hellos(), "c was known at that address, and has moved"
     a.receive(b.sender(b.route), RootQuery(1))

@@ -12,18 +12,18 @@ from parkingd.protocol.wire.messages import Heartbeat, Hello, Pull, RootQuery, S
 from tests.unit.scripted import Box, Stage
 from tests.unit.watching import (
     REQUEST,
-    accused,
     beats,
     claim,
     claims,
+    forge_heartbeat,
     gate_states,
-    is_whole,
+    gates_are_settled,
     member,
     owners,
-    say,
     serves,
     state,
     states,
+    suspected_by,
     wait_until,
     warns,
 )
@@ -59,7 +59,7 @@ def test_a_suspect_is_dead_after_two_seconds_if_three_or_all_witnesses_confirm(
     """``deaf`` is the number of witnesses that do not hear the suspect either."""
     stage = Stage()
     a, x, *rest = stage.found("a", "x", *"cdef"[:others])
-    stage.cut_one_way(x, a, *rest[:deaf])
+    stage.partition_one_way(x, a, *rest[:deaf])
     silent_for(stage, a, "x", 1_999)
     assert state(a, "x") == "suspect"
     stage.pass_ms(20)
@@ -82,7 +82,7 @@ def test_the_silence_timeout_applies_even_while_connections_are_refused() -> Non
     """b cannot reach x's machine and only sees silence; a's connections are always refused."""
     stage = Stage()
     a, b, x = stage.found("a", "b", "x")
-    stage.cuts.add(frozenset(("b", "x")))
+    stage.partitions.add(frozenset(("b", "x")))
     x.kill()
     for _ in range(12):
         stage.pass_ms(200)
@@ -102,10 +102,10 @@ def test_a_suspicion_of_an_earlier_refutation_or_incarnation_confirms_nothing(
     c.pause()
     old = Suspicion("b", b.incarnation + incarnation, refutation)
     for beat in range(1_000, 1_020):
-        say(c, a, beat, old)
+        forge_heartbeat(c, a, beat, old)
         stage.pass_ms(200)
     assert state(a, "b") == "suspect"
-    say(c, a, 1_020, Suspicion("b", b.incarnation, 1))
+    forge_heartbeat(c, a, 1_020, Suspicion("b", b.incarnation, 1))
     stage.pass_ms(1)
     assert state(a, "b") == "dead"
 
@@ -117,7 +117,7 @@ def test_a_suspicion_that_was_not_repeated_for_a_second_confirms_nothing() -> No
     b.stop()
     c.pause()
     silent_for(stage, a, "b", 950)
-    say(c, a, 1_000, Suspicion("b", b.incarnation, 0))
+    forge_heartbeat(c, a, 1_000, Suspicion("b", b.incarnation, 0))
     for nonce in range(20):
         stage.pass_ms(100)
         a.receive(c.sender(c.route), RootQuery(nonce))
@@ -128,14 +128,14 @@ def test_a_suspected_node_increments_its_refutation_number_and_responds_at_once(
     stage = Stage()
     _, b, c = stage.found("a", "b", "c")
     before = len(beats(b))
-    say(c, b, 1_000, Suspicion("b", b.incarnation, 0))
+    forge_heartbeat(c, b, 1_000, Suspicion("b", b.incarnation, 0))
     stage.pass_ms(1)
     assert [beat.refutation for beat in beats(b)[before:]] == [1]
-    say(c, b, 1_001, Suspicion("b", b.incarnation, 0))
-    say(c, b, 1_002, Suspicion("b", b.incarnation - 1, 7))
+    forge_heartbeat(c, b, 1_001, Suspicion("b", b.incarnation, 0))
+    forge_heartbeat(c, b, 1_002, Suspicion("b", b.incarnation - 1, 7))
     stage.pass_ms(1)
     assert len(beats(b)) == before + 1, "an old suspicion is not refuted again"
-    say(c, b, 1_003, Suspicion("b", b.incarnation, 1))
+    forge_heartbeat(c, b, 1_003, Suspicion("b", b.incarnation, 1))
     stage.pass_ms(1)
     assert beats(b)[-1].refutation == 2
 
@@ -144,7 +144,7 @@ def test_a_suspect_that_is_heard_again_is_alive_and_keeps_its_gates() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     before = claims(a)
-    stage.cut("b")
+    stage.partition("b")
     silent_for(stage, a, "b", 1_800)
     assert state(a, "b") == state(c, "b") == "suspect"
     stage.heal()
@@ -171,7 +171,7 @@ def test_a_node_that_missed_a_restart_gets_confirmation_that_the_old_incarnation
     a, b, c = stage.found("a", "b", "c")
     before = c.incarnation
     c.stop()
-    stage.cuts.add(frozenset(("a", "c")))
+    stage.partitions.add(frozenset(("a", "c")))
     c.start(knows=["b"])
     silent_for(stage, a, "c", 1_999)
     assert (state(a, "c"), state(b, "c")) == ("suspect", "alive")
@@ -183,14 +183,14 @@ def test_a_node_that_missed_a_restart_gets_confirmation_that_the_old_incarnation
 def test_two_nodes_do_not_echo_the_suspicion_of_a_departed_node_for_ever() -> None:
     stage = Stage()
     a, b, c, d = stage.found("a", "b", "c", "d")
-    stage.cut_one_way(d, a)
+    stage.partition_one_way(d, a)
     d.submit(Leave())
     wait_until(stage, lambda: state(a, "d") == "dead")
     assert (state(b, "d"), state(c, "d")) == ("left", "left")
-    assert accused(beats(b)[-1]) == accused(beats(c)[-1]) == {"d"}
+    assert suspected_by(beats(b)[-1]) == suspected_by(beats(c)[-1]) == {"d"}
     a.stop()
     stage.pass_ms(12_000)
-    assert accused(beats(b)[-1]) == accused(beats(c)[-1]) == {"a"}
+    assert suspected_by(beats(b)[-1]) == suspected_by(beats(c)[-1]) == {"a"}
 
 
 def test_gates_are_reassigned_when_the_replacement_node_has_an_earlier_clock() -> None:
@@ -201,7 +201,7 @@ def test_gates_are_reassigned_when_the_replacement_node_has_an_earlier_clock() -
     restart_with_earlier_clock(stage, c, a, b)
     c.stop()
     stage.release()
-    wait_until(stage, lambda: is_whole([a, b]), 6_000)
+    wait_until(stage, lambda: gates_are_settled([a, b]), 6_000)
 
 
 def test_a_claim_by_a_greater_incarnation_does_not_prove_that_the_known_one_has_ended() -> None:
@@ -217,14 +217,14 @@ def test_a_claim_by_a_greater_incarnation_does_not_prove_that_the_known_one_has_
     a.start(knows=[b.name, c.name])
     stage.pass_ms(6_000)
     assert claim(a, 4).incarnation > member(a, c.name).incarnation
-    stage.cut_one_way(c, a)
+    stage.partition_one_way(c, a)
     wait_until(stage, lambda: state(a, c.name) == "suspect")
     a.ask(SetGates(4, REQUEST[::-1]), Change)
     for _ in range(50):
         stage.pass_ms(100)
         assert state(a, c.name) == "suspect"
     stage.heal()
-    wait_until(stage, lambda: is_whole(boxes))
+    wait_until(stage, lambda: gates_are_settled(boxes))
 
 
 def test_a_node_that_returns_with_an_earlier_clock_serves_although_one_member_cannot_hear_it() -> (
@@ -236,7 +236,7 @@ def test_a_node_that_returns_with_an_earlier_clock_serves_although_one_member_ca
     a, b, c = stage.found("a", "b", "c", gates=9)
     c.stop(keep=False)
     wait_until(stage, lambda: state(a, "c") == state(b, "c") == "dead")
-    stage.cuts.add(frozenset(("a", "c")))
+    stage.partitions.add(frozenset(("a", "c")))
     c.skew_ms -= 60_000
     c.start(knows=["b"])
     wait_until(stage, lambda: "c" in {owner for _, owner in claims(a).values()})
@@ -256,7 +256,7 @@ def test_a_member_that_only_one_node_cannot_hear_stays_suspect_and_keeps_its_gat
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     before = claims(a)
-    stage.cut_one_way(b, a)
+    stage.partition_one_way(b, a)
     stage.pass_ms(30_000)
     assert (state(a, "b"), state(c, "b"), state(b, "a")) == ("suspect", "alive", "alive")
     assert claims(a) == claims(b) == claims(c) == before
@@ -266,7 +266,7 @@ def test_a_member_that_only_one_node_cannot_hear_stays_suspect_and_keeps_its_gat
 def test_only_the_receiving_end_warns_of_a_one_way_link_until_it_heals() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
-    stage.cut_one_way(b, a)
+    stage.partition_one_way(b, a)
     stage.pass_ms(5_000)
     assert warns(a, WarningKind.ONE_WAY_LINK, name="b")
     assert not warns(b, WarningKind.ONE_WAY_LINK)
@@ -291,9 +291,9 @@ def test_a_node_suspects_nobody_for_one_second_after_a_pause(sockets_first: bool
     b.wake(sockets_first=sockets_first)
     stage.pass_ms(999)
     assert len(beats(b)) >= before + 3
-    assert not any(accused(beat) for beat in beats(b)[before:])
+    assert not any(suspected_by(beat) for beat in beats(b)[before:])
     stage.pass_ms(2)
-    assert accused(beats(b)[-1]) == {"c"}
+    assert suspected_by(beats(b)[-1]) == {"c"}
 
 
 @pytest.mark.parametrize("sockets_first", [True, False])
@@ -308,7 +308,7 @@ def test_a_node_suspects_no_live_member_after_a_pause(sockets_first: bool, ms: i
     for _ in range(100):
         assert states(b) == {"a": "alive", "c": "alive"}
         stage.pass_ms(50)
-    assert not any(accused(beat) for beat in beats(b)[before:])
+    assert not any(suspected_by(beat) for beat in beats(b)[before:])
     assert state(a, "b") == state(c, "b") == "alive"
 
 
@@ -379,7 +379,7 @@ def test_an_unknown_owner_keeps_its_gates_while_other_members_hear_it() -> None:
     assert kept
     a.stop()
     stage.pass_ms(500)
-    stage.cuts.add(frozenset(("a", "x")))
+    stage.partitions.add(frozenset(("a", "x")))
     a.start(knows=["c"])
     stage.pass_ms(20_000)
     assert states(a) == {"c": "alive"}
@@ -404,7 +404,7 @@ def test_an_unknown_owner_that_sends_requests_counts_as_alive() -> None:
         assert "x" not in states(a)
         assert not kept & serves(a)
     stage.release()
-    wait_until(stage, lambda: is_whole([a, x]))
+    wait_until(stage, lambda: gates_are_settled([a, x]))
     assert kept <= serves(x)
 
 
@@ -435,7 +435,7 @@ def test_a_joiner_whose_lot_is_not_known_yet_is_a_witness() -> None:
         stage.deliver(answer)
     assert states(x) == {"a": "alive", "b": "alive"}
     assert (member(a, "x").lot, x.node.lot) == (None, a.node.lot)
-    stage.cut_one_way(b, a)
+    stage.partition_one_way(b, a)
     stage.pass_ms(5_000)
     assert states(a) == {"b": "suspect", "x": "alive"}
 
@@ -465,7 +465,7 @@ def test_a_member_of_another_lot_does_not_block_the_verdict() -> None:
     a, b, c = stage.found("a", "b", "c")
     x = stage.box("x", 9)
     for box in (a, b, c):
-        stage.cut_one_way(box, x)
+        stage.partition_one_way(box, x)
     x.start(knows=["a", "c"])
     for box in (a, c):
         wait_until(stage, lambda box=box: "x" in states(box) and member(box, "x").lot is not None)
@@ -479,7 +479,7 @@ def four_with_two_unconnected(stage: Stage) -> list[Box]:
     """Nodes a, b, c and x. c has restarted and cannot reach x, which serves no gate."""
     a, b, c, x = stage.found("a", "b", "c", "x", gates=1)
     c.stop()
-    stage.cuts.add(frozenset(("c", "x")))
+    stage.partitions.add(frozenset(("c", "x")))
     c.start(knows=["a", "b"])
     stage.pass_ms(2_000)
     assert "x" not in states(c)
@@ -490,9 +490,9 @@ def test_a_node_confirms_the_death_of_an_unknown_node_to_each_member_that_suspec
     """Only b could not hear x. c has echoed that suspicion for a while, and then stopped."""
     stage = Stage()
     a, b, c, x = four_with_two_unconnected(stage)
-    stage.cut_one_way(x, b)
+    stage.partition_one_way(x, b)
     stage.pass_ms(8_000)
-    assert (accused(beats(b)[-1]), accused(beats(c)[-1])) == ({"x"}, set())
+    assert (suspected_by(beats(b)[-1]), suspected_by(beats(c)[-1])) == ({"x"}, set())
     b.stop()
     x.stop()
     silent_for(stage, a, "x", 2_300)
@@ -503,9 +503,9 @@ def test_a_node_resumes_echoing_a_long_standing_suspicion_of_an_unknown_node() -
     """a could not hear x, but b could. Now b and x are gone, and only c can confirm."""
     stage = Stage()
     a, b, c, x = four_with_two_unconnected(stage)
-    stage.cut_one_way(x, a)
+    stage.partition_one_way(x, a)
     stage.pass_ms(8_000)
-    assert (state(a, "x"), accused(beats(c)[-1])) == ("suspect", set())
+    assert (state(a, "x"), suspected_by(beats(c)[-1])) == ("suspect", set())
     b.stop()
     x.stop()
     wait_until(stage, lambda: states(a) == {"b": "dead", "c": "alive", "x": "dead"}, 6_000)
@@ -515,19 +515,19 @@ def test_an_unknown_node_is_no_longer_suspected_once_it_owns_no_gate() -> None:
     stage = Stage()
     a, c, x = stage.found("a", "c", "x")
     restart_all_but(stage, x)
-    wait_until(stage, lambda: accused(beats(a)[-1]) == accused(beats(c)[-1]) == {"x"})
+    wait_until(stage, lambda: suspected_by(beats(a)[-1]) == suspected_by(beats(c)[-1]) == {"x"})
     stage.pass_ms(20_000)
     assert serves(a) | serves(c) == {1, 2, 3, 4}
-    assert not accused(beats(a)[-1]) | accused(beats(c)[-1])
+    assert not suspected_by(beats(a)[-1]) | suspected_by(beats(c)[-1])
 
 
 def test_an_unknown_node_is_no_longer_suspected_once_nobody_names_it() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
-    say(c, a, 1_000, Suspicion("ghost", 1, 0))
+    forge_heartbeat(c, a, 1_000, Suspicion("ghost", 1, 0))
     stage.pass_ms(1_100)
-    assert any(accused(beat) == {"ghost"} for beat in beats(a))
+    assert any(suspected_by(beat) == {"ghost"} for beat in beats(a))
     stage.pass_ms(6_000)
-    assert not accused(beats(a)[-1])
-    assert not accused(beats(b)[-1])
+    assert not suspected_by(beats(a)[-1])
+    assert not suspected_by(beats(b)[-1])
     assert states(a) == {"b": "alive", "c": "alive"}

@@ -36,7 +36,7 @@ def test_a_node_that_reaches_no_configured_peer_serves_but_is_not_ready(
 def test_a_member_of_a_running_lot_stays_ready_when_partitioned_or_restarted() -> None:
     stage = Stage()
     a, *_ = stage.found("a", "b", "c")
-    stage.cut("a")
+    stage.partition("a")
     a.observe(Candidate(NOWHERE, "srv"))
     a.observe(NO_NAME)
     stage.pass_ms(20_000)

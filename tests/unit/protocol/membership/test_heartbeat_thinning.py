@@ -12,7 +12,7 @@ from parkingd.protocol.api.commands import SetGates
 from parkingd.protocol.api.outcomes import Change
 from parkingd.protocol.wire.messages import Heartbeat, Hello
 from tests.unit.scripted import Box, Stage
-from tests.unit.watching import REQUEST, beats, is_whole, member, state, states
+from tests.unit.watching import REQUEST, beats, gates_are_settled, member, state, states
 
 NAMES = "abcdefgh"
 EVERY = 10
@@ -30,10 +30,10 @@ def heard(stage: Stage, source: Box, ms: int) -> dict[str, int]:
     counts = dict.fromkeys(stage.boxes, 0)
     before = stage.deliver
 
-    def deliver(letter, *, keep=False):  # type: ignore[no-untyped-def]
-        if letter.kind is Heartbeat and letter.source == source.name:
-            counts[letter.target] += 1
-        before(letter, keep=keep)
+    def deliver(packet, *, keep=False):  # type: ignore[no-untyped-def]
+        if packet.kind is Heartbeat and packet.source == source.name:
+            counts[packet.target] += 1
+        before(packet, keep=keep)
 
     stage.deliver = deliver  # type: ignore[method-assign]
     stage.pass_ms(ms)
@@ -81,7 +81,7 @@ def test_a_frozen_node_is_dead_for_all_after_two_seconds() -> None:
     assert len(took) == 7
     assert 1_700 <= min(took.values()) <= max(took.values()) <= 2_050, took
     stage.pass_ms(100)
-    assert is_whole(boxes), "its gate is served by another node"
+    assert gates_are_settled(boxes), "its gate is served by another node"
 
 
 def test_a_node_that_freezes_together_with_its_watchers_is_detected_just_as_fast() -> None:
@@ -108,7 +108,7 @@ def test_a_killed_node_is_dead_for_all_at_once() -> None:
 def test_both_sides_of_a_partition_declare_the_other_dead_after_two_seconds(side: str) -> None:
     stage = Stage()
     boxes = large_cluster(stage)
-    stage.cut(*side)
+    stage.partition(*side)
     stage.pass_ms(2_100)
     for box in boxes:
         is_here = box.name in side
@@ -170,7 +170,7 @@ def test_an_old_death_causes_no_new_suspicions() -> None:
     stage.pass_ms(15_000)
     before = [len(box.lines("member_suspect")) for box in boxes]
     g.start(knows=NAMES[:3])
-    stage.cut_one_way(boxes[0], boxes[1])
+    stage.partition_one_way(boxes[0], boxes[1])
     stage.pass_ms(600)
     stage.heal()
     stage.pass_ms(10_000)

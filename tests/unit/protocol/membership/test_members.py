@@ -15,7 +15,7 @@ from tests.unit.watching import (
     beats,
     claims,
     gate_states,
-    is_whole,
+    gates_are_settled,
     member,
     owners,
     serves,
@@ -36,7 +36,7 @@ def test_a_killed_process_is_dead_at_once_when_the_connections_of_all_witnesses_
     b.kill()
     stage.pass_ms(10)
     assert state(a, "b") == state(c, "b") == "dead"
-    assert is_whole([a, c])
+    assert gates_are_settled([a, c])
 
 
 def test_one_refused_connection_is_enough_in_a_two_node_cluster() -> None:
@@ -45,7 +45,7 @@ def test_one_refused_connection_is_enough_in_a_two_node_cluster() -> None:
     b.kill()
     stage.pass_ms(1)
     assert state(a, "b") == "dead"
-    assert is_whole([a])
+    assert gates_are_settled([a])
 
 
 def test_a_refused_connection_is_announced_at_once_and_every_receiver_probes_the_suspect() -> None:
@@ -64,7 +64,7 @@ def test_a_witness_that_was_not_refused_prevents_the_fast_verdict() -> None:
     """c cannot reach the machine at all, so the timeout decides."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
-    stage.cuts.add(frozenset(("b", "c")))
+    stage.partitions.add(frozenset(("b", "c")))
     b.kill()
     last_ms = member(a, "b").last_heard_ms
     stage.pass_ms(10)
@@ -174,7 +174,7 @@ def test_an_address_that_another_node_has_taken_over_is_no_evidence_of_death() -
     n.address = b.address
     n.start(knows=["a", "c"])
     last_ms = min(member(box, "b").last_heard_ms for box in (a, c))
-    stage.knocks += [(a, b.address), (c, b.address)]
+    stage.connection_attempts += [(a, b.address), (c, b.address)]
     stage.pass_ms(last_ms + 1_990 - stage.mono_ms)
     assert "dead" not in (state(a, "b"), state(c, "b"))
     n.kill()
@@ -185,7 +185,7 @@ def test_an_address_that_another_node_has_taken_over_is_no_evidence_of_death() -
 def test_a_dead_member_that_returns_with_a_hello_is_logged_as_alive() -> None:
     stage = Stage()
     a, b, _ = stage.found("a", "b", "c")
-    stage.cut("b")
+    stage.partition("b")
     wait_until(stage, lambda: state(a, "b") == "dead")
     a.notices.clear()
     stage.holds = (Heartbeat,)
@@ -216,20 +216,20 @@ def test_late_messages_do_not_revive_an_incarnation_that_has_left() -> None:
         a.receive(sender, message)
         stage.pass_ms(10)
         assert state(a, "b") == "left", message
-    assert is_whole([a, c])
+    assert gates_are_settled([a, c])
 
 
 def test_a_node_that_missed_a_goodbye_gets_confirmation_from_those_that_received_it() -> None:
     """Only c suspects b, because the other nodes know that b has left."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
-    stage.cuts = {frozenset("bc")}
+    stage.partitions = {frozenset("bc")}
     b.submit(Leave(), 10_000)
     wait_until(stage, lambda: isinstance(b.end, Stop))
     stage.heal()
     assert state(a, "b") == "left" != state(c, "b")
     wait_until(stage, lambda: state(c, "b") == "dead", 3_000)
-    assert is_whole([a, c])
+    assert gates_are_settled([a, c])
     assert state(a, "b") == "left"
 
 
@@ -242,7 +242,7 @@ def test_a_node_that_has_left_returns_as_a_new_incarnation() -> None:
     stage.pass_ms(10_000)
     assert state(a, "b") == state(c, "b") == "alive"
     assert serves(b)
-    assert is_whole([a, b, c])
+    assert gates_are_settled([a, b, c])
 
 
 # --- names -----------------------------------------------------------------------------------
@@ -273,7 +273,7 @@ def test_a_name_is_free_at_once_when_its_holder_refuses_connections() -> None:
     """The holder is not dead yet, because c cannot reach its machine and does not confirm."""
     stage = Stage()
     a, b, _ = stage.found("a", "b", "c")
-    stage.cuts.add(frozenset(("b", "c")))
+    stage.partitions.add(frozenset(("b", "c")))
     b.kill()
     stage.pass_ms(10)
     assert state(a, "b") == "suspect"
@@ -288,10 +288,10 @@ def conflicting_nodes(
 ) -> tuple[Box, Box, list[Box]]:
     """An older and a newer node with the same name, and the other nodes, as a partition heals."""
     a, b, c = stage.found("a", "b", "c")
-    stage.cut("b")
+    stage.partition("b")
     stage.pass_ms(3_000)
     newer = same_named_node(stage, b)
-    stage.cut("b")
+    stage.partition("b")
     newer.start(knows=["a", "c"])
     stage.pass_ms(10_000)
     assert serves(b) == {1, 2, 3, 4}
@@ -306,7 +306,7 @@ def conflicting_nodes(
 def test_the_newer_of_two_nodes_with_one_name_gives_up_its_gates_and_warns() -> None:
     stage = Stage()
     _, newer, others = conflicting_nodes(stage)
-    wait_until(stage, lambda: newer.heard("namesake"))
+    wait_until(stage, lambda: newer.has_logged("namesake"))
     assert not serves(newer)
     assert warns(newer, WarningKind.NAME_CONFLICT, name="b")
     stage.pass_ms(4_000)
@@ -321,8 +321,8 @@ def test_a_node_rejected_by_its_own_lot_gives_up_its_gates_and_contacts_the_name
     """The other nodes have admitted the newer node, and discovery never connected the two."""
     stage = Stage()
     older, newer, others = conflicting_nodes(stage, discovered=False)
-    wait_until(stage, lambda: newer.heard("namesake"))
-    assert older.heard("namesake")
+    wait_until(stage, lambda: newer.has_logged("namesake"))
+    assert older.has_logged("namesake")
     assert warns(older, WarningKind.NAME_TAKEN)
     claimed = older.node.counters["gates_claimed"] + newer.node.counters["gates_claimed"]
     for _ in range(8):
@@ -331,24 +331,24 @@ def test_a_node_rejected_by_its_own_lot_gives_up_its_gates_and_contacts_the_name
         assert not serves(newer)
         assert all(warns(box, WarningKind.NAME_CONFLICT, name="b") for box in others)
     assert claimed == older.node.counters["gates_claimed"] + newer.node.counters["gates_claimed"]
-    assert is_whole(others)
+    assert gates_are_settled(others)
 
 
 def test_a_request_under_a_taken_name_is_rejected_even_without_a_hello() -> None:
     stage = Stage()
     older, _, _ = conflicting_nodes(stage, discovered=False, holds=(Hello,))
-    wait_until(stage, lambda: older.heard("namesake"))
+    wait_until(stage, lambda: older.has_logged("namesake"))
     assert not serves(older)
 
 
 def test_a_node_serves_gates_again_when_its_name_conflict_ends() -> None:
     stage = Stage()
     older, newer, (a, c) = conflicting_nodes(stage, discovered=False)
-    wait_until(stage, lambda: newer.heard("namesake"))
+    wait_until(stage, lambda: newer.has_logged("namesake"))
     newer.kill()
     stage.pass_ms(30_000)
     assert serves(older)
-    assert is_whole([older, a, c])
+    assert gates_are_settled([older, a, c])
     for box in (older, a, c):
         assert not warns(box, WarningKind.NAME_CONFLICT, name="b")
         assert not warns(box, WarningKind.NAME_TAKEN)
@@ -376,7 +376,7 @@ def test_a_member_that_died_three_times_in_a_minute_gets_no_moved_gates_for_half
     assert not serves(b)
     stage.pass_ms(3_000)
     assert serves(b)
-    assert is_whole([a, b, c])
+    assert gates_are_settled([a, b, c])
 
 
 def test_a_member_that_died_twice_gets_gates_as_soon_as_any_other() -> None:
@@ -385,7 +385,7 @@ def test_a_member_that_died_twice_gets_gates_as_soon_as_any_other() -> None:
     die(stage, b, times=2)
     stage.pass_ms(8_000)
     assert serves(b)
-    assert is_whole([a, b, c])
+    assert gates_are_settled([a, b, c])
 
 
 def test_a_clock_set_back_by_an_hour_changes_nothing_of_members_and_gates() -> None:
@@ -409,7 +409,7 @@ def test_a_node_started_with_its_clock_set_back_is_still_the_newer_incarnation()
     assert b.incarnation > first
     stage.pass_ms(10_000)
     assert member(a, "b").incarnation == member(c, "b").incarnation == b.incarnation
-    assert is_whole([a, b, c])
+    assert gates_are_settled([a, b, c])
     assert serves(b)
 
 
@@ -426,7 +426,7 @@ def test_a_member_with_another_protocol_version_times_out_and_discover_shows_why
     assert state(a, "b") == "suspect"
     stage.pass_ms(700)
     assert state(a, "b") == state(c, "b") == "dead"
-    assert is_whole([a, c])
+    assert gates_are_settled([a, c])
     a.observe(ConnectionFailed(b.address, LinkFailure.PROTOCOL_VERSION))
     seen = {row.name: row.state for row in a.ask(ReadCandidates(), CandidateList).items}
     assert seen["b"] == "protocol_version"
@@ -437,7 +437,7 @@ def test_events_behind_counts_the_events_that_a_member_has_not_stored() -> None:
     a, _ = stage.found("a", "b", gates=1)
     row = {row.name: row for row in a.ask(ReadMembers(), MemberList).items}
     assert (row["a"].events_behind, row["a"].synced_s) == (None, None)
-    stage.cut("b")
+    stage.partition("b")
     for number in range(3):
         a.track(f"KA{number}")
     row = {row.name: row for row in a.ask(ReadMembers(), MemberList).items}
@@ -460,7 +460,7 @@ def test_a_suspicion_of_a_replaced_node_does_not_count_against_its_successor() -
     wait_until(stage, lambda: state(a, "c") == "alive" == state(b, "c"))
     known = next(m for m in a.node.members if m.name == "c")
     assert known.incarnation == c.incarnation < max(known.replaced)
-    stage.cut("c")
+    stage.partition("c")
     stage.pass_ms(1_500)
     assert (state(a, "c"), state(b, "c")) == ("suspect", "suspect")
     stage.pass_ms(2_000)

@@ -19,7 +19,7 @@ ELSEWHERE = Address("10.9.9.9", PORT)
 def test_an_isolated_node_warns_until_a_member_returns() -> None:
     stage = Stage()
     a, b, _ = stage.found("a", "b", "c")
-    stage.cut("a")
+    stage.partition("a")
     stage.pass_ms(8_000)
     assert not warns(a, WarningKind.ISOLATED)
     stage.pass_ms(10_000)
@@ -29,7 +29,7 @@ def test_an_isolated_node_warns_until_a_member_returns() -> None:
     stage.heal()
     stage.pass_ms(7_000)
     assert not warns(a, WarningKind.ISOLATED)
-    assert a.heard("alone_ended")
+    assert a.has_logged("alone_ended")
 
 
 @pytest.mark.parametrize("is_restarted", [False, True])
@@ -39,7 +39,7 @@ def test_status_never_reports_isolation_together_with_a_live_member(
 ) -> None:
     stage = Stage()
     a, _ = stage.found("a", "b")
-    stage.cut("a")
+    stage.partition("a")
     if is_restarted:
         a.stop()
         a.start()
@@ -148,7 +148,7 @@ def test_a_network_that_drops_large_packets_causes_a_warning_while_the_snapshot_
     stage.pass_ms(14_000)
     assert b.node.counters["snapshots_dropped"] >= 1
     assert warns(b, WarningKind.SNAPSHOT_STALLED)
-    stage.letters.clear()
+    stage.packets.clear()
     stage.holds = ()
     stage.pass_ms(20_000)
     assert b.shown("CAR1")

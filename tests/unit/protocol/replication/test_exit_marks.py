@@ -47,7 +47,7 @@ def test_a_mark_that_every_disk_has_is_thinned_and_still_hides_earlier_entries(
 
 def test_a_mark_is_not_thinned_before_a_member_that_is_away_has_it(stage: Stage) -> None:
     a, b = stage.found("a", "b")
-    stage.cut("b")
+    stage.partition("b")
     a.exit("KA1", REQUEST)
     stage.pass_ms(30_000)
     assert not is_thin(a, "KA1")
@@ -60,7 +60,7 @@ def test_a_mark_is_not_thinned_before_a_member_that_is_away_has_it(stage: Stage)
 def test_a_stay_that_a_mark_hides_only_by_request_id_does_not_reappear(stage: Stage) -> None:
     """The request was retried on a node that had received neither the entry nor the exit."""
     a, b = stage.found("a", "b")
-    stage.cut("b")
+    stage.partition("b")
     a.track("KA1", REQUEST)
     a.ask(RecordExit("KA1", 1, OTHER), Exit)
     stage.pass_ms(5_000)
@@ -81,15 +81,15 @@ def test_a_mark_waits_for_the_entries_of_a_member_that_was_away(
     """The member has the mark on disk, but the events that it recorded meanwhile are in transit."""
     monkeypatch.setattr(exit_marks, "MARKS_MS", 10_000)
     a, b = stage.found("a", "b")
-    stage.cut("b")
+    stage.partition("b")
     entry = b.track("KA1")
     stage.pass_ms(1_000)
-    b.give(a, a.exit("KA1"))
+    b.receive_events(a, a.exit("KA1"))
     stage.pass_ms(20_000)
     stage.holds = (PullReply, Delta)
     stage.heal()
     stage.pass_ms(10_000)
-    a.give(b, entry)
+    a.receive_events(b, entry)
     assert not a.shown("KA1")
     stage.release()
     stage.pass_ms(20_000)
@@ -144,7 +144,7 @@ def test_new_disks_whose_clocks_are_years_ahead_keep_the_marks_that_they_take_ov
     a.exit("KA1", REQUEST)
     a.start()  # From here on the exit keeps its time, whatever other clocks show.
     new = [stage.box("b", 2), stage.box("c", 3)]
-    stage.cut("a")
+    stage.partition("a")
     for box in new * (1 + restarts):
         box.skew_ms = 3_650 * DAY_MS
         box.start(knows=sorted({"a", "b", "c"} - {box.name}))

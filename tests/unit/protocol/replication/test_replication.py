@@ -15,7 +15,7 @@ from parkingd.protocol.wire.messages import (
     SnapshotRequest,
     Want,
 )
-from tests.unit.scripted import Box, Letter, Stage
+from tests.unit.scripted import Box, Packet, Stage
 
 
 def three_in_sync() -> tuple[Stage, Box, Box, Box]:
@@ -23,13 +23,13 @@ def three_in_sync() -> tuple[Stage, Box, Box, Box]:
     so no node mints an event about that between its cars."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c", spaces=100_000)
-    stage.flows = False
+    stage.auto_deliver = False
     return stage, a, b, c
 
 
-def only(letters: list[Letter]) -> Letter:
-    assert len(letters) == 1, letters
-    return letters[0]
+def only(packets: list[Packet]) -> Packet:
+    assert len(packets) == 1, packets
+    return packets[0]
 
 
 def import_many(box: Box, first: int, count: int) -> None:
@@ -47,8 +47,8 @@ def import_many(box: Box, first: int, count: int) -> None:
 def test_own_events_are_pushed_in_order_as_soon_as_they_are_durable() -> None:
     stage, a, b, _ = three_in_sync()
     first, second = a.track("KA1"), a.track("KA2")
-    pushed = [letter for letter in stage.waiting(Delta, b) if letter.sender.link is None]
-    runs = [run for letter in pushed for run in letter.message.runs]  # type: ignore[union-attr]
+    pushed = [packet for packet in stage.waiting(Delta, b) if packet.sender.link is None]
+    runs = [run for packet in pushed for run in packet.message.runs]  # type: ignore[union-attr]
     assert [(run.origin, run.first) for run in runs] == [first, second]
 
 
@@ -59,9 +59,9 @@ def test_effects_of_remote_entries_are_deferred_unless_a_client_waits_or_more_wo
 
     def can_defer_effects() -> bool:
         """Whether b can defer its effects after it has received everything that a has sent."""
-        for letter in stage.waiting(Delta, b):
-            stage.letters.remove(letter)
-            b.node.receive(letter.sender, letter.message, b.now)
+        for packet in stage.waiting(Delta, b):
+            stage.packets.remove(packet)
+            b.node.receive(packet.sender, packet.message, b.now)
         can_defer = b.node.can_defer_effects
         b.take()
         return can_defer
@@ -71,12 +71,12 @@ def test_effects_of_remote_entries_are_deferred_unless_a_client_waits_or_more_wo
     a.ask(SetSpaces(90_000, None), Change)
     assert not can_defer_effects()
     a.track("KA2")
-    stage.letters.clear()
+    stage.packets.clear()
     a.track("KA3")
     assert not can_defer_effects(), "b has to request KA2"
-    stage.flows = True
+    stage.auto_deliver = True
     stage.pass_ms(3_000)
-    stage.flows = False
+    stage.auto_deliver = False
     b.submit(WaitFor((Condition("inside", 9, True),)), 20_000)
     a.track("KA4")
     assert not can_defer_effects()
@@ -85,10 +85,10 @@ def test_effects_of_remote_entries_are_deferred_unless_a_client_waits_or_more_wo
 def test_a_duplicate_delta_changes_nothing() -> None:
     stage, a, b, _ = three_in_sync()
     entry = a.track("KA1")
-    letter = only(stage.waiting(Delta, b))
-    stage.deliver(letter, keep=True)
+    packet = only(stage.waiting(Delta, b))
+    stage.deliver(packet, keep=True)
     root, batches = b.node.state.root(), len(b.batches)
-    stage.deliver(letter, keep=True)
+    stage.deliver(packet, keep=True)
     assert b.shown("KA1") == {entry}
     assert b.node.state.root() == root
     assert len(b.batches) == batches
@@ -97,12 +97,12 @@ def test_a_duplicate_delta_changes_nothing() -> None:
 def test_a_delta_adds_only_the_dots_it_was_given() -> None:
     stage, a, b, _ = three_in_sync()
     first, second = a.track("KA1"), a.track("KA2")
-    b.give(a, second)
+    b.receive_events(a, second)
     context = b.node.state.context
     assert context.upto(a.replica) == first[DOT_SEQ] - 1
     assert context.intervals == {a.replica: [(second[DOT_SEQ], second[DOT_SEQ])]}
     assert b.shown("KA1") == set()
-    assert stage.letters
+    assert stage.packets
 
 
 def test_pushed_events_are_not_forwarded() -> None:
@@ -110,7 +110,7 @@ def test_pushed_events_are_not_forwarded() -> None:
     stage, a, b, _ = three_in_sync()
     a.track("KA1")
     stage.deliver(only(stage.waiting(Delta, b)))
-    assert [letter for letter in stage.waiting(Delta) if letter.source == "b"] == []
+    assert [packet for packet in stage.waiting(Delta) if packet.source == "b"] == []
 
 
 # --- gaps --------------------------------------------------------------------------------------
@@ -118,12 +118,12 @@ def test_pushed_events_are_not_forwarded() -> None:
 
 def lose_the_first_of_two(stage: Stage, a: Box, b: Box) -> tuple[Dot, Dot]:
     first, second = a.track("KA1"), a.track("KA2")
-    stage.letters.clear()
-    b.give(a, second)
+    stage.packets.clear()
+    b.receive_events(a, second)
     return first, second
 
 
-def wants(stage: Stage) -> list[Letter]:
+def wants(stage: Stage) -> list[Packet]:
     return stage.waiting(Want)
 
 
@@ -133,10 +133,10 @@ def test_a_gap_is_requested_from_its_origin_after_a_random_delay() -> None:
     stage.pass_ms(19)
     assert wants(stage) == []
     stage.pass_ms(32)
-    letter = only(wants(stage))
-    assert (letter.source, letter.target) == ("b", "a")
-    assert letter.message == Want(((*first, first[DOT_SEQ]),))
-    stage.deliver(letter)
+    packet = only(wants(stage))
+    assert (packet.source, packet.target) == ("b", "a")
+    assert packet.message == Want(((*first, first[DOT_SEQ]),))
+    stage.deliver(packet)
     stage.deliver(only([each for each in stage.waiting(Delta) if each.target == "b"]))
     assert b.shown("KA1") == {first}
     assert not b.node.state.context.has_intervals()
@@ -146,7 +146,7 @@ def test_a_gap_that_closes_by_itself_is_not_requested() -> None:
     stage, a, b, _ = three_in_sync()
     first, _ = lose_the_first_of_two(stage, a, b)
     stage.pass_ms(10)
-    b.give(a, first)
+    b.receive_events(a, first)
     stage.pass_ms(100)
     assert wants(stage) == []
 
@@ -154,28 +154,28 @@ def test_a_gap_that_closes_by_itself_is_not_requested() -> None:
 def test_the_head_in_a_heartbeat_reveals_a_lost_tail() -> None:
     stage, a, b, _ = three_in_sync()
     entry = a.track("KA1")
-    stage.letters.clear()
+    stage.packets.clear()
     stage.pass_ms(300)
     beat = next(each for each in stage.waiting(Heartbeat, b) if each.source == "a")
     stage.deliver(beat)
     stage.pass_ms(60)
-    letter = next(each for each in wants(stage) if each.source == "b")
-    assert letter.target == "a"
-    assert letter.message == Want(((*entry, entry[DOT_SEQ]),))
+    packet = next(each for each in wants(stage) if each.source == "b")
+    assert packet.target == "a"
+    assert packet.message == Want(((*entry, entry[DOT_SEQ]),))
 
 
 def test_a_gap_request_goes_to_any_member_after_two_failures_and_stops_after_four() -> None:
     stage = Stage()
     a, b, *_ = stage.found("a", "b", "c", "d", "e", "f", gates=1)
-    stage.flows = False
+    stage.auto_deliver = False
     lose_the_first_of_two(stage, a, b)
     asked = []
     for _ in range(19):  # Only heartbeats are delivered, so all nodes stay alive.
         stage.pass_ms(100)
-        asked += [letter.target for letter in wants(stage) if letter.source == "b"]
+        asked += [packet.target for packet in wants(stage) if packet.source == "b"]
         for beat in stage.waiting(Heartbeat):
             stage.deliver(beat)
-        stage.letters.clear()
+        stage.packets.clear()
     assert asked[:2] == ["a", "a"]
     assert len(asked) == 4
     assert set(asked[2:]) - {"a"}
@@ -185,50 +185,50 @@ def test_a_gap_request_goes_to_any_member_after_two_failures_and_stops_after_fou
 def test_a_gap_of_a_dead_origin_is_requested_from_another_member() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c", sync_ms=3_600_000)
-    stage.flows = False
+    stage.auto_deliver = False
     first, second = a.track("KA1"), a.track("KA2")
     a.stop()
-    c.give(a, first, second)
-    stage.letters.clear()
+    c.receive_events(a, first, second)
+    stage.packets.clear()
     stage.pass_ms(1_900)
-    for letter in stage.waiting(Heartbeat):
-        stage.deliver(letter)
+    for packet in stage.waiting(Heartbeat):
+        stage.deliver(packet)
     stage.pass_ms(200)
-    assert b.heard("member_dead")
-    stage.letters.clear()
-    b.give(c, second)
+    assert b.has_logged("member_dead")
+    stage.packets.clear()
+    b.receive_events(c, second)
     stage.pass_ms(60)
-    letter = only(wants(stage))
-    assert (letter.source, letter.target) == ("b", "c")
-    stage.flows = True
-    stage.flow()
+    packet = only(wants(stage))
+    assert (packet.source, packet.target) == ("b", "c")
+    stage.auto_deliver = True
+    stage.deliver_all()
     assert b.shown("KA1") == {first}
 
 
 # --- anti-entropy ------------------------------------------------------------------------------
 
 
-def first_pull(stage: Stage, source: Box, target: Box) -> Letter:
+def first_pull(stage: Stage, source: Box, target: Box) -> Packet:
     """The next exchange that ``source`` begins with ``target``."""
     for _ in range(200):
         stage.pass_ms(100)
-        for letter in list(stage.letters):
-            way = (letter.source, letter.target)
-            if isinstance(letter.message, Pull) and way == (source.name, target.name):
-                return letter
-            if isinstance(letter.message, Heartbeat):
-                stage.deliver(letter)
+        for packet in list(stage.packets):
+            way = (packet.source, packet.target)
+            if isinstance(packet.message, Pull) and way == (source.name, target.name):
+                return packet
+            if isinstance(packet.message, Heartbeat):
+                stage.deliver(packet)
             else:
-                stage.letters.remove(letter)
+                stage.packets.remove(packet)
     raise AssertionError("no pull")
 
 
 def test_one_round_trip_repairs_both_sides() -> None:
     stage, a, b, _ = three_in_sync()
     ours, theirs = a.track("KA1"), b.track("KB1")
-    stage.letters.clear()
+    stage.packets.clear()
     pull = first_pull(stage, a, b)
-    stage.letters.clear()
+    stage.packets.clear()
     b.receive(pull.sender, pull.message)
     reply = only(stage.waiting(PullReply, a))
     stage.deliver(reply)
@@ -243,7 +243,7 @@ def test_an_unsolicited_reply_is_counted_and_dropped() -> None:
     stage, a, b, _ = three_in_sync()
     entry = b.track("KB1")
     pull = first_pull(stage, a, b)
-    stage.letters.clear()
+    stage.packets.clear()
     b.receive(pull.sender, pull.message)
     reply = only(stage.waiting(PullReply, a))
     stage.deliver(reply, keep=True)
@@ -255,22 +255,22 @@ def test_an_unsolicited_reply_is_counted_and_dropped() -> None:
 def test_a_long_backlog_is_pulled_frame_by_frame_until_it_is_complete() -> None:
     stage, a, b, _ = three_in_sync()
     import_many(a, 1, 3_000)
-    stage.letters.clear()
+    stage.packets.clear()
     pull = first_pull(stage, b, a)
-    stage.letters.clear()
+    stage.packets.clear()
     a.receive(pull.sender, pull.message)
-    letter = only(stage.waiting(PullReply, b))
-    reply = letter.message
+    packet = only(stage.waiting(PullReply, b))
+    reply = packet.message
     assert isinstance(reply, PullReply)
     assert reply.more
     assert not reply.behind
-    assert len(letter.frame) <= FRAME_BYTES_MAX
-    stage.deliver(letter)
+    assert len(packet.frame) <= FRAME_BYTES_MAX
+    stage.deliver(packet)
     had = b.node.state.stays.visible_count
     assert 0 < had < 3_000
     assert b.node.state.context.upto(a.replica) < a.node.own_seq, "only received dots were added"
-    stage.flows = True
-    stage.flow()
+    stage.auto_deliver = True
+    stage.deliver_all()
     stage.pass_ms(5)
     for _ in range(20):
         stage.pass_ms(1)
@@ -281,16 +281,16 @@ def test_a_long_backlog_is_pulled_frame_by_frame_until_it_is_complete() -> None:
 def test_a_backlog_is_sent_back_in_a_few_frames_and_the_rest_is_pulled() -> None:
     stage, a, b, _ = three_in_sync()
     import_many(a, 1, 8_000)
-    stage.letters.clear()
+    stage.packets.clear()
     pull = first_pull(stage, a, b)
-    stage.letters.clear()
+    stage.packets.clear()
     b.receive(pull.sender, pull.message)
     stage.deliver(only(stage.waiting(PullReply, a)))
     back = [each for each in stage.waiting(Delta, b) if each.sender.link is not None]
     assert len(back) == 4
     assert all(len(each.frame) <= FRAME_BYTES_MAX for each in back)
-    stage.flows = True
-    stage.flow()
+    stage.auto_deliver = True
+    stage.deliver_all()
     stage.pass_ms(4_000)
     assert b.node.state.root() == a.node.state.root()
 
@@ -299,15 +299,15 @@ def test_when_a_member_falls_silent_a_node_pulls_from_two_others_at_once() -> No
     """The member's last events may have reached only one node."""
     stage = Stage()
     a, b, c, d = stage.found("a", "b", "c", "d", sync_ms=3_600_000)
-    stage.flows = False
+    stage.auto_deliver = False
     last = a.track("KA1")
-    stage.letters.clear()
-    b.give(a, last)
+    stage.packets.clear()
+    b.receive_events(a, last)
     a.stop()
-    stage.flows = True
+    stage.auto_deliver = True
     stage.pass_ms(2_600)
     for box in (b, c, d):
-        assert box.heard("member_dead")
+        assert box.has_logged("member_dead")
         assert box.shown("KA1") == {last}
 
 
@@ -373,12 +373,12 @@ def test_a_node_accepts_no_more_holes_than_a_message_can_list() -> None:
     stage, a, b, _ = three_in_sync()
     holes = INTERVALS_MAX + 76
     import_many(a, 1, 2 * holes)
-    stage.letters.clear()
+    stage.packets.clear()
     first = a.node.own_seq - 2 * holes + 1
-    b.give(a, *((a.replica, seq) for seq in range(first + 1, first + 2 * holes, 2)))
+    b.receive_events(a, *((a.replica, seq) for seq in range(first + 1, first + 2 * holes, 2)))
     assert len(b.node.state.context.intervals[a.replica]) <= INTERVALS_MAX
     b.start(knows=["a", "c"])
-    stage.flows = True
+    stage.auto_deliver = True
     stage.pass_ms(6_000)
     assert b.node.state.root() == a.node.state.root()
 
@@ -390,15 +390,15 @@ def test_more_early_removals_than_a_message_can_name_survive_a_restart() -> None
     import_many(c, 1, count)
     first = c.node.own_seq - count + 1
     entries = [(c.replica, seq) for seq in range(first, first + count)]
-    a.give(c, *entries)
+    a.receive_events(c, *entries)
     exits = [a.exit(f"KA{number}") for number in range(1, count, 2)]
-    stage.letters.clear()
-    b.give(a, *exits)
+    stage.packets.clear()
+    b.receive_events(a, *exits)
     early = set(b.node.state.stays.early)
     assert early == set(entries[::2])
     b.start(knows=["a", "c"])
     assert set(b.node.state.stays.early) == early
-    stage.flows = True
+    stage.auto_deliver = True
     stage.pass_ms(8_000)
     assert not b.node.state.stays.early
     assert b.node.state.stays.visible_count == count // 2

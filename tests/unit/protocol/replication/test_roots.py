@@ -29,27 +29,27 @@ def test_equal_vectors_with_holes_above_them_are_not_compared() -> None:
     """Event 1 covers event 0 at a. b receives only 1, so b and c differ at equal vectors."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c", gap_wait_ms_min=3_600_000, gap_wait_ms_max=3_600_000)
-    stage.cut("a")
+    stage.partition("a")
     a.track("KA1")
     one = a.track("KA1", gate=2)
-    b.give(a, one)
+    b.receive_events(a, one)
     assert b.node.state.context.vector == c.node.state.context.vector
     assert b.node.state.context.has_intervals()
     a.stop()
     stage.heal()
-    stage.flows = False
+    stage.auto_deliver = False
     for _ in range(60):
         stage.pass_ms(100)
-        for letter in list(stage.letters):
-            if isinstance(letter.message, PullReply) or letter not in stage.letters:
+        for packet in list(stage.packets):
+            if isinstance(packet.message, PullReply) or packet not in stage.packets:
                 continue
-            stage.deliver(letter)
-        for letter in stage.waiting(PullReply):
-            reply = letter.message
+            stage.deliver(packet)
+        for packet in stage.waiting(PullReply):
+            reply = packet.message
             assert isinstance(reply, PullReply)
-            if letter.source == "b" and b.node.state.context.has_intervals():
+            if packet.source == "b" and b.node.state.context.has_intervals():
                 assert reply.root is None
-            stage.deliver(letter)
+            stage.deliver(packet)
     assert b.shown("KA1") == c.shown("KA1") == {one}
     for box in (b, c):
         assert box.node.counters["divergences"] == 0
@@ -66,7 +66,7 @@ def test_a_digest_groups_the_nodes_by_their_root_and_names_the_silent_ones() -> 
     assert [group.nodes for group in digest.items] == [("a", "b", "c")]
     assert digest.unreachable == ()
     damage(b, "lost stay")
-    stage.cut("c")
+    stage.partition("c")
     handle = a.submit(ReadDigest())
     stage.pass_ms(1_100)
     digest = a.answer(handle)
@@ -139,7 +139,7 @@ def damaged_one_of_three(how: str) -> tuple[Stage, Box, Box, Box]:
 def test_a_corrupt_replica_raises_a_warning_and_is_repaired_from_the_majority(how: str) -> None:
     stage, a, b, c = damaged_one_of_three(how)
     stage.pass_ms(15_000)
-    assert any(box.heard("replicas_differ") for box in (a, b, c))
+    assert any(box.has_logged("replicas_differ") for box in (a, b, c))
     assert b.node.state.root() == a.node.state.root() == c.node.state.root()
     assert [
         sorted(stay[PLATE] for stay in box.node.state.stays.all_visible()) for box in (a, b, c)
@@ -231,17 +231,17 @@ def test_a_node_that_holds_more_events_has_no_vote() -> None:
         stage.pass_ms(100)
     requester = stage.boxes[stage.waiting(RootQuery)[0].source]
     other = next(box for box in (a, b, c) if box is not requester)
-    stage.flows = False
-    for letter in stage.waiting(RootQuery):
-        stage.letters.remove(letter)
-        target = stage.boxes[letter.target]
-        target.submit(Track(f"KN{letter.target.upper()}", 1, None))
-        target.receive(letter.sender, letter.message)
-    for letter in stage.waiting(RootAnswer):
-        stage.deliver(letter)
+    stage.auto_deliver = False
+    for packet in stage.waiting(RootQuery):
+        stage.packets.remove(packet)
+        target = stage.boxes[packet.target]
+        target.submit(Track(f"KN{packet.target.upper()}", 1, None))
+        target.receive(packet.sender, packet.message)
+    for packet in stage.waiting(RootAnswer):
+        stage.deliver(packet)
     requester.tick()
     assert not requester.has_sent(SnapshotRequest)
-    stage.flows = True
+    stage.auto_deliver = True
     stage.release()
     stage.pass_ms(20_000)
     assert b.node.state.root() == a.node.state.root() == c.node.state.root()

@@ -90,7 +90,7 @@ def test_requests_retried_during_a_slow_commit_get_one_reply_to_the_last_of_them
 def test_a_lost_header_causes_a_new_request(rest: str) -> None:
     """Chunks cannot be used without their header."""
     stage, a, c = a_joiner()
-    stage.letters.remove(header(stage))
+    stage.packets.remove(header(stage))
     assert c.node._snapshots.is_receiving
     for _ in range(HEADER_MS // 200 - 1):
         stage.pass_ms(200)

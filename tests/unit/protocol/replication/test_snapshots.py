@@ -22,7 +22,7 @@ from parkingd.protocol.wire.messages import (
     SnapshotRequest,
     SnapshotTrailer,
 )
-from tests.unit.scripted import Box, Letter, Stage
+from tests.unit.scripted import Box, Packet, Stage
 
 PARTS = (SnapshotHeader, SnapshotChunk, SnapshotTrailer)
 CARS = 2 * CHUNK_RECORDS_MAX + 10
@@ -79,15 +79,15 @@ def lagging_member() -> tuple[Stage, Box, Box, Dot]:
 def deliver(stage: Stage, *kinds: type[Message], count: int = 100) -> int:
     """Deliver up to ``count`` held letters of these kinds, in order."""
     delivered = 0
-    while delivered < count and (letters := stage.waiting(*kinds[:1]) if kinds else []):
-        stage.deliver(letters[0])
+    while delivered < count and (packets := stage.waiting(*kinds[:1]) if kinds else []):
+        stage.deliver(packets[0])
         delivered += 1
     return delivered
 
 
-def header(stage: Stage) -> Letter:
-    (letter,) = stage.waiting(SnapshotHeader)
-    return letter
+def header(stage: Stage) -> Packet:
+    (packet,) = stage.waiting(SnapshotHeader)
+    return packet
 
 
 # --- streamed ----------------------------------------------------------------------------------
@@ -163,12 +163,12 @@ def test_events_inside_the_frozen_context_that_arrive_during_a_streamed_join_are
     stage.pass_ms(500)
     stage.deliver(header(stage))
     deliver(stage, SnapshotChunk)
-    c.give(b, zero)
+    c.receive_events(b, zero)
     stage.release()
     stage.pass_ms(3_000)
     assert c.node.counters["snapshots_joined"] == 1
     assert c.shown("KA1") == {one}
-    c.give(b, zero)
+    c.receive_events(b, zero)
     assert c.shown("KA1") == {one}
 
 
@@ -209,7 +209,7 @@ def test_a_member_that_lacks_an_event_takes_no_snapshot_of_a_node_that_has_just_
     stage = Stage()
     a, b = stage.found("a", "b", sync_ms=3_600_000)
     stage.pass_ms(8_000)
-    stage.cuts.add(frozenset(("a", "b")))
+    stage.partitions.add(frozenset(("a", "b")))
     late = a.track("KB1")
     c = stage.box("c", 3).start(knows=["a", "b"])
     stage.pass_ms(500)
@@ -242,8 +242,8 @@ def test_an_aborted_streamed_join_leaves_nothing_in_memory_and_on_disk(how: str)
     if how == "abort":
         c.receive(link, SnapshotAbort(nonce, "enough"))
     elif how == "silence":
-        stage.letters.clear()
-        stage.cut("a", "b")
+        stage.packets.clear()
+        stage.partition("a", "b")
         stage.pass_ms(2_500)
     elif how == "missing chunk":
         second = stage.waiting(SnapshotChunk)[1].message
@@ -257,14 +257,14 @@ def test_an_aborted_streamed_join_leaves_nothing_in_memory_and_on_disk(how: str)
         c.tick()
     if how == "crash":
         c.stop()
-        stage.letters.clear()
+        stage.packets.clear()
         stored = c.disk.load(0)
         assert stored.records == ()
         assert stored.requests == ()
     else:
         assert_empty(c)
         assert c.node.counters["snapshots_dropped"] == 1
-    stage.letters.clear()
+    stage.packets.clear()
     stage.heal()
     stage.release()
     c.start(knows=["a", "b"])
@@ -312,8 +312,8 @@ def test_a_staged_join_is_all_or_nothing(how: str) -> None:
     stage.deliver(header(stage))
     while stage.waiting(SnapshotChunk):
         deliver(stage, SnapshotChunk)
-    (letter,) = stage.waiting(SnapshotTrailer)
-    trailer = letter.message
+    (packet,) = stage.waiting(SnapshotTrailer)
+    trailer = packet.message
     assert isinstance(trailer, SnapshotTrailer)
     link = a.sender(a.address)
     if how == "abort":
@@ -321,16 +321,16 @@ def test_a_staged_join_is_all_or_nothing(how: str) -> None:
     elif how == "wrong count":
         c.receive(link, replace(trailer, chunks=trailer.chunks + 1))
     else:
-        stage.deliver(letter)
+        stage.deliver(packet)
         for _ in range(5):
             c.tick()
         assert c.node.state.stays.stay_count > 1_000
         c.stop()
-        stage.letters.clear()
+        stage.packets.clear()
         c.start()
     assert c.shown("KB1") == {gone}
     assert (c.node.state.root(), c.node.state.context.parts()) == before
-    stage.letters.clear()
+    stage.packets.clear()
     stage.release()
     c.start(knows=["a", "b"])
     stage.pass_ms(8_000)
@@ -354,7 +354,7 @@ def test_events_that_arrive_while_a_snapshot_is_staged_are_applied_as_usual() ->
     stage, a, c, _ = lagging_member()
     stage.deliver(header(stage))
     late = a.track("KD1")
-    stage.flow()
+    stage.deliver_all()
     assert c.shown("KD1") == {late}
     stage.release()
     stage.pass_ms(3_000)
@@ -374,7 +374,7 @@ def test_events_inside_the_frozen_context_that_arrive_between_two_slices_are_ign
     deliver(stage, SnapshotTrailer)
     while not c.shown("KB2"):
         c.tick()
-    c.give(a, zero)
+    c.receive_events(a, zero)
     stage.release()
     stage.pass_ms(3_000)
     assert c.node.counters["snapshots_joined"] == 1

@@ -115,12 +115,12 @@ def test_an_erased_stay_that_arrives_before_its_register_is_not_reported_as_corr
     sent."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c", gates=1)
-    stage.cut("a")
-    stage.cut("c")
+    stage.partition("a")
+    stage.partition("c")
     dot = a.track("KA314", CAME)
     stage.pass_ms(1_000)
     forget(c)
-    c.give(a, dot)
+    c.receive_events(a, dot)
     delta = Delta(tuple(c.node._shared.replica.runs_of(*dot, dot[DOT_SEQ])))
     b.receive(c.sender(None), delta)
     c.stop()
@@ -160,7 +160,7 @@ def test_a_late_entry_is_still_ordered_against_an_erased_exit(exit_first: bool) 
     stage = Stage()
     a, b = stage.found("a", "b")
     stage.pass_ms(2_000)
-    stage.cut("b")
+    stage.partition("b")
     if exit_first:
         a.exit("KA314", LEFT)
         stage.pass_ms(1_000)
@@ -196,7 +196,7 @@ def test_a_new_stay_after_an_erasure_shows_its_plate() -> None:
     assert len(roots(a, b)) == 1
     assert b.ask(ForgetPlate("KA314"), Failure).code == ErrorCode.STILL_INSIDE
     stage.pass_ms(10_000)
-    stage.cut("b")
+    stage.partition("b")
     a.ask(Remove("KA314", None, None), Change)
     a.track("KA314")
     stage.pass_ms(11_000)
@@ -283,10 +283,10 @@ def test_journal_lines_are_kept_but_lose_the_plate() -> None:
     forget(a)
     forget(a, "KA315")
     erased = [each for batch in a.batches for each in batch.journal_erased]
-    lines = a.told
+    lines = a.journal
     for each in erased:
         lines = [each.without(line) for line in lines]
-    assert [line.type for line in lines] == [line.type for line in a.told]
+    assert [line.type for line in lines] == [line.type for line in a.journal]
     assert not any("KA31" in repr(line) for line in lines)
 
 

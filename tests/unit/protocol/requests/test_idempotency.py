@@ -158,12 +158,12 @@ def test_a_request_id_expires_after_a_day(monkeypatch: pytest.MonkeyPatch) -> No
     a.exit("KA1")
     stage.pass_ms(5_000)
     assert REQUEST in b.node.state.stays.requests
-    stage.flows = False  # A day of heartbeats need not be delivered.
+    stage.auto_deliver = False  # A day of heartbeats need not be delivered.
     for box in (a, b):
         box.stop()
     stage.mono_ms += REQUEST_MEMORY_MS
-    stage.flows = True
-    stage.letters.clear()
+    stage.auto_deliver = True
+    stage.packets.clear()
     for box, other in ((a, "b"), (b, "a")):
         box.start(knows=[other])
     stage.pass_ms(5_000)
@@ -178,7 +178,7 @@ def test_a_request_id_expires_after_a_day(monkeypatch: pytest.MonkeyPatch) -> No
 
 def test_an_entry_recorded_on_both_sides_of_a_partition_is_one_car() -> None:
     stage, a, b = pair()
-    stage.cut("a")
+    stage.partition("a")
     one, two = a.track("KA1", REQUEST), b.track("KA1", REQUEST)
     stage.heal()
     stage.pass_ms(8_000)
@@ -192,7 +192,7 @@ def test_an_entry_recorded_on_both_sides_of_a_partition_is_one_car() -> None:
 
 def test_an_exit_of_a_car_recorded_twice_closes_both_records() -> None:
     stage, a, b = pair()
-    stage.cut("a")
+    stage.partition("a")
     a.track("KA1", REQUEST)
     a.exit("KA1")
     stage.pass_ms(5_000)
@@ -205,7 +205,7 @@ def test_an_exit_of_a_car_recorded_twice_closes_both_records() -> None:
 def test_a_correction_made_on_both_sides_of_a_partition_is_one_car() -> None:
     stage, a, b = pair()
     a.track("KA1")
-    stage.cut("a")
+    stage.partition("a")
     a.ask(Correct("KA1", "KB1", REQUEST), Change)
     b.ask(Correct("KA1", "KC1", OTHER), Change)
     stage.heal()

@@ -175,7 +175,7 @@ def test_of_two_concurrent_changes_the_last_writer_wins() -> None:
     a, b = stage.found("a", "b")
     put(a, "KA314", "season")
     stage.pass_ms(1_000)
-    stage.cut("b")
+    stage.partition("b")
     put(a, "KA314", "staff")
     stage.pass_ms(1_000)
     put(b, "KA314", denied=True)
@@ -251,7 +251,7 @@ def test_erasing_a_plate_also_removes_it_from_the_list_of_absent_members() -> No
 def test_a_list_entry_from_a_partitioned_node_is_erased_when_it_arrives() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
-    stage.cut("b")
+    stage.partition("b")
     put(b, "KA314", "season")
     stage.pass_ms(5_000)
     a.exit("KA314")

@@ -32,7 +32,7 @@ from parkingd.protocol.api.outcomes import (
 )
 from tests.rows import LOG_DETAIL
 from tests.unit.scripted import Box, Stage
-from tests.unit.watching import REQUEST, enter, is_whole, rows, serves, warns
+from tests.unit.watching import REQUEST, enter, gates_are_settled, rows, serves, warns
 
 
 def setting(box: Box, key: str) -> SettingRow:
@@ -199,7 +199,7 @@ def test_all_nodes_show_the_same_fullness_after_a_partition_heals() -> None:
     stage = Stage()
     a, b = stage.found("a", "b", spaces=100)
     fill(a, 86)
-    stage.cut("a")
+    stage.partition("a")
     for number in range(3):
         a.track(f"A{number}")
         b.track(f"B{number}")
@@ -255,7 +255,7 @@ def test_a_closed_gate_denies_on_every_node_and_does_not_affect_other_gates() ->
     assert b.ask(Track("KA2", gate, None), Entry).warnings == ()
     b.ask(SetMode(gate, "auto", None), Change)
     assert enter(a, "KA3", gate).decision == "admitted"
-    assert is_whole(list(boxes))
+    assert gates_are_settled(list(boxes))
 
 
 def test_an_open_gate_admits_into_a_full_lot_but_no_car_that_is_inside() -> None:
@@ -278,7 +278,7 @@ def test_an_open_gate_waits_for_no_other_owner() -> None:
     a, b = stage.found("a", "b", spaces=2)
     gate = min(serves(a))
     a.ask(SetMode(gate, "open", None), Change)
-    stage.deaf.update({("a", "b"), ("b", "a")})
+    stage.one_way_partitions.update({("a", "b"), ("b", "a")})
     b.pause()
     handles = [a.submit(AskToEnter(f"KA{n}", gate, bytes([n] * 16))) for n in range(5)]
     assert [a.answer(handle) is not None for handle in handles] == [True] * 5
@@ -324,4 +324,4 @@ def test_the_name_of_a_gate_is_replicated_and_unique() -> None:
     assert (row.key, row.value, row.by, row.reason) == ("gate-name-2", "Nord 1", "a", "new signs")
     b.ask(NameGate(2, "", None), Change)
     assert lot(a).gate_names == ()
-    assert is_whole([a, b])
+    assert gates_are_settled([a, b])

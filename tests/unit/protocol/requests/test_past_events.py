@@ -70,7 +70,7 @@ def test_a_long_retried_entry_is_not_hidden_by_an_exit_with_a_future_timestamp(
     stage: Stage, pair: tuple[Box, Box]
 ) -> None:
     a, b = pair
-    stage.cut("b")
+    stage.partition("b")
     stage.pass_ms(5_000)
     b.skew_ms = 3_600_000
     b.start()
@@ -140,7 +140,7 @@ def test_an_import_at_a_node_that_lacks_the_exit_does_not_bring_the_car_back(
     a, b = pair
     since_ms = a.now.wall_ms
     a.track("KA1")
-    stage.cut("b")
+    stage.partition("b")
     stage.pass_ms(10_000)
     a.exit("KA1")
     stage.pass_ms(10_000)

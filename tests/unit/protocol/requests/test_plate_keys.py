@@ -94,12 +94,12 @@ def test_one_exit_closes_the_stays_that_two_versions_recorded_for_a_car(
     stage = Stage()
     a, b = stage.found("a", "b")
     stage.pass_ms(5_000)
-    stage.flows = False
+    stage.auto_deliver = False
     a.ask(Track(LATIN, 1, None), Entry)
     with monkeypatch.context() as old:
         old.setattr("parkingd.protocol.car_events.plate_keys.LEVEL_OF_KEYS", 99)
         b.ask(Track(CYRILLIC, 2, None), Entry)
-    stage.flows = True
+    stage.auto_deliver = True
     stage.pass_ms(5_000)
     assert len(inside(a)) == 2
     a.ask(RecordExit(CYRILLIC, 1, None), Exit)

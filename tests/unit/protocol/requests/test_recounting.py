@@ -123,10 +123,10 @@ def test_two_concurrent_exits_attributed_to_one_unread_car_both_count(
     stage: Stage, pair: tuple[Box, Box]
 ) -> None:
     come(stage, pair[0], UNREAD, "KAPI314", "OLXY77")
-    stage.flows = False
+    stage.auto_deliver = False
     for box in pair:
         box.exit(UNREAD, box.name.encode() * 16)
-    stage.flows = True
+    stage.auto_deliver = True
     assert counts(stage, *pair) == (1, 2)
 
 
@@ -192,7 +192,7 @@ def test_an_exit_whose_entry_arrives_later_changes_nothing(
 ) -> None:
     a, b = pair
     come(stage, a, "KAPI315")
-    stage.cut("a")
+    stage.partition("a")
     a.track("KAPI314")
     stage.pass_ms(3_000)
     b.exit("KAPI314")

@@ -69,7 +69,7 @@ def leave_unmatched(box: Box, plate: str, request: bytes | None = REQUEST) -> Do
 def in_conflict() -> tuple[Stage, Box, Box, set[Dot]]:
     """KA1 enters on both sides of a partition, KA2 on one."""
     stage, a, b = pair()
-    stage.cut("a")
+    stage.partition("a")
     dots = {a.track("KA1", REQUEST), b.track("KA1", OTHER, gate=2)}
     b.track("KA2")
     stage.heal()
@@ -113,7 +113,7 @@ def test_a_stay_is_removed_with_those_of_the_same_request() -> None:
     """A request that two nodes recorded is one car. Removing only one stay would expose the
     other."""
     stage, a, b = pair()
-    stage.cut("a")
+    stage.partition("a")
     twins = {a.track("KA1", REQUEST), b.track("KA1", REQUEST)}
     stage.heal()
     stage.pass_ms(5_000)
@@ -126,7 +126,7 @@ def test_a_stay_is_removed_with_those_of_the_same_request() -> None:
 def test_conflicts_are_paginated_without_splitting_a_plate(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(repairs, "CONFLICTS_PAGE", 2)
     stage, a, b = pair()
-    stage.cut("a")
+    stage.partition("a")
     for gate, box in enumerate((a, b), start=1):
         for number in range(5):
             box.track(f"KA{number}", gate=gate)

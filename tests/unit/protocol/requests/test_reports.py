@@ -80,7 +80,7 @@ def test_spaces_are_one_register_for_all_and_the_last_writer_wins() -> None:
     assert change.what == "spaces: 100 -> 2"
     assert change.warnings == ("overbooked by 1",)
     assert b.ask(ReadLot(), Lot).spaces == 2
-    stage.cut("a")
+    stage.partition("a")
     a.ask(SetSpaces(50, None), Change)
     stage.pass_ms(1_000)
     b.ask(SetSpaces(60, None), Change)
@@ -92,7 +92,7 @@ def test_spaces_are_one_register_for_all_and_the_last_writer_wins() -> None:
 def test_a_conflict_is_listed_until_it_is_settled() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
-    stage.cut("a")
+    stage.partition("a")
     first, second = a.track("KA1", gate=1), b.track("KA1", gate=2)
     stage.heal()
     stage.pass_ms(8_000)

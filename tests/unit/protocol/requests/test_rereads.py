@@ -117,10 +117,10 @@ def test_two_nodes_that_read_one_car_at_the_same_moment_record_one(
     stage: Stage, pair: tuple[Box, Box]
 ) -> None:
     a, b = pair
-    stage.flows = False
+    stage.auto_deliver = False
     a.track("KA1", REQUEST)
     b.track("KA1", b"s" * 16)
-    stage.flows = True
+    stage.auto_deliver = True
     stage.pass_ms(100)
     for box in pair:
         assert len(box.shown("KA1")) == 1
@@ -130,7 +130,7 @@ def test_an_old_entry_that_arrives_right_after_a_reading_removes_no_stay(
     stage: Stage, pair: tuple[Box, Box]
 ) -> None:
     a, b = pair
-    stage.cut("b")
+    stage.partition("b")
     a.track("KA1")
     stage.pass_ms(60_000)
     b.track("KA1")
@@ -144,7 +144,7 @@ def test_a_car_that_left_elsewhere_and_came_back_during_a_partition_is_inside(
 ) -> None:
     a, b = pair
     first = a.ask(Track("KA1", 1, None), Entry)
-    stage.cut("b")
+    stage.partition("b")
     stage.pass_ms(2_000)
     a.exit("KA1")
     stage.pass_ms(2_000)
@@ -162,7 +162,7 @@ def test_a_car_that_came_back_elsewhere_and_left_during_a_partition_is_outside(
     a, b = pair
     a.track("KA1")
     a.ask(RecordExit("KA1", 2, None), Exit)
-    stage.cut("b")
+    stage.partition("b")
     stage.pass_ms(2_000)
     a.track("KA1")
     stage.pass_ms(2_000)
@@ -178,7 +178,7 @@ def test_a_car_that_is_read_again_during_a_partition_is_one_car(
 ) -> None:
     a, b = pair
     a.track("KA1", REQUEST)
-    stage.cut("b")
+    stage.partition("b")
     stage.pass_ms(3_000)
     for box in pair:
         assert box.ask(Track("KA1", 1, None), Entry).warnings == ("read_again",)
@@ -192,13 +192,13 @@ def test_a_retried_reading_is_not_restamped_on_a_node_that_got_its_correction_fi
     stage: Stage,
 ) -> None:
     a, b, _ = stage.found("a", "b", "c")
-    stage.cut("c")
+    stage.partition("c")
     stage.pass_ms(3_000)
     a.track("KA1")
     stage.pass_ms(1_000)
     stage.holds = (Delta,)
     assert a.ask(Track("KA1", 1, REQUEST), Entry).warnings == ("read_again",)
-    stage.letters[:] = [letter for letter in stage.letters if letter.kind is not Delta]
+    stage.packets[:] = [packet for packet in stage.packets if packet.kind is not Delta]
     stage.release()
     a.ask(Correct("KA1", "KA2", None), Change)
     assert b.shown("KA2")
@@ -344,7 +344,7 @@ def test_the_duplicate_window_shrinks_while_events_may_be_missing(
     a, b = pair
     a.track("KA1")
     a.exit("KA1")
-    stage.cut("b")
+    stage.partition("b")
     stage.pass_ms(3_000)
     a.track("KA1")
     stage.pass_ms(3_000)
