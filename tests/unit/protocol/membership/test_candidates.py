@@ -98,22 +98,20 @@ def test_an_address_is_gone_when_the_last_source_has_withdrawn_it() -> None:
     proposals = Proposals()
     static, srv = Candidate(AT, "static"), Candidate(AT, "srv", detail=SRV_DETAIL)
     for candidate in (static, srv):
-        assert proposals.heard(candidate) is candidate
-    assert proposals.all() == [static, srv]
-    assert proposals.heard(Candidate(AT, "srv", gone=True)) is static
+        assert proposals.update(candidate) is candidate
+    assert proposals.update(Candidate(AT, "srv", gone=True)) is static
     last = Candidate(AT, "static", gone=True)
-    assert proposals.heard(last) is last
-    assert proposals.all() == []
-    assert proposals.heard(last) is last
+    assert proposals.update(last) is last
+    assert proposals.update(last) is last
 
 
 @pytest.mark.parametrize("mismatch", [None, LinkFailure.OTHER_COOKIE])
 def test_a_new_report_from_a_source_replaces_its_earlier_one(mismatch: LinkFailure | None) -> None:
     proposals = Proposals()
-    proposals.heard(Candidate(AT, "mdns", "gary", LinkFailure.OTHER_CLUSTER))
+    proposals.update(Candidate(AT, "mdns", "gary", LinkFailure.OTHER_CLUSTER))
     again = Candidate(AT, "mdns", "gary", mismatch)
-    assert proposals.heard(again) is again
-    assert proposals.all() == [again]
+    assert proposals.update(again) is again
+    assert proposals.update(Candidate(AT, "srv", gone=True)) is again
 
 
 def test_an_address_with_a_new_holder_gets_a_hello_when_a_member_gossips_it() -> None:
