@@ -343,7 +343,7 @@ def test_a_node_leaves_when_an_operator_names_it(cluster: Cluster) -> None:
     diane = cluster.start("diane", "--api", "0.0.0.0:0", "--api-tokens", tokens(cluster))
     api = Api(diane)
     status, document = api.ask("POST", "/v1/invite", {"valid_s": 60})
-    assert (status, "needs HTTPS" in document["reason"]) == (403, True)
+    assert (status, "requires HTTPS" in document["reason"]) == (403, True)
     for body in ({}, {"node": "gary"}):
         status, document = api.ask("POST", "/v1/leave", body)
         assert (status, document["reason"]) == (400, "this is diane")

@@ -111,7 +111,7 @@ def test_a_node_that_never_reached_its_configured_peers_reports_not_ready_everyw
     gary.read("track", "ABC123", 1)
     ready = get(gary, "/readyz?verbose")
     assert ready.status == 503
-    assert "[-]met failed: no other node was ever met" in ready.text
+    assert "[-]met failed: no other node was ever reached" in ready.text
     assert value(gary, "parkingd_ready") == 0
     gary.until_status(lambda status: "no_peer_found" in status["warning_codes"], "a warning")
     assert until(lambda: "unmet" in get(gary, "/readyz").degraded, "it is a degradation")
