@@ -381,7 +381,7 @@ def add_set(parser: argparse.ArgumentParser) -> None:
     )
     parser.add_argument(
         "number",
-        metavar="N",
+        metavar="VALUE",
         type=_number_or_word,
         help="the new value. almost-full, full: the percentage of spaces taken. gate-name: the"
         f" gate number. {'. '.join(values)}",
@@ -395,15 +395,15 @@ def add_set(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--group",
         metavar="GROUP",
-        help="only for spaces: reserve N spaces for this group of known plates (see list), 0 for"
-        " none; default: set the spaces of the whole car park",
+        help="only for spaces: reserve the spaces for this group of known plates (see list), 0"
+        " for none; default: set the spaces of the whole car park",
     )
     parser.add_argument(
         "--clear",
         metavar="PERCENT",
         type=int,
-        help="the occupancy below which the lot leaves that state; default: as far below N as it is"
-        " now",
+        help="the occupancy below which the lot leaves that state; default: the same distance"
+        " below the threshold as now",
     )
     parser.add_argument(
         "--if-current",

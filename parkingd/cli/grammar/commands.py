@@ -153,7 +153,7 @@ COMMANDS: Final = {
         arguments.check_members,
     ),
     "status": CommandHelp(
-        "", "Show the health of node and cluster.", ("status", "status --json"), verb="status"
+        "", "Show this node's and the cluster's health.", ("status", "status --json"), verb="status"
     ),
     "digest": CommandHelp(
         "",
@@ -236,7 +236,7 @@ COMMANDS: Final = {
     ),
     "correct": CommandHelp(
         "OLD NEW|--exit",
-        "Correct a misread plate, or an entry that was an exit.",
+        "Correct a misread plate, or make an entry an exit.",
         ("correct ABC123 ABC128", "correct ABC123 --exit"),
         arguments.add_correct,
         arguments.check_correct,

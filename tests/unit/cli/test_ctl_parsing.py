@@ -103,7 +103,7 @@ def test_members_alone_lists_them() -> None:
         ("enter ABC 1 --gate 1", "gate only once"),
         ("gates 1", "'1'"),
         ("gates --request-id 00", "--request-id"),
-        ("set gates", "N"),
+        ("set gates", "VALUE"),
         ("set gates four", "gates must be a whole number"),
         ("lot extra", "'extra'"),
         ("lot --jsn", "--jsn"),
