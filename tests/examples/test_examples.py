@@ -221,10 +221,10 @@ class FakeNodes(LaneComputers):
         self.repeated = 0
 
     @property
-    def living(self) -> list[str]:
+    def running(self) -> list[str]:
         return list(self.answers)
 
-    def ask(
+    def call(
         self, name: str, verb: str, args: dict[str, Any], timeout_s: float = 0
     ) -> dict[str, Any]:
         match verb:
