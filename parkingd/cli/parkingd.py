@@ -175,9 +175,7 @@ def _api_warnings(config: Config) -> tuple[str, ...]:
 
 
 def _cookie_warnings(config: Config) -> tuple[str, ...]:
-    """Load the cookie as the daemon will, but do not create one. Raises ConfigError if the daemon
-    could not start with it.
-    """
+    """Load the cookie as the daemon will, without creating one. Raises ConfigError if unusable."""
     from parkingd.adapters.secrets.keys import (
         DEFAULT_FILE,
         NAME_A_COOKIE,

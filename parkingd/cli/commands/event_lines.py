@@ -79,9 +79,7 @@ def cells_of(event: Document, empty: str) -> list[str]:
 
 
 def chosen_types(given: Sequence[str] | None) -> tuple[str, ...]:
-    """The event types given with ``--type``, in order and without duplicates. Raises UsageError for
-    an unknown type.
-    """
+    """The ``--type`` values, in order and deduplicated. Raises UsageError for an unknown type."""
     words = (word.strip().lower() for text in given or () for word in text.split(","))
     chosen = tuple(dict.fromkeys(word for word in words if word))
     for word in chosen:

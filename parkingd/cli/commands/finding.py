@@ -60,9 +60,7 @@ def _letters(part: str) -> str:
 
 
 def list_older(session: Session) -> int:
-    """List the cars that entered before ``--older-than``, oldest first. Their exits may have been
-    missed.
-    """
+    """List the cars that entered before ``--older-than``, oldest first: possible missed exits."""
     before_ms = parse_time("--older-than", session.args.older_than, time.time_ns() // 1_000_000)
     before = rfc3339(before_ms)
     found = session.call("vehicles", {})

@@ -110,9 +110,7 @@ def _text(value: Any) -> str:
 
 @contextmanager
 def _signals_deferred() -> Iterator[None]:
-    """Defer terminating signals until the hook has started; otherwise it could outlive this
-    process.
-    """
+    """Defer terminating signals while the hook starts, so that it cannot outlive this process."""
     pending: list[int] = []
     before = {
         number: signal.signal(number, lambda received, _: pending.append(received))

@@ -50,9 +50,7 @@ class Period:
         self.stays_s += count.stays_s
 
     def row(self) -> dict[str, Any]:
-        """The period as an output row. Occupancy belongs to the whole lot, so a gate's row has no
-        peak.
-        """
+        """The period as an output row. A gate's row has no peak, which belongs to the whole lot."""
         mean_s = round(self.stays_s / self.stays) if self.stays else None
         shown: dict[str, Any] = {"begins": self.begins.isoformat(timespec="minutes")}
         if self.gate is not None:

@@ -28,9 +28,7 @@ HOOK_FIELDS: Final = (
     "reason",
     "request",
 )
-"""The event fields that `watch` passes to its hook as environment variables. A variable is empty if
-the event lacks the field.
-"""
+"""The event fields that a hook receives as environment variables; a missing field is empty."""
 
 EVENT_VARIABLE: Final = "PARKINGD_EVENT"
 

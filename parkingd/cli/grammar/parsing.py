@@ -96,9 +96,7 @@ def _no_command(flags: list[str]) -> UsageError:
 
 
 def _unknown_flag(words: Sequence[str]) -> UsageError | None:
-    """The error for the first word that looks like a flag but is not a global flag. ``-ojson`` is
-    accepted.
-    """
+    """The error for the first flag that is not a global flag. ``-ojson`` is accepted."""
     known = {*FLAGS_WITH_VALUE, *FLAGS_WITHOUT_VALUE}
     for word in words:
         flag = word.partition("=")[0]

@@ -111,9 +111,7 @@ _COMMAND: Final = re.compile(rf"\b{PROGRAM} ({'|'.join(COMMANDS)})\b")
 """Matches the start of a parkingd-ctl command that a message suggests."""
 
 _VERB: Final = re.compile(r"^[a-z_]+: ")
-"""The daemon prefixes a usage error with the verb of the request. Users know which command they
-typed, so the prefix is removed.
-"""
+"""Matches the verb before a daemon's usage error; users know their command, so it is removed."""
 
 OUTPUTS: Final = ("table", "json", "jsonl", "tsv")
 
