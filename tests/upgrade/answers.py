@@ -9,6 +9,9 @@ from typing import Any, Final, NamedTuple
 WORDS: Final = frozenset({"api", "kind", "code", "decision", "matched"})
 """Keys whose values programs compare."""
 
+CERTAIN_COUNTERS: Final = ("control_requests", "events_received", "gates_claimed")
+"""A counter appears when it has counted something. Whether the others have depends on timing."""
+
 Form = dict[str, set[str]]
 """Path of a key ([] for any list item) -> its value types or enumerated values, without null."""
 
@@ -62,7 +65,8 @@ def _walk(path: str, key: str, value: Any) -> Iterator[tuple[str, set[str]]]:
     if isinstance(value, Mapping):
         yield path, {"object"}
         for name, inner in value.items():
-            yield from _walk(f"{path}.{name}", name, inner)
+            if key != "counters" or name in CERTAIN_COUNTERS:
+                yield from _walk(f"{path}.{name}", name, inner)
     elif isinstance(value, list):
         yield path, {"list"}
         for inner in value:

@@ -31,7 +31,7 @@ REQUEST: Final = "3f0a9c5e7d214b86a1c2d3e4f5061728"
 
 ASKED: Final = (
     "wait --for ready --for members=2 --for synced --for gates=4",
-    "wait --for members=3 --timeout 0.1",
+    "wait --for members=3 --timeout 2",
     "top --once",
     "version",
     "status",
@@ -71,11 +71,10 @@ ASKED: Final = (
     "remove TRACK3",
     "remove TRACK3",
     "export",
-    "export --log",
     "export --format csv",
     "log --type admitted,denied",
     "log --plate ENTER1 --format csv",
-    "watch --from 1 --count 5",
+    "watch --from 1 --type entered,admitted,denied,exited --count 5",
     f"backup {FILES}/copy.db",
     "completion bash",
 )
@@ -111,7 +110,19 @@ ADDED_IN_020: Final = (
     f"join 127.0.0.1:{PORT}",
     "demo --day nowhere",
 )
-LAST: Final = ("members forget second", "members", "leave", "status")
+LAST: Final = (
+    "track LOGGED1 1",
+    "correct LOGGED1 LOGGED2",
+    "exit LOGGED2 1",
+    "enter LOGGED3 2",
+    "remove LOGGED3",
+    "export --log",
+    "members forget second",
+    "members",
+    "leave",
+    "status",
+)
+"""These run after the second node was killed, so the log keeps their events."""
 ASKED_OF: Final = {"0.1.0": (*ASKED, *LAST), "0.2.0": (*ASKED, *ADDED_IN_020, *LAST)}
 COMMAND_TABLES: Final = {
     "0.1.0": "parkingd.cli.ctl_options",
@@ -161,7 +172,7 @@ def answers(version: str, python: str, command: Sequence[str], root: Path) -> di
         first, second = two_with_a_conflict(cluster, command)
         port = str(second.port)
         for number, words in enumerate(ASKED_OF[version]):
-            if words == "members forget second":
+            if words == LAST[0]:
                 second.end()
                 until(lambda: "dead" in states(first), "the death of second is seen")
             typed = words.replace(f":{PORT}", f":{port}").replace(FILES, str(root)).split()
@@ -170,7 +181,12 @@ def answers(version: str, python: str, command: Sequence[str], root: Path) -> di
                 continue
             if words in TABLES:
                 said[f"{number}. {words} -o tsv"] = ctl.ask(first, *typed, "-o", "tsv")
-            said[f"{number}. {words}"] = ctl.ask(first, *typed, "--json")
+            response = ctl.ask(first, *typed, "--json")
+            if words == "export --log":  # Earlier events may have been trimmed, or not yet.
+                lines = [line for line in response.out.splitlines() if "LOGGED" in line]
+                assert lines, response
+                response = response._replace(out="\n".join(lines))
+            said[f"{number}. {words}"] = response
     return said
 
 
