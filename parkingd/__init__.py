@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 else:
 
     def __getattr__(name: str) -> object:
-        """Load the Python interface when somebody uses it: it takes longer than the commands."""
+        """Load the Python interface on first use, because importing it is slow."""
         if name not in __all__:
             raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
         from parkingd import client

@@ -244,5 +244,5 @@ def storage_failure(*, recorded: bool) -> Failure:
         reason += ": this will be recorded if it recovers"
     else:
         reason += ": nothing was recorded"
-    hint = "retry with the same --request-id, here or on another node"
+    hint = "repeat it with the same --request-id, here or on another node"
     return Failure(ErrorCode.STORAGE_FAILED, reason, hint)

@@ -108,7 +108,7 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
                 if body.flags & FLAG_REDATED:
                     parts.restamping.corrected.on_entered(event)
             elif isinstance(body, Correction):
-                parts.shared.clock_offsets.take_over((event.origin, event.seq), body.covers)
+                parts.shared.clock_offsets.note_inherited((event.origin, event.seq), body.covers)
             elif isinstance(body, Claim):
                 parts.gates.on_claim(body)
                 parts.entering.should_retry = True
@@ -178,7 +178,7 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
         else:
             parts.shared.journal.joined(member, now)
             parts.claims.on_snapshot_joined()
-            parts.restamping.corrected.look_at_all()
+            parts.restamping.corrected.check_all()
             parts.lot_merge.reconcile(now)
             parts.replication.snapshot_joined()
             parts.replication.pull_soon(member)

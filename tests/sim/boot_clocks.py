@@ -120,12 +120,12 @@ class BootClocks:
         """Whether this time lies outside the true time span of the run so far."""
         return not -OFF_MS <= physical_ms(time) - EPOCH_MS <= self._cluster.time_ms + OFF_MS
 
-    def died(self, machine: Machine, *, can_restamp: bool, is_guess: bool) -> None:
+    def died(self, machine: Machine, *, can_restamp: bool, is_time_unknown: bool) -> None:
         """The machine's process has ended.
 
         ``can_restamp``: the next process can restamp this one's events, but does not know which
-        times came from an import or a correction. ``is_guess``: the node was alone and took the
-        time from its stored data, not from its clock.
+        times came from an import or a correction. ``is_time_unknown``: the node was alone and took
+        the time from its stored data, not from its clock.
         """
         cluster = self._cluster
         options = cluster.options
@@ -139,6 +139,6 @@ class BootClocks:
             return
         misstamped = self._misstamped.pop(machine.index, {})
         had_time = cluster.time_ms >= machine.awake_ms + RESTAMP_MS and self._are_clocks_settled()
-        if is_guess or not had_time or machine.is_degraded(cluster.time_ms):
+        if is_time_unknown or not had_time or machine.is_degraded(cluster.time_ms):
             self.distrusted.update(misstamped.values())
             self._never_corrected.update(misstamped)

@@ -240,13 +240,15 @@ class Cluster:
     def _close(self, machine: Machine, *, can_restamp: bool) -> None:
         """End the process. ``can_restamp``: the machine keeps running and keeps its disk."""
         assert machine.node is not None
-        is_guess = machine.node._shared.clock.is_guess(machine.clock.now(self.time_ms))
+        is_time_unknown = machine.node._shared.clock.is_time_unknown(
+            machine.clock.now(self.time_ms)
+        )
         machine.node = None
         machine.process += 1
         machine.inbox.clear()
         machine.paused = False
         self.checkers.died(machine)
-        self.boot_clocks.died(machine, can_restamp=can_restamp, is_guess=is_guess)
+        self.boot_clocks.died(machine, can_restamp=can_restamp, is_time_unknown=is_time_unknown)
 
     def _end(self, machine: Machine, end: Stop) -> None:
         """The node has requested a stop: flush its disk and close it."""

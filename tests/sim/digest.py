@@ -5,7 +5,7 @@ equal digests for many seeds behave alike; `tests.sim.compare` checks that. The 
 bytes and documents that leave a node, so it does not depend on names in the source.
 
 Human-readable messages and their codes form a separate part. A reworded message changes
-only that part.
+only that part, unless the owner of a gate sends it to another node in an `EnterAnswer` frame.
 """
 
 from __future__ import annotations

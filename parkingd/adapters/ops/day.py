@@ -11,12 +11,10 @@ import time
 from collections.abc import Awaitable, Callable
 from typing import Final
 
+from parkingd.adapters.documents.car_events import QUARTER_MS
 from parkingd.adapters.documents.document_values import Document, rfc3339
 from parkingd.adapters.documents.last_day import COUNTED, LastDay
 from parkingd.protocol.api.commands import LineFilter, ReadJournal
-
-QUARTER_MS: Final = 15 * 60 * 1_000
-"""Every UTC offset is a multiple of 15 minutes, so a client can sum slots into local hours."""
 
 PAGE_LINES: Final = 500
 """Lines per journal page. Counting them blocks the event loop for about 3 ms."""

@@ -530,7 +530,7 @@ class Entering:
             return False
         if car.forward_nonce is not None:
             self._forwarded.pop(car.forward_nonce, None)
-        hint = "retry with the same request id: the car may have been admitted"
+        hint = "repeat it with the same request id: it may have been admitted"
         return self._deny(car, reason, now, hint)
 
     # --- responses ------------------------------------------------------------------------

@@ -46,7 +46,7 @@ def already_inside_hint(state: LotState, plate: str, gate: int) -> str:
     inside = state.stays.visible(plate)
     found = likely_exit(state.stays.requests, inside) if inside else None
     if found is None or is_unreadable(found[1][EFFECT_PLATE]):
-        return f"if it has left, `parkingd-ctl exit {plate} {gate}`, then retry"
+        return f"if it has left, `parkingd-ctl exit {plate} {gate}`, then ask again"
     _, (_, _, left_as, origin, seq, *_) = found
     settle = f"parkingd-ctl remove {plate} --exit {replica_hex(origin)}:{seq}"
-    return f"if it left as {left_as}, `{settle}`, then retry"
+    return f"if it left as {left_as}, `{settle}`, then ask again"

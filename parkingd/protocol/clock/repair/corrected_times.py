@@ -1,11 +1,11 @@
-"""A stay whose plate this node has corrected follows its entry to the right time.
+"""Clock repair for stays whose plate this node has corrected: they follow their original entry.
 
-A corrected stay has the time of the entry that was misread. If a wrong clock had dated this entry,
-the node of the entry records it anew (`restamping`). Where the two nodes did not hear each other,
-the record then has two stays of one cause, and the corrected stay with the wrong time is shown.
+A corrected stay inherits the time of the misread entry. If a wrong clock stamped that entry, its
+node restamps it (see `restamping`). If the two nodes were partitioned, the state then has two stays
+of one cause, and it shows the corrected stay with the wrong time.
 
-So the right time is read from the other stays of the cause, and not from an event alone: that event
-may come inside a snapshot, before a restart, or together with a later one.
+So this module reads the correct time from the other stays of the cause. It cannot rely on the
+restamping event, which may arrive inside a snapshot, before a restart, or with a later event.
 """
 
 from __future__ import annotations
@@ -22,39 +22,39 @@ from parkingd.protocol.node_context import NodeContext
 
 
 class CorrectedTimes:
-    """One per node."""
+    """The repair of one node's corrected stays."""
 
     def __init__(self, shared: NodeContext) -> None:
         self._shared = shared
         self._spread = from_ms(shared.settings.clock_spread_ms_max)
         self._due: dict[bytes, HybridTime | None] = {}
-        """The causes to look at, each with the time at which an event last recorded it anew."""
+        """The causes to check, each with the time that the last restamping event gave it."""
         self._is_all_due = False
         self._was_agreed = False
 
     def on_entered(self, event: Event) -> None:
-        """Another node has recorded an entry anew."""
+        """Note that another node has restamped an entry."""
         assert isinstance(event.body, Enter)
         cause = event.body.cause
         if cause is not None and self._own(self._shared.replica.state.stays.stays_of_cause(cause)):
             self._due[cause] = event.time
 
-    def look_at_all(self) -> None:
-        """The node has started, a snapshot has brought stays, or the wall time has jumped."""
+    def check_all(self) -> None:
+        """Check all causes: after a start, a snapshot, or a jump of the cluster time."""
         self._is_all_due = True
 
     def follow(self, now: Now) -> int:
-        """Record the own corrected stays anew that have a wrong time; returns how many."""
+        """Restamp this node's corrected stays that have a wrong time, and return their number."""
         stays, is_agreed = self._shared.replica.state.stays, self._shared.clock.is_agreed
         if self._is_all_due or (is_agreed and not self._was_agreed):
             self._due = dict.fromkeys(stays.shared_causes()) | self._due
         self._is_all_due, self._was_agreed = False, is_agreed
         due, self._due = self._due, {}
         count = 0
-        for cause, heard in due.items():
+        for cause, event_time in due.items():
             peers = stays.stays_of_cause(cause)
             for stay in self._own(peers):
-                time = self._right_time(stay, peers, heard, now)
+                time = self._right_time(stay, peers, event_time, now)
                 if abs(time - time_of(stay)) > self._spread:
                     self._move(stay, time)
                     count += 1
@@ -66,25 +66,27 @@ class CorrectedTimes:
         return [stay for stay in stays if is_corrected(stay) and name_of(stay[ORIGIN]) == name]
 
     def _right_time(
-        self, stay: Stay, peers: Sequence[Stay], heard: HybridTime | None, now: Now
+        self, stay: Stay, peers: Sequence[Stay], event_time: HybridTime | None, now: Now
     ) -> HybridTime:
-        """The time of the entry as it was recorded anew. Where another node has corrected that
-        entry too, only the event tells the time, or the fact that the own stay lies ahead."""
-        anew = [time_of(peer) for peer in peers if _is_anew(peer) and not is_corrected(peer)]
-        if anew:
-            return min(anew)
-        if heard is not None:
-            return heard
+        """The time of the restamped entry. If another node has corrected that entry too, the time
+        follows only from the restamping event, or from the local stay being in the future."""
+        restamped = [
+            time_of(peer) for peer in peers if _is_restamped(peer) and not is_corrected(peer)
+        ]
+        if restamped:
+            return min(restamped)
+        if event_time is not None:
+            return event_time
         latest = from_ms(self._shared.event_time_ms(now)) + self._spread
         if not self._shared.clock.is_agreed or time_of(stay) <= latest:
             return time_of(stay)
         return max((time for time in map(time_of, peers) if time <= latest), default=time_of(stay))
 
     def _move(self, stay: Stay, time: HybridTime) -> None:
-        is_told = stay_since_ms(stay) != physical_ms(time_of(stay))
-        moved_ms = 0 if is_told else physical_ms(time) - physical_ms(time_of(stay))
+        is_backdated = stay_since_ms(stay) != physical_ms(time_of(stay))
+        moved_ms = 0 if is_backdated else physical_ms(time) - physical_ms(time_of(stay))
         self._shared.replica.mint_at(restamped_entry(stay, moved_ms), time)
 
 
-def _is_anew(stay: Stay) -> bool:
+def _is_restamped(stay: Stay) -> bool:
     return stay[EXTRA] is not None and bool(stay[EXTRA][EXTRA_FLAGS] & FLAG_REDATED)

@@ -1,8 +1,8 @@
-"""A node whose clock was put right records anew what it recorded meanwhile, at the right times.
+"""Clock repair: after its time is corrected, a node restamps the events that got a wrong time.
 
-The monotonic clock says when each entry and exit happened (`clock.source.offsets`). The new event
-covers the old one, so all nodes end with the right time. What the node recorded before the machine
-was started again keeps its time: the monotonic clock of that time is gone.
+The monotonic clock gives the true time of each entry and exit (see `source.offsets`). The new event
+covers the old one, so all replicas converge on the correct time. Events from before the last boot
+keep their times, because a reboot resets the monotonic clock.
 """
 
 from __future__ import annotations
@@ -37,47 +37,47 @@ from parkingd.protocol.effects import MovedLines
 from parkingd.protocol.node_context import NodeContext
 
 SETTLED_MS: Final = 2_000
-"""A clock that was set is believed when it has not been set again for this long. Half: a time
-server that needs two steps makes each event anew twice. Double: wrong times are shown longer."""
+"""Repair starts when the cluster time has not jumped for this long. Half: a time server that needs
+two steps makes the node restamp each event twice. Double: wrong times are shown longer."""
 
 SURE_MS: Final = 3_600_000
-"""When clocks have agreed for this long, the time was right. Half: nodes that all wait half an hour
-for a time server keep wrong times. Double: a cluster of virtual machines that is halted two hours
-after its start gives its cars wrong times."""
+"""When clocks have agreed for this long, their time counts as correct. Half: nodes that all wait
+half an hour for a time server keep wrong times. Double: a cluster of virtual machines that is
+halted two hours after its start gives its cars wrong times."""
 
 SLICE_MAX: Final = 500
-"""Events recorded anew in one call: some 20 ms."""
+"""The most events that one call restamps. They take about 20 ms."""
 
 
 class Restamping:
-    """One per node."""
+    """The clock repair of one node."""
 
     def __init__(self, shared: NodeContext, may_mint: Callable[[Now], bool]) -> None:
         self._shared = shared
         self._may_mint = may_mint
         self._offset_ms = 0
         self._settled_ms: int | None = None
-        """Since when the wall time has not jumped, in monotonic milliseconds."""
+        """The monotonic time of the last jump of the cluster time."""
         self._waiting: deque[tuple[Stay | Mark, Period]] = deque()
-        self._mended: set[Period] = set()
+        self._repaired: set[Period] = set()
         self._moved: dict[Dot, bool] = {}
-        """The events that were made here, whose times are those of the clock, however early; and
-        whether the beginning of the stay moved along."""
+        """An event minted by this repair -> whether the start of its stay moved too. Such an event
+        has its time from the clock, however early that time is."""
         self._by_clock: dict[Dot, HybridTime] = {}
-        """Events that were recorded anew at a time that was told -> the time that the clock gave
-        them. That clock may turn out to be wrong as well."""
+        """An event restamped with a client's time -> the time that the clock gave it. That clock
+        may turn out to be wrong as well."""
         self.corrected = CorrectedTimes(shared)
 
     def tick(self, now: Now) -> int:
-        """Record anew what has a wrong time; returns how many events. To be called each second."""
+        """Restamp events with a wrong time and return their number. Call this once a second."""
         shared = self._shared
         offset_ms = shared.event_time_ms(now) - now.mono_ms
         spread_ms = shared.settings.clock_spread_ms_max
         if self._settled_ms is None or abs(offset_ms - self._offset_ms) > spread_ms:
             self._settled_ms = now.mono_ms
             self._offset_ms = offset_ms
-            self.corrected.look_at_all()
-        if now.mono_ms - self._settled_ms < SETTLED_MS or shared.clock.is_guess(now):
+            self.corrected.check_all()
+        if now.mono_ms - self._settled_ms < SETTLED_MS or shared.clock.is_time_unknown(now):
             return 0
         if now.mono_ms - self._settled_ms >= (SURE_MS if shared.clock.is_agreed else STEADY_MS):
             shared.clock_offsets.trust()
@@ -88,9 +88,9 @@ class Restamping:
         while self._waiting and count < SLICE_MAX:
             record, period = self._waiting.popleft()
             if time_of(record):
-                count += self._record_anew(record, period, offset_ms - period.offset_ms)
+                count += self._restamp(record, period, offset_ms - period.offset_ms)
             else:
-                self._remove_anew(cast("Mark", record), now)
+                self._restamp_removal(cast("Mark", record), now)
                 count += 1
         if count:
             shared.clock_offsets.save()
@@ -102,11 +102,11 @@ class Restamping:
         wrong = {
             period: last_line
             for period, last_line in shared.clock_offsets.unsure()
-            if period not in self._mended and self._differ(offset_ms, period.offset_ms)
+            if period not in self._repaired and self._differ(offset_ms, period.offset_ms)
         }
         if not wrong:
             return
-        self._mended |= wrong.keys()
+        self._repaired |= wrong.keys()
         for each, last_line in wrong.items():
             by_ms = offset_ms - each.offset_ms
             if each not in shared.clock_offsets.moved:
@@ -117,29 +117,31 @@ class Restamping:
         records = self._as_by_clock(
             shared.clock_offsets.made_here(shared.replica.state.stays.cut())
         )
-        asked = shared.clock_offsets.asked
-        if self._moved or asked:
+        delayed = shared.clock_offsets.delayed
+        if self._moved or delayed:
             kept = set(map(dot_of, records))
             self._moved = {dot: moved for dot, moved in self._moved.items() if dot in kept}
-            asked &= kept
-        told = shared.replica.intended_times_ms
+            delayed &= kept
+        intended = shared.replica.intended_times_ms
         found: list[tuple[Stay | Mark, Period]] = []
         for record in records:
             period = shared.clock_offsets.of(record)
             if period is None:
                 continue
-            if not time_of(record):  # The mark of a removal matters only by when it goes.
+            if not time_of(record):  # A removal's mark uses its time only for expiry.
                 if period in wrong and period.offset_ms < offset_ms:
                     found.append((record, period))
                 continue
             is_earlier = physical_ms(time_of(record)) < period.since_ms + period.offset_ms
-            is_by_clock = any(dot_of(record) in dots for dots in (self._moved, told, asked))
-            if is_earlier and not (is_by_clock or shared.clock_offsets.is_anew(dot_of(record))):
-                continue  # A list or a person told its time, and not this clock.
+            is_by_clock = any(dot_of(record) in dots for dots in (self._moved, intended, delayed))
+            if is_earlier and not (
+                is_by_clock or shared.clock_offsets.is_restamped(dot_of(record))
+            ):
+                continue  # An import or a client gave the time, not this clock.
             if period in wrong:
                 found.append((record, period))
-        # In this order no event is hidden, not even for a moment, behind an earlier one that
-        # has its right time already.
+        # In this order no event is ever hidden behind an earlier event that has already been
+        # restamped.
         found.sort(key=lambda it: time_of(it[0]))
         earlier = [it for it in found if it[1].offset_ms > offset_ms]
         later = [it for it in reversed(found) if it[1].offset_ms < offset_ms]
@@ -155,7 +157,7 @@ class Restamping:
         )
 
     def _as_by_clock(self, records: list[Stay | Mark]) -> list[Stay | Mark]:
-        """These records with the times of the clock. Forgets such times of all other records."""
+        """These records with the times that the clock gave them. Drops other such times."""
         times = self._by_clock
         if not times:
             return records
@@ -163,27 +165,27 @@ class Restamping:
         dated = [(*it[:TIME], times.get(dot_of(it), time_of(it)), *it[PLATE:]) for it in records]
         return cast("list[Stay | Mark]", dated)
 
-    def _remove_anew(self, mark: Mark, now: Now) -> None:
-        """A clock that was behind has dated this mark of a removal, so the mark would go too early.
-        A new mark closes the same requests."""
+    def _restamp_removal(self, mark: Mark, now: Now) -> None:
+        """A slow clock stamped this removal's mark, so the mark would expire too early. Mint a new
+        mark that closes the same requests."""
         shared = self._shared
         shared.replica.mint(Removal(mark[PLATE], None, (), mark[CAUSES]), shared.event_time_ms(now))
 
-    def _record_anew(self, record: Stay | Mark, period: Period, moved_ms: int) -> bool:
-        """False if the record was closed meanwhile, or has the right time."""
+    def _restamp(self, record: Stay | Mark, period: Period, moved_ms: int) -> bool:
+        """Restamp one record. Returns False if it was closed meanwhile or needs no repair."""
         replica = self._shared.replica
         is_kept = replica.state.stays.has(record[PLATE], dot_of(record))
         if not is_kept or abs(moved_ms) <= self._shared.settings.clock_spread_ms_max:
             return False
         time = by_clock = max(0, record[TIME] + from_ms(moved_ms))
-        told = replica.intended_times_ms
-        told_ms = told.pop(dot_of(record), None)
-        if told_ms is not None:
+        intended = replica.intended_times_ms
+        intended_ms = intended.pop(dot_of(record), None)
+        if intended_ms is not None:
             is_exit = len(record) != STAY_FIELDS
-            time = backdated_time(told_ms, physical_ms(time), is_exit=is_exit) or time
+            time = backdated_time(intended_ms, physical_ms(time), is_exit=is_exit) or time
 
         def moved_since_ms(since_ms: int | None) -> int:
-            """The beginning of a stay moves along if this clock has dated it, too."""
+            """The start of a stay moves too, if the same wrong clock stamped it."""
             began_ms = period.since_ms + period.offset_ms
             was_wrong = since_ms is not None and began_ms <= since_ms <= physical_ms(record[TIME])
             has_moved = self._moved.get(dot_of(record), was_wrong)
@@ -192,7 +194,9 @@ class Restamping:
         if len(record) == STAY_FIELDS:
             since_ms = record[EXTRA][EXTRA_SINCE] if record[EXTRA] is not None else None
             is_by_entry = (
-                told_ms is None and is_corrected(record) and since_ms == physical_ms(record[TIME])
+                intended_ms is None
+                and is_corrected(record)
+                and since_ms == physical_ms(record[TIME])
             )
             since_by_ms = moved_ms if is_by_entry else moved_since_ms(since_ms)
             event = replica.mint_at(restamped_entry(record, since_by_ms), time)
@@ -200,11 +204,11 @@ class Restamping:
             since_by_ms = moved_since_ms(record[SINCE])
             event = replica.mint_at(restamped_exit(record, since_by_ms), time)
         self._moved[event.origin, event.seq] = since_by_ms != 0
-        if dot_of(record) in self._shared.clock_offsets.asked:
-            self._shared.clock_offsets.has_waited((event.origin, event.seq))
-        if told_ms is not None:
-            told[event.origin, event.seq] = told_ms
+        if dot_of(record) in self._shared.clock_offsets.delayed:
+            self._shared.clock_offsets.note_delayed((event.origin, event.seq))
+        if intended_ms is not None:
+            intended[event.origin, event.seq] = intended_ms
             self._by_clock[event.origin, event.seq] = by_clock
         else:
-            self._shared.clock_offsets.note_anew((event.origin, event.seq))
+            self._shared.clock_offsets.note_restamped((event.origin, event.seq))
         return True

@@ -1,11 +1,10 @@
-"""Which wall time a node believes, and by which time it may forget something for its age.
+"""Cluster time: the wall time that a node stamps events with, and the time by which data expires.
 
-No single clock decides. While a node has members, it believes what most clocks say
-(`protocol.clock.source.selection`). Alone, it goes on by its monotonic clock from the time about
-which clocks agreed last. If no clocks have agreed, it goes on from the time that it believed last
-beside a member, until its own clock is set. A node that has had no member in this run believes its
-own clock, unless that is behind the record on its disk: then time goes on from the record until the
-clock has been put right.
+No single clock decides. A node with live members uses the time on which most clocks agree (see
+`selection`). A node that is alone counts on, by its monotonic clock, from the last agreed time. If
+clocks have never agreed, it counts on from the last time that it selected while it had a member,
+until its own clock is set. A node that has had no member since its start uses its own clock. If
+that clock is behind the latest time on disk, the node counts on from that time instead.
 """
 
 from __future__ import annotations
@@ -20,21 +19,21 @@ from parkingd.protocol.members import Members
 from parkingd.protocol.settings import DAY_MS, NodeSettings
 
 STEADY_MS: Final = DAY_MS
-"""A clock that nobody confirms counts as right when it has not jumped for this long. Half: a
-machine that runs with a wrong date over a weekend forgets what is new. Double: a lane that is
-always alone keeps exit marks for a day longer after its clock was set."""
+"""An unconfirmed clock is trusted when it has not jumped for this long. Half: a machine that runs
+with a wrong date over a weekend expires new data. Double: a node that is always alone keeps exit
+marks for a day longer after its clock was set."""
 
 LASTING_MS: Final = 3_600_000
-"""When clocks have agreed about the same time for this long, what is old by it may be forgotten.
-Half: two machines that start with the same wrong date forget exits sooner. Double: a new node keeps
-what is old for an hour longer."""
+"""Data may expire by a time on which clocks have agreed for this long. Half: two machines that
+start with the same wrong date expire exit marks sooner. Double: a new node keeps old data for an
+hour longer."""
 
 RECORD_AHEAD_MS_MAX: Final = 365 * DAY_MS
-"""A record that is further ahead of the clock than this was written by a wrong clock."""
+"""A saved time that is further ahead of the clock than this was written by a wrong clock."""
 
 
 class ClusterClock:
-    """One per node."""
+    """The cluster time as one node sees it."""
 
     def __init__(
         self,
@@ -44,38 +43,37 @@ class ClusterClock:
         recorded_ms: int,
         recorded_at_ms: int | None = None,
     ) -> None:
-        """``recorded_ms``: the latest time in the record that was on disk when this run of the
-        machine began; 0: there was none. ``recorded_at_ms``: when that was, by the own monotonic
-        clock; None: now."""
+        """``recorded_ms``: the latest time on disk when the machine booted; 0: there was none.
+        ``recorded_at_ms``: the monotonic time of that moment; None: now."""
         self._name = settings.name
         self._spread_ms_max = settings.clock_spread_ms_max
         self._heartbeat_ms = settings.heartbeat_ms
         self._members = members
         self._trusted = trusted
         self._base: tuple[int, int] | None = None
-        """(own monotonic, wall) milliseconds of a moment whose time was confirmed."""
+        """The monotonic time and the wall time of the last confirmed moment."""
         self._recorded_ms, self._recorded_at_ms = recorded_ms, recorded_at_ms
         self._began_ms: int | None = None
-        """Own monotonic milliseconds at which this object was first asked."""
+        """The monotonic time of the first call of `offset_ms`."""
         self._agreed_ms: int | None = None
-        """The offset of the wall clock about which clocks agreed last; None: never in this run."""
+        """The last offset on which clocks agreed; None: they have not agreed since the start."""
         self._chosen_ms: tuple[int, int] | None = None
-        """The offset that was believed last beside a member, and that of the own clock then."""
+        """The last offset selected while a member was alive, and the local offset at that time."""
         self.is_agreed = False
-        """At least one living member agrees with the time that is believed."""
+        """Whether at least one live member agrees with the cluster time."""
         self._offset_ms = 0
         self._steady_since_ms: int | None = None
         self._consensus: tuple[int, int] | None = None
-        """About which offset clocks agree, and since when: own monotonic milliseconds."""
+        """The offset on which clocks agree, and the monotonic time since when they do."""
 
-    # --- what is believed ----------------------------------------------------------------
+    # --- cluster time --------------------------------------------------------------------
 
     def cluster_time_ms(self, now: Now) -> int:
-        """Wall milliseconds for a new event: by the own clock unless that is wrong."""
+        """The wall time for a new event. It is the local time unless the local clock is wrong."""
         return max(0, now.mono_ms + self.offset_ms(now))
 
     def offset_ms(self, now: Now) -> int:
-        """What is believed, minus the own monotonic clock."""
+        """The cluster time minus the local monotonic time."""
         if self._began_ms is None:
             self._began_ms = now.mono_ms
             if self._recorded_at_ms is None:
@@ -127,47 +125,47 @@ class ClusterClock:
 
     @property
     def was_agreed(self) -> bool:
-        """Whether clocks have agreed about the time in this run."""
+        """Whether clocks have agreed on the time since this node started."""
         return self._agreed_ms is not None
 
     def is_own_wrong(self, now: Now) -> bool:
-        """Whether the own clock is not believed."""
+        """Whether the local clock disagrees with the cluster time."""
         return abs(now.wall_ms - now.mono_ms - self.offset_ms(now)) > self._spread_ms_max
 
-    def is_guess(self, now: Now) -> bool:
-        """Whether nothing says what time it is: only that it is later than the record."""
+    def is_time_unknown(self, now: Now) -> bool:
+        """Whether the node knows only that the time is later than the latest time on disk."""
         is_alone = self._agreed_ms is None and not self._members.alive()
         return is_alone and self._is_behind_record(now)
 
-    # --- what may be forgotten -----------------------------------------------------------
+    # --- expiry --------------------------------------------------------------------------
 
     def expiry_time_ms(self, now: Now) -> int:
-        """Wall milliseconds by which something may be forgotten for its age."""
+        """The wall time against which the age of data is measured for expiry."""
         return self._trusted.limit(self.confirmed_ms(now))
 
     def confirmed_ms(self, now: Now) -> int:
-        """Wall milliseconds that the members, the record or the monotonic clock agree with.
+        """A wall time that the members, the disk or the monotonic clock confirm.
 
-        To be asked about once a second: it also notices when the clock jumps.
+        Call this about once a second, because it also detects jumps of the local clock.
         """
         own_ms = now.wall_ms - now.mono_ms
         if self._steady_since_ms is None or abs(own_ms - self._offset_ms) > self._spread_ms_max:
             self._offset_ms, self._steady_since_ms = own_ms, now.mono_ms
-        is_sure = now.mono_ms - self._steady_since_ms >= STEADY_MS and not self._members.alive()
-        if is_sure:
+        is_trusted = now.mono_ms - self._steady_since_ms >= STEADY_MS and not self._members.alive()
+        if is_trusted:
             self._agreed_ms = own_ms
         cluster_time_ms = self.cluster_time_ms(now)
         if self._base is None:
             self._base = now.mono_ms, self._trusted.at_start_ms or EARLIEST_MS
             if self.is_agreed and not self._recorded_ms:
                 self._base = now.mono_ms, cluster_time_ms
-        if is_sure or self._is_lasting(now, cluster_time_ms - now.mono_ms):
+        if is_trusted or self._is_lasting(now, cluster_time_ms - now.mono_ms):
             self._trusted.end_probation()
             self._base = now.mono_ms, cluster_time_ms
         since_ms, base_ms = self._base
         confirmed_ms = min(cluster_time_ms, base_ms + now.mono_ms - since_ms)
         if not self.is_agreed:
-            # Any clock may be the right one. By the earliest of them nothing is forgotten too soon.
+            # Any of the clocks may be right. The earliest one expires nothing too soon.
             shown_ms = [now.mono_ms + m.clock_offset_ms for m in self._members.alive()]
             confirmed_ms = min([confirmed_ms, *(ms for ms in shown_ms if ms >= EARLIEST_MS)])
             self._base = now.mono_ms, confirmed_ms
@@ -175,17 +173,17 @@ class ClusterClock:
         return confirmed_ms
 
     def _is_lasting(self, now: Now, offset_ms: int) -> bool:
-        """Whether clocks agree about this offset, and have done so for long."""
+        """Whether clocks have agreed on this offset for `LASTING_MS`."""
         if not self.is_agreed:
             return False
         if self._consensus is None or abs(offset_ms - self._consensus[0]) > self._spread_ms_max:
             self._consensus = offset_ms, now.mono_ms
         return now.mono_ms - self._consensus[1] >= LASTING_MS
 
-    # --- what people are told ------------------------------------------------------------
+    # --- warnings ------------------------------------------------------------------------
 
     def warnings(self, now: Now) -> list[NodeWarning]:
-        """One per node whose wall clock is too far off the time that is believed."""
+        """One warning for each node whose clock is too far from the cluster time."""
         offset_ms = self.offset_ms(now)
         clocks = {member.name: member.clock_offset_ms for member in self._members.alive()}
         clocks[self._name] = now.wall_ms - now.mono_ms

@@ -1,12 +1,11 @@
-"""Under which wall time this node has recorded what it recorded since the machine was started.
+"""The history of clock offsets: which offset stamped each local event since the machine booted.
 
-A wall clock that was wrong is put right some time later. The monotonic clock goes on meanwhile, so
-it then says when each event happened. For this it is enough to know which events were made while
-the wall clock was how far off the monotonic clock: a *period*.
+A wrong wall clock is corrected some time later. The monotonic clock runs on meanwhile, so it can
+then give the true time of each event. For that the node only has to know the offset between the two
+clocks when the event was minted. A *period* is a range of events with one offset.
 
-The periods are on the disk, so a restart of the daemon changes nothing. They end with the run of
-the machine, because its monotonic clock begins anew. They only help to mend times: a value that
-cannot be read is dropped.
+The periods are saved, so they survive a restart of the daemon. They end with a reboot, which resets
+the monotonic clock. They only serve the repair of times, so an unreadable saved value is dropped.
 """
 
 from __future__ import annotations
@@ -36,12 +35,12 @@ from parkingd.protocol.replica.saved_values import META_CLOCK_OFFSETS
 STEP_MS_MIN: Final = 1_000
 """A new period begins when the wall clock moves by more than this against the monotonic clock."""
 
-MENDED_MS: Final = 10_000
-"""For so long after the wall time has jumped no line is forgotten for its age. Half: a line that a
-clock from 1970 has dated may go before it gets its right time. Double: old lines stay longer."""
+REPAIR_DELAY_MS: Final = 10_000
+"""No journal line expires for this long after the cluster time has jumped. Half: a line stamped in
+1970 may expire before it is repaired. Double: old lines stay longer."""
 
 PERIODS_MAX: Final = 256
-"""The oldest periods are forgotten; their events keep the times that they have."""
+"""Older periods are dropped, and their events keep their times."""
 
 
 class Period(NamedTuple):
@@ -50,67 +49,67 @@ class Period(NamedTuple):
     replica: ReplicaId
     first: int
     offset_ms: int
-    """The wall time that was believed, minus the monotonic clock."""
+    """The cluster time minus the monotonic time."""
     line: int
-    """The first line of the journal."""
+    """The number of the first journal line of the period."""
     since_ms: int
-    """Monotonic milliseconds."""
-    is_sure: bool = False
-    """This was the right time: see `ClockOffsets.trust`."""
+    """When the period began, in monotonic milliseconds."""
+    is_trusted: bool = False
+    """Whether the offset is known to be correct: see `ClockOffsets.trust`."""
 
 
 class ClockOffsets:
-    """One per node."""
+    """The periods of one node."""
 
     def __init__(self, replica: Replica, boot: str) -> None:
-        """``boot``: which run of the machine this is; empty: not known."""
+        """``boot``: the machine's boot id; empty: unknown."""
         self._replica = replica
         self._boot = boot
         self.recorded_ms = physical_ms(replica.state.clock.last)
-        """The latest time in the record when this run of the machine began; 0: there was none."""
+        """The latest event time on disk when the machine booted; 0: there was none."""
         self.began_ms: int | None = None
-        """When that was, in monotonic milliseconds; None: now."""
+        """The monotonic time at which `recorded_ms` was read; None: now."""
         self.periods: list[Period] = []
-        """Ascending; the last one is the present."""
+        """The periods in order of time; the last one is current."""
         self.moved: set[Period] = set()
-        """Periods of which the lines in the journal have got their right times."""
+        """The periods whose journal lines have been repaired."""
         self._noted_ms = 0
         """The time of the last `note`, monotonic milliseconds."""
-        self._taken_over: dict[Dot, Dot] = {}
-        """Stay that was corrected -> entry of this node whose time the stay has."""
-        self.asked: set[Dot] = set()
-        """Events that have the time at which a client first asked, by the clock of their period,
-        and which may have happened before it."""
-        self._anew: list[tuple[ReplicaId, int, int]] = []
-        """(replica, first, last) of the events that were recorded anew: see `is_anew`."""
+        self._inherited: dict[Dot, Dot] = {}
+        """A corrected stay -> the local entry whose time it has inherited."""
+        self.delayed: set[Dot] = set()
+        """Events stamped with the time of their client's first attempt. They use the offset of
+        their period, but may predate it."""
+        self._restamped: list[tuple[ReplicaId, int, int]] = []
+        """(replica, first, last) of each range of restamped events: see `is_restamped`."""
         self._load(replica.saved_values[META_CLOCK_OFFSETS])
 
     def _load(self, packed: bytes) -> None:
-        """Go on where an earlier process of this run of the machine has ended."""
+        """Load the periods that an earlier process saved since this boot."""
         try:
-            boot, recorded_ms, began_ms, rows, anew, asked = json.loads(packed or b"null")
+            boot, recorded_ms, began_ms, rows, restamped, delayed = json.loads(packed or b"null")
             periods = [
                 Period(int(replica), int(first), int(offset_ms), int(line), int(since_ms), sure)
                 for replica, first, offset_ms, line, since_ms, sure, _ in rows
             ]
-            spans = [(int(replica), int(first), int(last)) for replica, first, last in anew]
-            dots = {(int(replica), int(seq)) for replica, seq in asked}
+            spans = [(int(replica), int(first), int(last)) for replica, first, last in restamped]
+            dots = {(int(replica), int(seq)) for replica, seq in delayed}
         except (ValueError, TypeError, IndexError):
             return
         if boot and boot == self._boot and periods:
             self.recorded_ms, self.began_ms = int(recorded_ms), int(began_ms)
-            self.periods, self._anew, self.asked = periods, spans, dots
+            self.periods, self._restamped, self.delayed = periods, spans, dots
             self.moved = {it for it, row in zip(periods, rows, strict=True) if row[-1]}
 
     def save(self) -> None:
-        """Put the periods on the disk, with the next batch."""
+        """Save the periods with the next batch."""
         rows = [(*period, period in self.moved) for period in self.periods]
-        asked = sorted(self.asked)[-PERIODS_MAX:]
-        saved = self._boot, self.recorded_ms, self.began_ms, rows, self._anew, asked
+        delayed = sorted(self.delayed)[-PERIODS_MAX:]
+        saved = self._boot, self.recorded_ms, self.began_ms, rows, self._restamped, delayed
         self._replica.saved_values[META_CLOCK_OFFSETS] = json.dumps(saved).encode()
 
     def note(self, now: Now, wall_ms: int, line: int) -> None:
-        """Events and lines that are made from now on have this time. ``line``: the number of the
+        """Note the cluster time that new events and journal lines get. ``line``: the number of the
         next line."""
         self._noted_ms = now.mono_ms
         if self.began_ms is None:
@@ -129,8 +128,8 @@ class ClockOffsets:
 
     def renewed(self, before: ReplicaId, head: int) -> None:
         """The node has taken a new id, and ``head`` was its last event under the id ``before``.
-        The periods after that event pass to the new id: a disk that was set back gets later events
-        of the old id from members, and no clock of this run has dated those."""
+        The periods after that event pass to the new id: a disk that was rolled back receives later
+        events of the old id from members, and no clock since this boot has stamped those."""
         self.periods = [
             it._replace(replica=self._replica.id, first=1)
             if it.replica == before and it.first > head and it not in self.moved
@@ -140,78 +139,76 @@ class ClockOffsets:
         self.save()
 
     @property
-    def dated_since_ms(self) -> int:
-        """Since when the monotonic clock dates what this node records, by the wall time that is
-        believed now."""
+    def repairable_since_ms(self) -> int:
+        """The start of the oldest period, in the current cluster time."""
         return self.periods[0].since_ms + self.periods[-1].offset_ms
 
     def trust(self) -> None:
-        """The present time has been right for long. If the wall clock jumps after this, the machine
-        stood still, as a virtual machine does, and its monotonic clock with it."""
-        if self.periods and not self.periods[-1].is_sure:
-            self.periods[-1] = self.periods[-1]._replace(is_sure=True)
+        """Mark the current offset as correct, because it has been stable for long. A later jump
+        then means that the machine was suspended together with its monotonic clock."""
+        if self.periods and not self.periods[-1].is_trusted:
+            self.periods[-1] = self.periods[-1]._replace(is_trusted=True)
             self.save()
 
-    def has_waited(self, dot: Dot) -> None:
-        """The client of this event has asked for long, and the event has the time of the first
-        question."""
-        if not self.periods[-1].is_sure:
-            self.asked.add(dot)
+    def note_delayed(self, dot: Dot) -> None:
+        """Note that this event has the time of its client's first attempt, which was long ago."""
+        if not self.periods[-1].is_trusted:
+            self.delayed.add(dot)
             self.save()
 
-    def note_anew(self, dot: Dot) -> None:
-        """This event has recorded an earlier event anew. The caller has to `save`."""
+    def note_restamped(self, dot: Dot) -> None:
+        """Note that this event restamps an earlier one. The caller has to `save`."""
         replica, seq = dot
-        follows = self._anew and self._anew[-1][::2] == (replica, seq - 1)
-        first = self._anew.pop()[1] if follows else seq
-        self._anew.append((replica, first, seq))
-        del self._anew[:-PERIODS_MAX]
+        follows = self._restamped and self._restamped[-1][::2] == (replica, seq - 1)
+        first = self._restamped.pop()[1] if follows else seq
+        self._restamped.append((replica, first, seq))
+        del self._restamped[:-PERIODS_MAX]
 
-    def is_anew(self, dot: Dot) -> bool:
-        """Whether this event was recorded anew: then the clock of its period has dated it, although
-        it happened before that period."""
+    def is_restamped(self, dot: Dot) -> bool:
+        """Whether this event restamps an earlier one. It then uses the offset of its period,
+        although it predates that period."""
         origin, seq = dot
-        return any(origin == of and first <= seq <= last for of, first, last in self._anew)
+        return any(origin == of and first <= seq <= last for of, first, last in self._restamped)
 
-    def take_over(self, corrected: Dot, covers: Iterable[Dot]) -> None:
-        """A node has corrected an entry, and the new stay has the time of that entry."""
+    def note_inherited(self, corrected: Dot, covers: Iterable[Dot]) -> None:
+        """Note that a corrected stay has inherited the time of the entries that it covers."""
         for origin, seq in covers:
             known = [it for it in self.periods if it.replica == origin and it.first <= seq]
-            if known and not known[-1].is_sure:
-                self._taken_over[corrected] = origin, seq
-                if (origin, seq) in self.asked or self.is_anew((origin, seq)):
-                    self.asked.add(corrected)  # It is older than its period, as that entry was.
+            if known and not known[-1].is_trusted:
+                self._inherited[corrected] = origin, seq
+                if (origin, seq) in self.delayed or self.is_restamped((origin, seq)):
+                    self.delayed.add(corrected)  # It is older than its period, as that entry was.
 
     def made_here(self, records: Iterable[Record]) -> list[Stay | Mark]:
         """The stays and marks among these records for which `of` may find a period."""
         first: dict[ReplicaId, int] = {}
         for period in reversed(self.periods):
             first[period.replica] = period.first
-        taken_over = self._taken_over
+        inherited = self._inherited
         return [
             cast("Stay | Mark", record)
             for record in records
             if (
                 record[SEQ] >= first.get(record[ORIGIN], SEQ_MAX)
-                or (taken_over and dot_of(record) in taken_over)
+                or (inherited and dot_of(record) in inherited)
             )
             and len(record) in (STAY_FIELDS, MARK_FIELDS)
         ]
 
     def of(self, record: Stay | Mark) -> Period | None:
-        """The period whose wall time this record has; None: it has not been dated in this run.
+        """The period whose offset stamped this record; None: it was not stamped since this boot.
 
-        A corrected stay has the time of the stay that was misread, which may be of an earlier
-        period, or of another node.
+        A corrected stay has the time of the misread stay, which may belong to an earlier period or
+        to another node.
         """
         dot = dot_of(record)
-        origin, seq = self._taken_over.get(dot, dot)
+        origin, seq = self._inherited.get(dot, dot)
         places = [
             n for n, it in enumerate(self.periods) if it.replica == origin and it.first <= seq
         ]
         if not places:
             return None
-        if dot in self.asked or not time_of(record):  # The mark of a removal has no time.
+        if dot in self.delayed or not time_of(record):  # The mark of a removal has no time.
             return self.periods[places[-1]]
         began_ms = self.periods[0].since_ms
         for place in range(places[-1], -1, -1):
@@ -224,10 +221,10 @@ class ClockOffsets:
         return None
 
     def since_ms(self, stay: Stay) -> int:
-        """When this car came by the wall time that is believed now, also if an earlier clock of
-        this run has dated the stay and it has not been recorded anew yet."""
+        """When this car entered, in the current cluster time, even if the stay has a wrong time
+        and has not been restamped yet."""
         since_ms, period = stay_since_ms(stay), self.of(stay)
-        if period is None or period.is_sure or is_imported(stay):
+        if period is None or period.is_trusted or is_imported(stay):
             return since_ms
         moved_ms = self.periods[-1].offset_ms - period.offset_ms
         is_by_clock = since_ms >= period.since_ms + period.offset_ms
@@ -237,9 +234,9 @@ class ClockOffsets:
     def unsure(self) -> Iterator[tuple[Period, int]]:
         """Earlier periods whose time may have been wrong, each with its last line."""
         for period, following in pairwise(self.periods):
-            if not period.is_sure:
+            if not period.is_trusted:
                 yield period, following.line - 1
 
     def has_jumped(self, now: Now) -> bool:
-        """Whether the wall time has just changed: what has a wrong time has not been mended yet."""
-        return len(self.periods) > 1 and now.mono_ms - self.periods[-1].since_ms < MENDED_MS
+        """Whether the cluster time has just jumped, so that wrong times may await repair."""
+        return len(self.periods) > 1 and now.mono_ms - self.periods[-1].since_ms < REPAIR_DELAY_MS

@@ -64,8 +64,10 @@ class Importer:
         failed = []
         known_since_ms = exits_known_since_ms(self._shared, now)
         physical_ms = self._shared.event_time_ms(now)
-        is_guess = self._shared.clock.is_guess(now)
-        self._doubtful_ms = self._shared.clock_offsets.dated_since_ms if is_guess else _NEVER_MS
+        is_time_unknown = self._shared.clock.is_time_unknown(now)
+        self._doubtful_ms = (
+            self._shared.clock_offsets.repairable_since_ms if is_time_unknown else _NEVER_MS
+        )
         new = NewCars(self._shared.replica, physical_ms, FLAG_IMPORTED)
         usual_ms = range(known_since_ms, min(physical_ms + AHEAD_MS_MAX + 1, self._doubtful_ms))
         warnings: tuple[str, ...] = ()

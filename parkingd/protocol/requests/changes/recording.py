@@ -301,7 +301,7 @@ class Recording:
         if shared.common_level() >= LEVEL_OF_CORRECTED_STAYS:
             body = body._replace(made=shared.event_time_ms(now))
             event = shared.replica.mint_at(body, time_of(stay))
-            shared.clock_offsets.take_over((event.origin, event.seq), (dot_of(stay),))
+            shared.clock_offsets.note_inherited((event.origin, event.seq), (dot_of(stay),))
         else:
             physical_ms = shared.event_time_ms(now)
             body = body._replace(since=shared.clock_offsets.since_ms(stay))
@@ -479,7 +479,7 @@ class Recording:
         then, a timestamp that is ahead of the clock counts as now."""
         dot = event.origin, event.seq
         if command.time_ms is None and at is not None:
-            self._shared.clock_offsets.has_waited(dot)
+            self._shared.clock_offsets.note_delayed(dot)
         elif command.time_ms is not None and command.time_ms > physical_ms:
             self._shared.replica.intended_times_ms[dot] = command.time_ms
 
