@@ -164,14 +164,14 @@ def test_persisted_batches_survive_kill_9_at_any_moment(tmp_path: Path) -> None:
             [sys.executable, "-c", WRITER, str(path)], stdout=subprocess.PIPE
         ) as child:
             assert child.stdout is not None
-            told = [child.stdout.readline() for _ in range(2 + attempt * 3)]
+            reported = [child.stdout.readline() for _ in range(2 + attempt * 3)]
             child.send_signal(signal.SIGKILL)
-            told += child.stdout.readlines()
+            reported += child.stdout.readlines()
         state = started(path)
         replicas.add(state.replica)
         kept = seqs(state)
         head = int(state.meta.get("head", b"0"))
-        assert head >= int(told[-1]) > 0
+        assert head >= int(reported[-1]) > 0
         assert kept == list(range(1, head + 1))
         assert [e for run in state.runs for e in run.events] == [b"event %d" % n for n in kept]
         assert head % 5 not in (1, 2)
@@ -295,9 +295,9 @@ def test_commits_fail_when_the_database_file_was_moved_or_replaced(
     node.commit(record(1))
     lose(path)
     node.store.submit(record(2))
-    told = node.receive()
-    assert isinstance(told, StorageFailed)
-    assert str(path / "parkingd.db") in told.reason
+    reported = node.receive()
+    assert isinstance(reported, StorageFailed)
+    assert str(path / "parkingd.db") in reported.reason
     node.store.submit(record(3))
     if lose is move_away:
         path.with_name("elsewhere").rename(path)

@@ -195,8 +195,8 @@ def test_a_line_keeps_its_published_time_and_carries_the_corrected_time() -> Non
         harness.append(line(1), line(2))
         harness.reader.correct_times((MovedLines(1, 1, 0, 3_600_000),))
         answer = await harness.answer(harness.ask(0))
-        told = [line_document(line(1)), line_document(line(2))]
-        assert (answer["items"], answer["moved"]) == (told, [[1, 3_600_000]])
+        reported = [line_document(line(1)), line_document(line(2))]
+        assert (answer["items"], answer["moved"]) == (reported, [[1, 3_600_000]])
         times = [item["time"] for item in corrected_events(answer)]
         assert times == [rfc3339(line(1).at_ms + 3_600_000), rfc3339(line(2).at_ms)]
         answer = await harness.answer(harness.ask(0, since_ms=line(1).at_ms + 3_600_000))
