@@ -27,20 +27,20 @@ OPEN_SEEDS: Final[tuple[OpenSeed, ...]] = (
     OpenSeed(
         914009,
         ("late-requests", "disks", "addresses", "readings"),
-        "cab369c",
+        "ae23202",
         "P3: two readings of one car are recorded on the two sides of a partition",
     ),
     OpenSeed(
         914159,
         ("late-requests", "disks", "addresses", "readings"),
-        "cab369c",
+        "ae23202",
         "P3: after a stale retry, the next entry of the car counts as a second reading",
     ),
-    OpenSeed(880000141, (), "cab369c", "P3: n0 does not show CAR3, which is inside"),
+    OpenSeed(880000141, (), "ae23202", "P3: n0 does not show CAR3, which is inside"),
     OpenSeed(
         880005034,
         ("readings", "new-ids", "misreadings"),
-        "cab369c",
+        "ae23202",
         "liveness: n3 declares the running node n2 dead",
     ),
 )
