@@ -207,7 +207,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: lot, instance: gary, reason: storage}
             exp_annotations:
-              summary: The disk of gary takes nothing
+              summary: The disk of gary rejects writes
               description: The node records nothing until the disk has free space. Point its lane at another node.
       - eval_time: 8m
         alertname: ClockSkew
