@@ -108,7 +108,7 @@ class KnownPlates:
             hint = "`parkingd-ctl list` shows the listed plates"
             return Failure(ErrorCode.NOT_LISTED, f"{key} is not on the list", hint)
         created = self._mint(Listing(key, ACCESS_NONE, _dots(known)), now)
-        return Change((), (created,), (), f"{key} was removed from the list")
+        return Change((), (created,), (), f"{key} is not on the list any more")
 
     def _mint(self, body: Listing, now: Now) -> Dot:
         event = self._shared.replica.mint(body, self._shared.event_time_ms(now))
