@@ -95,7 +95,7 @@ def test_the_unit_has_the_documented_exposure_score(installed: Path) -> None:
     said = subprocess.run(words, capture_output=True, text=True, check=True).stdout
     (level,) = re.findall(r"Overall exposure level for \S+: ([0-9.]+)", said)
     assert float(level) <= EXPOSURE_MAX
-    assert re.search(r"says \d\.\d, \"OK\"", PAGE.read_text())
+    assert re.search(r"reports \d\.\d, \"OK\"", PAGE.read_text())
 
 
 def test_no_secret_is_in_the_unit_and_the_cookie_comes_as_a_credential() -> None:
