@@ -50,7 +50,7 @@ class Decommissioning:
             dots = tuple(self._set_waited_for(replica, False, now) for replica in gone)
             text = f"{name} is no longer waited for"
             if shared.common_level() < LEVEL_OF_DECOMMISSIONING:
-                text += ", except by members of version 0.1.0 until they are upgraded"
+                text += ", but by members of version 0.1.0 until they are upgraded"
             return Change((), dots, (), text)
         if name == shared.settings.name or (member is not None and member.state is ALIVE):
             return Failure(
