@@ -360,9 +360,10 @@ class Checkers:
         self.deaths.closed(machine)
         self.merges.died(machine)
         committed = self._note_committed(machine)
-        if any(other.replica == machine.replica for other in self._cluster.running()):
-            return  # A clone is running, and its events under this id exist.
-        self.history.take_back(machine.replica, committed)
+        # A running clone has the same id, and the events that it has minted still exist.
+        clones = [other for other in self._cluster.running() if other.replica == machine.replica]
+        heads = [clone.head_of(machine.replica) for clone in clones]
+        self.history.take_back(machine.replica, max([committed, *heads]))
 
     def _on_rollback(self, machine: Machine, node: Node) -> None:
         """Allow reuse of the sequence numbers that existed only on the disk before its rollback."""

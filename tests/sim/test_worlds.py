@@ -82,6 +82,7 @@ def test_a_fault_that_needs_a_world_is_caught(plant: str) -> None:
         pytest.param("lots,copies,clocks", 902115, id="a witness without a lot hears no peer"),
         pytest.param("late-requests,disks,addresses", 903054, id="a restamped event is lost"),
         pytest.param("late-requests,disks,addresses,readings", 914068, id="a new id hides the lot"),
+        pytest.param("copies,disks,erasures", 138325174, id="a node dies while its clone runs"),
     ],
 )
 def test_a_seed_that_once_failed_in_a_world_passes(world, seed):
