@@ -9,7 +9,7 @@ from typing import get_args
 
 import msgpack
 import pytest
-from hypothesis import given, settings
+from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
 from parkingd.errors import WireError
@@ -135,6 +135,7 @@ def count(message: msg.Message) -> int:
 
 
 @given(any_message)
+@example(msg.EnterAsk(0, "", 1, bytes(16), 0, "", 0, None, wall_ms=None))
 def test_fields_that_a_newer_node_appended_are_ignored(message: msg.Message) -> None:
     envelope = msgpack.unpackb(framed(message))
     fields, later = envelope[6], LATER.get(type(message), ())

@@ -109,7 +109,7 @@ LAYOUTS: Final[dict[int, Layout[messages.Message]]] = {
         messages.EnterAsk, 8,
         nonce=NONCE, plate=text(RAW_LENGTH_MAX), gate=checked(parts.gate), request=REQUEST,
         epoch=SEQ, owner=OWNER, remaining_ms=integer(0, REMAINING_MS_MAX),
-        seen=optional(checked(parts.fencing_token)), wall_ms=WALL_MS,
+        seen=optional(checked(parts.fencing_token)), wall_ms=optional(WALL_MS),
     ),
     19: layout(
         messages.EnterAnswer, 10,
