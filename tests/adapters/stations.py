@@ -95,7 +95,7 @@ def play(act: Callable[[Scene], Awaitable[None]]) -> None:
         finally:
             for station in scene.stations:
                 station.transport.close()
-        assert not scene.exceptions
+        assert not scene.exceptions, scene.exceptions
 
     asyncio.run(run())
 

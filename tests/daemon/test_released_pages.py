@@ -8,17 +8,19 @@ from __future__ import annotations
 
 import json
 import re
-import socket
 from pathlib import Path
 from typing import Any, Final
 
+import zmq
 from prometheus_client.parser import text_string_to_metric_families
 
 from tests.daemon.harness import Cluster, Daemon
 from tests.daemon.test_control_versions import reads_like
 from tests.polling import until
+from tests.trouble.impostor import Impostor
 from tests.watching.test_ops import get
 
+COOKIE: Final = "the cookie of this test"
 GOLDEN: Final = Path(__file__).parents[1] / "golden/0.1.0/ops.json"
 RELEASED: Final[dict[str, Any]] = json.loads(GOLDEN.read_text(encoding="utf-8"))
 
@@ -35,14 +37,19 @@ def metrics(daemon: Daemon) -> set[tuple[str, tuple[str, ...]]]:
 
 def test_every_path_metric_and_variable_of_the_release_still_exists(cluster: Cluster) -> None:
     pages = dict(RELEASED["pages"])
-    gary, diane = (cluster.start(name, "--ops", 0) for name in ("gary", "diane"))
+    cookie = {"PARKINGD_COOKIE": COOKIE}
+    gary, diane = (
+        cluster.start(name, "--ops", 0, environment=cookie) for name in ("gary", "diane")
+    )
     for daemon in (gary, diane):
         daemon.wait_for("members=2", "synced", "gates=4")
     for line in RELEASED["asked"]:
         gary.ctl(*line.split())
     # The metric of refused messages has a sample only after a refusal.
-    with socket.create_connection(("127.0.0.1", gary.port)) as stranger:
-        stranger.sendall(b"this is not ZMTP\n" * 8)
+    with Impostor(COOKIE) as peer:
+        dealer = peer.connected(zmq.DEALER, gary.port)
+        dealer.send_multipart([b"one", b"two"])
+        until(lambda: "refused_multipart" in gary.read("status")["counters"], "a refusal")
     served = {(name, tuple(labels)) for name, labels in pages.pop("/metrics")["content"]}
     until(lambda: served <= metrics(gary), f"all of {sorted(served - metrics(gary))} are there")
     for path, page in pages.items():

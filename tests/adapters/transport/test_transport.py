@@ -449,7 +449,7 @@ def test_close_does_not_wait_for_an_absent_peer() -> None:
 
 def test_a_transport_may_be_closed_from_its_own_callback() -> None:
     async def act(scene: Scene) -> None:
-        node, client = scene.station(echo=True).bind(), scene.station()
+        node, client = scene.station().bind(), scene.station()
         closed: list[bytes] = []
 
         def close(_: Address | Route | None, frame: bytes) -> None:
@@ -459,8 +459,10 @@ def test_a_transport_may_be_closed_from_its_own_callback() -> None:
         client.on_message = close
         client.transport.send(node.address, b"1")
         client.transport.send(node.address, b"2")
-        await until_async(lambda: closed)
         await until_async(lambda: len(node.messages) == 2)
+        for route, frame in node.messages:  # Both replies leave before the client can close.
+            assert node.transport.reply(route, b"answer to " + frame)
+        await until_async(lambda: closed)
         assert closed == [b"answer to 1"]
 
     play(act)
