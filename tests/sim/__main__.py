@@ -33,6 +33,7 @@ from typing import Final, NamedTuple
 
 from tests.sim import faults, strong_mode
 from tests.sim.corpus import GATE_SEEDS, ONCE_FAILED
+from tests.sim.excuses import Tally
 from tests.sim.open_seeds import OPEN_SEEDS
 from tests.sim.run import CRASHED, PASSED, Result, run
 from tests.sim.trace import Trace
@@ -206,8 +207,10 @@ def play(tasks: Sequence[Task], arguments: argparse.Namespace) -> list[tuple[Tas
                 break
     results = [result for _, result in played]
     figures: Counter[str] = Counter()
+    excuses = Tally()
     for result in results:
         figures.update(dict(result.figures))
+        excuses.update(result.excuses)
     node_s = sum(result.virtual_ms * result.nodes for result in results) / 1000
     wall_s, cpu_s = time.monotonic() - began, time.process_time() - cpu
     failed = sum(1 for result in results if result.code)
@@ -216,6 +219,7 @@ def play(tasks: Sequence[Task], arguments: argparse.Namespace) -> list[tuple[Tas
     is_measured = arguments.jobs == 1 and node_s
     print(f", {1e6 * cpu_s / node_s:.0f} us per node-second" if is_measured else "")
     print(" ".join(f"{name}={count}" for name, count in figures.items()))
+    print("\n".join(excuses.lines()))
     if is_described:
         digest = " ".join(results[0].digest.values())
         print(f"digest {digest}, healed after {results[0].healed_after_ms} ms")

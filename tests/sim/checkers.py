@@ -37,6 +37,7 @@ from parkingd.protocol.wire import codec, messages
 from tests.rows import LOG_DOT, ROW_DOT
 from tests.sim.admissions import Acknowledged, AdmissionChecker
 from tests.sim.deaths import DeathChecker
+from tests.sim.excuses import Excuses
 from tests.sim.history import History, Violation
 from tests.sim.hung_disks import HungDiskChecker
 from tests.sim.journal_checker import JournalChecker
@@ -68,6 +69,7 @@ class Checkers:
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
         self.history = History(codec.unpack_event_untrusted)
+        self.excuses = Excuses()
         self.acknowledged: list[Acknowledged] = []
         self._free_above: dict[tuple[int, ReplicaId], int] = {}
         """(machine, replica) of a rolled-back disk -> the highest seq that any node holds."""

@@ -17,6 +17,7 @@ from parkingd.protocol.api.outcomes import GateList
 from tests.sim.admissions import Acknowledged
 from tests.sim.checkers import Checkers, is_joining
 from tests.sim.clock import EPOCH_MS
+from tests.sim.excuses import Excuse
 from tests.sim.history import Violation
 from tests.sim.trace import dot_text, short
 
@@ -178,10 +179,12 @@ class FinalChecker:
     def _check_acknowledged(self, name: str, node: Node) -> None:
         context = node.state.context
         for one in self.checkers.acknowledged:
-            if context.contains(*one.dot) or not self.survives(one):
-                continue
-            text = dot_text(one.dot)
-            raise Violation("P2", f"{name} lacks {text}, acknowledged by n{one.machine}", text)
+            is_held = context.contains(*one.dot)
+            if not self.survives(one):
+                self.checkers.excuses.grant(Excuse.LOST_DISK, is_needed=not is_held)
+            elif not is_held:
+                text = dot_text(one.dot)
+                raise Violation("P2", f"{name} lacks {text}, acknowledged by n{one.machine}", text)
 
     def _check_imports(self, name: str, node: Node) -> None:
         for row in self.workload.imported:

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import gc
 import traceback
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from parkingd.core.time.ids import replica_hex
 from parkingd.protocol.api import commands, outcomes
 from parkingd.protocol.effects import Reply
 from tests.sim.arrivals import LastArrivals
 from tests.sim.cluster import Cluster
+from tests.sim.excuses import Tally
 from tests.sim.final import FinalChecker, audit_roots, convergence, misassigned_gates
 from tests.sim.history import Violation
 from tests.sim.machine import Machine
@@ -63,6 +64,7 @@ class Result:
     steps: int
     healed_after_ms: int
     figures: tuple[tuple[str, int], ...]
+    excuses: Tally = field(default_factory=Tally)
 
 
 class Run:
@@ -267,4 +269,5 @@ def _play(seed: int, trace: Trace | None, options: Options | None) -> Result:
         steps=cluster.steps,
         healed_after_ms=healed_ms,
         figures=played.figures(),
+        excuses=cluster.checkers.excuses.tally,
     )

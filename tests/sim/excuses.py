@@ -1,0 +1,64 @@
+"""The cases in which a checker does not apply its strict rule, and how often each one occurs.
+
+Every excuse is a limit of a promise. Its value is the wording of that limit in docs/promises.md,
+and a test checks that the page has it. A checker skips or weakens a rule only through `Excuses`.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager
+from enum import Enum, unique
+
+from tests.sim.history import Violation
+
+
+@unique
+class Excuse(Enum):
+    """A limit of a promise that a checker respects."""
+
+    # P2
+    LOST_DISK = "The disk that acknowledged it must survive"
+
+    # P3
+
+    # P5
+
+    # P7
+
+
+class Tally(Counter[tuple[Excuse, str]]):
+    """(excuse, "granted" or "needed") -> a count."""
+
+    def lines(self) -> Iterable[str]:
+        """A table with a row for every excuse."""
+        yield f"{'excuse':<24}{'granted':>9}{'needed':>9}"
+        for excuse in Excuse:
+            granted, needed = self[excuse, "granted"], self[excuse, "needed"]
+            yield f"{excuse.name.lower().replace('_', '-'):<24}{granted:>9}{needed:>9}"
+
+
+class Excuses:
+    """Counts the excuses of one run."""
+
+    def __init__(self) -> None:
+        self.tally = Tally()
+
+    def grant(self, excuse: Excuse, *, is_needed: bool) -> None:
+        """Count one use of the excuse. ``is_needed`` means that the strict rule fails here."""
+        self.tally[excuse, "granted"] += 1
+        self.tally[excuse, "needed"] += is_needed
+
+    @contextmanager
+    def under(self, excuse: Excuse | None) -> Iterator[None]:
+        """Run a strict check. With an excuse, a `Violation` is counted instead of raised."""
+        if excuse is None:
+            yield
+            return
+        try:
+            yield
+        except Violation:
+            self.grant(excuse, is_needed=True)
+        else:
+            self.grant(excuse, is_needed=False)

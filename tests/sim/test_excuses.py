@@ -1,0 +1,29 @@
+"""Every excuse of a checker is a documented limit, and the simulator counts it."""
+
+from pathlib import Path
+
+import pytest
+
+from tests.sim.excuses import Excuse, Excuses
+from tests.sim.history import Violation
+
+PROMISES = Path(__file__).parents[2] / "docs" / "promises.md"
+
+
+@pytest.mark.parametrize("excuse", Excuse)
+def test_excuse_is_a_documented_limit(excuse):
+    assert excuse.value in " ".join(PROMISES.read_text().split())
+
+
+def test_violation_under_an_excuse_is_counted_as_needed():
+    excuses = Excuses()
+    with excuses.under(Excuse.LOST_DISK):
+        pass
+    with excuses.under(Excuse.LOST_DISK):
+        raise Violation("P2", "an entry is missing")
+    assert ["lost-disk", "2", "1"] in [line.split() for line in excuses.tally.lines()]
+
+
+def test_violation_without_an_excuse_is_raised():
+    with pytest.raises(Violation), Excuses().under(None):
+        raise Violation("P2", "an entry is missing")
