@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from random import Random
 
-from parkingd.core.lot.levels import LEVEL, common_level
+from parkingd.core.lot.levels import FIRST_LEVEL, LEVEL_OF_STRONG, common_level
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.ids import Now, ReplicaId
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
@@ -108,11 +108,10 @@ class NodeContext:
 
     def common_level(self) -> int:
         """The feature level that every awaited replica supports: see `core.lot.levels`."""
-        if self.is_strong:
-            return LEVEL  # Older nodes stay out of such a lot.
         state = self.replica.state
         waited = state.roster.members(state.context.vector, state.metadata.released)
-        return common_level(state.metadata, waited)
+        lowest = LEVEL_OF_STRONG if self.is_strong else FIRST_LEVEL
+        return max(lowest, common_level(state.metadata, waited))
 
     def event_time_ms(self, now: Now) -> int:
         """The cluster time for a new event, in wall milliseconds: see `ClusterClock`. Every event

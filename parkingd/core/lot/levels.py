@@ -21,10 +21,12 @@ from parkingd.core.lot.metadata import LotMetadata
 from parkingd.core.lot.registers import clamped
 from parkingd.core.time.ids import ReplicaId, replica_base32, replica_of_base32
 
-LEVEL: Final = 2
-"""The level of this version."""
+LEVEL: Final = 3
+"""The level of this version. A feature compares with its own constant, never with this one."""
 FIRST_LEVEL: Final = 1
 """The level of version 0.1.0, and of a replica for which no level is recorded."""
+LEVEL_OF_STRONG: Final = 2
+"""Nodes of a lower level stay out of a lot in the mode strong."""
 LEVEL_MAX: Final = 1_000_000
 
 KEYS_MAX: Final = 1_024
