@@ -15,6 +15,7 @@ from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import Dot, HybridTime
 from tests.sim.clock import EPOCH_MS
+from tests.sim.excuses import Excuse
 from tests.sim.history import covers_of
 from tests.sim.options import FAULTS_MS
 
@@ -27,6 +28,10 @@ RESTAMP_MS: Final = 10_000
 
 OFF_MS: Final = 60_000
 """An event whose time is off by more than this was stamped by a wrong clock."""
+
+DEVIANT_OFF_MS: Final = 1_500
+"""Replaces `OFF_MS` beside a deviating clock, which may jump to any error. It exceeds the skew of
+the other clocks."""
 
 
 class BootClocks:
@@ -43,9 +48,11 @@ class BootClocks:
         """By machine: the events that its process recorded with a wrong time, with their plates."""
         self._restamps: dict[int, list[tuple[Dot, Dot, str]]] = {}
         """By machine: (event of its process, wrongly stamped record that it covers, plate)."""
-        self.distrusted: set[str] = set()
+        self._reported: set[Dot] = set()
+        """The events whose time came from a client, a list or a corrected stay."""
+        self._distrusted: dict[str, Excuse] = {}
         """Plates that have a record with a wrong time which no node will correct."""
-        self._never_corrected: set[Dot] = set()
+        self._never_corrected: dict[Dot, Excuse] = {}
         """The records that will never be corrected."""
 
     def booted(self, machine: Machine) -> None:
@@ -90,17 +97,33 @@ class BootClocks:
             if restamps and isinstance(event.body, Correction):
                 owner = index
         off_ms = physical_ms(event.time) - EPOCH_MS - self._cluster.time_ms
-        if isinstance(event.body, Correction) and not self._never_corrected.isdisjoint(covers):
-            self.distrusted.add(plate)
-            self._never_corrected.add(dot)
-        elif abs(off_ms) > OFF_MS:
+        assert machine.node is not None
+        is_correction = isinstance(event.body, Correction)
+        if is_correction or dot in machine.node._shared.replica.intended_times_ms:
+            self._reported.add(dot)
+        inherited = [self._never_corrected[old] for old in covers if old in self._never_corrected]
+        if is_correction and inherited:
+            self._give_up({dot: plate}, inherited[0])
+        elif abs(off_ms) > (DEVIANT_OFF_MS if self._cluster.options.deviant_ms else OFF_MS):
             self._misstamped.setdefault(owner, {})[dot] = plate
 
-    def is_distrusted(self, plate: str, context: CausalContext) -> bool:
-        """Whether a stay of this plate may keep a wrong time in a converged state with this
-        context. That includes a stay whose restamped entry was lost with the only disk that held
-        it.
-        """
+    def _give_up(self, plates: dict[Dot, str], excuse: Excuse) -> None:
+        """No node will correct the times of these records."""
+        self._never_corrected.update(dict.fromkeys(plates, excuse))
+        self._distrusted.update(dict.fromkeys(plates.values(), excuse))
+
+    def excuse_for(self, plate: str, context: CausalContext) -> Excuse | None:
+        """Why this plate may keep a wrong time in a converged state with this context, if so."""
+        if self._cluster.options.deviant_ms and any(
+            plate in misstamped.values() for misstamped in self._misstamped.values()
+        ):
+            return Excuse.UNCORRECTED_CLOCK  # No time server corrects a deviating clock.
+        if self._is_restamp_lost(plate, context):
+            return Excuse.LOST_RESTAMP
+        return self._distrusted.get(plate)
+
+    def _is_restamp_lost(self, plate: str, context: CausalContext) -> bool:
+        """Whether a restamped entry of this plate was lost with the only disk that held it."""
         history = self._cluster.checkers.history
         causes = {
             stay.cause
@@ -113,8 +136,7 @@ class BootClocks:
             for peer in history.by_cause[cause]
             if not context.contains(peer.origin, peer.seq)
         )
-        is_lost = any(isinstance(it, Enter) and it.flags & FLAG_REDATED for it in lost)
-        return is_lost or plate in self.distrusted
+        return any(isinstance(it, Enter) and it.flags & FLAG_REDATED for it in lost)
 
     def _is_off(self, time: HybridTime) -> bool:
         """Whether this time lies outside the true time span of the run so far."""
@@ -128,17 +150,16 @@ class BootClocks:
         the time from its stored data, not from its clock.
         """
         cluster = self._cluster
-        options = cluster.options
         for restamp, old, plate in self._restamps.pop(machine.index, ()):
             if restamp not in cluster.checkers.history.events:  # It never reached the disk.
                 self._misstamped.setdefault(machine.index, {})[old] = plate
-        has_explicit_times = (
-            options.lists_every_ms or options.imports or options.misread or options.turned
-        )
-        if can_restamp and not has_explicit_times:
-            return
         misstamped = self._misstamped.pop(machine.index, {})
+        if can_restamp:
+            kept = {dot: plate for dot, plate in misstamped.items() if dot not in self._reported}
+            self._misstamped[machine.index] = kept
+            misstamped = {dot: plate for dot, plate in misstamped.items() if dot not in kept}
         had_time = cluster.time_ms >= machine.awake_ms + RESTAMP_MS and self._are_clocks_settled()
+        had_time = had_time and not cluster.options.deviant_ms
         if is_time_unknown or not had_time or machine.is_degraded(cluster.time_ms):
-            self.distrusted.update(misstamped.values())
-            self._never_corrected.update(misstamped)
+            excuse = Excuse.REPORTED_TIME if can_restamp else Excuse.UNCORRECTED_CLOCK
+            self._give_up(misstamped, excuse)

@@ -21,11 +21,19 @@ class Excuse(Enum):
     # P2
     LOST_DISK = "The disk that acknowledged it must survive"
 
+    TOO_OLD = "An import skips entries that are older than the exits that the node still knows"
+
     # P3
+    UNCORRECTED_CLOCK = "A machine that recorded with a wrong clock must run until the clock is"
+    REPORTED_TIME = "the daemon must keep running too"
+    LOST_RESTAMP = "its disk must survive until another node has the repaired times"
 
     # P5
 
     # P7
+
+    # Others
+    MERGE_RESTART = "at least one node of the larger lot must keep running until the merge is over"
 
 
 class Tally(Counter[tuple[Excuse, str]]):

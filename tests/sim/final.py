@@ -148,8 +148,9 @@ class FinalChecker:
             assert node is not None
             for plate in self._all_plates():
                 self.checkers.check_plate(machine, node, plate)
-            if self.cluster.options.physical:
-                for car in self.workload.cars:
+            for car in self.workload.cars:
+                excuse = self.cluster.boot_clocks.excuse_for(car.plate, node.state.context)
+                with self.checkers.excuses.under(excuse):
                     self._check_car(machine.name, node, car)
             self._check_acknowledged(machine.name, node)
             self._check_imports(machine.name, node)
@@ -187,16 +188,15 @@ class FinalChecker:
                 raise Violation("P2", f"{name} lacks {text}, acknowledged by n{one.machine}", text)
 
     def _check_imports(self, name: str, node: Node) -> None:
+        history, context = self.history, node.state.context
         for row in self.workload.imported:
-            if self.cluster.machines[row.machine].disk_generation != row.disk_generation:
-                continue
-            stays = self.history.by_cause.get(row.request, ())
-            if any(
-                self.history.is_void(node.state.context, stay.origin, stay.seq) for stay in stays
-            ):
-                continue
-            if len(node.state.stays.visible(row.plate)) != 1:
-                raise Violation("P2", f"{name} lost the imported {row.plate}", row.plate)
+            stays = history.by_cause.get(row.request, ())
+            is_lost = self.cluster.machines[row.machine].disk_generation != row.disk_generation
+            is_lost = is_lost or any(history.is_void(context, it.origin, it.seq) for it in stays)
+            excuse = Excuse.LOST_DISK if is_lost else row.excuse
+            with self.checkers.excuses.under(excuse):
+                if len(node.state.stays.visible(row.plate)) != 1:
+                    raise Violation("P2", f"{name} lost the imported {row.plate}", row.plate)
 
     # --- P3, P9 -------------------------------------------------------------------------------
 
@@ -208,8 +208,6 @@ class FinalChecker:
         if not car.events:
             return
         last = car.events[-1]
-        if self.cluster.boot_clocks.is_distrusted(car.plate, node.state.context):
-            return
         if self.cluster.options.late_requests and any(e.is_given_up for e in car.events[:-1]):
             return  # A resumed node may have admitted the car after its driver had left.
         if not last.happened:

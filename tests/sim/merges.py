@@ -11,6 +11,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from tests.sim.excuses import Excuse
 from tests.sim.history import Violation
 
 if TYPE_CHECKING:
@@ -94,7 +95,12 @@ class MergeChecker:
     def check_final(self, name: str, node: Node) -> None:
         """Check the node's settings after the cluster has healed."""
         spaces = node.state.metadata.spaces
-        if self._defended_by and spaces != self._spaces:
+        if self._spaces is None:
+            return
+        if not self._defended_by:
+            excuses = self._cluster.checkers.excuses
+            excuses.grant(Excuse.MERGE_RESTART, is_needed=spaces != self._spaces)
+        elif spaces != self._spaces:
             raise Violation(
                 "settings",
                 f"{name} has {spaces} spaces, but the lot with more nodes had {self._spaces}",

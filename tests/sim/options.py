@@ -186,30 +186,6 @@ class Options:
     watchers: int = 3
     """The number of members that still receive every heartbeat under thinning."""
 
-    @property
-    def physical(self) -> bool:
-        """Whether the clocks are accurate enough to check the state against the ground truth (P3).
-
-        A single deviating clock is outvoted by the others, but only while they are reachable.
-        """
-        may_be_isolated = self.partition_every_ms or self.crash_every_ms or self.pause_every_ms
-        may_be_isolated = may_be_isolated or self.leave_every_ms or self.apart_ms or self.late_ms
-        may_be_isolated = (
-            may_be_isolated
-            or self.lost_replica_every_ms
-            or self.link_every_ms
-            or self.flap_every_ms
-        )
-        may_be_isolated = (
-            may_be_isolated
-            or self.restart_every_ms
-            or self.commit_crash_every_ms
-            or self.churn_every_ms
-        )
-        return self.deviant_ms == 0 or (
-            self.nodes >= 3 and not may_be_isolated and self.loss <= 0.1
-        )
-
     def describe(self) -> str:
         """One line that lists all enabled options."""
         shown = []

@@ -37,6 +37,7 @@ from tests.sim.arrivals import Arrival
 from tests.sim.barriers import Barriers
 from tests.sim.clock import EPOCH_MS
 from tests.sim.erasures import Erasures
+from tests.sim.excuses import Excuse
 from tests.sim.listings import Listings
 from tests.sim.lists import Lists
 from tests.sim.misreadings import Misreadings
@@ -89,6 +90,7 @@ class Imported:
     request: bytes
     machine: int
     disk_generation: int
+    excuse: Excuse | None
 
 
 class ClientCall:
@@ -412,14 +414,15 @@ class Workload:
             outcome = call.outcome
             if not isinstance(outcome, outcomes.ImportResult) or call.by is None:
                 return
-            if self.cluster.options.boot_errors_ms and WARNING_TOO_OLD in outcome.warnings:
-                return  # A node whose clock is years ahead has reported that it skipped these rows.
+            # A node whose clock is years ahead reports that it skipped these rows.
+            is_skipped = self.cluster.options.boot_errors_ms and WARNING_TOO_OLD in outcome.warnings
+            excuse = Excuse.TOO_OLD if is_skipped else None
             refused = {failure.line for failure in outcome.failed}
             for row in rows:
                 if row.line not in refused:
                     by = call.by
                     self.imported.append(
-                        Imported(row.plate, row.request, by.index, by.disk_generation)
+                        Imported(row.plate, row.request, by.index, by.disk_generation, excuse)
                     )
 
         self.ask(ImportRows(rows), done)
