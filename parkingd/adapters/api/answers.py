@@ -14,6 +14,7 @@ from parkingd.adapters.api.verbs import VERBS
 from parkingd.adapters.client import ControlClient, Trouble
 from parkingd.adapters.ctl_client.conventions import LONGER_TIMEOUTS_S
 from parkingd.adapters.documents.document_values import Document, envelope
+from parkingd.adapters.ops.arrival import Arrival
 from parkingd.adapters.ops.http import CLOSE, Response
 from parkingd.core.time.ids import REQUEST_ID_BYTES
 from parkingd.errors import UsageError
@@ -34,7 +35,9 @@ class Answers:
         self._node = node
         self._control = control
 
-    def call(self, verb: str, args: dict[str, object]) -> Document | Trouble:
+    def call(
+        self, verb: str, args: dict[str, object], arrival: Arrival | None = None
+    ) -> Document | Trouble:
         """Send a request to the control socket. A write without a request id gets a random one."""
         if "request" not in args and VERBS[verb].takes_key:
             args = {**args, "request": os.urandom(REQUEST_ID_BYTES)}
@@ -49,15 +52,15 @@ class Answers:
         if isinstance(client, Trouble):
             return client
         try:
-            return client.call(verb, args, timeout_s)
+            return client.call(verb, args, timeout_s, None if arrival is None else arrival.at_ms)
         except UsageError as error:
             return Trouble("usage", str(error), error.hint)
         finally:
             client.close()
 
-    def ask(self, verb: str, args: dict[str, object]) -> Response:
+    def ask(self, verb: str, args: dict[str, object], arrival: Arrival | None = None) -> Response:
         """Send a request to the control socket and convert its reply to an HTTP response."""
-        found = self.call(verb, args)
+        found = self.call(verb, args, arrival)
         if not isinstance(found, Trouble):
             return document(found, (CLOSE,) if verb == "leave" else ())
         if found.code == ErrorCode.REQUEST_REUSED:

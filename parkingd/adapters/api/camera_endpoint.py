@@ -6,7 +6,6 @@ A recurring problem with a camera is logged once, not once per car.
 from __future__ import annotations
 
 import logging
-import time
 from collections.abc import Iterable
 from urllib.parse import unquote
 
@@ -15,7 +14,9 @@ from parkingd.adapters.api.cameras import Camera, CarSeen
 from parkingd.adapters.api.messages import read_messages
 from parkingd.adapters.client import Trouble
 from parkingd.adapters.documents.document_values import Document
+from parkingd.adapters.ops.arrival import Arrival
 from parkingd.adapters.ops.http import Request, Response
+from parkingd.adapters.system.clock import boot_ms, wall_ms
 from parkingd.errors import UsageError
 
 _log = logging.getLogger("parkingd")
@@ -45,12 +46,13 @@ class CameraEndpoint:
         error if a car could not be recorded; a transient error takes precedence, because it makes
         the camera retry. ``cars`` then lists every reply.
         """
+        arrived_s = (wall_ms() - (boot_ms() - request.arrival.at_ms)) / 1_000
         try:
             messages = read_messages(request.headers.get("content-type", ""), request.body)
-            cars = camera.read_all(messages, time.time())
+            cars = camera.read_all(messages, arrived_s)
         except UsageError as error:
             cars = [error]
-        found = [self._outcome(each) for each in cars if not isinstance(each, str)]
+        found = [self._outcome(each, request.arrival) for each in cars if not isinstance(each, str)]
         if not found:
             reason = f"the message reports no car: {cars[0]}"
             return self._answers.note("passed_over", reason, camera.answer)
@@ -66,12 +68,14 @@ class CameraEndpoint:
             return self._answers.refusal(chosen, more=more)
         return document({**chosen, **camera.answer, **more})
 
-    def _outcome(self, car: CarSeen | UsageError) -> tuple[Document | Trouble, str]:
+    def _outcome(
+        self, car: CarSeen | UsageError, arrival: Arrival
+    ) -> tuple[Document | Trouble, str]:
         """The reply for one car, and the problem to log (empty if none)."""
         if isinstance(car, UsageError):
             problem_text = f"{car}; {car.hint}" if car.hint else str(car)
             return Trouble("usage", str(car), car.hint), problem_text
-        answer = self._answers.call(car.verb, car.args)
+        answer = self._answers.call(car.verb, car.args, arrival)
         return answer, answer.reason if isinstance(answer, Trouble) else ""
 
     def _as_document(self, answer: Document | Trouble) -> Document:

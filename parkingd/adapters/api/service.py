@@ -163,7 +163,8 @@ class ApiService:
         if verb.name == "leave" and (client := asyncio.current_task()) is not None:
             self._leaving.add(client)
             client.add_done_callback(self._leaving.discard)
-        return await loop.run_in_executor(self._threads, self._answers.ask, verb.name, args)
+        ask = self._answers.ask
+        return await loop.run_in_executor(self._threads, ask, verb.name, args, request.arrival)
 
     async def _answer_camera(self, request: Request, name: str, query: str) -> Response:
         refuse = self._answers.refusal

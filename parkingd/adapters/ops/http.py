@@ -29,7 +29,7 @@ import socket
 import ssl
 from collections.abc import AsyncGenerator, Awaitable, Callable, Mapping
 from contextlib import aclosing
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from email.utils import formatdate
 from functools import partial
 from http import HTTPStatus
@@ -37,6 +37,7 @@ from typing import Final
 
 import h11
 
+from parkingd.adapters.ops.arrival import Arrival, TimedSocket, arrival_now
 from parkingd.adapters.request_errors import fail_request
 from parkingd.errors import ConfigError
 from parkingd.protocol.api.outcomes import Failure
@@ -110,6 +111,7 @@ class Request:
     body: bytes = b""
     has_body: bool = False
     """Whether the request has a body, even if this server accepts none."""
+    arrival: Arrival = field(default_factory=arrival_now, compare=False)
 
 
 @dataclass(frozen=True, slots=True)
@@ -189,12 +191,13 @@ class HttpServer:
     async def _accept(self, loop: asyncio.AbstractEventLoop) -> None:
         while True:
             try:
-                connection, _ = await loop.sock_accept(self._listener)
+                accepted, _ = await loop.sock_accept(self._listener)
             except OSError as error:
                 if error.errno in NO_LISTENER:
                     raise
                 await asyncio.sleep(ACCEPT_PAUSE_S)
                 continue
+            connection = TimedSocket(accepted, is_tls=self._tls is not None)
             if len(self._clients) >= self._clients_max:
                 idlest = min(self._clients, key=self._clients.__getitem__)
                 del self._clients[idlest]
@@ -216,14 +219,14 @@ class HttpServer:
         if client in self._clients:
             self._clients[client] = asyncio.get_running_loop().time()
 
-    async def _serve(self, connection: socket.socket) -> None:
+    async def _serve(self, connection: TimedSocket) -> None:
         try:
             reader, writer = await _opened(connection, self._tls)
         except (OSError, TimeoutError):
             return  # The client closed the connection at once, or the TLS handshake failed.
         writer.transport.set_write_buffer_limits(high=0)  # So `drain` waits for an empty buffer.
         try:
-            await self._serve_requests(reader, writer)
+            await self._serve_requests(connection, reader, writer)
             await _linger(reader, writer)
         except (OSError, TimeoutError):
             return  # The client disconnected or timed out.
@@ -231,7 +234,7 @@ class HttpServer:
             writer.transport.abort()
 
     async def _serve_requests(
-        self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter
+        self, connection: TimedSocket, reader: asyncio.StreamReader, writer: asyncio.StreamWriter
     ) -> None:
         """Serve requests until either side closes. Raises OSError or TimeoutError."""
         wire = h11.Connection(h11.SERVER, max_incomplete_event_size=HEAD_BYTES_MAX)
@@ -246,7 +249,7 @@ class HttpServer:
                         wire, request, reader, writer, self._body_limit(request)
                     )
                 self._note_activity()
-                response = await self._respond(request)
+                response = await self._respond(replace(request, arrival=connection.take_arrival()))
             except h11.RemoteProtocolError as error:
                 response = _refusal(error.error_status_hint, _QUOTED.sub("", str(error)))
             except Exception as error:
