@@ -53,9 +53,9 @@ def example(kind: WarningKind) -> NodeWarning:
 def table() -> str:
     """One row for each kind, the most severe first."""
     rows = [
-        f"| `{kind.code}` | {kind.severity.name.lower()} | {example(kind).text} | {kind.remedy} |"
+        f"| `{kind.code}` | {kind.severity.name.lower()} | {example(kind).text} "
+        f"| {kind.remedy.format_map(EXAMPLES)} | {kind.end or '-'} |"
         for kind in sorted(WarningKind, key=lambda kind: -kind.severity)
     ]
-    return "\n".join(
-        ["| code | severity | example of the text | what to do |", "|---|---|---|---|", *rows]
-    )
+    head = "| code | severity | example of the text | what to do | it ends when |"
+    return "\n".join([head, "|---|---|---|---|---|", *rows])

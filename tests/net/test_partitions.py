@@ -26,7 +26,6 @@ from tests.net.meanwhile import Watch
 from tests.polling import until
 from tests.strong.clients import rush
 
-CONTESTED = f"gates {', '.join(map(str, range(1, GATES + 1)))} "
 PARTITION_S = 15.0
 ONE_WAY_S = 8.0
 FLAPS = ((0.4, 0.4),) * 6 + ((1.5, 0.5),) * 2 + ((3.0, 1.0),) * 2
@@ -34,14 +33,7 @@ FLAPS = ((0.4, 0.4),) * 6 + ((1.5, 0.5),) * 2 + ((3.0, 1.0),) * 2
 
 
 def assert_all_gates_contested(daemon: Daemon) -> None:
-    """Assert that the status and the journal report every gate as contested, once each."""
-    daemon.until_status(
-        lambda status: any(
-            code == "gates_were_contested" and CONTESTED in text
-            for code, text in zip(status["warning_codes"], status["warnings"], strict=True)
-        ),
-        "every gate was contested",
-    )
+    """Assert that the journal reports every gate as contested, once each."""
 
     def lines() -> list[str]:
         return daemon.ctl("log", "--type", "gate_contested").out.splitlines()

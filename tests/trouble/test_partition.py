@@ -116,7 +116,7 @@ def test_when_two_lots_merge_the_older_survives_with_every_car_of_both_once(
         assert daemon.read("lot")["lot"] == kept
         assert daemon.plates() == ["BOTH1", "OLD1", "OLD2", "YOUNG1", "YOUNG2"]
         assert lot(daemon)["conflicts"] == 0
-    assert "lots_merged" in younger.read("status")["warning_codes"]
+    until(lambda: "lots_merged" in younger.ctl("log", "--type", "notice").out, "a notice")
     assert not list(cluster.data_dir(younger.name).glob("parkingd.db.set-aside-*"))
 
 

@@ -267,7 +267,7 @@ def test_a_corrupt_database_is_set_aside_and_the_record_comes_back_from_the_othe
     assert replica(gary) != before
     agree([gary, diane])
     assert gary.read("track", "AFTER1", 1)["warnings"] == []
-    assert "new_replica_id" in gary.read("status")["warning_codes"]
+    until(lambda: "new_replica_id" in gary.ctl("log", "--type", "notice").out, "a notice")
     assert any("damaged" in record["warning"] for record in gary.wait_for_events("storage"))
     (aside,) = cluster.data_dir("gary").glob("parkingd.db.corrupt-*")
     assert aside.read_bytes() == content

@@ -24,7 +24,6 @@ poll, so one of 15 consecutive polls finds them equal unless something is wrong.
 
 _COMMANDS: Final = {
     WarningKind.PLATE_CONFLICT.code: "conflicts",
-    WarningKind.LOTS_MERGED.code: "vehicles",
 }
 """The command that shows more about a warning, by code."""
 

@@ -43,6 +43,7 @@ EVENT_TYPES: Final = (
     "snapshot_joined",
     "warning",
     "warning_ended",
+    "notice",
     "capacity",
     "transfer",
 )

@@ -17,7 +17,7 @@ from parkingd.protocol.limits import DISPUTES_MAX
 from parkingd.protocol.node_context import NodeContext
 
 MEMORY_MS: Final = 3_600_000
-"""How long `status` warns that two nodes served a gate at once."""
+"""The counter ``gates_contested`` counts a gate once, until it is undisputed for this long."""
 ANNOUNCE_MS: Final = 10_000
 """How long heartbeats announce a dispute that this node has detected: links recover within seconds
 of each other. Half: a node that reconnects late may miss it."""
@@ -92,11 +92,3 @@ class Disputes:
         for gate, dispute in list(self._disputes.items()):
             if now.mono_ms - dispute.seen_ms >= MEMORY_MS:
                 del self._disputes[gate]
-
-    def gates(self) -> list[int]:
-        """The gates of all remembered disputes, in ascending order."""
-        return sorted(self._disputes)
-
-    def names(self) -> list[str]:
-        """All nodes that were part of a remembered dispute, sorted."""
-        return sorted(set().union(*(dispute.names for dispute in self._disputes.values())))

@@ -59,10 +59,6 @@ class GateRows:
         for state, kind in _WARNINGS.items():
             if gates := tuple(row.gate for row in rows if row.state == state):
                 yield kind.of(**_listed(gates), are="is" if len(gates) == 1 else "are")
-        disputes = self._claims.disputes
-        if gates := tuple(disputes.gates()):
-            names = ", ".join(disputes.names())
-            yield WarningKind.GATES_WERE_CONTESTED.of(**_listed(gates), names=names)
 
 
 def _served_by(

@@ -26,7 +26,7 @@ from parkingd.core.events.kinds import (
 )
 from parkingd.core.events.records import EXTRA_RAW, ORIGIN, PLATE
 from parkingd.core.lot.groups import shown_setting
-from parkingd.core.lot.registers import HELD_KEYS, OPEN, Thresholds
+from parkingd.core.lot.registers import CLOSED, HELD_KEYS, OPEN, Thresholds
 from parkingd.core.plates.normalization import (
     UNREADABLE,
     may_be_same_car,
@@ -36,7 +36,7 @@ from parkingd.core.plates.normalization import (
 from parkingd.core.time.hybrid import COUNTER_BITS, from_ms, physical_ms
 from parkingd.core.time.ids import Now, ReplicaId, replica_hex
 from parkingd.protocol.api.commands import ReadGates, ReadLog, ReadLot, ReadVehicles, Report, Where
-from parkingd.protocol.api.node_warnings import NodeWarning, Value, WarningKind
+from parkingd.protocol.api.node_warnings import NodeWarning, Severity, Value, WarningKind
 from parkingd.protocol.api.outcomes import (
     Failure,
     GateList,
@@ -121,7 +121,7 @@ class Reports:
         shared, state = self._shared, self._shared.replica.state
         settings = shared.settings
         rows = self._gates.rows(now)
-        warnings = list(self.warnings(rows, now))
+        warnings = [it for it in self.warnings(rows, now) if it.kind.severity > Severity.INFO]
         return Status(
             shared.replica_id,
             shared.incarnation,
@@ -308,7 +308,7 @@ class Reports:
         return {state.value: counts[state.value] for state in MemberState}
 
     def warnings(self, rows: tuple[GateRow, ...], now: Now) -> Iterator[NodeWarning]:
-        """All warnings of this node. ``rows``: the current result of `GateRows.rows`."""
+        """All warnings and notices of this node. ``rows``: what `GateRows.rows` returns now."""
         shared, settings = self._shared, self._shared.settings
         state = shared.replica.state
         for warnings in shared.warnings.values():
@@ -338,8 +338,6 @@ class Reports:
         if count := len(state.unknown.events):
             word = "event" if count == 1 else "events"
             yield WarningKind.UNKNOWN_EVENTS.of(count=count, events=word, version=settings.version)
-        if state.stays.anomalies:
-            yield WarningKind.AMBIGUOUS_ORDER.of(count=len(state.stays.anomalies))
         yield from self._overdue_marks(now)
 
     def _lot_warnings(self) -> Iterator[NodeWarning]:
@@ -356,6 +354,9 @@ class Reports:
         for gate in record.gates_in(OPEN):
             reason = record.mode_reason(gate)
             yield WarningKind.GATE_HELD_OPEN.of(gate=gate, note=reason and f": {reason}")
+        for gate in record.gates_in(CLOSED):
+            reason = record.mode_reason(gate)
+            yield WarningKind.GATE_CLOSED.of(gate=gate, note=reason and f": {reason}")
         if not shared.knows_admission:
             version = shared.settings.version
             yield WarningKind.UNKNOWN_ADMISSION_MODE.of(mode=record.admission, version=version)

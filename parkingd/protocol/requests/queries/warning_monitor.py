@@ -3,7 +3,7 @@
 Warnings are derived from the state, so no event announces them. The monitor polls once a second and
 compares the result with the previous one; a shorter condition may get no line. A warning that
 returns within `DEBOUNCE_MS` has not ended, so a clock that oscillates around its limit cannot fill
-the disk.
+the disk. A notice gets one line and has no end.
 
 Once a minute the monitor also expires the journal lines that are past their retention.
 """
@@ -13,7 +13,7 @@ from __future__ import annotations
 from typing import Final
 
 from parkingd.core.time.ids import Now
-from parkingd.protocol.api.node_warnings import NodeWarning
+from parkingd.protocol.api.node_warnings import NodeWarning, Severity, WarningKind
 from parkingd.protocol.api.outcomes import GateRow
 from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.requests.queries.gate_rows import UNOWNED, GateRows
@@ -52,15 +52,23 @@ class WarningMonitor:
             shared.journal.forget(max(0, oldest_ms))
 
     def _check_warnings(self, rows: tuple[GateRow, ...], now: Now) -> None:
-        for warning in self._reports.warnings(rows, now):
+        shared = self._shared
+        if anomalies := shared.replica.state.stays.anomalies:
+            shared.warn(WarningKind.AMBIGUOUS_ORDER.of(count=len(anomalies)))
+            anomalies.clear()
+        for warning in list(self._reports.warnings(rows, now)):
             key = (warning.kind, warning.subject)
+            is_notice = warning.kind.severity is Severity.INFO
+            if is_notice:
+                shared.clear_warnings(warning.kind)
             if key not in self._warnings:
-                self._note("warning", warning, now)
+                self._note("notice" if is_notice else "warning", warning, now)
             self._warnings[key] = (warning, now.mono_ms)
         for seen, (warning, seen_ms) in list(self._warnings.items()):
             if now.mono_ms - seen_ms >= DEBOUNCE_MS:
                 del self._warnings[seen]
-                self._note("warning_ended", warning, now)
+                if warning.kind.severity > Severity.INFO:
+                    self._note("warning_ended", warning, now)
 
     def _note(self, type_: str, warning: NodeWarning, now: Now) -> None:
         detail = (("text", warning.text), ("code", warning.kind.code))

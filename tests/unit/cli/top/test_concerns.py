@@ -89,7 +89,7 @@ def test_a_warning_without_a_code_lasts_although_its_text_changes() -> None:
 
 
 def test_critical_warnings_come_first_and_information_is_left_out() -> None:
-    codes = ["overbooked", "slow_disk", "clock_skew", "no_quorum"]
+    codes = ["lots_merged", "slow_disk", "clock_skew", "no_quorum"]
     model = folded(polled(100, warnings=["a", "b", "c", "d"], warning_codes=codes))
     assert [concern.text for concern in model.concerns()] == ["d", "b", "c"]
 
@@ -108,10 +108,7 @@ def test_briefly_differing_roots_are_not_a_concern() -> None:
     assert "all is well" in first_line(after(equal, polled(1 + ROOTS_GRACE_S)))
 
 
-@pytest.mark.parametrize(
-    "codes", [{"warning_codes": ["overbooked"]}, {}], ids=["new", "old daemon"]
-)
-def test_overbooking_is_shown_but_is_not_a_fault(codes: dict[str, Any]) -> None:
+def test_overbooking_needs_an_operator() -> None:
     lot = {"spaces": 100, "inside": 103, "free": -3, "overbooked": 3, "state": "full"}
-    line = first_line(folded(polled(100, lot=lot, warnings=["overbooked by 3"], **codes)))
-    assert line.startswith("full, 3 cars more than spaces · no faults ")
+    line = first_line(folded(polled(100, lot=lot, warnings=["overbooked by 3"])))
+    assert line.startswith("full, 3 cars more than spaces · see the next line ")

@@ -19,7 +19,7 @@ NODE = [
 
 PUBLISHED = """
     admission_mismatch ambiguous_order clock_skew configuration_differs disk_failing engine_full
-    engine_lost few_descriptors gate_held_open gates_contested gates_unowned gates_were_contested
+    engine_lost few_descriptors gate_held_open gates_contested gates_unowned
     isolated lot_mismatch lots_merged member_flapping member_outdated name_conflict name_taken
     new_replica_id no_peer_found no_quorum one_way_link overbooked peer_rejected plate_conflict
     repair_impossible replicas_differ setting_dropped slow_disk snapshot_stalled spaces_reserved

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import cast
 
 import pytest
 
@@ -26,7 +25,6 @@ from tests.unit.watching import (
     states,
     status,
     wait_until,
-    warnings,
     warns,
 )
 
@@ -79,9 +77,8 @@ def test_after_a_partition_each_gate_goes_to_the_owner_with_the_greatest_fencing
 
 
 def disputed(box: Box) -> set[int]:
-    """The gates that this node's status reports as formerly contested."""
-    found = warnings(box, WarningKind.GATES_WERE_CONTESTED)
-    return {gate for values in found for gate in cast("tuple[int, ...]", values["gates"])}
+    """The gates that this node's journal reports as contested."""
+    return {line.gate for line in box.lines("gate_contested") if line.gate is not None}
 
 
 def disputes(box: Box) -> dict[int | None, set[object]]:
@@ -183,7 +180,7 @@ def test_an_owner_steps_down_when_a_heartbeat_names_a_greater_claim_that_has_not
     stage.release()
     stage.pass_ms(500)
     assert gates_are_settled([a, b, c])
-    assert warns(a, WarningKind.GATES_CONTESTED) or warns(a, WarningKind.GATES_WERE_CONTESTED)
+    assert warns(a, WarningKind.GATES_CONTESTED) or a.lines("gate_contested")
 
 
 def test_an_unseen_claim_expires_when_its_owner_is_gone() -> None:
@@ -338,7 +335,7 @@ def test_a_pause_alone_causes_no_dispute_warning(ms: int, sockets_first: bool) -
     stage.pass_ms(5_000)
     for box in (a, b, c):
         assert not warns(box, WarningKind.GATES_CONTESTED)
-        assert not warns(box, WarningKind.GATES_WERE_CONTESTED)
+        assert not box.lines("gate_contested")
         assert "gates_contested" not in box.node.counters
 
 
@@ -405,7 +402,7 @@ def test_an_owner_that_is_gone_causes_no_dispute_warning(
     assert not b.runs
     for box in (a, c, d):
         assert not warns(box, WarningKind.GATES_CONTESTED)
-        assert not warns(box, WarningKind.GATES_WERE_CONTESTED)
+        assert not box.lines("gate_contested")
 
 
 @pytest.mark.parametrize("sockets_first", [True, False])
@@ -426,7 +423,7 @@ def test_a_death_during_a_pause_causes_no_dispute_warning(
     assert gates_are_settled([a, c])
     for box in (a, c):
         assert not warns(box, WarningKind.GATES_CONTESTED)
-        assert not warns(box, WarningKind.GATES_WERE_CONTESTED)
+        assert not box.lines("gate_contested")
 
 
 def with_a_failing_disk() -> tuple[Stage, Box, Box, Box]:

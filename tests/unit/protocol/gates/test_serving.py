@@ -296,7 +296,7 @@ def test_nodes_that_start_together_serve_every_gate_once() -> None:
     stage.pass_ms(12_000)
     assert gates_are_settled(boxes)
     assert shares(boxes) == [2, 2, 2, 2, 3]
-    assert not any(warns(box, WarningKind.GATES_WERE_CONTESTED) for box in boxes)
+    assert not any(box.lines("gate_contested") for box in boxes)
 
 
 def test_nodes_that_stop_together_and_start_again_serve_every_gate_once() -> None:
@@ -312,7 +312,7 @@ def test_nodes_that_stop_together_and_start_again_serve_every_gate_once() -> Non
     assert gates_are_settled(boxes)
     assert shares(boxes) == [2, 2, 3]
     assert all(epoch > before[gate] for gate, epoch in epochs(boxes[0]).items())
-    assert not any(warns(box, WarningKind.GATES_WERE_CONTESTED) for box in boxes)
+    assert not any(box.lines("gate_contested") for box in boxes)
 
 
 # --- failing disks ---------------------------------------------------------------------------
