@@ -5,6 +5,7 @@
     │   ├── UsageError          a flag, an argument or a value is invalid (exit status 2)
     │   ├── ConfigError         configuration, cookie, directory or port (exit status 2)
     │   └── StorageError        the disk or the database under the data directory
+    ├── OversizeError           a message of this node does not fit into a frame, and is dropped
     ├── RemoteError             their side: bytes or claims from another program
     │   └── WireError           a frame that is not a valid message; has a reason for counters
     └── Error                   the base of the Python client's exceptions: `client.errors`
@@ -38,6 +39,10 @@ class ConfigError(LocalError):
 
 class StorageError(LocalError):
     """The data directory or the database cannot be used."""
+
+
+class OversizeError(ParkingdError):
+    """A message of this node does not fit into a frame."""
 
 
 class RemoteError(ParkingdError):

@@ -11,6 +11,7 @@ from parkingd.adapters.storage.current_store import CurrentStore
 from parkingd.adapters.storage.journal import JournalReader
 from parkingd.adapters.system.sdnotify import ServiceManager, status_line
 from parkingd.adapters.transport.transport import Transport
+from parkingd.errors import OversizeError
 from parkingd.protocol.api.outcomes import Status
 from parkingd.protocol.effects import (
     Disconnect,
@@ -76,14 +77,8 @@ class EffectExecutor:
         transport = self._transport
         for outgoing in effects.outgoing:
             match outgoing:
-                case Publish():
-                    transport.publish(self._encode(outgoing.message))
-                case Send():
-                    frame = self._encode(outgoing.message)
-                    if isinstance(outgoing.to, Address):
-                        transport.send(outgoing.to, frame)
-                    else:
-                        transport.reply(outgoing.to, frame)
+                case Publish() | Send():
+                    self._send(outgoing)
                 case Subscribe():
                     transport.subscribe(outgoing.host, outgoing.pub_port)
                 case Disconnect():
@@ -98,6 +93,23 @@ class EffectExecutor:
         if effects.consult is not None:
             assert self._etcd is not None, "only a node in the mode `strong` consults etcd"
             self._etcd.submit(effects.consult)
+
+    def _send(self, outgoing: Publish | Send) -> None:
+        """Send a message. One that is too large is lost like any other, and the node continues."""
+        transport = self._transport
+        try:
+            frame = self._encode(outgoing.message)
+        except OversizeError as error:
+            transport.counters.dropped["oversize"] += 1
+            values = {"kind": type(outgoing.message).__name__, "reason": str(error)}
+            _log.error("message_too_large", extra={"values": values, "limit_key": "too_large"})
+            return
+        if isinstance(outgoing, Publish):
+            transport.publish(frame)
+        elif isinstance(outgoing.to, Address):
+            transport.send(outgoing.to, frame)
+        else:
+            transport.reply(outgoing.to, frame)
 
     def _report(self, effects: Effects) -> None:
         """Send notices to the log, and new journal lines to journal readers and ``show``."""

@@ -135,6 +135,7 @@ class Journal:
         self._wall_ms = wall_ms
         self._new: list[Occurrence] = []
         self._moved: list[MovedLines] = []
+        self._erasure_stamp = replica.state.stays.erasure_stamp
         self._erased = dict(replica.state.stays.erased)
         """The plates that are erased from the stored lines, or will be by the next batch."""
         self._forget_before: int | None = None
@@ -347,7 +348,7 @@ class Journal:
     @property
     def has_unsaved(self) -> bool:
         """Whether the journal has anything to write."""
-        is_saved = self._erased == self._replica.state.stays.erased
+        is_saved = self._erasure_stamp is self._replica.state.stays.erasure_stamp
         return bool(self._new or self._moved) or not is_saved or self._forget_before is not None
 
     def take(
@@ -362,9 +363,10 @@ class Journal:
     def _newly_erased(self) -> tuple[ErasedLines, ...]:
         """The plates erased since the last call. They are saved with the register that erases
         them."""
-        erased = self._replica.state.stays.erased
-        if self._erased == erased:
+        stays = self._replica.state.stays
+        if self._erasure_stamp is stays.erasure_stamp:
             return ()
+        erased, self._erasure_stamp = stays.erased, stays.erasure_stamp
         until = tuple(
             (key, physical_ms(time) + CLOCKS_DIFFER_MS)
             for key, time in erased.items()

@@ -10,14 +10,15 @@ FRAME_BYTES_MAX: Final = 64 * 1024
 """One message is one frame. Decoding 64 KiB takes less than 15 ms, whatever its content."""
 
 CHUNK_FRAME_BYTES_MAX: Final = 256 * 1024
-"""The frame of a snapshot chunk. This is also MAXMSGSIZE of the sockets."""
+"""The frame of a snapshot chunk, and from level 3 on of a message with a causal context. This is
+also MAXMSGSIZE of the sockets."""
 
 EVENT_BYTES_MAX: Final = 24 * 1024
 """The largest event is a seal with 1,024 intervals."""
 
 RUN_BYTES_MAX: Final = 48 * 1024
-"""The packed events of one delta. That leaves room for the envelope, the heads of the runs and the
-vectors."""
+"""The packed events of one delta, with the heads of their runs. That leaves room for the envelope
+and for vectors of 400 replicas. A pull reply with longer vectors has fewer events."""
 
 CHUNK_RECORDS_MAX: Final = 2_500
 """Records in one snapshot chunk. They are decoded, joined and indexed in less than 20 ms."""
@@ -45,8 +46,15 @@ SPACES_MAX: Final = registers.SPACES_MAX
 REPLICAS_MAX: Final = 4_096
 """Replica ids in one vector: 200 live nodes and twenty years of replaced disks."""
 
+ORIGINS_MAX: Final = REPLICAS_MAX - 64
+"""A node whose context has this many replica ids accepts no further one from others. The rest of
+`REPLICAS_MAX` is for new ids of the node itself."""
+
 INTERVALS_MAX: Final = 1_024
 """Runs above the contiguous part, for each origin. A node with more of them takes a snapshot."""
+
+INTERVALS_TOTAL_MAX: Final = 4 * INTERVALS_MAX
+"""Such runs of all origins together: at most 40 KiB of a context."""
 
 EARLY_MAX: Final = 2_048
 """Early removals in the header of a snapshot. A node that has more is far behind and sends no
@@ -80,6 +88,9 @@ HELLO_PEERS_MAX: Final = 200
 LISTED_MAX: Final = 20_000
 """Plates on the list of known plates: 8 MB. Half: too few for the staff of a large company. Double:
 reading the list delays heartbeats by 50 ms."""
+
+GROUPS_MAX: Final = 10_000
+"""Groups with reserved spaces. `settings` lists them all in one reply, of at most 12 MB."""
 
 IMPORT_ROWS_MAX: Final = 500
 """Rows in one import request: about 20 KiB, one commit."""

@@ -556,6 +556,7 @@ class Node:
             self._own_level.tick(now)
             self._intake.late_exits.tick(now)
             self._open_spaces.tick(now)
+            self._snapshots.server.size.tick()
             self._warning_monitor.poll(now)
 
     # --- pauses --------------------------------------------------------------------------

@@ -15,6 +15,7 @@ from parkingd.protocol.members import ALIVE, DEAD, Member, MemberState
 from parkingd.protocol.membership.peering import PeeringListener
 from parkingd.protocol.node_context import from_wire
 from parkingd.protocol.parts import Parts
+from parkingd.protocol.replication.record_size import snapshot_source
 from parkingd.protocol.replication.replication import ReplicationListener
 from parkingd.protocol.replication.snapshots import SnapshotListener
 from parkingd.protocol.wire.messages import Hello, Sender
@@ -160,7 +161,7 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
         if self._behind_of is not None:
             member = self._parts.shared.members.get(self._behind_of)
             if member is not None and member.state is ALIVE:
-                self._parts.snapshots.request(member, now)
+                self._parts.snapshots.request(snapshot_source(self._parts.shared, member), now)
 
     def on_join_paused(self, is_paused: bool) -> None:
         """See `SnapshotListener`."""

@@ -12,7 +12,7 @@ import pytest
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
-from parkingd.errors import WireError
+from parkingd.errors import OversizeError, WireError
 from parkingd.protocol.limits import CHUNK_BYTES_MAX, CHUNK_FRAME_BYTES_MAX, FRAME_BYTES_MAX
 from parkingd.protocol.wire import messages as msg
 from parkingd.protocol.wire.codec import Decoded, decode_untrusted, encode
@@ -124,6 +124,7 @@ LATER: dict[type, tuple[object, ...]] = {
     msg.Heartbeat: ([], False, 1, [], 0),
     msg.Refused: ([],),
     msg.Hello: (1, [], None),
+    msg.SnapshotHeader: (0,),
     msg.EnterAsk: (None,),
     msg.EnterAnswer: ("",),
 }
@@ -249,10 +250,10 @@ def test_a_frame_over_its_limit_is_refused_unread() -> None:
 
 def test_an_oversized_message_cannot_be_encoded() -> None:
     noise = b"".join(index.to_bytes(32, "big") for index in range(40_000))
-    with pytest.raises(ValueError, match="limit"):
+    with pytest.raises(OversizeError, match="limit"):
         framed(msg.SnapshotChunk(1, 0, noise))
-    with pytest.raises(ValueError, match="limit"):
-        framed(msg.RootAnswer(1, b"r", tuple((2**63 + i, 2**40, ()) for i in range(4_096))))
+    with pytest.raises(OversizeError, match="limit"):
+        framed(msg.Refused("r", "", tuple((2**63 + i, 2**40, ()) for i in range(4_096))))
 
 
 def test_compressible_records_are_accepted_up_to_exactly_one_mebibyte() -> None:

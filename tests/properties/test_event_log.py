@@ -6,7 +6,12 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from parkingd.core.time.causal import CausalContext
-from parkingd.protocol.replica.event_log import BLOCK_EVENTS, EVENT_OVERHEAD_BYTES, EventLog
+from parkingd.protocol.replica.event_log import (
+    BLOCK_EVENTS,
+    EVENT_OVERHEAD_BYTES,
+    RUN_OVERHEAD_BYTES,
+    EventLog,
+)
 from parkingd.protocol.wire.messages import Run
 
 ORIGINS = (3, 5)
@@ -76,7 +81,7 @@ def test_a_span_is_the_longest_prefix_that_fits(first: int, length: int, bytes_m
             log.add(3, seq, packed(3, seq))
     last = first + length - 1
     expected: list[bytes] = []
-    size = 0
+    size = RUN_OVERHEAD_BYTES
     for seq in range(first, last + 1):
         cost = len(packed(3, seq)) + EVENT_OVERHEAD_BYTES
         if seq == hole or seq > SEQ_TOP or size + cost > bytes_max:
@@ -84,7 +89,7 @@ def test_a_span_is_the_longest_prefix_that_fits(first: int, length: int, bytes_m
         expected.append(packed(3, seq))
         size += cost
     run, taken = log.span(3, first, last, bytes_max)
-    assert taken == size
+    assert taken == (size if expected else 0)
     assert run == (Run(3, first, tuple(expected)) if expected else None)
 
 

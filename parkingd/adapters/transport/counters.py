@@ -19,7 +19,7 @@ class Counters:
     ``multipart``)."""
     dropped: Counter[str] = field(default_factory=Counter)
     """Outgoing messages that could not be sent, by reason (``full``, ``gone``, ``expired``,
-    ``waiting``, ``links``, ``address``)."""
+    ``waiting``, ``links``, ``address``, ``oversize``)."""
 
     def count_received(self, size: int) -> None:
         """Count a received message of ``size`` bytes."""

@@ -31,8 +31,13 @@ def plates_to_move(table: StayTable, keys: Iterable[str]) -> dict[str, str]:
 
 def erase_records(table: StayTable, until: Until, to_move: Mapping[str, str]) -> None:
     """Replace the plates of these erased keys in all stays and marks up to the given times."""
+    table.erasure_stamp = object()
     for key, time in until.items():
         table.erased[key] = max(time, table.erased.get(key, 0))
+        if table.erased[key]:
+            table.unregistered.discard(key)
+        else:
+            table.unregistered.add(key)
     for plate, key in to_move.items():
         table.merge_slots(plate, key)
     for key in until:

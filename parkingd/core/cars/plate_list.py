@@ -11,15 +11,13 @@ same text, unless the two keys name different regions.
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping, Set
 
 from parkingd.core.cars.stay_table import UnsavedChanges
-from parkingd.core.cars.stays import Stays
 from parkingd.core.events.erased import erased_among, erased_key
 from parkingd.core.events.kinds import ACCESS_DENIED, ACCESS_NONE, Event, Listing
 from parkingd.core.events.records import (
     ACCESS,
-    GROUP,
     ORIGIN,
     PLATE,
     SEQ,
@@ -28,7 +26,6 @@ from parkingd.core.events.records import (
     Listed,
     dot_of,
 )
-from parkingd.core.lot.groups import group_key
 from parkingd.core.plates.normalization import may_be_same_car, without_region
 from parkingd.core.time.ids import Dot, HybridTime, ReplicaId
 
@@ -65,6 +62,8 @@ class PlateList:
         self._by_plate: dict[str, tuple[Listed, ...]] = {}
         """Bare key -> the entries of that text, of all regions."""
         self._unsaved = unsaved
+        self.on_change: Callable[[str], None] | None = None
+        """Called with the bare key of each entry that is added or dropped."""
 
     # --- changes -------------------------------------------------------------------------
 
@@ -75,6 +74,8 @@ class PlateList:
         self.entries[dot] = entry
         text = without_region(entry[PLATE])
         self._by_plate[text] = (*self._by_plate.get(text, ()), entry)
+        if self.on_change is not None:
+            self.on_change(text)
         if save:
             self._unsaved.dropped.pop(dot, None)
             self._unsaved.records.append(entry)
@@ -90,6 +91,8 @@ class PlateList:
             self._by_plate[text] = rest
         else:
             del self._by_plate[text]
+        if self.on_change is not None:
+            self.on_change(text)
         self._unsaved.dropped[dot] = None
 
     def erase(self, until: Mapping[str, HybridTime]) -> None:
@@ -101,6 +104,11 @@ class PlateList:
                 self.drop(dot_of(entry))
 
     # --- reading -------------------------------------------------------------------------
+
+    @property
+    def texts(self) -> Set[str]:
+        """The bare keys of all entries."""
+        return self._by_plate.keys()
 
     def same_text(self, key: str) -> tuple[Listed, ...]:
         """Every entry that may be of this plate, whether or not it is in effect."""
@@ -130,13 +138,3 @@ class PlateList:
         """The latest entry of each key, sorted by key."""
         latest = {entry[PLATE]: entry for entry in sorted(self.entries.values(), key=_recency)}
         return [latest[key] for key in sorted(latest)]
-
-    def inside(self, stays: Stays, now_ms: int) -> dict[str, int]:
-        """How many cars of each group are inside, by `groups.group_key`."""
-        found: dict[str, int] = {}
-        for plate, count in stays.inside_among(self._by_plate.keys()).items():
-            entry = self.find(plate, now_ms)
-            if entry is not None and entry[GROUP]:
-                group = group_key(entry[GROUP])
-                found[group] = found.get(group, 0) + count
-        return found

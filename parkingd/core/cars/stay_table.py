@@ -13,7 +13,7 @@ from __future__ import annotations
 
 from bisect import bisect_left
 from collections import deque
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Set
 from heapq import nsmallest
 from itertools import chain, compress
 from operator import not_
@@ -136,6 +136,10 @@ class StayTable:
         self.erased: dict[str, HybridTime] = {}
         """Erased key -> the time up to which it replaces its plate. The time is 0 if a record has
         the key but the register has not arrived. Only `erasure` modifies this."""
+        self.unregistered: set[str] = set()
+        """The keys of `erased` whose time is 0."""
+        self.erasure_stamp = object()
+        """Replaced at each change of `erased`, so that readers need not compare its content."""
         self.requests: dict[bytes, RequestEffect] = {}
         self.stay_count = 0
         self.mark_count = 0
@@ -187,6 +191,10 @@ class StayTable:
     def spellings(self, key: str) -> tuple[str, ...]:
         """The other keys under which a stay or mark of this bare key may be stored."""
         return tuple(self._spellings.get(key, ()))
+
+    def occupied(self, keys: Set[str]) -> Set[str]:
+        """Those of these slot keys whose slots have a stay, visible or hidden."""
+        return self._entries.keys() & keys
 
     # --- scans ---------------------------------------------------------------------------
 

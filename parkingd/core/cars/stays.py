@@ -31,7 +31,7 @@ from __future__ import annotations
 import struct
 from bisect import insort
 from collections import deque
-from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from hashlib import blake2b
 from heapq import nsmallest
 from itertools import islice
@@ -77,7 +77,6 @@ from parkingd.core.events.records import (
     stay_cause,
     thinned,
 )
-from parkingd.core.plates.normalization import without_region
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.hybrid import from_ms, physical_ms
 from parkingd.core.time.ids import DOT_ORIGIN, DOT_SEQ, HYBRID_MAX, Dot, HybridTime, ReplicaId
@@ -200,6 +199,8 @@ class Stays(StayTable):
         """No stay outside the cache began before this time."""
         self.visible_count = 0
         self.stays_sum = 0
+        self.on_change: Callable[[str], None] | None = None
+        """Called with the key of each slot whose visible stays may change."""
 
     # --- what is inside ------------------------------------------------------------------
 
@@ -267,17 +268,6 @@ class Stays(StayTable):
 
     def _oldest_visible(self) -> list[Stay]:
         return [stay for stay in self._oldest if stay in self.seen(stay[PLATE])]
-
-    def inside_among(self, texts: Set[str]) -> dict[str, int]:
-        """Key -> number of visible stays, for the cars inside whose bare key is in ``texts``."""
-        found = dict.fromkeys(self._entries.keys() & texts)
-        for text in self._spellings.keys() & texts if self._spellings else ():
-            found |= self._spellings[text]
-        for key in self.erased.keys() & self._entries.keys() if self.erased else ():
-            plate = self.stays_of(key)[-1][PLATE]
-            if without_region(plate) in texts:
-                found[plate] = None
-        return {plate: count for plate in found if (count := len(self.seen(plate)))}
 
     def _represents(self, stay: Stay) -> bool:
         cause = stay_cause(stay)
@@ -449,6 +439,8 @@ class Stays(StayTable):
             entries[plate] = stay
             self._by_cause[cause] = stay
             self._unpacked.append(plate)
+            if self.on_change is not None:
+                self.on_change(plate)
             self.visible_count += 1
             self.stays_sum = (self.stays_sum + self._hash(stay)) % SUM_MODULUS
             return
@@ -466,7 +458,7 @@ class Stays(StayTable):
         closed, removed = self._closed, self._removed
         unsaved: list[Record] = self.unsaved.records if save else []
         put = self._packed.put
-        erased = self.erased
+        erased, on_change = self.erased, self.on_change
         digests: list[bytes] = []
         for stay in stays:
             seq, origin, time, plate, gate, cause, _ = stay
@@ -486,6 +478,8 @@ class Stays(StayTable):
                 continue
             entries[plate] = packed
             unsaved.append(stay)
+            if on_change is not None:
+                on_change(plate)
             digest = _new_hash()
             digest.update(_pack_identity(origin, seq, time, gate) + text)
             digests.append(digest.digest())
@@ -620,7 +614,7 @@ class Stays(StayTable):
     def awaits_erasure(self) -> bool:
         """Whether a car is inside under an erased key whose register has not arrived. Another node
         with the same events may still have the plate."""
-        return any(not time and self.visible(key) for key, time in self.erased.items())
+        return any(map(self.visible, self.unregistered))
 
     # --- incremental counters ------------------------------------------------------------
 
@@ -640,6 +634,8 @@ class Stays(StayTable):
 
     def _uncount(self, plates: list[str]) -> None:
         for plate in plates:
+            if self.on_change is not None:
+                self.on_change(plate)
             visible = self.visible(plate)
             self.visible_count -= len(visible)
             for stay in visible:
@@ -649,6 +645,8 @@ class Stays(StayTable):
 
     def _count(self, plates: list[str]) -> None:
         for plate in plates:
+            if self.on_change is not None:
+                self.on_change(plate)
             visible = self.visible(plate)
             self.visible_count += len(visible)
             for stay in visible:

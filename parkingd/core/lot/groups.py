@@ -11,7 +11,7 @@ the cars of a group that is full, or has no spaces, are treated like any other c
 from __future__ import annotations
 
 from base64 import b32encode
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 from functools import lru_cache
 from hashlib import blake2b
 from typing import Final, NamedTuple
@@ -86,26 +86,62 @@ class GroupRow(NamedTuple):
         return max(0, self.spaces - self.inside)
 
 
+class KeptSpaces(NamedTuple):
+    """The free reserved spaces that one car may not take."""
+
+    spaces: int
+    groups: int
+    """The number of groups that they belong to."""
+    first: str
+    """The name of one of these groups."""
+
+
 class GroupSpaces:
-    """The spaces of all groups at one moment."""
+    """The spaces of all groups and their use. Only `rows` depends on the number of groups."""
 
-    def __init__(
-        self, spaces: Iterable[tuple[str, int]], inside: Mapping[str, int], free: int
-    ) -> None:
-        """``spaces``: each group and its spaces. ``inside``: the cars inside by `group_key`.
-        ``free``: the free spaces of the whole lot."""
-        self.rows = tuple(
-            [GroupRow(name, reserved, inside.get(group_key(name), 0)) for name, reserved in spaces]
-        )
-        self._free = free
+    def __init__(self, groups: Mapping[str, tuple[str, int]], inside: Mapping[str, int]) -> None:
+        """``groups``: the name and spaces of each group. ``inside``: its cars inside. Both are by
+        `group_key`."""
+        self._groups = dict(groups)
+        self.inside = dict(inside)
+        """Read only. It includes the groups without reserved spaces."""
+        self.free = 0
+        """The free spaces of the whole lot, which the owner keeps current."""
+        self.reserved = sum(spaces for _, spaces in groups.values())
+        self._left: dict[str, int] = {}
+        """The free spaces of the groups that have any."""
+        self._left_total = 0
+        for key in groups:
+            self.add_cars(key, 0)
 
-    def kept_from(self, name: str = "") -> tuple[GroupRow, ...]:
-        """The groups whose free spaces a car of this group may not take. An empty name means a car
-        of no group."""
-        return tuple([row for row in self.rows if row.left and not is_same_group(row.group, name)])
+    def add_cars(self, key: str, count: int) -> None:
+        """Change the number of cars inside of the group with this `group_key`."""
+        inside = self.inside.pop(key, 0) + count
+        if inside:
+            self.inside[key] = inside
+        left = max(0, self._groups.get(key, ("", 0))[1] - inside)
+        self._left_total += left - self._left.pop(key, 0)
+        if left:
+            self._left[key] = left
+
+    @property
+    def rows(self) -> tuple[GroupRow, ...]:
+        """The groups that have reserved spaces, sorted by name."""
+        groups = sorted(self._groups.items())
+        return tuple([GroupRow(*group, self.inside.get(key, 0)) for key, group in groups])
+
+    def kept_from(self, name: str = "") -> KeptSpaces | None:
+        """The free spaces that a car of this group may not take, if there are any. An empty name
+        means a car of no group."""
+        own = group_key(name)
+        first = next((key for key in self._left if key != own), None)
+        if first is None:
+            return None
+        spaces = self._left_total - self._left.get(own, 0)
+        return KeptSpaces(spaces, len(self._left) - (own in self._left), self._groups[first][0])
 
     def room(self, name: str = "") -> int:
         """How many of the free spaces a car of this group may take."""
-        own = sum(row.left for row in self.rows if is_same_group(row.group, name))
-        unreserved = self._free - sum(row.left for row in self.kept_from(name))
-        return min(self._free, max(own, unreserved))
+        own = self._left.get(group_key(name), 0)
+        unreserved = self.free - (self._left_total - own)
+        return min(self.free, max(own, unreserved))

@@ -25,7 +25,7 @@ from parkingd.core.events.kinds import (
 )
 from parkingd.core.lot.agreed_log import AGREED, AGREED_NAME
 from parkingd.core.lot.gates import fence_of
-from parkingd.core.lot.groups import group_key, group_of, group_register
+from parkingd.core.lot.groups import group_key, group_of
 from parkingd.core.lot.registers import (
     APART_KEY,
     AUTO,
@@ -108,8 +108,10 @@ class LotMetadata:
         """Gate -> its mode, for the gates whose mode was ever set."""
         self._gate_names: dict[int, str] = {}
         """Gate -> its display name."""
-        self._groups: dict[str, tuple[str, int]] = {}
-        """Register key -> (group name, reserved spaces)."""
+        self.groups: dict[str, tuple[str, int]] = {}
+        """`group_key` -> (name, spaces) of the groups that have reserved spaces; read only."""
+        self.groups_changed = 0
+        """Counts how often the register of a group was replaced."""
         self._recounts: dict[str, int] = {}
         self.is_likely = False
         """The number of cars inside follows `registers.LIKELY`."""
@@ -168,8 +170,11 @@ class LotMetadata:
             case Join(name=name) as join:
                 self.names[event.origin] = join
                 joined = (event.time, event.origin)
-                self._newest[name] = max(joined, self._newest.get(name, joined))
-                self._recompute_released()
+                older, self._newest[name] = sorted((joined, self._newest.get(name, joined)))
+                if held is not None:
+                    self._recompute_released()
+                elif older != self._newest[name]:
+                    self.released |= {older[1]}
             case Seal(replica=replica) as seal:
                 self.seals[replica] = seal
                 self._recompute_released()
@@ -204,7 +209,10 @@ class LotMetadata:
         if named is not None:
             self._gate_names[named] = str(value)[:NAME_OF_GATE_MAX]
         elif group is not None:
-            self._groups[key] = group
+            self.groups_changed += 1
+            self.groups[group_key(group[0])] = group
+            if not group[1]:
+                del self.groups[group_key(group[0])]
         elif key in KNOWN_KEYS:
             self._registers[key] = value
             self._recompute()
@@ -275,20 +283,16 @@ class LotMetadata:
     @property
     def has_groups(self) -> bool:
         """Whether any group has reserved spaces."""
-        return bool(self._groups) and any(spaces for _, spaces in self._groups.values())
+        return bool(self.groups)
 
     @property
     def group_spaces(self) -> list[tuple[str, int]]:
         """(name, spaces) of the groups that have reserved spaces, sorted by name."""
-        if not self._groups:
-            return []
-        return sorted(
-            (group for group in self._groups.values() if group[1]), key=lambda it: group_key(it[0])
-        )
+        return [self.groups[key] for key in sorted(self.groups)]
 
     def spaces_of(self, group: str) -> int:
         """The spaces of this group."""
-        return self._groups.get(group_register(group), (group, 0))[1]
+        return self.groups.get(group_key(group), (group, 0))[1]
 
     def gates_in(self, mode: str) -> list[int]:
         """The gates in this mode, ascending. Do not pass ``auto``: most gates have never left that

@@ -57,6 +57,7 @@ from parkingd.core.lot.groups import GroupSpaces
 from parkingd.core.lot.metadata import LotMetadata
 from parkingd.core.lot.registers import HELD_KEYS, SPACES_MAX
 from parkingd.core.lot.roster import Roster
+from parkingd.core.state.group_counts import GroupCounts
 from parkingd.core.state.unknown_events import UnknownEvents
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.hybrid import HybridClock, physical_ms
@@ -96,6 +97,9 @@ class LotState:
         self.plate_list = PlateList(self.stays.unsaved)
         self.unknown = UnknownEvents(self.stays.unsaved)
         self.roster = Roster()
+        self._group_counts = GroupCounts(self.stays, self.plate_list, self.metadata)
+        self._capped_erasures: dict[str, Event] = {}
+        """Erased key -> its register, if that was later than the local clock."""
         self._root = b""
         self._root_inputs: tuple[int, bytes] | None = None
         """The input of the cached `_root`: the sum of the stays and the digest of the metadata."""
@@ -198,23 +202,23 @@ class LotState:
 
         The cut-off is capped at the local clock, so a future-dated register erases no later event.
         """
-        until = {
-            key: min(event.time, self.clock.last)
-            for event in events
-            if isinstance(event.body, Setting) and (key := erased_by(event.body.key)) is not None
-        }
+        until: dict[str, HybridTime] = {}
+        for event in events:
+            if isinstance(event.body, Setting) and (key := erased_by(event.body.key)) is not None:
+                until[key] = min(event.time, self.clock.last)
+                register = self.metadata.setting_event(event.body.key) or event
+                if register.time > until[key]:
+                    self._capped_erasures[key] = register
         if until:
             self.stays.erase(until)
             self.plate_list.erase(until)
 
     def erase_up_to_now(self) -> None:
         """Advance the cut-offs that `_erase` capped because the local clock was behind."""
+        capped, erased = self._capped_erasures.items(), self.stays.erased
+        self._capped_erasures = {key: event for key, event in capped if erased[key] < event.time}
         behind = [
-            event
-            for event in self.metadata.events.values()
-            if isinstance(event.body, Setting)
-            and (key := erased_by(event.body.key)) is not None
-            and self.stays.erased.get(key, 0) < min(event.time, self.clock.last)
+            event for key, event in self._capped_erasures.items() if erased[key] < self.clock.last
         ]
         if behind:
             self._erase(behind)
@@ -287,10 +291,11 @@ class LotState:
     # --- fullness ------------------------------------------------------------------------
 
     def group_spaces(self, now_ms: int) -> GroupSpaces:
-        """The reserved spaces of the groups and their use, at these wall milliseconds."""
-        spaces = self.metadata.group_spaces
-        inside = self.plate_list.inside(self.stays, now_ms) if spaces else {}
-        return GroupSpaces(spaces, inside, self.free)
+        """The reserved spaces of the groups and their use, at these wall milliseconds. The result
+        is valid until the state changes."""
+        groups = self._group_counts.current(now_ms)
+        groups.free = self.free
+        return groups
 
     def fullness(self) -> tuple[bool, bool]:
         """(almost full, full). If groups have reserved spaces, these are the values last written to
@@ -307,7 +312,7 @@ class LotState:
 
     def open_fullness(self, groups: GroupSpaces) -> tuple[bool, bool]:
         """(almost full, full) for a car of no group: only unreserved spaces count."""
-        spaces = max(0, self.metadata.spaces - sum(row.spaces for row in groups.rows))
+        spaces = max(0, self.metadata.spaces - groups.reserved)
         taken = spaces - groups.room()
         almost_full, full = self.metadata.thresholds.bands(spaces)
         was_almost_full, was_full = self.metadata.held

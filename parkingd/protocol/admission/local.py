@@ -16,7 +16,7 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Callable
 
-from parkingd.core.lot.groups import GroupRow
+from parkingd.core.lot.groups import KeptSpaces
 from parkingd.core.lot.registers import OPEN
 from parkingd.core.time.ids import Now
 from parkingd.protocol.admission.fair_shares import FairShares
@@ -52,8 +52,8 @@ class LocalAdmission:
         """Since when a request has been waiting for acknowledgements; None if none is."""
         self._queried_ms = 0
         """When the other owners were last queried."""
-        self._kept_from: tuple[GroupRow, ...] = ()
-        """The groups whose reserved spaces were withheld from the last car that was denied."""
+        self._kept_from: KeptSpaces | None = None
+        """The reserved spaces that were withheld from the last car that was denied."""
 
     def decide(self, car: PendingEnter, now: Now) -> Verdict | Denial:
         """Decide the request. A gate that is held open skips the capacity check."""

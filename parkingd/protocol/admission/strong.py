@@ -6,7 +6,7 @@ reserves spaces for another, and admissions never exceed the capacity, whichever
 
 from __future__ import annotations
 
-from parkingd.core.lot.groups import GroupRow
+from parkingd.core.lot.groups import KeptSpaces
 from parkingd.core.lot.registers import OPEN
 from parkingd.core.time.ids import Now
 from parkingd.protocol.admission.modes import Verdict
@@ -21,8 +21,8 @@ class StrongAdmission:
 
     def __init__(self, shared: NodeContext) -> None:
         self._shared = shared
-        self._kept_from: tuple[GroupRow, ...] = ()
-        """The groups whose reserved spaces were withheld from the last car that was denied."""
+        self._kept_from: KeptSpaces | None = None
+        """The reserved spaces that were withheld from the last car that was denied."""
 
     def decide(self, car: PendingEnter, now: Now) -> Verdict | Denial:
         """Decide the request. It waits for the next round if drafts may take the last space."""

@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from enum import StrEnum
 from typing import TYPE_CHECKING, Final
 
 if TYPE_CHECKING:
-    from parkingd.core.lot.groups import GroupRow
+    from parkingd.core.lot.groups import KeptSpaces
 
 
 class Denial(StrEnum):
@@ -37,12 +36,11 @@ WARNING_MISREAD_EXIT: Final = "misread_exit"
 """The car was recorded as inside, but was admitted because a similar plate had left."""
 
 
-def kept_for_groups(groups: Sequence[GroupRow]) -> str:
+def kept_for_groups(kept: KeptSpaces) -> str:
     """Why a lot with free spaces is full for a car outside these groups. The text fits in a reply
     to another node for any number of groups."""
-    spaces = sum(row.left for row in groups)
-    what = "1 free space is" if spaces == 1 else f"{spaces} free spaces are"
-    return f"{what} kept for {groups[0].group if len(groups) == 1 else f'{len(groups)} groups'}"
+    what = "1 free space is" if kept.spaces == 1 else f"{kept.spaces} free spaces are"
+    return f"{what} kept for {kept.first if kept.groups == 1 else f'{kept.groups} groups'}"
 
 
 def kept_for(name: str, spaces: int) -> str:

@@ -153,6 +153,18 @@ class WarningKind(Enum):
         "{name} runs version {version}, which cannot read this record: upgrade it",
         "Upgrade that node. It serves no gate until then.",
         "That node is upgraded, or stops.")
+    RECORD_OUTGROWS_MEMBER = (_WARNING,
+        "the record has too many settings, erased plates and replica ids for the version of "
+        "{names}, which can neither receive nor send a snapshot of it: upgrade before a node joins",
+        "Upgrade those nodes. Nothing is lost, but such a node cannot catch up after a long "
+        "absence, and it exits if another node asks it for a snapshot.",
+        "Those nodes are upgraded, or stop.")
+    REPLICA_IDS_EXHAUSTED = (_CRITICAL,
+        "the record has reached its limit of {count} replica ids, so no node with a new data "
+        "directory can join",
+        "Export the cars and import them into a new car park. Give every node a data directory "
+        "that outlives a restart.",
+        "The node starts with another record.")
     UNKNOWN_EVENTS = (_WARNING,
         "the record has {count} {events} from a version newer than {version}: this node stores "
         "and forwards such events, but cannot apply them; upgrade this node",

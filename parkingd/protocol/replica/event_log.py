@@ -26,6 +26,8 @@ from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.ids import ReplicaId
 from parkingd.protocol.wire.messages import Run
 
+RUN_OVERHEAD_BYTES: Final = 22
+"""The head of a run on the wire: its origin, its first seq and two array headers."""
 EVENT_OVERHEAD_BYTES: Final = 3
 """The encoding overhead of one packed event inside a run."""
 
@@ -266,7 +268,7 @@ class EventLog:
         """Events ``first``..``last`` up to the first gap or the byte limit, and their size."""
         events = self._events.get(origin)
         taken: list[bytes] = []
-        size = 0
+        size = RUN_OVERHEAD_BYTES
         if events is not None:
             for packed in events.following(first, last):
                 size_then = size + len(packed) + EVENT_OVERHEAD_BYTES
@@ -274,7 +276,7 @@ class EventLog:
                     break
                 taken.append(packed)
                 size = size_then
-        return (Run(origin, first, tuple(taken)) if taken else None), size
+        return (Run(origin, first, tuple(taken)), size) if taken else (None, 0)
 
     def missing_runs(
         self, holder: CausalContext, peer: CausalContext, bytes_max: int

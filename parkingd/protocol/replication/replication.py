@@ -25,10 +25,11 @@ from parkingd.core.time.ids import Now, ReplicaId
 from parkingd.errors import WireError
 from parkingd.protocol.api.node_warnings import DIVERGENCE, WarningKind
 from parkingd.protocol.effects import Level
-from parkingd.protocol.limits import RUN_BYTES_MAX
+from parkingd.protocol.limits import EVENT_BYTES_MAX, ORIGINS_MAX, RUN_BYTES_MAX
 from parkingd.protocol.members import Member
 from parkingd.protocol.node_context import NodeContext, from_wire, to_wire
 from parkingd.protocol.replication.push_pace import PushPace
+from parkingd.protocol.wire.codec import spare_bytes
 from parkingd.protocol.wire.messages import (
     ContextWire,
     Delta,
@@ -61,6 +62,12 @@ and the removal of the stays that the mark hid is in transit to the other."""
 
 SPANS_MAX: Final = 32
 """The most ranges of missing events in one gap request."""
+
+
+def _run_bytes(reply: PullReply) -> int:
+    """The bytes of events to add to this reply: as many as keep it readable for every version, but
+    enough for the largest event."""
+    return min(RUN_BYTES_MAX, max(spare_bytes(reply), EVENT_BYTES_MAX + 64))
 
 
 class Gap:
@@ -278,24 +285,13 @@ class Replication:
         self._note_context(sender, theirs, pull.durable)
         self._note_held(sender, theirs, pull.root)
         shown = shared.replica.shown_context()
-        runs: tuple[Run, ...] = ()
-        more = behind = False
-        if not self.is_paused:
-            runs, more, behind = shared.replica.log.missing_runs(shown, theirs, RUN_BYTES_MAX)
+        context, durable = to_wire(shown), self._durable_wire()
+        reply = PullReply(pull.nonce, shared.lot, (), False, False, context, durable, self._root())
+        if not self.is_paused and not theirs.covers(shown):
+            runs, more, behind = shared.replica.log.missing_runs(shown, theirs, _run_bytes(reply))
+            reply = reply._replace(runs=runs, more=more or behind, behind=behind)
         shared.counters["pulls_answered"] += 1
-        shared.outbox.send(
-            sender.link,
-            PullReply(
-                pull.nonce,
-                shared.lot,
-                runs,
-                more or behind,
-                behind,
-                to_wire(shown),
-                self._durable_wire(),
-                self._root(),
-            ),
-        )
+        shared.outbox.send(sender.link, reply)
 
     def receive_reply(self, sender: Sender, reply: PullReply, now: Now) -> None:
         """Apply the events of a pull reply, and send back those that the peer lacks."""
@@ -310,6 +306,9 @@ class Replication:
         self._note_context(sender, theirs, reply.durable)
         self._note_held(sender, theirs, reply.root)
         if self.is_paused:
+            return
+        if shared.replica.is_empty and not shared.replica.has_room_for(theirs.vector):
+            shared.warn(WarningKind.REPLICA_IDS_EXHAUSTED.of(count=ORIGINS_MAX))
             return
         if reply.behind and shared.replica.is_empty:
             self._listener.on_log_too_short(member, now)

@@ -3,19 +3,20 @@
 The sender freezes its state on request (docs/protocol-replication.md#snapshots). Records are
 immutable tuples, so a consistent cut is just a list. As soon as the events minted before the freeze
 are on disk, it sends a header (the frozen context with its intervals, early removals, the highest
-hybrid time and the lot metadata), chunks as they are acknowledged, and a trailer. `snapshots` is
-the receiving side.
+hybrid time and the lot metadata), chunks as they are acknowledged, and a trailer. Metadata that
+does not fit into the header travels in the first chunks. `snapshots` is the receiving side.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
+from itertools import chain
 from operator import itemgetter
-from typing import Final
+from typing import Final, TypeVar
 
 from parkingd.core.cars.packed_stays import Cut
-from parkingd.core.events.records import ORIGIN, SEQ, Record, RequestEffect
+from parkingd.core.events.records import ORIGIN, SEQ, RequestEffect
 from parkingd.core.time.ids import Now, ReplicaId
 from parkingd.protocol.limits import (
     CHUNK_CREDIT,
@@ -23,8 +24,14 @@ from parkingd.protocol.limits import (
     CHUNK_RECORDS_MAX,
     EARLY_MAX,
 )
-from parkingd.protocol.node_context import NodeContext, to_wire
-from parkingd.protocol.wire.codec import pack_metadata, pack_records, pack_requests
+from parkingd.protocol.node_context import NodeContext
+from parkingd.protocol.replication.record_size import (
+    LEVEL_OF_LARGE_RECORDS,
+    RecordSize,
+    fits_one_frame,
+    whole_header,
+)
+from parkingd.protocol.wire.codec import pack_metadata_chunk, pack_records, pack_requests
 from parkingd.protocol.wire.messages import (
     Route,
     Sender,
@@ -35,6 +42,8 @@ from parkingd.protocol.wire.messages import (
     SnapshotRequest,
     SnapshotTrailer,
 )
+
+T = TypeVar("T")
 
 PAYLOAD_BYTES_MAX: Final = CHUNK_FRAME_BYTES_MAX - 1024
 """The bytes of records that fit into a frame even without compression. 2,500 cars take less than
@@ -71,6 +80,7 @@ class SnapshotServer:
         state."""
         self._shared = shared
         self._is_joining = is_joining
+        self.size = RecordSize(shared)
         self.serving: dict[bytes, Serving] = {}
         """The transfers that have not ended, by route; read only."""
         self._last_nonces: dict[tuple[ReplicaId, int], int] = {}
@@ -107,13 +117,13 @@ class SnapshotServer:
         self.serve_waiting()
 
     def _is_too_old(self, sender: Sender) -> bool:
-        """Whether the sender runs version 0.1.0 and could not read some of the records here."""
+        """Whether the version of the sender could not read this snapshot."""
         member = self._shared.members.get(sender.name)
-        return (
-            member is not None
-            and member.level < LEVEL_OF_ALL_RECORDS
-            and self._shared.replica.state.has_later_records
-        )
+        if member is None:
+            return False
+        if member.level < LEVEL_OF_ALL_RECORDS and self._shared.replica.state.has_later_records:
+            return True
+        return member.level < LEVEL_OF_LARGE_RECORDS and self.size.is_large()
 
     def serve_waiting(self) -> None:
         """Start the transfers whose frozen state is now on disk."""
@@ -124,19 +134,14 @@ class SnapshotServer:
     def _frozen(self, route: Route, nonce: int) -> Serving:
         shared = self._shared
         state = shared.replica.state
-        assert shared.lot is not None
         records = state.cut()
         requests = list(state.stays.requests.items())
-        header = SnapshotHeader(
-            nonce,
-            shared.lot,
-            to_wire(state.context.copy()),
-            tuple(state.stays.early),
-            state.clock.last,
-            pack_metadata(state.metadata.events.values()),
-            len(records),
-        )
+        header = replace(whole_header(shared), nonce=nonce, records=len(records))
         payloads = _payloads(records, requests)
+        if not fits_one_frame(header):
+            chunks = list(_packed(header.metadata, pack_metadata_chunk))
+            header = replace(header, metadata=(), metadata_chunks=len(chunks))
+            payloads = chain(chunks, payloads)
         return Serving(route, nonce, 0, shared.replica.own_seq, header, payloads, state.root())
 
     def _begin(self, serving: Serving) -> None:
@@ -196,17 +201,19 @@ def _payloads(records: Cut, requests: list[tuple[bytes, RequestEffect]]) -> Iter
     for start in range(0, len(records), CHUNK_RECORDS_MAX):
         # Records of nearly the same age differ least: sorted by age they take some 10 % fewer bytes
         # than in order of arrival.
-        yield from _packed(sorted(records[start : start + CHUNK_RECORDS_MAX], key=_by_age))
-    for start in range(0, len(requests), CHUNK_RECORDS_MAX):
-        yield pack_requests(requests[start : start + CHUNK_RECORDS_MAX])
+        part = sorted(records[start : start + CHUNK_RECORDS_MAX], key=_by_age)
+        yield from _packed(part, pack_records)
+    yield from _packed(requests, pack_requests)
 
 
-def _packed(records: list[Record]) -> Iterator[bytes]:
-    """These records in one payload, or in several if one would not fit into a frame."""
-    payload = pack_records(records)
-    if len(payload) <= PAYLOAD_BYTES_MAX or len(records) == 1:
-        yield payload
-        return
-    half = len(records) // 2
-    yield from _packed(records[:half])
-    yield from _packed(records[half:])
+def _packed(
+    items: Sequence[T], pack: Callable[[Sequence[T]], bytes], count: int = CHUNK_RECORDS_MAX
+) -> Iterator[bytes]:
+    """These items in payloads that fit into a frame, at most ``count`` in each."""
+    for start in range(0, len(items), count):
+        part = items[start : start + count]
+        payload = pack(part)
+        if len(payload) <= PAYLOAD_BYTES_MAX or len(part) == 1:
+            yield payload
+        else:
+            yield from _packed(part, pack, (len(part) + 1) // 2)

@@ -15,6 +15,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import Final, Protocol
 
+from parkingd.core.events.kinds import Event
 from parkingd.core.events.records import ORIGIN, SEQ, Record
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.ids import Dot, Now
@@ -26,6 +27,7 @@ from parkingd.protocol.members import ALIVE, GONE, Member
 from parkingd.protocol.node_context import NodeContext, from_wire
 from parkingd.protocol.replication.snapshot_serving import SnapshotServer
 from parkingd.protocol.wire.codec import (
+    unpack_metadata_chunk_untrusted,
     unpack_metadata_untrusted,
     unpack_records_untrusted,
     unpack_requests_untrusted,
@@ -57,6 +59,8 @@ class Receiving:
     repair: bool
     streams: bool = False
     header: SnapshotHeader | None = None
+    metadata: list[Event] = field(default_factory=list)
+    """The lot metadata that came in chunks."""
     chunks: list[bytes] = field(default_factory=list)
     taken: int = 0
     records: int = 0
@@ -154,14 +158,16 @@ class Snapshots:
             return
         receiving.taken += 1
         self._shared.clear_warnings(WarningKind.SNAPSHOT_STALLED)
-        if receiving.streams:
-            try:
+        try:
+            if chunk.index < receiving.header.metadata_chunks:
+                receiving.metadata += unpack_metadata_chunk_untrusted(chunk.records)
+            elif receiving.streams:
                 self._join_chunk(receiving, chunk.records, None)
-            except WireError as error:
-                self._abort(str(error), now)
-                return
-        else:
-            receiving.chunks.append(chunk.records)
+            else:
+                receiving.chunks.append(chunk.records)
+        except WireError as error:
+            self._abort(str(error), now)
+            return
         assert sender.link is not None
         member = self._shared.members.get(receiving.member)
         if member is not None:
@@ -175,7 +181,7 @@ class Snapshots:
         if receiving.header is None:
             self._abort("the header is missing", now)
             return
-        if trailer.chunks != receiving.taken:
+        if trailer.chunks != receiving.taken or trailer.chunks < receiving.header.metadata_chunks:
             self._abort("a chunk is missing", now)
             return
         receiving.trailer = trailer
@@ -198,7 +204,7 @@ class Snapshots:
         return receiving
 
     def _join_chunk(self, receiving: Receiving, payload: bytes, sent: set[Dot] | None) -> None:
-        """Apply one chunk. The first chunks carry records, and the rest remembered requests."""
+        """Apply one chunk. After the metadata come records, and then remembered requests."""
         header = receiving.header
         assert header is not None
         state = self._shared.replica.state
@@ -223,7 +229,7 @@ class Snapshots:
         assert trailer is not None
         state = self._shared.replica.state
         context = from_wire(header.context)
-        metadata = list(unpack_metadata_untrusted(header.metadata))
+        metadata = unpack_metadata_untrusted(header.metadata) + receiving.metadata
         if not receiving.streams:
             yield from self._checked(receiving, header.records)
             joining = self._repaired if receiving.repair else self._merged

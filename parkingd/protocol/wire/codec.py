@@ -7,7 +7,7 @@ It holds the deflated MessagePack of that array, and is inflated only within a b
 
 Functions that end in ``_untrusted`` raise `WireError` and nothing else, for any bytes, in time and
 memory bounded by the limit of the frame. Packing trusts its caller to keep the ranges, and raises
-ValueError only for a message that does not fit in a frame. Arrays are checked in `message_arrays`,
+OversizeError for a message that does not fit in a frame. Arrays are checked in `message_arrays`,
 `event_arrays` and `record_arrays`.
 """
 
@@ -25,7 +25,7 @@ from parkingd.core.events.kinds import Event, Unknown
 from parkingd.core.events.records import Record, RequestEffect
 from parkingd.core.time.causal import Part
 from parkingd.core.time.ids import SEQ_MAX, ReplicaId, Vector
-from parkingd.errors import WireError
+from parkingd.errors import OversizeError, WireError
 from parkingd.protocol.limits import (
     CHUNK_BYTES_MAX,
     CHUNK_FRAME_BYTES_MAX,
@@ -42,6 +42,7 @@ from parkingd.protocol.wire.message_arrays import (
     KIND_PULL_REPLY,
     KIND_SNAPSHOT_CHUNK,
     KIND_SNAPSHOT_HEADER,
+    LARGE_KINDS,
     LAYOUTS,
 )
 from parkingd.protocol.wire.messages import WIRE_VERSION, Message
@@ -49,6 +50,7 @@ from parkingd.protocol.wire.part_arrays import (
     ARRAY_LENGTH_MAX,
     context_fields,
     context_of,
+    packed_events,
 )
 from parkingd.protocol.wire.plain_entries import PlainEntries, entry_arrays, plain_entries
 from parkingd.protocol.wire.record_arrays import (
@@ -81,6 +83,8 @@ _DEFLATED: Final = {
 _ENVELOPE_FIELDS: Final = 7
 _HEAD: Final = bytes((0x90 | _ENVELOPE_FIELDS, WIRE_VERSION))
 """The first bytes of every frame of this version."""
+_SENDER_BYTES_MAX: Final = 192
+"""The cluster, name, replica and incarnation of an envelope at their greatest, and a nonce."""
 _TEXT_BYTES_MAX: Final = 1_024
 _PACKED_BYTES_MAX: Final = 4 * 1024 * 1024
 """The maximum size of packed data outside a frame: from a snapshot or the local disk."""
@@ -107,7 +111,7 @@ class Decoded(NamedTuple):
 def encode(
     message: Message, *, cluster: str, name: str, replica: ReplicaId, incarnation: int
 ) -> bytes:
-    """The frame of a message. Raises ValueError if it is over the limit of its kind."""
+    """The frame of a message. Raises OversizeError if it is over the limit of its kind."""
     kind = KIND_OF[type(message)]
     body = LAYOUTS[kind].pack(message, 0)
     frame = _pack((WIRE_VERSION, kind, cluster, name, replica, incarnation, body))
@@ -116,8 +120,18 @@ def encode(
         body = (*body[:index], _deflated(body[index], inflated_max), *body[index + 1 :])
         frame = _pack((WIRE_VERSION, kind, cluster, name, replica, incarnation, body))
     if len(frame) > FRAME_BYTES_MAX and len(frame) > _frame_bytes_max(kind):
-        raise ValueError(f"{type(message).__name__} of {len(frame)} bytes is over the limit")
+        raise OversizeError(f"{len(frame)} bytes are over the limit of {_frame_bytes_max(kind)}")
     return frame
+
+
+def spare_bytes(message: Message) -> int:
+    """The room that this message leaves in a frame of `FRAME_BYTES_MAX`, whichever node sends it.
+    Negative if it does not fit."""
+    try:
+        frame = encode(message, cluster="", name="", replica=0, incarnation=0)
+    except OversizeError:
+        return -1
+    return FRAME_BYTES_MAX - _SENDER_BYTES_MAX - len(frame)
 
 
 def decode_untrusted(frame: bytes, *, cluster: str) -> Decoded:
@@ -201,15 +215,25 @@ def pack_metadata(events: Iterable[Event]) -> tuple[bytes, ...]:
 
 def unpack_metadata_untrusted(metadata: Iterable[bytes]) -> list[Event]:
     """The inverse of `pack_metadata`."""
-    events = []
+    found = []
     for packed in metadata:
         fields = checks.fields(_unpack(packed), 3, "small")
         origin = checks.replica_id(fields[0])
         seq = checks.integer(fields[1], 1, SEQ_MAX, "seq")
         if type(fields[2]) is not bytes:
             raise checks.malformed("small")
-        events.append(unpack_event_untrusted(origin, seq, fields[2]))
-    return events
+        found.append(unpack_event_untrusted(origin, seq, fields[2]))
+    return found
+
+
+def pack_metadata_chunk(metadata: Sequence[bytes]) -> bytes:
+    """Up to `limits.CHUNK_RECORDS_MAX` results of `pack_metadata`, as a chunk carries them."""
+    return _pack(metadata)
+
+
+def unpack_metadata_chunk_untrusted(packed: bytes) -> list[Event]:
+    """The events of a chunk that `pack_metadata_chunk` packed."""
+    return unpack_metadata_untrusted(packed_events(_unpack(packed)))
 
 
 # --- records, requests, contexts -----------------------------------------------------------------
@@ -290,7 +314,7 @@ def _arrays_untrusted(rows: Sequence[bytes]) -> Iterator[object]:
 
 
 def _frame_bytes_max(kind: int) -> int:
-    return CHUNK_FRAME_BYTES_MAX if kind == KIND_SNAPSHOT_CHUNK else FRAME_BYTES_MAX
+    return CHUNK_FRAME_BYTES_MAX if kind in LARGE_KINDS else FRAME_BYTES_MAX
 
 
 def _unpack(packed: bytes) -> object:
@@ -364,7 +388,7 @@ def _deflated(value: object, inflated_max: int) -> object:
     if len(packed) <= DEFLATE_FROM_BYTES:
         return value
     if len(packed) > inflated_max:
-        raise ValueError(f"{len(packed)} bytes are over the limit of {inflated_max}")
+        raise OversizeError(f"{len(packed)} bytes are over the limit of {inflated_max}")
     deflated = zlib.compress(packed, DEFLATE_LEVEL)
     return deflated if len(deflated) < len(packed) else value
 

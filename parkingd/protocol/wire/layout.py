@@ -101,6 +101,11 @@ def text(length_max: int) -> FieldType:
     return FieldType(lambda item, _: checks.text(item, "text", length_max))
 
 
+def shortened(prose: str) -> str:
+    """The text, cut to `TEXT_LENGTH_MAX` characters with an ellipsis if it is longer."""
+    return prose if len(prose) <= TEXT_LENGTH_MAX else prose[: TEXT_LENGTH_MAX - 3] + "..."
+
+
 def binary(length: int) -> FieldType:
     """Exactly ``length`` bytes."""
     return FieldType(lambda item, _: checks.binary(item, length, "binary"))
@@ -149,6 +154,8 @@ SEQ: Final = integer(0, SEQ_MAX)
 WALL_MS: Final = integer(0, checks.WALL_MS_MAX)
 INCARNATION: Final = integer(0, checks.INCARNATION_MAX)
 TEXT: Final = text(TEXT_LENGTH_MAX)
+PROSE: Final = FieldType(TEXT.read, lambda value, _: shortened(cast("str", value)))
+"""A text for people that may list any number of things. The sender shortens it to fit."""
 GROUP: Final = text(GROUP_LENGTH_MAX)
 LOT: Final = binary(16)
 REQUEST: Final = binary(REQUEST_ID_BYTES)

@@ -26,6 +26,7 @@ from parkingd.protocol.wire.layout import (
     GROUP,
     INCARNATION,
     LOT,
+    PROSE,
     REQUEST,
     SEQ,
     TEXT,
@@ -37,6 +38,7 @@ from parkingd.protocol.wire.layout import (
     integer,
     layout,
     optional,
+    shortened,
     text,
 )
 
@@ -68,7 +70,7 @@ LAYOUTS: Final[dict[int, Layout[messages.Message]]] = {
         level=integer(1, LEVEL_MAX), away=array(parts.whereabouts, HELLO_PEERS_MAX),
         last_announced=optional(checked(parts.last_dot)),
     ),
-    2: layout(messages.Refused, 2, reason=CODE, detail=TEXT, held=CONTEXT),
+    2: layout(messages.Refused, 2, reason=CODE, detail=PROSE, held=CONTEXT),
     3: cast("Layout[messages.Message]", HEARTBEAT),
     4: layout(messages.Goodbye, 1, final_seq=SEQ),
     KIND_DELTA: layout(messages.Delta, 1, runs=RUNS),
@@ -86,8 +88,8 @@ LAYOUTS: Final[dict[int, Layout[messages.Message]]] = {
     KIND_SNAPSHOT_HEADER: layout(
         messages.SnapshotHeader, 7,
         nonce=NONCE, lot=LOT, context=CONTEXT, early=dots(EARLY_MAX),
-        hybrid_high=integer(0, checks.TIME_MAX), metadata=checked(parts.events),
-        records=RECORD_COUNT,
+        hybrid_high=integer(0, checks.TIME_MAX), metadata=checked(parts.packed_events),
+        records=RECORD_COUNT, metadata_chunks=CHUNK_COUNT,
     ),
     KIND_SNAPSHOT_CHUNK: layout(
         messages.SnapshotChunk, 3,
@@ -98,7 +100,7 @@ LAYOUTS: Final[dict[int, Layout[messages.Message]]] = {
         messages.SnapshotTrailer, 4,
         nonce=NONCE, chunks=CHUNK_COUNT, records=RECORD_COUNT, root=ROOT,
     ),
-    14: layout(messages.SnapshotAbort, 2, nonce=NONCE, reason=TEXT),
+    14: layout(messages.SnapshotAbort, 2, nonce=NONCE, reason=PROSE),
     15: layout(messages.RootQuery, 1, nonce=NONCE),
     16: layout(messages.RootAnswer, 3, nonce=NONCE, root=ROOT, context=CONTEXT),
     17: layout(
@@ -114,9 +116,24 @@ LAYOUTS: Final[dict[int, Layout[messages.Message]]] = {
     19: layout(
         messages.EnterAnswer, 10,
         nonce=NONCE, answer=CODE, reason=CODE, epoch=SEQ, owner=OWNER, incarnation=INCARNATION,
-        free=integer(-SEQ_MAX, SEQ_MAX), detail=TEXT, hint=TEXT,
-        warnings=array(lambda item: checks.text(item, "warning"), WARNINGS_MAX), group=GROUP,
+        free=integer(-SEQ_MAX, SEQ_MAX), detail=PROSE, hint=PROSE,
+        warnings=array(lambda item: checks.text(item, "warning"), WARNINGS_MAX, shortened),
+        group=GROUP,
     ),
 }  # fmt: skip
 
 KIND_OF: Final = {it.cls: kind for kind, it in LAYOUTS.items()}
+
+LARGE_KINDS: Final = frozenset(
+    KIND_OF[cls]
+    for cls in (
+        messages.SnapshotChunk,
+        messages.Hello,
+        messages.Pull,
+        messages.PullReply,
+        messages.SnapshotHeader,
+        messages.RootAnswer,
+    )
+)
+"""The kinds whose frames may have `limits.CHUNK_FRAME_BYTES_MAX`: chunks, and the messages with a
+whole causal context."""

@@ -262,11 +262,14 @@ class SnapshotHeader:
     capacity, the transfers, the fences and the seals follow; each with its dot in front."""
     records: int
     """The number of records that the chunks will carry."""
+    metadata_chunks: int = 0
+    """If the metadata does not fit into the header: the number of chunks that carry it, before the
+    records. Needs level 3."""
 
 
 @dataclass(frozen=True, slots=True)
 class SnapshotChunk:
-    """Records (stays and marks) or remembered requests, packed by `core.cars.stays`."""
+    """Lot metadata, records (stays and marks) or remembered requests, packed by `codec`."""
 
     nonce: int
     index: int

@@ -117,7 +117,7 @@ def owner(value: object) -> str:
 def run(value: object) -> Run:
     """A run of at least one packed event."""
     fields = checks.fields(value, 3, "run")
-    packed = events(fields[2])
+    packed = packed_events(fields[2])
     if not packed:
         raise checks.malformed("run")
     return Run(
@@ -127,7 +127,7 @@ def run(value: object) -> Run:
     )
 
 
-def events(value: object) -> tuple[bytes, ...]:
+def packed_events(value: object) -> tuple[bytes, ...]:
     """Packed events. They are not unpacked here."""
     packed = checks.array(value, ARRAY_LENGTH_MAX, "events")
     found = cast("tuple[bytes, ...]", packed)

@@ -12,7 +12,7 @@ from dataclasses import replace
 
 from parkingd.core.cars.stays import VERB_SET
 from parkingd.core.events.kinds import Event, Setting
-from parkingd.core.lot.groups import group_register, group_value, is_same_group, shown_group
+from parkingd.core.lot.groups import group_register, group_value, shown_group
 from parkingd.core.lot.metadata import FOUNDING_KEYS, LotMetadata, value_of
 from parkingd.core.lot.registers import (
     ALMOST_FULL,
@@ -47,6 +47,7 @@ from parkingd.protocol.api.outcomes import (
     SettingRow,
 )
 from parkingd.protocol.car_events.idempotency import WARNING_REPEATED, repeated
+from parkingd.protocol.limits import GROUPS_MAX
 from parkingd.protocol.node_context import NodeContext
 
 
@@ -86,7 +87,11 @@ class LotSettings:
 
     def _set_group(self, command: SetGroupSpaces, now: Now) -> Outcome:
         record, group = self._record, command.group
-        others = sum(most for name, most in record.group_spaces if not is_same_group(name, group))
+        held = record.spaces_of(group)
+        if command.spaces and not held and len(record.groups) >= GROUPS_MAX:
+            reason = f"{GROUPS_MAX:,} groups have spaces, which is the limit: nothing was changed"
+            return Failure(ErrorCode.USAGE, reason, "set the spaces of an unused group to 0")
+        others = sum(most for _, most in record.groups.values()) - held
         if others + command.spaces > record.spaces:
             wanted = f"{others + command.spaces} spaces would be kept for groups"
             return Failure(
@@ -94,7 +99,7 @@ class LotSettings:
                 f"{wanted}, and the lot has {record.spaces}: nothing was changed",
                 "`parkingd-ctl lot` shows the spaces of all groups",
             )
-        change = SettingChange(shown_group(group), record.spaces_of(group), command.spaces)
+        change = SettingChange(shown_group(group), held, command.spaces)
         value = group_value(group, command.spaces)
         return self._set(
             command, ((group_register(group), value),), command.current, now, (change,)

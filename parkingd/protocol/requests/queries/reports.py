@@ -163,7 +163,7 @@ class Reports:
         conflicts = tuple(sorted(stays.conflicts))
         groups = shared.replica.state.group_spaces(shared.clock.cluster_time_ms(now))
         word = record.state_word(inside)
-        if groups.rows:
+        if groups.reserved:
             word = record.word_of(shared.replica.state.open_fullness(groups))
         return Lot(
             lot=shared.lot.hex(),
@@ -179,7 +179,7 @@ class Reports:
             gate_names=tuple(record.gate_names().items()),
             kept=self._fair_shares(),
             groups=groups.rows,
-            free_for_all=groups.room() if groups.rows else None,
+            free_for_all=groups.room() if groups.reserved else None,
             listed=stays.visible_count,
         )
 

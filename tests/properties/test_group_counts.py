@@ -1,0 +1,90 @@
+"""The incremental counts of the groups equal a full recount, whatever happens in whatever order."""
+
+from __future__ import annotations
+
+from collections import Counter
+from random import Random
+
+import pytest
+
+from parkingd.core.events.erased import erased_event, erased_key, erasure_register
+from parkingd.core.events.kinds import (
+    ACCESS_ALLOWED,
+    ACCESS_NONE,
+    Body,
+    Correction,
+    Enter,
+    Event,
+    Exit,
+    Listing,
+    Removal,
+    Setting,
+)
+from parkingd.core.events.records import GROUP, PLATE, dot_of
+from parkingd.core.lot.groups import group_key, group_register, group_value
+from parkingd.core.plates.normalization import REGION_MARK
+from parkingd.core.state.lot_state import LotState, stay_of
+
+PLATES = ("KA1", "KA2", "KA3", f"KA1{REGION_MARK}D", f"KA1{REGION_MARK}F", f"KA2{REGION_MARK}D")
+GROUPS = ("staff", "Staff", "season", "")
+
+
+def recount(state: LotState, now_ms: int) -> Counter[str]:
+    found: Counter[str] = Counter()
+    for stay in state.stays.all_visible():
+        plate = state.stays.stays_of(stay[PLATE])[-1][PLATE]
+        entry = state.plate_list.find(plate, now_ms)
+        if entry is not None and entry[GROUP]:
+            found[group_key(entry[GROUP])] += 1
+    return found
+
+
+def a_change(state: LotState, rng: Random) -> Body:
+    plate, group, cause = rng.choice(PLATES), rng.choice(GROUPS), rng.randbytes(16)
+    stays = tuple(dot_of(stay) for stay in state.stays.stays_of(plate) if rng.random() < 0.7)
+    listed = tuple(dot_of(entry) for entry in state.plate_list.of(plate) if rng.random() < 0.7)
+    until = rng.choice((None, rng.randrange(100)))
+    retried = bytes([rng.randrange(8)] * 16)
+    bodies: dict[Body, float] = {
+        Enter(plate, 1, rng.choice((cause, retried)), stays): 6,
+        Exit(plate, 1, cause, stays, rng.choice(((), (retried,)))): 2,
+        Removal(plate, cause, stays): 1,
+        Correction(plate, stays, rng.choice(PLATES), 1, retried, cause, 5): 1,
+        Listing(plate, ACCESS_ALLOWED, listed, until, group): 4,
+        Listing(plate, ACCESS_NONE, listed): 1,
+        Setting(group_register(group), group_value(group, rng.randrange(4)), None): 2,
+        Setting(erasure_register(erased_key(plate)), 1, None): 0.3,
+    }
+    return rng.choices(list(bodies), list(bodies.values()))[0]
+
+
+@pytest.mark.parametrize("first_seed", [0, 100, 200])
+def test_the_counts_equal_a_recount(first_seed: int) -> None:
+    for seed in range(first_seed, first_seed + 20):
+        rng, state, now_ms = Random(seed), LotState(), 0
+        for seq in range(1, 120):
+            event = Event(1, seq, seq + rng.randrange(9), a_change(state, rng))
+            event = erased_event(event, state.stays.erased)
+            stay = stay_of(event)
+            if stay is not None and event.body == Enter(stay[PLATE], 1, event.body.cause):
+                state.enter_many([stay])
+            else:
+                state.apply(event)
+            now_ms = max(0, now_ms + rng.randrange(-4, 7))
+            if rng.random() < 0.4:
+                state.stays.pack()
+            elif state.metadata.has_groups:
+                check(state, now_ms, f"seed {seed}, event {seq}")
+
+
+def check(state: LotState, now_ms: int, where: str) -> None:
+    groups, inside = state.group_spaces(now_ms), recount(state, now_ms)
+    assert groups.inside == inside, where
+    rows = [(name, spaces, inside[group_key(name)]) for name, spaces in state.metadata.group_spaces]
+    assert list(groups.rows) == rows, where
+    for name in GROUPS:
+        others = [row.left for row in groups.rows if group_key(row.group) != group_key(name)]
+        own = sum(row.left for row in groups.rows) - sum(others)
+        assert groups.room(name) == min(state.free, max(own, state.free - sum(others))), where
+        kept = groups.kept_from(name) or (0, 0)
+        assert kept[:2] == (sum(others), sum(map(bool, others))), where
