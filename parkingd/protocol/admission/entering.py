@@ -30,7 +30,7 @@ from parkingd.core.events.kinds import FLAG_ADMITTED, Claim
 from parkingd.core.events.records import REASON
 from parkingd.core.lot.gates import FencingToken, fence_of
 from parkingd.core.lot.registers import CLOSED, OPEN
-from parkingd.core.plates.normalization import UNREAD_WORDS, unreadable_key
+from parkingd.core.plates.normalization import unreadable_key
 from parkingd.core.time.ids import REQUEST_ID_BYTES, Now, ReplicaId
 from parkingd.protocol.admission.misread_exits import already_inside_hint, is_inside, settle_exit
 from parkingd.protocol.admission.modes import AdmissionMode, Verdict
@@ -40,7 +40,7 @@ from parkingd.protocol.api.denials import WARNING_MISREAD_EXIT, WARNING_UNKNOWN_
 from parkingd.protocol.api.outcomes import Decision, ErrorCode, Failure, Outcome
 from parkingd.protocol.car_events.entries import mint_entry
 from parkingd.protocol.car_events.idempotency import WARNING_REPEATED, repeated
-from parkingd.protocol.car_events.plate_keys import key_of
+from parkingd.protocol.car_events.plate_keys import key_of, names_a_car, text_for
 from parkingd.protocol.consensus.requests import Request
 from parkingd.protocol.consensus.rounds import Consensus, drafted_entries
 from parkingd.protocol.gates.serving import Gates
@@ -269,7 +269,8 @@ class Entering:
     def _resolve_plate(self, car: PendingEnter) -> bool:
         """Set ``car.key`` from the given text. Returns whether the text is a valid plate."""
         key = key_of(self._shared, car.plate)
-        if key in UNREAD_WORDS:
+        stays = self._shared.replica.state.stays
+        if key is not None and not names_a_car(stays, key, car.request, is_entry=True):
             key = unreadable_key(car.request)
         car.key = key if key is not None else car.plate
         return key is not None
@@ -513,7 +514,7 @@ class Entering:
             member.address,
             EnterAsk(
                 car.forward_nonce,
-                car.plate,
+                text_for(member.level, car.plate, car.key),
                 car.gate,
                 car.request,
                 claim.epoch,

@@ -10,9 +10,10 @@ from __future__ import annotations
 from typing import Final
 
 from parkingd.core.cars.stays import Stays
-from parkingd.core.events.records import TIME
+from parkingd.core.events.records import EFFECT_PLATE, TIME
 from parkingd.core.plates.normalization import (
     REGION_MARK,
+    UNREAD_WORDS,
     legacy_key,
     may_be_same_car,
     normalise_plate,
@@ -29,9 +30,10 @@ it would have made itself."""
 def key_of(shared: NodeContext, text: str) -> str | None:
     """The key of this plate at this node; None if the text is not a valid plate."""
     key = normalise_plate(text)
-    if key is None:
-        return None
     stays = shared.replica.state.stays
+    if key is None:
+        old = legacy_key(text)  # Version 0.1.0 took `REGION_MARK` for a letter.
+        return old if old is not None and stays.visible(old) else None
     if text.isascii() and not stays.spellings(key):
         return key  # Such a text names no region.
     plate, region = without_region(key), region_of(key)
@@ -40,6 +42,8 @@ def key_of(shared: NodeContext, text: str) -> str | None:
         keys = dict.fromkeys((key, plate, *others))
         same = [each for each in keys if may_be_same_car(each, key)]
         inside = [each for each in same if stays.visible(each)]
+        if (old := legacy_key(text)) in inside and region_of(old) == region:
+            return old  # Version 0.1.0 may have recorded two cars whose plates look alike.
         if inside:
             # Prefer the given region, then the earliest entry.
             return min(
@@ -53,6 +57,25 @@ def key_of(shared: NodeContext, text: str) -> str | None:
     if text.isascii() or shared.common_level() >= LEVEL_OF_KEYS:
         return key
     return legacy_key(text.partition(REGION_MARK)[0]) or plate
+
+
+def names_a_car(stays: Stays, key: str, request: bytes | None, *, is_entry: bool) -> bool:
+    """Whether this key is a car's plate, and not a camera's word for an unreadable plate.
+
+    Version 0.1.0 recorded such a word as a plate. It remains one for the exit of that car, and for
+    a retry of a request that was recorded under it.
+    """
+    if key not in UNREAD_WORDS:
+        return True
+    effect = None if request is None else stays.request_effect(request)
+    if effect is not None:
+        return effect[EFFECT_PLATE] == key
+    return not is_entry and bool(stays.visible(key))
+
+
+def text_for(level: int, text: str, key: str) -> str:
+    """The text from which a member of this level derives ``key``, the key of ``text`` here."""
+    return text if level >= LEVEL_OF_KEYS or legacy_key(text) == key else key
 
 
 def other_keys(stays: Stays, key: str) -> list[str]:

@@ -13,7 +13,7 @@ from typing import Final
 from parkingd.core.cars.stays import VERB_EXIT, VERB_IMPORT, is_imported
 from parkingd.core.events.kinds import FLAG_IMPORTED
 from parkingd.core.events.records import SINCE, is_of_removal, time_of
-from parkingd.core.plates.normalization import UNREAD_WORDS, unreadable_key
+from parkingd.core.plates.normalization import unreadable_key
 from parkingd.core.time import hybrid
 from parkingd.core.time.hybrid import AHEAD_MS_MAX
 from parkingd.core.time.ids import HybridTime, Now
@@ -22,7 +22,7 @@ from parkingd.protocol.api.list_arguments import ImportRow
 from parkingd.protocol.api.outcomes import Failure, ImportResult, RowFailure
 from parkingd.protocol.car_events.entries import NewCars, backdated_time, mint_entry, mint_exit
 from parkingd.protocol.car_events.idempotency import repeated
-from parkingd.protocol.car_events.plate_keys import key_of
+from parkingd.protocol.car_events.plate_keys import key_of, names_a_car
 from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.replication.exit_marks import exits_known_since_ms
 
@@ -90,10 +90,11 @@ class Importer:
     def _record(self, row: ImportRow, physical_ms: int, known_since_ms: int) -> bool | str:
         """Record one row. Returns whether it was new, or the reason why it was rejected."""
         plate = key_of(self._shared, row.plate)
-        if plate in UNREAD_WORDS:
-            plate = unreadable_key(row.request)
         if plate is None:
             return NOT_A_PLATE
+        # An entry may be the exported row of the car that is inside under this word.
+        if not names_a_car(self._shared.replica.state.stays, plate, row.request, is_entry=False):
+            plate = unreadable_key(row.request)
         if row.left_ms is not None:
             return self._leave(row, plate, physical_ms, known_since_ms)
         if not 1 <= row.gate <= self._shared.replica.state.metadata.gates:

@@ -17,12 +17,12 @@ from typing import Final
 from parkingd.core.events.kinds import Event
 from parkingd.core.events.kinds import Exit as ExitEvent
 from parkingd.core.lot.agreed_log import AGREED
-from parkingd.core.plates.normalization import UNREAD_WORDS, unreadable_key
+from parkingd.core.plates.normalization import unreadable_key
 from parkingd.core.time.hybrid import from_ms, physical_ms
 from parkingd.core.time.ids import REQUEST_ID_BYTES, Now
 from parkingd.protocol.api.commands import RecordExit
 from parkingd.protocol.api.outcomes import Exit, Failure
-from parkingd.protocol.car_events.plate_keys import key_of
+from parkingd.protocol.car_events.plate_keys import key_of, names_a_car
 from parkingd.protocol.consensus.requests import Request
 from parkingd.protocol.consensus.rounds import Consensus
 from parkingd.protocol.limits import GATES_MAX
@@ -80,7 +80,8 @@ class LateExits:
         request = command.request
         assert request is not None
         plate = key_of(self._shared, command.plate)
-        if plate is None or plate in UNREAD_WORDS:
+        stays = self._shared.replica.state.stays
+        if plate is None or not names_a_car(stays, plate, request, is_entry=False):
             plate = unreadable_key(request)
         if len(self._queued) >= EXITS_MAX:
             return None

@@ -43,7 +43,7 @@ from parkingd.core.events.records import (
     stay_cause,
     time_of,
 )
-from parkingd.core.plates.normalization import UNREAD_WORDS, is_unreadable, unreadable_key
+from parkingd.core.plates.normalization import is_unreadable, unreadable_key
 from parkingd.core.time import hybrid
 from parkingd.core.time.ids import (
     DOT_ORIGIN,
@@ -80,7 +80,7 @@ from parkingd.protocol.car_events.entries import (
     requests_of,
 )
 from parkingd.protocol.car_events.idempotency import WARNING_REPEATED, repeated
-from parkingd.protocol.car_events.plate_keys import key_of
+from parkingd.protocol.car_events.plate_keys import key_of, names_a_car
 from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.requests.changes.imports import NOT_A_PLATE, Importer
 from parkingd.protocol.requests.changes.recounting import Recounting
@@ -414,14 +414,13 @@ class Recording:
         An unreadable exit is matched to the unreadable car that has been inside longest.
         """
         plate = key_of(self._shared, command.plate)
-        if plate is not None and plate not in UNREAD_WORDS:
-            return plate, ()
-        replica = self._shared.replica
+        replica, came = self._shared.replica, isinstance(command, Track)
         stays, request = replica.state.stays, command.request
+        if plate is not None and names_a_car(stays, plate, request, is_entry=came):
+            return plate, ()
         effect = None if request is None else stays.request_effect(request)
         if effect is not None and is_unreadable(effect[EFFECT_PLATE]):
             return effect[EFFECT_PLATE], (WARNING_UNREADABLE,)
-        came = isinstance(command, Track)
         metadata = replica.state.metadata
         if command.time_ms is None and metadata.reread_ms and metadata.is_likely:
             again = self._rereads.recent_unreadable(command.gate, now, came=came)

@@ -5,11 +5,13 @@ from __future__ import annotations
 import pytest
 
 from parkingd.core.cars.unmatched import unmatched_exits
+from parkingd.core.events.kinds import Enter
 from parkingd.core.events.records import EXTRA, EXTRA_RAW, PLATE
 from parkingd.core.lot.levels import FIRST_LEVEL
-from parkingd.core.plates.normalization import REGION_MARK
+from parkingd.core.plates.normalization import REGION_MARK, UNREAD_WORDS, legacy_key
 from parkingd.protocol.api.commands import (
     AskToEnter,
+    Correct,
     RecordExit,
     Remove,
     Track,
@@ -22,6 +24,7 @@ from parkingd.protocol.api.outcomes import (
     Exit,
     Vehicle,
 )
+from parkingd.protocol.wire.messages import EnterAsk
 from tests.rows import ROW_PLATE
 from tests.unit.scripted import Box, Stage
 
@@ -141,3 +144,59 @@ def test_each_unreadable_plate_is_a_separate_car_and_keeps_its_text(text: str) -
     assert a.ask(RecordExit(text, 1, REQUEST), Exit).warnings == ("repeated",)
     assert not unmatched_exits(a.node.state.stays.requests, 0)
     assert a.ask(RecordExit(second.plate, 1, None), Exit).matched == "exact"
+
+
+def stored_by_0_1_0(box: Box, key: str, request: bytes | None = None) -> None:
+    """Record an entry under exactly this key."""
+    box.node._shared.replica.mint(Enter(key, 1, request), box.now.wall_ms)
+    box.tick()
+
+
+@pytest.mark.parametrize("key", [*sorted(UNREAD_WORDS), f"{REGION_MARK}AB1", FIRST_KEY])
+def test_a_car_that_0_1_0_stored_under_a_word_is_found_corrected_removed_and_leaves(
+    key: str,
+) -> None:
+    stage = Stage()
+    (a,) = stage.found("a")
+    stored_by_0_1_0(a, key)
+    assert a.ask(Where(key), Vehicle).inside
+    a.ask(Correct(key, "RIGHT1", None), Change)
+    stored_by_0_1_0(a, key)
+    a.ask(Remove(key, None, None), Change)
+    stored_by_0_1_0(a, key)
+    unread = a.ask(Track("?", 1, None), Entry).plate
+    left = a.ask(RecordExit(key, 1, REQUEST), Exit)
+    assert (left.plate, left.matched) == (key, "exact")
+    assert inside(a) == [unread, "RIGHT1"]
+
+
+def test_a_retry_of_a_request_that_0_1_0_recorded_under_a_word_adds_no_car() -> None:
+    stage = Stage()
+    (a,) = stage.found("a")
+    stored_by_0_1_0(a, "UNKNOWN", REQUEST)
+    assert a.ask(Track("unknown", 1, REQUEST), Entry).warnings == ("repeated",)
+    other = a.ask(Track("unknown", 2, b"o" * 16), Entry).plate
+    a.exit("unknown", b"x" * 16)
+    assert a.ask(RecordExit("unknown", 1, b"x" * 16), Exit).warnings == ("repeated",)
+    assert inside(a) == [other]
+
+
+def test_two_cars_of_0_1_0_whose_plates_look_alike_are_removed_one_by_one() -> None:
+    stage = Stage()
+    (a,) = stage.found("a")
+    stored_by_0_1_0(a, LATIN)
+    stage.pass_ms(1_000)
+    stored_by_0_1_0(a, FIRST_KEY)
+    a.ask(Remove(CYRILLIC, None, None), Change)
+    assert inside(a) == [LATIN]
+
+
+@pytest.mark.parametrize("text", ["NO_PLATE", "AB#12", "KA-PI 314", of("AB1", "F"), CYRILLIC])
+def test_an_owner_of_version_0_1_0_derives_the_key_that_the_client_is_given(text: str) -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=1)
+    stage.pass_ms(5_000)
+    b.node._shared.members.get("a").level = FIRST_LEVEL
+    decision = b.ask(AskToEnter(text, 1, REQUEST), Decision)
+    assert legacy_key(b.has_sent(EnterAsk)[-1].plate) == decision.plate
+    assert inside(a) == [decision.plate]
