@@ -79,6 +79,7 @@ def node_settings(config: Config, port: int, pub_port: int) -> NodeSettings:
         admission=config.admission,
         thresholds=config.thresholds,
         ephemeral=config.ephemeral,
+        is_invited=config.join is not None,
         journal_ms=config.journal_days * DAY_MS,
         port=port,
         pub_port=pub_port,

@@ -330,6 +330,14 @@ class Majority:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class Verdict:
+    """Whether an operator has to act."""
+
+    state: str
+    text: str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class Status(Answer):
     """The state of this node and its cluster."""
 
@@ -349,6 +357,8 @@ class Status(Answer):
     majority: Majority | None = None
     warnings: tuple[str, ...] = ()
     warning_codes: tuple[str, ...] = ()
+    warning_remedies: tuple[str, ...] = ()
+    verdict: Verdict | None = None
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

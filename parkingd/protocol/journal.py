@@ -20,7 +20,7 @@ from collections import deque
 from collections.abc import Callable, Iterable, Sequence
 from typing import Final, TypeAlias, TypeVar
 
-from parkingd.core.events.erased import erased_by, is_erased
+from parkingd.core.events.erased import is_erased
 from parkingd.core.events.kinds import (
     ACCESS_DENIED,
     ACCESS_NONE,
@@ -49,8 +49,7 @@ from parkingd.core.events.kinds import (
 )
 from parkingd.core.events.records import EXTRA_FLAGS, ORIGIN, Stay
 from parkingd.core.lot.groups import shown_setting
-from parkingd.core.lot.levels import is_level_key
-from parkingd.core.lot.metadata import FOUNDING_KEYS
+from parkingd.core.lot.metadata import FOUNDING_KEYS, is_known_register
 from parkingd.core.lot.registers import HELD_KEYS, decommissioned_id, is_recount_key
 from parkingd.core.time.hybrid import AHEAD_MS_MAX as CLOCKS_DIFFER_MS
 from parkingd.core.time.hybrid import COUNTER_BITS, physical_ms
@@ -404,13 +403,13 @@ _LineFields: TypeAlias = tuple[str, str | None, int | None, bytes | None, Detail
 
 
 def _has_no_line(body: Body) -> bool:
-    """Whether this event gets no line: a node's feature level, an erased plate, or the closing of
-    requests without a stay (as when a car was read twice)."""
+    """Whether this event gets no line: an internal or unknown register, an erased plate, or the
+    closing of requests without a stay (as when a car was read twice)."""
     if isinstance(body, Removal):
         return not body.covers
     if isinstance(body, Listing):
         return is_erased(body.plate)
-    return isinstance(body, Setting) and (is_level_key(body.key) or erased_by(body.key) is not None)
+    return isinstance(body, Setting) and not is_known_register(body.key, body.value)
 
 
 def _line_fields(body: Body, time: HybridTime) -> _LineFields:  # noqa: C901 - one arm per kind

@@ -422,7 +422,7 @@ class Node:
         if fact.failure is LinkFailure.REFUSED:
             self._failure_detector.refused(fact.address, now)
         elif fact.failure is LinkFailure.OTHER_ADMISSION:
-            self._founding.on_admission_mismatch(fact.address)
+            self._founding.on_admission_mismatch(fact.address, now)
 
     def _observe_resource_fault(
         self, fact: StorageFailed | StorageRecovered | StorageSlow | DescriptorsScarce, now: Now

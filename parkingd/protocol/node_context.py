@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Callable, Collection
 from random import Random
 
 from parkingd.core.lot.levels import FIRST_LEVEL, LEVEL_OF_STRONG, common_level
@@ -51,6 +52,7 @@ class NodeContext:
         self.counters: Counter[str] = Counter()
         self.warnings: dict[WarningKind, tuple[NodeWarning, ...]] = {}
         """Warnings that last until they are cleared. `Reports` derives the others from state."""
+        self._warning_ends: dict[WarningKind, Callable[[Now], bool] | None] = {}
         self.is_strong = settings.admission == STRONG
         """Whether every read and write about cars needs a quorum."""
         self.admission_modes = tuple(m for m in ADMISSION_MODES if (m == STRONG) == self.is_strong)
@@ -136,10 +138,25 @@ class NodeContext:
         warning = self.warn(WarningKind.SLOW_DISK.of(commit_ms=commit_ms))
         self.outbox.notice(Level.WARNING, "storage", warning=warning.text)
 
-    def warn(self, warning: NodeWarning) -> NodeWarning:
-        """Show this warning until it is cleared, in place of an earlier one of its kind."""
+    def warn(
+        self, warning: NodeWarning, is_over: Callable[[Now], bool] | None = None
+    ) -> NodeWarning:
+        """Show this warning in place of an earlier one of its kind, until it is cleared or
+        ``is_over`` returns True."""
         self.warnings[warning.kind] = (warning,)
+        self._warning_ends[warning.kind] = is_over
         return warning
+
+    def none_alive(self, names: Collection[str]) -> Callable[[Now], bool]:
+        """The ``is_over`` of a warning about these members: none of them is alive any more."""
+        return lambda _: not any(member.name in names for member in self.members.alive())
+
+    def expire_warnings(self, now: Now) -> None:
+        """End the warnings whose ``is_over`` returns True."""
+        for kind in list(self.warnings):
+            is_over = self._warning_ends.get(kind)
+            if is_over is not None and is_over(now):
+                del self.warnings[kind]
 
     def clear_warnings(self, *kinds: WarningKind) -> None:
         """End the warnings of these kinds, if there are any."""

@@ -37,6 +37,8 @@ class NodeSettings:
     """The limits of *almost full* and *full*, in percent of the spaces."""
     ephemeral: bool = False
     """The data of this node does not outlive it. Other nodes stop waiting for it after a while."""
+    is_invited: bool = False
+    """The node was started with an invitation."""
     port: int = 0
     """The port of the bound ROUTER socket. Hellos announce it to other nodes."""
     pub_port: int = 0

@@ -18,6 +18,7 @@ from parkingd.protocol.lifecycle.merging import LotMerge
 from parkingd.protocol.lifecycle.own_id import OwnId
 from parkingd.protocol.lifecycle.own_level import OwnLevel
 from parkingd.protocol.lifecycle.pausing import Pausing
+from parkingd.protocol.membership.attendance import Attendance
 from parkingd.protocol.membership.failure_detector import FailureDetector
 from parkingd.protocol.membership.peering import Peering
 from parkingd.protocol.node_context import NodeContext
@@ -80,9 +81,11 @@ def wire(shared: NodeContext, now: Now) -> tuple[Parts, Reactions, Readiness]:
     parts.entering = Entering(
         shared, parts.gates, modes, readiness.may_mint, parts.consensus, parts.recounting
     )
+    attendance = Attendance(shared, parts.peering.book, now)
     parts.reports = Reports(
         shared,
         parts.failure_detector,
+        attendance,
         gate_rows,
         local.fair_shares.listed,
         readiness.may_be_catching_up,
@@ -90,7 +93,7 @@ def wire(shared: NodeContext, now: Now) -> tuple[Parts, Reactions, Readiness]:
         now,
     )
     parts.warning_monitor = WarningMonitor(shared, gate_rows, parts.reports, now)
-    parts.roots = Roots(shared)
+    parts.roots = Roots(shared, attendance.states)
     parts.rereads = Rereads(shared, readiness.may_mint, readiness.may_lack_events)
     parts.intake = Intake(
         shared,

@@ -34,6 +34,8 @@ DEGRADATIONS: Final = {
     "gates": "a gate has no owner, or more than one",
 }
 
+_UNMET: Final = (WarningKind.NO_PEER_FOUND, WarningKind.INVITER_NOT_FOUND)
+
 
 @dataclass(frozen=True, slots=True)
 class Check:
@@ -74,7 +76,7 @@ def degradations(status: Status) -> list[str]:
     counts = dict(status.members)
     holds = {
         "alone": counts.get(MemberState.ALIVE.value, 0) <= 1,
-        "unmet": WarningKind.NO_PEER_FOUND.code in status.warning_codes,
+        "unmet": any(kind.code in status.warning_codes for kind in _UNMET),
         "members_lost": any(
             counts.get(state.value, 0) for state in (MemberState.SUSPECT, MemberState.DEAD)
         ),

@@ -177,6 +177,12 @@ def _members(scrape: MetricsInput) -> Iterator[Metric]:
     )
     peers = [row for row in scrape.members[1:] if row.state != MemberState.LEFT.value]
     yield _gauges(
+        "peer_dead",
+        "1 if this member is dead, also if this process has never reached it.",
+        ("peer",),
+        [((peer.name,), float(peer.state == MemberState.DEAD.value)) for peer in peers],
+    )
+    yield _gauges(
         "peer_last_heard_seconds",
         "Time since the last message from this member.",
         ("peer",),

@@ -215,7 +215,7 @@ class Session:
                 has_commands = document["kind"] in ("ConflictList", "UnmatchedList", "PlateList")
                 self.write(map(self.with_target, lines) if has_commands else lines)
         if self.output in ("table", "tsv"):
-            self.warn(document.get("warnings", ()))
+            self.warn(document.get("warnings", ()), document.get("warning_remedies", ()))
 
     def write(self, lines: Iterable[str]) -> None:
         """Write lines to standard output."""
@@ -246,11 +246,14 @@ class Session:
             return True
         return self.out.isatty() and self._environ.get("TERM") != "dumb"
 
-    def warn(self, warnings: Iterable[str]) -> None:
-        """Write warnings to standard error."""
+    def warn(self, warnings: Iterable[str], remedies: Iterable[str] = ()) -> None:
+        """Write warnings to standard error, each with its remedy if it has one."""
+        hints = iter(remedies)
         for warning in warnings:
             text = self.with_target(_WARNING_TEXTS.get(warning, warning))
             print(f"{PROGRAM}: warning: {message(text)}", file=self.err)
+            if hint := next(hints, ""):
+                print(f"  {message(self.with_target(hint))}", file=self.err)
 
     def note(self, code: str, text: str, hint: str = "") -> None:
         """Write an informational message to standard error; with JSON output, as one object."""

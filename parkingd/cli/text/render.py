@@ -70,9 +70,11 @@ _EMPTY: Final[Mapping[str, str]] = {
 }
 """The text of an empty table; the default is ``(none)``."""
 
-_HIDDEN: Final = frozenset({"warnings", "warning_codes", "counters", "settings"})
+_HIDDEN: Final = frozenset(
+    {"warnings", "warning_codes", "warning_remedies", "counters", "settings", "verdict"}
+)
 """Fields that tables leave out: warnings go to standard error, codes and counters are for
-programs, and a change names its settings in a sentence."""
+programs, a change names its settings in a sentence, and a verdict has its own first line."""
 
 _COLOURS: Final[Mapping[str, int]] = {
     "admitted": 32,
@@ -81,6 +83,10 @@ _COLOURS: Final[Mapping[str, int]] = {
     "connected": 32,
     "self": 32,
     "served": 32,
+    "ok": 32,
+    "waiting": 33,
+    "warning": 33,
+    "critical": 31,
     "suspect": 33,
     "almost_full": 33,
     "trying": 33,
@@ -198,6 +204,10 @@ def _object_table(document: Document, colour: bool) -> Iterator[str]:
         for field, value in _flat(document, whole=("thresholds", "gate_names", "kept"))
         if _is_shown(field, value)
     ]
+    if verdict := document.get("verdict"):
+        word = printable(verdict["state"])
+        line = f"{in_colour(word) if colour else word}: {shortened(printable(verdict['text']))}"
+        fields.insert(0, ("verdict", line))
     width = max((len(field) for field, _ in fields), default=0)
     for field, text in fields:
         shown = in_colour(text) if colour and field.endswith("state") else text

@@ -89,7 +89,7 @@ def _advice(model: Model, ui: Ui, now: Moment) -> Part:
         return "check this machine", "warn"
     concerns = model.concerns()
     if not concerns:
-        return ("no faults" if model.lot and model.lot.overbooked else "all is well"), "good"
+        return "all is well", "good"
     return (concerns[0].advice, "warn") if concerns[0].is_overdue else "one moment"
 
 

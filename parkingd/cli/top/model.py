@@ -16,7 +16,7 @@ from typing import Any, Final, NamedTuple, TypeAlias, assert_never
 
 from parkingd.adapters.client import CODE_NO_DAEMON
 from parkingd.adapters.documents.document_values import Document
-from parkingd.cli.top.concerns import Concern, of_members, of_node, of_roots, of_warnings
+from parkingd.cli.top.concerns import Concern, of_roots, of_status
 from parkingd.cli.top.reading import Event, Traffic, read, read_event, read_time_ms
 from parkingd.client.answers import (
     Digest,
@@ -161,9 +161,7 @@ class Model:
     incarnation: int = 0
     uptime_s: float = 0.0
     synced: bool = False
-    ready: bool = False
-    warnings: tuple[str, ...] = ()
-    warning_codes: tuple[str, ...] = ()
+    status_concerns: tuple[Concern, ...] = ()
     lot: LotCounts | None = None
     majority: Majority | None = None
     members: tuple[Member, ...] = ()
@@ -242,14 +240,12 @@ class Model:
             lasted_s = self.uptime_s
             if since_s is not None and self.polled is not None:
                 lasted_s = self.polled.mono_s - since_s
-            found.append(each if each.lasted_s is not None else each._replace(lasted_s=lasted_s))
+            found.append(each._replace(lasted_s=lasted_s))
         shown = [each for each in found if each.is_overdue or not each.is_routine]
         return tuple(sorted(shown, key=lambda each: not each.is_overdue))
 
     def _found(self) -> Iterator[Concern]:
-        yield from of_node(ready=self.ready, synced=self.synced)
-        yield from of_members(self.members)
-        yield from of_warnings(self.warnings, self.warning_codes, self.lot)
+        yield from self.status_concerns
         yield from of_roots(self.groups)
 
 
@@ -317,9 +313,7 @@ def _polled(model: Model, message: Polled) -> Model:
         incarnation=status.incarnation,
         uptime_s=status.uptime_s,
         synced=status.synced,
-        ready=status.ready,
-        warnings=status.warnings,
-        warning_codes=status.warning_codes,
+        status_concerns=tuple(of_status(status, members)),
         lot=lot,
         majority=status.majority,
         members=members,

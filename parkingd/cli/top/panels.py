@@ -11,6 +11,7 @@ from collections.abc import Callable, Iterable, Sequence
 from typing import Final, Generic, NamedTuple, TypeVar
 
 from parkingd.cli.text.event_words import ago
+from parkingd.cli.top.concerns import ROOTS
 from parkingd.cli.top.ink import Glyphs, Line, Part, fit, line
 from parkingd.cli.top.model import NO_EVENTS, STALE_AFTER_S, Model, Moment
 from parkingd.cli.top.reading import Event
@@ -162,12 +163,13 @@ def members(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
     chosen.sort(key=_member_order(ui.sort_of(Panel.MEMBERS), model.node))
     usual = model.groups[0].root if model.groups else None
     late_s = model.age_s(now) or 0.0
+    do_roots_differ = _do_roots_differ(model)
 
     def root(member: Member) -> Part:
         found = model.root_of(member.name)
         if found is None:
             return "-", "dim"
-        return found[:8], "dim" if found == usual else "bad"
+        return found[:8], "bad" if found != usual and do_roots_differ else "dim"
 
     def heard(member: Member) -> Part:
         if member.name == model.node:
@@ -301,12 +303,13 @@ def replicas(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
     facts = [line((fact, "dim")) for fact in _facts(model)]
     if model.groups is None:
         return Drawing("not compared yet", None, fixed(facts))
-    kinds = [("equal" if at == 0 else "differs", group) for at, group in enumerate(model.groups)]
+    other, other_style = ("differs", "bad") if _do_roots_differ(model) else ("syncing", "dim")
+    kinds = [("equal" if at == 0 else other, group) for at, group in enumerate(model.groups)]
     rows: list[Line] = []
     for kind, group in kinds:
         names = ", ".join(group.nodes)
         if _matches(ui.filter_of(Panel.REPLICAS), (kind, names, group.root)):
-            style = "good" if kind == "equal" else "bad"
+            style = "good" if kind == "equal" else other_style
             word = f"{len(group.nodes)} {kind}"
             rows.append(line((f"{word:<9}", style), " ", (group.root[:8], "dim"), " ", names))
     silent = ", ".join(model.silent)
@@ -314,12 +317,17 @@ def replicas(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
         word = f"{len(model.silent)} silent"
         rows.append(line((f"{word:<9}", "warn"), " ", "-" * 8, " ", silent))
     if len(model.groups) > 1:
-        summary = "not all equal"
+        summary = "not all equal" if _do_roots_differ(model) else "syncing"
     elif silent:
         summary = f"{len(model.silent)} silent"
     else:
         summary = f"all {sum(len(group.nodes) for group in model.groups)} equal"
     return Drawing(summary, None, fixed([*rows, *facts]))
+
+
+def _do_roots_differ(model: Model) -> bool:
+    """Whether the roots have differed for longer than events in transit can explain."""
+    return any(concern.key == ROOTS for concern in model.concerns())
 
 
 def _facts(model: Model) -> list[str]:

@@ -373,6 +373,13 @@ class LotMetadata:
         return self._digest
 
 
+def is_known_register(key: str, value: int | str) -> bool:
+    """Whether this version knows the register as a setting, a count correction or a decommissioned
+    replica. The journal and the log show no other register: its value may be a secret."""
+    subjects = (gate_of(key), named_gate_of(key), decommissioned_id(key), group_of(key, value))
+    return key in KNOWN_KEYS or is_recount_key(key) or any(it is not None for it in subjects)
+
+
 def value_of(metadata: LotMetadata, key: str) -> int | str:
     """The effective value of this register: a founding value, a rule, a threshold, or the mode or
     name of a gate."""

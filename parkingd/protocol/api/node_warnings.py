@@ -63,6 +63,9 @@ class WarningKind(Enum):
         "{key} is {value} in the lot and {own} in this configuration{note}",
         "The value in the lot applies. Change it, or remove the value from the configuration.",
         "An operator sets the value, or the node restarts with a corrected configuration.")
+    CONFIGURATION_OVERRIDDEN = (_INFO,
+        "{key} is {own} in this configuration, but was changed to {value} in the lot",
+        "The value in the configuration applies only when a node founds a lot.")
     LOTS_MERGED = (_INFO,
         "lots_merged: this node and {name} had separate records, which are now merged: see "
         "`vehicles` and `settings`",
@@ -72,6 +75,12 @@ class WarningKind(Enum):
         "{command}` restores that value",
         "Two records were merged. Set the value that is correct.",
         "The value is set again, or a day has passed.")
+    MEMBER_MISSING = (_WARNING,
+        "{name} is missing: start it, or run `parkingd-ctl members forget {name}` if it will not "
+        "return",
+        "Check the power and the network of that machine, and that parkingd runs there. The other "
+        "nodes serve its gates.",
+        "The member is back, or is forgotten.")
     ISOLATED = (_WARNING,
         "this node is isolated: it cannot reach {names}; `parkingd-ctl discover` shows the "
         "connection attempts",
@@ -81,6 +90,12 @@ class WarningKind(Enum):
         "no node responds at the addresses given with --peer or --srv: `parkingd-ctl discover` "
         "shows why",
         "Correct the address, the DNS name or the cookie.",
+        "A node is reached.")
+    INVITER_NOT_FOUND = (_WARNING,
+        "the node that made the invitation does not respond, so this node has not joined its car "
+        "park: `parkingd-ctl discover` shows why",
+        "Check that the other node runs and can be reached. If its address has changed, run "
+        "`parkingd-ctl join HOST` here with the new address.",
         "A node is reached.")
     PEER_REJECTED = (_WARNING,
         "cannot connect to {names}: the cookie or the cluster name differs. To join the nodes, "

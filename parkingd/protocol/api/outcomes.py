@@ -201,8 +201,9 @@ class MemberRow:
     replica: HexReplica
     incarnation: int
     address: str | None
-    """host:port; None: this node, before its sockets are bound."""
+    """host:port; None: it is not known, or this node has not bound its sockets yet."""
     last_heard_s: float
+    """A lower bound if this node has not reached the member since it started."""
     rtt_ms: float | None
     gates: int
     version: str
@@ -243,6 +244,17 @@ class VersionNodes(NamedTuple):
 
 
 @dataclass(frozen=True, slots=True)
+class Verdict:
+    """Whether an operator has to act."""
+
+    state: str
+    """``ok``; ``waiting``: for something that normally ends by itself within seconds; ``warning``
+    or ``critical``: the highest severity of the warnings."""
+    text: str
+    """One line for people."""
+
+
+@dataclass(frozen=True, slots=True)
 class Status:
     """The state of this node and its cluster."""
 
@@ -272,6 +284,10 @@ class Status:
     """None: the admission mode needs no quorum."""
     warning_codes: tuple[str, ...] = ()
     """The code of each of ``warnings``, in the same order."""
+    warning_remedies: tuple[str, ...] = ()
+    """What an operator should do about each of ``warnings``, in the same order."""
+    verdict: Verdict | None = None
+    """None: the daemon is older than version 0.3.0."""
 
 
 @dataclass(frozen=True, slots=True)

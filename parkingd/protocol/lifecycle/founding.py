@@ -30,6 +30,10 @@ from parkingd.protocol.wire.messages import Address, Hello, Sender
 HANDSHAKE_WAIT_FACTOR = 2
 """A candidate in handshake delays the founding by at most this many windows in all."""
 
+MISMATCH_MS = 60_000
+"""A node with another admission mode counts as gone after this long without contact. It rejects
+every hello, and hellos are retried every few seconds."""
+
 
 class Founding:
     """Founds or joins a lot, and decides when this node may mint events in it."""
@@ -59,7 +63,10 @@ class Founding:
         if theirs is None or own == theirs or not hello.founded:
             return
         if shared.is_strong and own is not None:
-            shared.warn(WarningKind.LOT_MISMATCH.of(name=sender.name))
+            shared.warn(
+                WarningKind.LOT_MISMATCH.of(name=sender.name),
+                lambda _: all(m.lot in (None, shared.lot) for m in shared.members.alive()),
+            )
             return
         if own is None:
             shared.replica.belong_to(theirs)
@@ -71,12 +78,15 @@ class Founding:
         if own is not None and theirs < own:
             shared.replica.belong_to(theirs)
 
-    def on_admission_mismatch(self, address: Address) -> None:
+    def on_admission_mismatch(self, address: Address, now: Now) -> None:
         """Handle a node of the same cluster that has another admission mode. The two cannot share a
         lot, so a node that has no lot yet exits before it records any car separately."""
         shared = self._shared
         if shared.has_lot:
-            shared.warn(WarningKind.ADMISSION_MISMATCH.of(address=str(address)))
+            shared.warn(
+                WarningKind.ADMISSION_MISMATCH.of(address=str(address)),
+                lambda later: later.mono_ms - now.mono_ms >= MISMATCH_MS,
+            )
             return
         own = shared.settings.admission
         shared.outbox.end = Stop(

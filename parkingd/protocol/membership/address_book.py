@@ -50,6 +50,10 @@ class AddressBook:
         """Whether no member was ever contacted, or all were forgotten."""
         return not self._entries
 
+    def get(self, name: str) -> Whereabouts | None:
+        """Where the member of this name was last seen."""
+        return self._entries.get(name)
+
     def holds(self, address: Address) -> bool:
         """Whether this is the last known address of some member."""
         return any(entry.address == address for entry in self._entries.values())

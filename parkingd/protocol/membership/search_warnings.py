@@ -1,8 +1,9 @@
 """Warnings for a node that cannot reach the peers that it expects.
 
-    isolated       this node has known members before, and none of them is alive
-    no_peer_found  ``--peer`` or ``--srv`` is configured, and no node was ever reached
-    peer_rejected  a node has another cookie or another cluster name
+    isolated           this node has known members before, and none of them is alive
+    no_peer_found      ``--peer`` or ``--srv`` is configured, and no node was ever reached
+    inviter_not_found  the same, for a node that was started with an invitation
+    peer_rejected      a node has another cookie or another cluster name
 
 A warning is raised when its cause has lasted for `WARN_AFTER_MS`, and is cleared with its cause.
 """
@@ -30,6 +31,7 @@ NAMES_MAX: Final = 3
 _LOG_EVENTS: Final = {
     WarningKind.ISOLATED: "alone",
     WarningKind.NO_PEER_FOUND: "unmet",
+    WarningKind.INVITER_NOT_FOUND: "unmet",
     WarningKind.PEER_REJECTED: "refusing",
 }
 
@@ -83,7 +85,9 @@ class SearchWarnings:
                 yield WarningKind.ISOLATED.of(names=_listed(missing))
             elif not self._shared.members.all():
                 refusing += [each for each in self._table.entries if each.state == _OTHER_CLUSTER]
-                if self._first.is_missed:
+                if self._first.is_missed and self._shared.settings.is_invited:
+                    yield WarningKind.INVITER_NOT_FOUND.of()
+                elif self._first.is_missed:
                     yield WarningKind.NO_PEER_FOUND.of()
         if refusing:
             yield WarningKind.PEER_REJECTED.of(

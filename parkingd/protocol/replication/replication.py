@@ -505,5 +505,6 @@ class Replication:
         """Report a member with the same context but another root: one of the states is corrupt."""
         self._shared.counters["divergences"] += 1
         if self._shared.warnings.keys().isdisjoint(DIVERGENCE):
-            self._shared.warn(WarningKind.REPLICAS_DIFFER.of(name=member.name))
+            is_over = self._shared.none_alive([member.name])
+            self._shared.warn(WarningKind.REPLICAS_DIFFER.of(name=member.name), is_over)
         self._shared.outbox.notice(Level.ERROR, "replicas_differ", member=member.name)

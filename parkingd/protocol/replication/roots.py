@@ -9,7 +9,7 @@ from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Digest, DigestGroup
-from parkingd.protocol.members import ALIVE, LEFT, Member
+from parkingd.protocol.members import LEFT, Member, MemberState
 from parkingd.protocol.node_context import NodeContext, from_wire
 from parkingd.protocol.wire.messages import RootAnswer, RootQuery, Sender
 
@@ -28,8 +28,12 @@ class Round:
 class Roots:
     """Runs rounds of root queries."""
 
-    def __init__(self, shared: NodeContext) -> None:
+    def __init__(
+        self, shared: NodeContext, states: Callable[[Now], dict[str, MemberState]]
+    ) -> None:
+        """``states``: the state of every member that `members` lists, by name."""
         self._shared = shared
+        self._states = states
         self.rounds: dict[int, Round] = {}
         """The rounds that have not ended, by nonce; read only."""
 
@@ -46,11 +50,11 @@ class Roots:
     def _start(self, finish: Callable[[Round], None], now: Now) -> None:
         shared = self._shared
         nonce = shared.next_nonce()
-        members = [m for m in shared.members.all() if m.state is not LEFT]
-        asked = [m for m in members if m.state is ALIVE and m.lot == shared.lot]
-        unreachable = [m.name for m in members if m not in asked]
+        asked = [m for m in shared.members.alive() if m.lot == shared.lot]
+        waiting, states = {m.name for m in asked}, self._states(now)
+        unreachable = [name for name in states if states[name] is not LEFT and name not in waiting]
         deadline_ms = now.mono_ms + shared.settings.request_timeout_ms
-        self.rounds[nonce] = Round(deadline_ms, {m.name for m in asked}, unreachable, finish)
+        self.rounds[nonce] = Round(deadline_ms, waiting, unreachable, finish)
         for member in asked:
             shared.outbox.send(member.address, RootQuery(nonce))
 
@@ -101,7 +105,8 @@ class Roots:
         rivals = [names for root, names in votes.items() if root != majority[0]]
         if any(len(names) == len(majority[1]) for names in rivals):
             shared.clear_warnings(WarningKind.REPLICAS_DIFFER)
-            shared.warn(WarningKind.REPAIR_IMPOSSIBLE.of())
+            others = [name for root in votes if root != state.root() for name in votes[root]]
+            shared.warn(WarningKind.REPAIR_IMPOSSIBLE.of(), shared.none_alive(others))
             return
         member = shared.members.get(majority[1][0])
         if member is not None and majority[0] != state.root():

@@ -322,7 +322,8 @@ class Snapshots:
         """Warn if a live member has begun to send a snapshot and then stalled."""
         silent_ms = now.mono_ms - receiving.deadline_ms + self._shared.settings.snapshot_timeout_ms
         if receiving.header is not None and silent_ms >= STALL_MS and member.state is ALIVE:
-            self._shared.warn(WarningKind.SNAPSHOT_STALLED.of(name=member.name))
+            is_over = self._shared.none_alive([member.name])
+            self._shared.warn(WarningKind.SNAPSHOT_STALLED.of(name=member.name), is_over)
 
     # --- time ----------------------------------------------------------------------------
 

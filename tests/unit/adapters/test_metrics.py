@@ -41,6 +41,7 @@ LABELS = {
     "cluster_members": {"state"},
     "group_spaces": {"group"},
     "group_vehicles": {"group"},
+    "peer_dead": {"peer"},
     "peer_last_heard_seconds": {"peer"},
     "peer_rtt_seconds": {"peer"},
     "clock_offset_seconds": {"peer"},

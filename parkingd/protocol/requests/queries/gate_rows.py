@@ -19,6 +19,9 @@ MOVING: Final = "moving"
 UNOWNED: Final = "unowned"
 CONTESTED: Final = "contested"
 
+FAILOVER_MS: Final = 3_000
+"""A start or a failover leaves a gate unowned for less than this, and needs no operator."""
+
 _WARNINGS: Final = {UNOWNED: WarningKind.GATES_UNOWNED, CONTESTED: WarningKind.GATES_CONTESTED}
 
 
@@ -29,6 +32,8 @@ class GateRows:
         self._shared = shared
         self._claims = claims
         self._gates = gates
+        self._since_ms: dict[int, int] = {}
+        """Unowned or contested gate -> when `warnings` first saw that, in monotonic ms."""
 
     def rows(self, now: Now) -> tuple[GateRow, ...]:
         """One row for each gate, in numerical order; empty without a lot."""
@@ -54,10 +59,14 @@ class GateRows:
             record.gate_name(gate),
         )
 
-    def warnings(self, rows: Sequence[GateRow]) -> Iterator[NodeWarning]:
-        """The warnings about gates. ``rows``: what `rows` returns now."""
+    def warnings(self, rows: Sequence[GateRow], now: Now) -> Iterator[NodeWarning]:
+        """The warnings about gates that have not had exactly one owner for `FAILOVER_MS`. ``rows``:
+        what `rows` returns now."""
+        faulty = (row.gate for row in rows if row.state in _WARNINGS)
+        self._since_ms = {gate: self._since_ms.get(gate, now.mono_ms) for gate in faulty}
+        due = {gate for gate, ms in self._since_ms.items() if now.mono_ms - ms >= FAILOVER_MS}
         for state, kind in _WARNINGS.items():
-            if gates := tuple(row.gate for row in rows if row.state == state):
+            if gates := tuple(row.gate for row in rows if row.state == state and row.gate in due):
                 yield kind.of(**_listed(gates), are="is" if len(gates) == 1 else "are")
 
 

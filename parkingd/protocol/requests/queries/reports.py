@@ -9,32 +9,19 @@ from typing import Final
 from parkingd.core.cars.mark_collection import oldest_marks
 from parkingd.core.cars.stays import stay_since_ms
 from parkingd.core.events.kinds import (
-    KIND_NAMES,
-    Claim,
-    Correction,
-    Enter,
     Event,
-    Exit,
-    Found,
-    Freeze,
-    Join,
-    Listing,
-    Removal,
-    Seal,
     Setting,
-    Unknown,
 )
 from parkingd.core.events.records import EXTRA_RAW, ORIGIN, PLATE
-from parkingd.core.lot.groups import shown_setting
-from parkingd.core.lot.registers import CLOSED, HELD_KEYS, OPEN, Thresholds
+from parkingd.core.lot.registers import CLOSED, OPEN, Thresholds
 from parkingd.core.plates.normalization import (
     UNREADABLE,
     may_be_same_car,
     normalise_plate,
     without_region,
 )
-from parkingd.core.time.hybrid import COUNTER_BITS, from_ms, physical_ms
-from parkingd.core.time.ids import Now, ReplicaId, replica_hex
+from parkingd.core.time.hybrid import COUNTER_BITS, from_ms
+from parkingd.core.time.ids import Now, ReplicaId
 from parkingd.protocol.api.commands import ReadGates, ReadLog, ReadLot, ReadVehicles, Report, Where
 from parkingd.protocol.api.node_warnings import NodeWarning, Severity, Value, WarningKind
 from parkingd.protocol.api.outcomes import (
@@ -42,7 +29,6 @@ from parkingd.protocol.api.outcomes import (
     GateList,
     GateRow,
     LogPage,
-    LogRow,
     Lot,
     Majority,
     MemberList,
@@ -55,8 +41,10 @@ from parkingd.protocol.api.outcomes import (
     VehicleRow,
     VersionNodes,
 )
+from parkingd.protocol.api.verdict import verdict_of
 from parkingd.protocol.car_events.plate_keys import key_of
-from parkingd.protocol.members import ALIVE, GONE, Member, MemberState
+from parkingd.protocol.members import ALIVE, GONE, SUSPECT, Member, MemberState
+from parkingd.protocol.membership.attendance import Attendance, Unreached
 from parkingd.protocol.membership.failure_detector import FailureDetector
 from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.outbox import STORAGE_WARNING
@@ -65,8 +53,10 @@ from parkingd.protocol.replication.snapshot_serving import LEVEL_OF_ALL_RECORDS
 from parkingd.protocol.requests.changes.recording import invalid_plate
 from parkingd.protocol.requests.queries.dropped_settings import DroppedSettings
 from parkingd.protocol.requests.queries.gate_rows import CONTESTED, UNOWNED, GateRows
+from parkingd.protocol.requests.queries.log_rows import log_row
 from parkingd.protocol.settings import DAY_MS
 from parkingd.protocol.wire.codec import unpack_event_untrusted
+from parkingd.protocol.wire.messages import Address
 
 PAGE_ROWS: Final = 2_000
 """Rows per page. One page is built per turn of the event loop, in a few milliseconds."""
@@ -85,6 +75,7 @@ class Reports:
         self,
         shared: NodeContext,
         failure_detector: FailureDetector,
+        attendance: Attendance,
         gates: GateRows,
         fair_shares: Callable[[], tuple[tuple[str, int], ...]],
         may_be_catching_up: Callable[[], bool],
@@ -95,6 +86,7 @@ class Reports:
         ``may_be_catching_up``: see `Readiness.may_be_catching_up`."""
         self._shared = shared
         self._failure_detector = failure_detector
+        self._attendance = attendance
         self._gates = gates
         self._fair_shares = fair_shares
         self._may_be_catching_up = may_be_catching_up
@@ -122,6 +114,15 @@ class Reports:
         settings = shared.settings
         rows = self._gates.rows(now)
         warnings = [it for it in self.warnings(rows, now) if it.kind.severity > Severity.INFO]
+        states = self._attendance.states(now)
+        counts = Counter([ALIVE, *states.values()])
+        verdict = verdict_of(
+            [(warning.kind.severity, warning.text) for warning in warnings],
+            ready=ready,
+            synced=synced,
+            silent=[name for name in states if states[name] is SUSPECT],
+            are_gates_served=not any(row.state in (UNOWNED, CONTESTED) for row in rows),
+        )
         return Status(
             shared.replica_id,
             shared.incarnation,
@@ -131,7 +132,7 @@ class Reports:
             ready,
             state.root().hex(),
             self.lot(now) if shared.has_lot else None,
-            tuple(self.member_counts().items()),
+            tuple((each.value, counts[each]) for each in MemberState),
             state.metadata.gates,
             tuple(row.gate for row in rows if row.owner == settings.name),
             tuple(row.gate for row in rows if row.state == UNOWNED),
@@ -143,6 +144,8 @@ class Reports:
             self._versions(),
             self._majority(),
             tuple(warning.kind.code for warning in warnings),
+            tuple(warning.remedy for warning in warnings),
+            verdict,
         )
 
     def _versions(self) -> tuple[VersionNodes, ...]:
@@ -255,7 +258,7 @@ class Reports:
         entries = list(self._shared.replica.log.entries())
         for start in range(0, max(1, len(entries)), PAGE_ROWS):
             page = entries[start : start + PAGE_ROWS]
-            yield LogPage(tuple(_log_row(unpack_event_untrusted(*entry)) for entry in page))
+            yield LogPage(tuple(log_row(unpack_event_untrusted(*entry)) for entry in page))
 
     def members(self, now: Now) -> MemberList:
         """This node first, then the other members by name."""
@@ -274,7 +277,7 @@ class Reports:
             served[settings.name],
             settings.version,
         )
-        others = (
+        others = [
             MemberRow(
                 m.name,
                 m.state.value,
@@ -288,9 +291,10 @@ class Reports:
                 self._events_behind(m),
                 None if m.synced_ms is None else max(0, now.mono_ms - m.synced_ms) / 1000,
             )
-            for m in shared.members.all()
-        )
-        return MemberList((own, *others))
+            for m in self._attendance.reached()
+        ]
+        others += [_unreached_row(each, now) for each in self._attendance.unreached(now)]
+        return MemberList((own, *sorted(others, key=lambda row: row.name)))
 
     def _events_behind(self, member: Member) -> int | None:
         state = self._shared.replica.state
@@ -301,12 +305,6 @@ class Reports:
             max(0, upto - durable.get(origin, 0)) for origin, upto in state.context.vector.items()
         )
 
-    def member_counts(self) -> dict[str, int]:
-        """The number of members in each state. This node counts as alive."""
-        counts = Counter(m.state.value for m in self._shared.members.all())
-        counts[ALIVE.value] += 1
-        return {state.value: counts[state.value] for state in MemberState}
-
     def warnings(self, rows: tuple[GateRow, ...], now: Now) -> Iterator[NodeWarning]:
         """All warnings and notices of this node. ``rows``: what `GateRows.rows` returns now."""
         shared, settings = self._shared, self._shared.settings
@@ -316,6 +314,8 @@ class Reports:
         yield from shared.clock.warnings(now)
         if shared.replica.failing:
             yield WarningKind.DISK_FAILING.of()
+        for name in self._attendance.missing(now):
+            yield WarningKind.MEMBER_MISSING.of(name=name)
         for name in self._failure_detector.unconfirmed_suspects(now):
             yield WarningKind.ONE_WAY_LINK.of(name=name)
         for member in shared.members.alive():
@@ -327,7 +327,7 @@ class Reports:
                     penalty_s=settings.flap_penalty_ms // 1000,
                 )
         if shared.has_lot:
-            yield from self._gates.warnings(rows)
+            yield from self._gates.warnings(rows, now)
             yield from self._lot_warnings()
             yield from self._configuration_warnings()
             yield from self._dropped.warnings(now)
@@ -375,7 +375,11 @@ class Reports:
             *zip(Thresholds._fields, record.thresholds, settings.thresholds, strict=True),
         ]
         for key, value, own in pairs:
-            if key in shared.configured and value != own:
+            if key not in shared.configured or value == own:
+                continue
+            if _replaces_a_value(record.setting_event(key.replace("_", ""))):
+                yield WarningKind.CONFIGURATION_OVERRIDDEN.of(key=key, value=value, own=own)
+            else:
                 change = f": `parkingd-ctl set {key} {own}` changes the lot"
                 note = change if key in ("spaces", "gates") else ""
                 yield WarningKind.CONFIGURATION_DIFFERS.of(key=key, value=value, own=own, note=note)
@@ -401,42 +405,24 @@ class Reports:
         return (*warnings, WARNING_NOT_SYNCED) if self._may_be_catching_up() else warnings
 
 
-def _log_row(event: Event) -> LogRow:
-    kind = KIND_NAMES[type(event.body)]
-    plate: str | None = None
-    gate: int | None = None
-    detail: str | None = None
-    match event.body:
-        case Enter(plate=plate, gate=gate) | Exit(plate=plate, gate=gate):
-            pass
-        case Removal(plate=plate):
-            pass
-        case Correction(plate=plate, gate=gate, old_plate=old):
-            detail = f"was {old}"
-        case Join(name=name):
-            detail = name
-        case Found(spaces=spaces, gates=gates):
-            detail = f"{spaces} spaces, {gates} gates"
-        case Setting(key=key) if key in HELD_KEYS:
-            what = "almost full" if key == HELD_KEYS[0] else "full"
-            detail = f"the lot is {what}" if event.body.value else f"the lot is no longer {what}"
-        case Listing(plate=plate, access=access, group=group):
-            detail = ("off the list", "on the list", "denied by the list")[access]
-            detail += f", of the group {group}" if group else ""
-        case Setting(key=key, value=value, reason=reason, old=old):
-            key, value = shown_setting(key, value)
-            detail = f"{key} = {value}" if old is None else f"{key}: {old} -> {value}"
-            detail += f" ({reason})" if reason else ""
-        case Claim(gate=gate, owner=owner, epoch=epoch, target=target):
-            to = "" if target is None else f", released to {target}"
-            detail = f"{owner}, epoch {epoch}{to}"
-        case Freeze(replica=replica) | Seal(replica=replica):
-            detail = replica_hex(replica)
-        case Unknown(kind=number):
-            detail = f"of a newer version, kind {number}"
-        case _:
-            pass
-    return (event.origin, event.seq, physical_ms(event.time), kind, plate, gate, detail)
+def _replaces_a_value(event: Event | None) -> bool:
+    """Whether this write to a register came from `set` or a merge, and not from the founding."""
+    return event is not None and isinstance(event.body, Setting) and event.body.old is not None
+
+
+def _unreached_row(member: Unreached, now: Now) -> MemberRow:
+    seen = member.last_seen
+    return MemberRow(
+        member.name,
+        member.state.value,
+        member.replica,
+        0 if seen is None else seen.incarnation,
+        None if seen is None else str(Address(seen.host, seen.port)),
+        (now.mono_ms - member.since_ms) / 1000,
+        None,
+        0,
+        "",
+    )
 
 
 def _differs_from_key(text: str, plate: str) -> bool:

@@ -15,6 +15,7 @@ from typing import Final
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.node_warnings import NodeWarning, Severity, WarningKind
 from parkingd.protocol.api.outcomes import GateRow
+from parkingd.protocol.effects import Level
 from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.requests.queries.gate_rows import UNOWNED, GateRows
 from parkingd.protocol.requests.queries.reports import Reports
@@ -24,6 +25,9 @@ DEBOUNCE_MS: Final = 10_000
 
 EXPIRY_MS: Final = 60_000
 """Interval between expiries of old journal lines. A line may outlive its retention by this much."""
+
+_LOGGED: Final = (WarningKind.MEMBER_MISSING, WarningKind.CONFIGURATION_OVERRIDDEN)
+"""The kinds that the monitor also writes to the log, because no other part does."""
 
 
 class WarningMonitor:
@@ -53,6 +57,7 @@ class WarningMonitor:
 
     def _check_warnings(self, rows: tuple[GateRow, ...], now: Now) -> None:
         shared = self._shared
+        shared.expire_warnings(now)
         if anomalies := shared.replica.state.stays.anomalies:
             shared.warn(WarningKind.AMBIGUOUS_ORDER.of(count=len(anomalies)))
             anomalies.clear()
@@ -63,6 +68,9 @@ class WarningMonitor:
                 shared.clear_warnings(warning.kind)
             if key not in self._warnings:
                 self._note("notice" if is_notice else "warning", warning, now)
+                if warning.kind in _LOGGED:
+                    level = Level.INFO if is_notice else Level.WARNING
+                    shared.outbox.notice(level, warning.kind.code, reason=warning.text)
             self._warnings[key] = (warning, now.mono_ms)
         for seen, (warning, seen_ms) in list(self._warnings.items()):
             if now.mono_ms - seen_ms >= DEBOUNCE_MS:

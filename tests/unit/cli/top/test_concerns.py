@@ -9,6 +9,7 @@ import pytest
 from parkingd.cli.top.concerns import GRACE_S, ROOTS_GRACE_S
 from parkingd.cli.top.header import header
 from parkingd.cli.top.model import Compared, Message, Model, after
+from parkingd.cli.top.panels import replicas
 from parkingd.cli.top.ui import Ui
 from tests.unit.cli.top.test_model import moment, polled
 
@@ -62,40 +63,29 @@ def test_a_long_silent_node_is_degraded_from_the_first_poll() -> None:
         ({"warnings": ["any text"], "warning_codes": ["of_a_later_version"]}, "see the next line"),
         ({"warnings": ["any text"], "warning_codes": ["plate_conflict"]}, "ctl conflicts"),
         ({"ready": False}, "see parkingd-ctl status"),
-        ({"synced": False}, "see parkingd-ctl members"),
+        ({"synced": False}, "see parkingd-ctl status"),
+        ({"verdict": {"state": "waiting", "text": "any text"}}, "see parkingd-ctl status"),
     ],
 )
-def test_a_warning_is_degraded_only_after_its_grace_period(more: dict[str, Any], says: str) -> None:
+def test_a_warning_is_degraded_at_once_and_waiting_after_a_grace_period(
+    more: dict[str, Any], says: str
+) -> None:
     model = folded(polled(100), polled(101, **more))
-    assert "DEGRADED" not in first_line(model)
+    assert ("DEGRADED" in first_line(model)) == ("warnings" in more)
     model = after(model, polled(101 + GRACE_S, **more))
     assert "DEGRADED" in first_line(model)
     assert says in first_line(model)
     assert "all is well" in first_line(after(model, polled(102 + GRACE_S)))
 
 
-@pytest.mark.parametrize(("later", "is_overdue"), [("clock_skew", True), ("slow_disk", False)])
-def test_a_warning_lasts_as_long_as_its_code_does(later: str, is_overdue: bool) -> None:
-    model = folded(polled(100), polled(101, warnings=["one text"], warning_codes=["clock_skew"]))
-    model = after(model, polled(101 + GRACE_S, warnings=["another text"], warning_codes=[later]))
-    assert ("DEGRADED" in first_line(model)) == is_overdue
-
-
-def test_a_warning_without_a_code_lasts_although_its_text_changes() -> None:
-    model = folded(polled(100), polled(101, warnings=["clock joe +3 s"]))
-    model = after(model, polled(101 + GRACE_S, warnings=["clock joe +4 s"]))
-    assert "DEGRADED" in first_line(model)
-    assert [concern.text for concern in model.concerns()] == ["clock joe +4 s"]
-
-
-def test_critical_warnings_come_first_and_information_is_left_out() -> None:
-    codes = ["lots_merged", "slow_disk", "clock_skew", "no_quorum"]
-    model = folded(polled(100, warnings=["a", "b", "c", "d"], warning_codes=codes))
+def test_critical_warnings_come_first() -> None:
+    codes = ["slow_disk", "clock_skew", "no_quorum"]
+    model = folded(polled(100, warnings=["b", "c", "d"], warning_codes=codes))
     assert [concern.text for concern in model.concerns()] == ["d", "b", "c"]
 
 
-def test_a_warning_that_was_there_before_the_dashboard_is_as_old_as_the_daemon() -> None:
-    warned = {"warnings": ["the disk is slow"]}
+def test_a_concern_that_was_there_before_the_dashboard_is_as_old_as_the_daemon() -> None:
+    warned = {"ready": False}
     assert "DEGRADED" in first_line(folded(polled(GRACE_S, **warned)))
     assert "DEGRADED" not in first_line(folded(polled(GRACE_S - 1, **warned)))
 
@@ -103,7 +93,10 @@ def test_a_warning_that_was_there_before_the_dashboard_is_as_old_as_the_daemon()
 def test_briefly_differing_roots_are_not_a_concern() -> None:
     model = folded(polled(1), compared(1, "a", "b"), polled(ROOTS_GRACE_S))
     assert "all is well" in first_line(model)
-    assert "DEGRADED" in first_line(after(model, polled(1 + ROOTS_GRACE_S)))
+    assert replicas(model, Ui(), 60, moment(0)).summary == "syncing"
+    later = after(model, polled(1 + ROOTS_GRACE_S))
+    assert "DEGRADED" in first_line(later)
+    assert replicas(later, Ui(), 60, moment(0)).summary == "not all equal"
     equal = after(model, compared(ROOTS_GRACE_S, "a"))
     assert "all is well" in first_line(after(equal, polled(1 + ROOTS_GRACE_S)))
 

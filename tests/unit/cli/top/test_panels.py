@@ -8,6 +8,7 @@ from dataclasses import replace
 import pytest
 
 from parkingd.cli.text.event_words import ago
+from parkingd.cli.top.concerns import of_status
 from parkingd.cli.top.demo import NOW, demo_model
 from parkingd.cli.top.header import bar, spark
 from parkingd.cli.top.ink import ASCII, UNICODE, Glyphs, cells, line, plain_text, width_of
@@ -24,7 +25,15 @@ from parkingd.cli.top.model import Compared, EventPage, Lost, Model, Moment, NoE
 from parkingd.cli.top.panels import clock
 from parkingd.cli.top.reading import read
 from parkingd.cli.top.ui import Panel, Ui
-from parkingd.client.answers import Gate, GroupSpaces, LotCounts, Majority, Member, Thresholds
+from parkingd.client.answers import (
+    Gate,
+    GroupSpaces,
+    LotCounts,
+    Majority,
+    Member,
+    Status,
+    Thresholds,
+)
 
 SIZES = [Size(80, 24), Size(100, 30), Size(120, 36), Size(200, 60), Size(WIDTH_MIN, HEIGHT_MIN)]
 SMALL = Size(80, 24)
@@ -49,9 +58,7 @@ def quiet() -> Model:
         replace(member, state="alive", last_heard_s=0.1) for member in demo_model().members
     )
     gates = tuple(replace(gate, state="served", target=None) for gate in demo_model().gates)
-    model = replace(
-        demo_model(), lot=QUIET, warnings=(), warning_codes=(), members=members, gates=gates
-    )
+    model = replace(demo_model(), lot=QUIET, status_concerns=(), members=members, gates=gates)
     return after(
         model, Compared(NOW, {"node": "gary", "items": [{"root": "ab" * 16, "nodes": ["gary"]}]})
     )
@@ -86,7 +93,7 @@ def test_every_panel_and_the_key_facts_are_visible_at_every_size(size: Size) -> 
         assert f"{panel.value} {panel.name.capitalize()}" in shown
     assert ("6 Stays" in shown) == (size.width >= TWO_COLUMNS_WIDTH)
     assert ("last hour" in shown) == (size.height >= 30)
-    assert "differ" in shown
+    assert "syncing" in shown
     assert "q quit" in shown
 
 
@@ -166,7 +173,8 @@ def test_every_problem_is_shown_as_a_word() -> None:
         read(Member, {"name": "gary", "state": "alive"}),
         read(Member, {"name": "joe", "state": "dead", "last_heard_s": 12.4}),
     )
-    shown = text(replace(quiet(), gates=gates, members=members))
+    concerns = tuple(of_status(read(Status, {}), members))
+    shown = text(replace(quiet(), gates=gates, members=members, status_concerns=concerns))
     for words in ("unowned   nobody", "contested gary, joe", "dead     joe", "12s ago", "DEGRADED"):
         assert words in shown, words
 

@@ -1,0 +1,40 @@
+"""The verdict of `status`: whether an operator has to act, as one word and one line.
+
+The node computes it, and `status`, `top` and the status page show it. For a daemon before version
+0.3.0, `top` calls the same function.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Final
+
+from parkingd.protocol.api.node_warnings import Severity
+from parkingd.protocol.api.outcomes import Verdict
+
+OK: Final = "ok"
+WAITING: Final = "waiting"
+
+
+def verdict_of(
+    warnings: Sequence[tuple[Severity, str]],
+    *,
+    ready: bool,
+    synced: bool,
+    silent: Sequence[str],
+    are_gates_served: bool,
+) -> Verdict:
+    """``warnings``: the severity and text of each. ``silent``: the members that do not respond."""
+    if warnings:
+        severity, text = max(warnings, key=lambda warning: warning[0])
+        more = f" (and {len(warnings) - 1} more)" if len(warnings) > 1 else ""
+        return Verdict(severity.name.lower(), text + more)
+    if silent:
+        return Verdict(WAITING, f"no response from {', '.join(silent)}")
+    if not ready:
+        return Verdict(WAITING, "this node is starting or stopping")
+    if not are_gates_served:
+        return Verdict(WAITING, "a gate is changing its owner")
+    if not synced:
+        return Verdict(WAITING, "this node is catching up")
+    return Verdict(OK, "nothing needs attention")

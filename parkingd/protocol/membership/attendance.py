@@ -1,0 +1,80 @@
+"""Compares the members that the record waits for with the members that this process has reached.
+
+The membership table starts empty in every process, but the record names every node that has joined
+and was not forgotten. Such a member is listed even if this process has never reached it: as
+suspect at first, and as dead after `CONNECT_MS`. A dead member that the record waits for is
+*missing*, which is a warning. A forgotten member is not listed unless it returns.
+"""
+
+from __future__ import annotations
+
+from typing import Final, NamedTuple
+
+from parkingd.core.time.ids import Now, ReplicaId
+from parkingd.protocol.members import ALIVE, DEAD, LEFT, SUSPECT, Member, MemberState
+from parkingd.protocol.membership.address_book import AddressBook
+from parkingd.protocol.node_context import NodeContext
+from parkingd.protocol.wire.messages import Whereabouts
+
+CONNECT_MS: Final = 10_000
+"""Nodes that start together need a few seconds to connect. Half: a member that boots a little
+later, or whose next hello is delayed by the backoff, causes a warning."""
+
+
+class Unreached(NamedTuple):
+    """A member of the record that this process has not reached."""
+
+    name: str
+    state: MemberState
+    replica: ReplicaId
+    since_ms: int
+    """Since when this process has known of the member, in monotonic milliseconds."""
+    last_seen: Whereabouts | None
+
+
+class Attendance:
+    """The members that `members`, `status` and `digest` show."""
+
+    def __init__(self, shared: NodeContext, book: AddressBook, now: Now) -> None:
+        self._shared = shared
+        self._book = book
+        self._since_ms = dict.fromkeys(self._awaited(), now.mono_ms)
+
+    def reached(self) -> list[Member]:
+        """The membership table without the forgotten members. An ephemeral node forgets itself
+        when it leaves, and stays listed."""
+        is_forgotten = self._shared.replica.state.metadata.is_forgotten
+        return [
+            m
+            for m in self._shared.members.all()
+            if m.state is ALIVE or not is_forgotten(m.replica) or (m.ephemeral and m.state is LEFT)
+        ]
+
+    def unreached(self, now: Now) -> list[Unreached]:
+        """The members of the record that are not in the membership table."""
+        awaited, found = self._awaited(), []
+        self._since_ms = {name: self._since_ms.get(name, now.mono_ms) for name in awaited}
+        for name, since_ms in self._since_ms.items():
+            if self._shared.members.get(name) is None:
+                state = DEAD if now.mono_ms - since_ms >= CONNECT_MS else SUSPECT
+                found.append(Unreached(name, state, awaited[name], since_ms, self._book.get(name)))
+        return found
+
+    def states(self, now: Now) -> dict[str, MemberState]:
+        """The state of every listed member, sorted by name."""
+        listed: list[Member | Unreached] = [*self.reached(), *self.unreached(now)]
+        return {each.name: each.state for each in sorted(listed, key=lambda each: each.name)}
+
+    def missing(self, now: Now) -> list[str]:
+        """The names of the dead members that the record waits for."""
+        states = self.states(now)
+        return [name for name in states if states[name] is DEAD and name in self._since_ms]
+
+    def _awaited(self) -> dict[str, ReplicaId]:
+        """Name -> replica id of the other nodes that the record waits for."""
+        metadata, own = self._shared.replica.state.metadata, self._shared.settings.name
+        return {
+            join.name: replica
+            for replica, join in metadata.names.items()
+            if replica not in metadata.released and join.name != own
+        }
