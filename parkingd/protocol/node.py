@@ -295,14 +295,11 @@ class Node:
         if self._failure_detector.heartbeat(member, beat, now):
             self._schedule.wake()
         self._kept_spaces.heard(member)
-        is_of_lot = member.lot is not None and member.lot == self._shared.replica.lot
-        # Up to 0.2.0, a member shows no lot until its disk has its new id. It may give gates up.
-        if is_of_lot or (member.lot is None and not beat.gates):
+        if member.lot is not None and member.lot == self._shared.replica.lot:
             news = self._claims.on_heartbeat(member, now)
             if news is not None:
                 self._gates.on_heartbeat(news)
                 self._schedule.invalidate_deadline()
-        if is_of_lot:
             if beat.contested:
                 self._claims.disputes.on_heartbeat(member.name, beat.contested, now)
                 self._schedule.may_have_effects = True

@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Callable, Collection
 from random import Random
 
-from parkingd.core.lot.levels import FIRST_LEVEL, LEVEL_OF_STRONG, common_level
+from parkingd.core.lot.levels import FIRST_LEVEL, LEVEL, LEVEL_OF_STRONG, level_of
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.ids import Now, ReplicaId
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
@@ -68,6 +68,8 @@ class NodeContext:
         self.name_refusals: dict[str, int] = {}
         """Members that refuse our name because they know another node by it, or are that node:
         member name -> monotonic milliseconds of the last refusal."""
+        self.levels_as_of_ms = 0
+        """The cluster time at which `levels` reads the lot metadata. `OwnLevel` advances it."""
         self._nonce = 0
 
     @property
@@ -84,7 +86,7 @@ class NodeContext:
     def shown_lot(self) -> bytes | None:
         """The lot to announce to peers; None while a crash could still lose its founding."""
         replica = self.replica
-        return replica.lot if replica.durable_seq or replica.was_join_durable else None
+        return replica.lot if replica.durable_seq or replica.is_lot_on_disk else None
 
     @property
     def has_lot(self) -> bool:
@@ -108,12 +110,29 @@ class NodeContext:
         self._nonce += 1
         return self._nonce
 
-    def common_level(self) -> int:
-        """The feature level that every awaited replica supports: see `core.lot.levels`."""
+    def levels(self) -> list[int | None]:
+        """The feature levels of the other nodes of the lot; None for one that is not known yet.
+
+        The hello of a live member is current. For any other node the lot metadata decides, because
+        that node may have returned with another version where this node could not hear it.
+        """
         state = self.replica.state
-        waited = state.roster.members(state.context.vector, state.metadata.released)
+        metadata, peers = state.metadata, self.peers_in_lot()
+        levels: list[int | None] = [member.level for member in peers]
+        live = {self.settings.name, *(member.name for member in peers)}
+        for replica in state.roster.members(state.context.vector, metadata.released):
+            # A replica whose join has not arrived is like one that joins a moment later.
+            join = metadata.names.get(replica)
+            if join is not None and join.name not in live:
+                member = self.members.get(join.name)
+                heard = member.level if member is not None else None
+                levels.append(level_of(metadata, replica, self.levels_as_of_ms) or heard)
+        return levels
+
+    def common_level(self) -> int:
+        """The highest feature level that no node of the lot is known to lack."""
         lowest = LEVEL_OF_STRONG if self.is_strong else FIRST_LEVEL
-        return max(lowest, common_level(state.metadata, waited))
+        return max(lowest, min([LEVEL, *filter(None, self.levels())]))
 
     def event_time_ms(self, now: Now) -> int:
         """The cluster time for a new event, in wall milliseconds: see `ClusterClock`. Every event

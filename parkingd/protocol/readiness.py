@@ -113,7 +113,4 @@ class Readiness:
             return False
         if parts.replication.full_exchanges or parts.founding.founded_here or self._is_needed:
             return True
-        # Up to 0.2.0, a member shows no lot until its disk has its new id, but serves its gates.
-        is_any_renewed = any(m.lot is None and m.gates for m in parts.shared.members.alive())
-        is_alone = not (is_any_renewed or parts.shared.peers_in_lot())
-        return is_alone and parts.founding.has_waited(now)
+        return parts.founding.has_waited(now) and not parts.shared.peers_in_lot()

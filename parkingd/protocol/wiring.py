@@ -61,7 +61,7 @@ def wire(shared: NodeContext, now: Now) -> tuple[Parts, Reactions, Readiness]:
     parts.snapshots = Snapshots(shared, reactions)
     parts.pausing = Pausing(shared, parts.failure_detector, parts.gates, parts.replication)
     parts.leaving = Leaving(shared, parts.replication, parts.gates, parts.decommissioning)
-    parts.own_level = OwnLevel(shared, readiness.may_mint_unprompted)
+    parts.own_level = OwnLevel(shared, readiness.may_mint_unprompted, now)
     parts.heartbeat_sender = HeartbeatSender(
         shared, parts.failure_detector, parts.claims, parts.gates, parts.leaving, now
     )

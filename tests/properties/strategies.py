@@ -104,7 +104,7 @@ later_fields = st.just(()) | st.lists(later_values, max_size=3).map(tuple)
 requests = st.none() | ids16
 
 bodies: dict[type, st.SearchStrategy[ev.Body]] = {
-    ev.Join: st.builds(ev.Join, names, st.booleans()),
+    ev.Join: st.builds(ev.Join, names, st.booleans(), st.none() | st.integers(1, 9)),
     ev.Found: st.builds(
         ev.Found, ids16, below(SPACES_MAX), upwards(GATES_MAX), st.sampled_from(("local", "escrow"))
     ),

@@ -136,6 +136,7 @@ LATER: dict[str, msg.Message] = {
 """Messages with a field that was added later, which those of `MESSAGES` lack."""
 
 LATER_BODIES: dict[str, ev.Body] = {
+    "event/Join/level": ev.Join("gary", False, 3),
     "event/Setting/reason": ev.Setting("almostfull", 85, CAUSE, "fair week", 90),
     "event/Removal/causes": ev.Removal("AB12", CAUSE, ((OTHER, 5),), (CAUSE,)),
     "event/Removal/reason": ev.Removal("AB12", CAUSE, ((OTHER, 5),), (CAUSE,), "towed"),

@@ -40,6 +40,8 @@ class Join(NamedTuple):
 
     name: str
     ephemeral: bool
+    level: int | None = None
+    """The feature level of the node: see `core.lot.levels`. Versions up to 0.2.0 omit it."""
 
 
 class Found(NamedTuple):

@@ -2,32 +2,37 @@
 
 A *level* stands for the messages, events and registers that a version understands. Level 1 is
 version 0.1.0, and each level includes all lower ones. A node uses the features of a level only
-while every replica of the roster has that level: see `common_level`. From level 2 on, a node stores
-and forwards events of kinds that it does not know: see `unknown`.
+while every node of the roster has that level. From level 2 on, a node stores and forwards events of
+kinds that it does not know: see `unknown`.
 
-Each replica publishes its level in a register keyed by its id, so the level of a member is known
-while that member is down. Version 0.1.0 writes no such register, but it stores and replicates those
-of others, as it does every unknown register.
+A level belongs to a node, and the lot metadata keeps it while that node is down. From level 3 on,
+the join event of each replica id carries it, so no id exists without its level. A register keyed by
+the id overrides the join after an upgrade or a downgrade; version 0.2.0 has only this register, and
+writes it a moment after its join. Version 0.1.0 records no level at all.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable
 from functools import lru_cache
 from typing import Final
 
 from parkingd.core.events.kinds import Setting
 from parkingd.core.lot.metadata import LotMetadata
 from parkingd.core.lot.registers import clamped
+from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import ReplicaId, replica_base32, replica_of_base32
 
 LEVEL: Final = 3
 """The level of this version. A feature compares with its own constant, never with this one."""
 FIRST_LEVEL: Final = 1
-"""The level of version 0.1.0, and of a replica for which no level is recorded."""
+"""The level of version 0.1.0."""
 LEVEL_OF_STRONG: Final = 2
 """Nodes of a lower level stay out of a lot in the mode strong."""
 LEVEL_MAX: Final = 1_000_000
+
+RECORDED_WITHIN_MS: Final = 5_000
+"""Version 0.2.0 records its level within this time of its join. Half: a node with a slow disk is
+taken for version 0.1.0. Double: after a join, requests that need a level wait longer."""
 
 KEYS_MAX: Final = 1_024
 """The size of the cache of register keys. Every node reads those of its members each second."""
@@ -47,13 +52,35 @@ def is_level_key(key: str) -> bool:
     return key.startswith(_LEVEL) and replica_of_base32(key.removeprefix(_LEVEL)) is not None
 
 
-def level_of(metadata: LotMetadata, replica: ReplicaId) -> int:
-    """The level that is recorded for this replica."""
+def registered_level(metadata: LotMetadata, replica: ReplicaId) -> int | None:
+    """The level in the register of this replica; None if the register was never written."""
     event = metadata.setting_event(level_key(replica))
-    value = event.body.value if event is not None and isinstance(event.body, Setting) else None
-    return clamped(value, FIRST_LEVEL, LEVEL_MAX, FIRST_LEVEL)
+    if event is None or not isinstance(event.body, Setting):
+        return None
+    return clamped(event.body.value, FIRST_LEVEL, LEVEL_MAX, FIRST_LEVEL)
 
 
-def common_level(metadata: LotMetadata, waited_for: Iterable[ReplicaId]) -> int:
-    """The highest level that this version and all of these replicas understand."""
-    return min((LEVEL, *(level_of(metadata, replica) for replica in waited_for)))
+def level_of(metadata: LotMetadata, replica: ReplicaId, now_ms: int) -> int | None:
+    """The level of the node that mints under this id, according to the lot metadata; None if it is
+    not known yet. ``now_ms`` is the cluster time.
+
+    An id without a level inherits that of the node's previous id. A node has version 0.1.0 only if
+    it has had time to record a level and has not done so.
+    """
+    level = _own_level(metadata, replica)
+    joined = metadata.join_event(replica)
+    if level is not None or joined is None:
+        return level
+    name = metadata.name_of(replica)
+    joins = (metadata.join_event(it) for it, join in metadata.names.items() if join.name == name)
+    earlier = sorted((it.time, it.origin) for it in joins if it and it.time <= joined.time)
+    for _, origin in reversed(earlier):
+        if (level := _own_level(metadata, origin)) is not None:
+            return level
+    first_time, _ = earlier[0]
+    return None if abs(now_ms - physical_ms(first_time)) < RECORDED_WITHIN_MS else FIRST_LEVEL
+
+
+def _own_level(metadata: LotMetadata, replica: ReplicaId) -> int | None:
+    join = metadata.names.get(replica)
+    return registered_level(metadata, replica) or (join.level if join is not None else None)

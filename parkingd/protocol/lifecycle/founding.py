@@ -15,6 +15,7 @@ from typing import cast
 from parkingd.core.cars.stays import stay_since_ms
 from parkingd.core.events.kinds import FLAG_MERGED, Enter, Found, Join, Setting
 from parkingd.core.events.records import EXTRA, EXTRA_RAW, GATE, PLATE, Stay, dot_of, stay_cause
+from parkingd.core.lot.levels import LEVEL
 from parkingd.core.lot.metadata import lot_id
 from parkingd.core.lot.registers import THRESHOLD_KEYS
 from parkingd.core.state.merge_notes import CONFIGURED_REASON, FOUNDING_VALUES
@@ -98,7 +99,7 @@ class Founding:
         shared, settings = self._shared, self._shared.settings
         replica = shared.replica
         if replica.own_seq == 0 and not (replica.is_id_old or replica.is_id_given_up):
-            join = Join(settings.name, settings.ephemeral)
+            join = Join(settings.name, settings.ephemeral, LEVEL)
             replica.mint(join, shared.event_time_ms(now))
 
     # --- time ----------------------------------------------------------------------------

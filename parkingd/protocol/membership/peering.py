@@ -253,11 +253,11 @@ class Peering:
             and shared.members.at(known.address) is known  # Not if another member is there now.
         ):
             shared.outbox.outgoing.append(Disconnect(known.address, known.pub_port))
-        has_changed = not same or is_renewed or returned
+        has_changed, lot = not same or is_renewed or returned, self._lot_of(hello)
         if known is not None and same:
             member = known
-            if hello.lot not in (None, member.lot):  # A process never goes back to having no lot.
-                member.lot, has_changed = hello.lot, True
+            if lot not in (None, member.lot):  # A process never goes back to having no lot.
+                member.lot, has_changed = lot, True
             member.address, member.pub_port = address, hello.pub_port
             member.last_heard_ms = now.mono_ms  # The next failure check updates its state.
             member.sample_clock(hello.wall_ms, now)
@@ -269,7 +269,7 @@ class Peering:
                 address,
                 hello.pub_port,
                 hello.version,
-                hello.lot,
+                lot,
                 hello.ephemeral,
                 now.mono_ms,
                 hello.wall_ms - now.mono_ms,
@@ -298,6 +298,14 @@ class Peering:
         if has_changed:
             self._announce_newer_members(member, now)
             self._listener.on_member_joined(member, now)
+
+    def _lot_of(self, hello: Hello) -> bytes | None:
+        """The lot of the sender. Versions up to 0.2.0 name none until their disk has their current
+        replica id, but a node that holds the founding of this lot belongs to it."""
+        founding = self._shared.replica.state.metadata.founding_dot()
+        if hello.lot is None and hello.founded and founding is not None:
+            return self._shared.lot if from_wire(hello.context).contains(*founding) else None
+        return hello.lot
 
     def _announce_newer_members(self, member: Member, now: Now) -> None:
         """Send a new member another hello if members were admitted after the hello that it

@@ -102,8 +102,8 @@ class Replica:
         self.id: ReplicaId = stored.replica
         self.used_ids = {self.id}
         """Every replica id that this process has had."""
-        self.was_join_durable = False
-        """The disk has the join event of an earlier one of these ids."""
+        self.is_lot_on_disk = False
+        """The disk has events of the lot, whichever replica id this node has now."""
         self.state = LotState(settings.ambiguous_ms)
         self.log = EventLog()
         self.is_id_old = stored.is_id_old
@@ -179,6 +179,7 @@ class Replica:
         self._update_own_roster_row()
         known = stored.meta.get(META_JOIN_KNOWN) == pack_id(self.id)
         self._join_known_saved = self.is_join_known = known or self.own_seq > 1
+        self.is_lot_on_disk = state.metadata.founding() is not None
         state.metadata.changed = False
         self.apply_unknown_events()
 
@@ -202,7 +203,7 @@ class Replica:
         assert self.is_settled
         self.id = replica
         self.used_ids.add(replica)
-        self.was_join_durable |= self.durable_seq > 0
+        self.is_lot_on_disk |= self.durable_seq > 0
         self.own_seq = self.durable_seq = 0
         self.is_id_old = False
         self.is_join_known = self._join_known_saved = False

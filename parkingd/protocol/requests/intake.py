@@ -215,7 +215,7 @@ class Intake:
             if self._leaving.is_leaving or replica.failing:
                 return True  # The request is refused at once.
             if VERB_OF_COMMAND[type(command)].level and are_levels_awaited(self._shared):
-                return False  # Members that have just started still appear to run version 0.1.0.
+                return False  # The node that has just joined may run version 0.1.0.
             if _has_id(command) and not self._may_know_requests():
                 return False  # Another node may have recorded it, and the car may be back.
             return self._may_mint(now) and not replica.pending

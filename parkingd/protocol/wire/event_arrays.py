@@ -16,6 +16,7 @@ from typing import Final
 
 from parkingd.core.events import kinds
 from parkingd.core.events.kinds import Body, Enter, Event, Seal, Unknown
+from parkingd.core.lot.levels import LEVEL_MAX
 from parkingd.core.lot.registers import is_key
 from parkingd.core.time.ids import REQUEST_ID_BYTES, ReplicaId
 from parkingd.protocol.limits import (
@@ -78,7 +79,7 @@ CAUSES: Final = checked(lambda item: checks.request_ids(item, CAUSES_MAX, "cause
 VALUE: Final = checked(_register_value)
 
 LAYOUTS: Final[dict[int, Layout[Body]]] = {
-    1: layout(kinds.Join, 2, name=NAME, ephemeral=BOOLEAN),
+    1: layout(kinds.Join, 2, name=NAME, ephemeral=BOOLEAN, level=optional(integer(1, LEVEL_MAX))),
     2: layout(
         kinds.Found, 4,
         lot=LOT, spaces=integer(0, SPACES_MAX), gates=integer(1, GATES_MAX), admission=NAME,

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from parkingd.core.lot.levels import LEVEL, level_of
+from parkingd.core.lot.levels import LEVEL, registered_level
 from parkingd.protocol.api.commands import ReadStatus, Track
 from parkingd.protocol.api.outcomes import Entry, Status
 from parkingd.protocol.facts import Candidate
@@ -94,7 +94,7 @@ def test_a_starting_node_does_not_assume_it_is_alone_beside_a_member_that_shows_
     renew(b, a)
     a.start(knows=["b"])
     stage.pass_ms(3_500)
-    assert [member.lot for member in a.node.members] == [None]
+    assert [member.lot for member in a.node.members] == [a.node.lot]
     assert (a.node._gates.served(), b.node._gates.served()) == ([], [1, 2])
     b.kill()
     stage.pass_ms(3_000)
@@ -143,7 +143,7 @@ def test_a_member_that_has_never_shown_a_lot_gives_its_gates_up_when_its_disk_fa
     renew(a, b)
     b.start(knows=["a"])
     stage.pass_ms(6_000)
-    assert [member.lot for member in b.node.members] == [None]
+    assert [member.lot for member in b.node.members] == [b.node.lot]
     assert len(serves(b)) == 4
 
 
@@ -193,7 +193,7 @@ def test_a_lone_node_records_its_level_before_its_first_car() -> None:
     handle = a.submit(Track("KB1", 1, None))
     stage.pass_ms(10)
     assert isinstance(a.answer(handle), Entry)
-    assert level_of(a.node.state.metadata, a.replica) == LEVEL
+    assert registered_level(a.node.state.metadata, a.replica) == LEVEL
 
 
 def test_no_node_waits_for_an_id_that_its_node_has_replaced() -> None:

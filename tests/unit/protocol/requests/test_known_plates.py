@@ -277,14 +277,11 @@ def test_the_list_is_refused_while_a_member_runs_version_0_1_0(
         assert a.ask(command, Failure).code == ErrorCode.OLD_MEMBER
 
 
-def test_a_change_waits_for_the_levels_of_members_that_have_just_started() -> None:
+def test_the_list_can_be_changed_as_soon_as_a_lot_is_founded() -> None:
     stage = Stage()
     a = stage.box("a", 1).start()
     stage.pass_ms(1_600)
-    handle = a.submit(ListPlate(ListRow(1, "KA314")))
-    assert a.answer(handle) is None
-    stage.pass_ms(2_000)
-    assert isinstance(a.answer(handle), Change)
+    assert a.ask(ListPlate(ListRow(1, "KA314")), Change).created
 
 
 # --- spaces of groups ----------------------------------------------------------------------------

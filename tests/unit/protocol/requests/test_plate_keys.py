@@ -44,7 +44,7 @@ def of(plate: str, region: str) -> str:
 @pytest.fixture
 def old_members(monkeypatch: pytest.MonkeyPatch) -> None:
     """All members announce the level of version 0.1.0."""
-    monkeypatch.setattr("parkingd.protocol.lifecycle.own_level.LEVEL", FIRST_LEVEL)
+    monkeypatch.setattr("parkingd.protocol.membership.peering.LEVEL", FIRST_LEVEL)
 
 
 def test_a_plate_in_two_scripts_is_one_car() -> None:
