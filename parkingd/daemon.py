@@ -61,7 +61,6 @@ from parkingd.ending import Shutdown
 from parkingd.errors import ConfigError, StorageError, WireError
 from parkingd.execution import MANAGER_HANDLE, OWN_HANDLE, EffectExecutor, Show
 from parkingd.protocol.api.commands import Command, Leave, ReadStatus, Track
-from parkingd.protocol.api.outcomes import TOO_LATE
 from parkingd.protocol.effects import Reply, StoredState
 from parkingd.protocol.facts import (
     ConnectionFailed,
@@ -251,6 +250,7 @@ class Daemon:
             self._on_request,
             lambda handle, verb: self._direct.ask(handle, verb),
             on_taken=self._on_taken,
+            on_abandoned=self._on_abandoned,
             node=self._config.name,
         )
         cleanup.callback(self._control.close)
@@ -495,16 +495,19 @@ class Daemon:
         self._submit(handle, command, now.mono_ms + deadline_ms, now)
         self._schedule_pump()
 
-    def _on_request(self, handle: int, command: Command, until_ms: int) -> None:
-        if type(command) is Track:
+    def _on_request(
+        self, handle: int, command: Command, until_ms: int, arrived_ms: int | None
+    ) -> None:
+        if type(command) is Track and arrived_ms is None:
             self._tracks.append((handle, command, until_ms))
             return
         self._submit_tracks()
-        now = read_now()
-        if now.mono_ms < until_ms:
-            self._submit(handle, command, until_ms, now)
-        else:  # The process has stalled since it read the request.
-            self._control.reply(handle, TOO_LATE)
+        self._submit(handle, command, until_ms, read_now(), arrived_ms)
+
+    def _on_abandoned(self, handles: set[int]) -> None:
+        self._submit_tracks()
+        self._node.abandon(handles, read_now())
+        self._schedule_pump()
 
     def _on_taken(self) -> None:
         self._submit_tracks()
@@ -528,7 +531,9 @@ class Daemon:
         for key, count in self._control.counters.items():
             counters[f"control_{key}"] = count
 
-    def _submit(self, handle: int, command: Command, until_ms: int, now: Now) -> None:
+    def _submit(
+        self, handle: int, command: Command, until_ms: int, now: Now, arrived_ms: int | None = None
+    ) -> None:
         """Submit a command to the node. The caller must take the effects soon."""
         if isinstance(command, ReadStatus):
             self._add_counters()
@@ -536,7 +541,7 @@ class Daemon:
             self._manager.stopping()
         head = self._node.applied_seq
         try:
-            self._node.submit(handle, command, until_ms, now)
+            self._node.submit(handle, command, until_ms, now, arrived_ms)
         except Exception as error:  # noqa: BLE001 - see `_fail_requests`
             self._fail_requests([handle], head, error)
 

@@ -150,7 +150,7 @@ def _refusing_requests(
             server = ControlServer(
                 loop,
                 config.control_path,
-                lambda handle, _command, _until_ms: server.reply(handle, failure),
+                lambda handle, *_request: server.reply(handle, failure),
                 lambda handle, _verb: server.reply(handle, failure),
                 node=config.name,
             )

@@ -51,6 +51,9 @@ GRACE_S: Final = 0.5
 WATCH_S: Final = 0.25
 """The interval at which a waiting client checks that the daemon is alive."""
 
+RELAY_WATCH_S: Final = 0.05
+"""The same for a relayed request, whose cancellation must be quick."""
+
 START_POLL_S: Final = 0.01
 START_WAIT_S_MAX: Final = 2.0
 """A daemon takes its lock a moment before it binds its socket."""
@@ -92,6 +95,8 @@ class ControlClient:
         self.is_wanted: Callable[[], bool] = lambda: True
         """Polled while waiting for a reply. Returning False cancels the wait within `WATCH_S`,
         which lets another thread cancel a request."""
+        self._has_client_left: Callable[[], bool] | None = None
+        self._watch_s = WATCH_S
         self._connection = Connection(path)
 
     @classmethod
@@ -102,6 +107,13 @@ class ControlClient:
             raise UsageError(f"{path} is too long for a socket path")
         trouble = _find(path, name, time.monotonic() + min(timeout_s, START_WAIT_S_MAX))
         return trouble if trouble is not None else cls(path, name, timeout_s)
+
+    def relay_for(self, has_client_left: Callable[[], bool]) -> None:
+        """Send requests on behalf of a client whose deadline is unknown. ``first_ms`` is then the
+        arrival of a request. When that client leaves, the wait for the reply ends."""
+        connection = self._connection
+        self._has_client_left, self._watch_s = has_client_left, RELAY_WATCH_S
+        self.is_wanted = lambda: connection.has_unsent or not has_client_left()
 
     def close(self) -> None:
         """Close the connection and discard unsent requests."""
@@ -134,7 +146,10 @@ class ControlClient:
         try:
             now_ms = boot_ms()
             first_ms = now_ms if first_ms is None else first_ms
-            request = (id_, verb, args, deadline_ms, now_ms + deadline_ms, first_ms)
+            until_ms: int | None = now_ms + deadline_ms
+            if self._has_client_left is not None:
+                until_ms = now_ms if self._has_client_left() else None
+            request = (id_, verb, args, deadline_ms, until_ms, first_ms)
             frame = encode_request(request, self._pack)
         except UnicodeEncodeError as error:
             raise UsageError(
@@ -163,7 +178,7 @@ class ControlClient:
         frame = connection.take()
         while frame is None:
             left_s = until_s - time.monotonic()
-            connection.exchange(min(left_s, WATCH_S))
+            connection.exchange(min(left_s, self._watch_s))
             if (frame := connection.take()) is not None:
                 break
             if self._is_daemon_gone():

@@ -2,6 +2,7 @@
 
     receive(sender, message, now)              a decoded, validated message from a peer
     submit(handle, command, deadline_ms, now)  a request from the control socket; or `submit_tracks`
+    abandon(handles, now)                      the clients of these requests have disconnected
     observe(fact, now)                         the disk, discovery and links report
     tick(now)                                  time passed
     next_deadline()                            when `tick` is due, in monotonic ms
@@ -15,7 +16,7 @@ daemon and in the simulator.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Container, Sequence
 from random import Random
 from typing import Final, assert_never
 
@@ -32,6 +33,7 @@ from parkingd.protocol.api.commands import (
     WaitFor,
 )
 from parkingd.protocol.api.node_warnings import WarningKind
+from parkingd.protocol.api.outcomes import TOO_LATE
 from parkingd.protocol.effects import Effects, Level, Persist, StoredState
 from parkingd.protocol.facts import (
     Candidate,
@@ -53,6 +55,7 @@ from parkingd.protocol.members import LEFT, Member
 from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.outbox import NOTHING
 from parkingd.protocol.replica.replica import Replica
+from parkingd.protocol.requests.late_requests import IsLate, LateRequests
 from parkingd.protocol.schedule import Schedule
 from parkingd.protocol.settings import NodeSettings
 from parkingd.protocol.wire.messages import (
@@ -127,6 +130,7 @@ class Node:
         self._consensus = parts.consensus
         self._reports, self._warning_monitor = parts.reports, parts.warning_monitor
         self._intake, self._waits = parts.intake, parts.waits
+        self._late_requests = LateRequests()
         self._schedule = Schedule(parts, now)
         self._next_housekeeping_ms = now.mono_ms + HOUSEKEEPING_MS
         self._announced_lot = self._lot_shown()
@@ -333,16 +337,30 @@ class Node:
 
     # --- submit --------------------------------------------------------------------------
 
-    def submit(self, handle: int, command: Command, deadline_ms: int, now: Now) -> None:
+    def submit(
+        self,
+        handle: int,
+        command: Command,
+        deadline_ms: int,
+        now: Now,
+        arrived_ms: int | None = None,
+    ) -> None:
         """Submit a request. Exactly one final `Reply` with this handle follows by the deadline.
 
-        ``deadline_ms`` is a monotonic time.
+        ``deadline_ms`` is a monotonic time, and may have passed: see `late_requests`.
+        ``arrived_ms`` is given if the deadline is not the client's own: the monotonic time at which
+        the request reached this machine.
         """
-        if isinstance(command, Track):
-            self.submit_tracks(((handle, command, deadline_ms),), now)
-            return
         self._begin(now)
+        until_ms = self._late_requests.deadline_ms(handle, command, deadline_ms, arrived_ms, now)
+        if until_ms is not None and isinstance(command, Track):
+            self.submit_tracks(((handle, command, until_ms),), now)
+            return
         self._schedule.wake()
+        if until_ms is None:
+            self._shared.outbox.reply(handle, TOO_LATE)
+            return
+        deadline_ms = until_ms
         match command:
             case AskToEnter():
                 self._entering.on_request(handle, command, deadline_ms, now)
@@ -361,14 +379,25 @@ class Node:
                 self._intake.on_request(handle, command, deadline_ms, now)
 
     def submit_tracks(self, requests: Sequence[tuple[int, Track, int]], now: Now) -> None:
-        """`submit` for a batch of (handle, request, deadline), which amortises most of the work. A
-        request whose deadline has passed has no effect."""
+        """`submit` for a batch of (handle, request, deadline), which amortises most of the work."""
         self._begin(now)
         self._intake.on_tracks(requests, now)
         if self._intake.waiting or self._entering.waiting or self._shared.is_strong:
             self._schedule.wake()
         else:  # The replies wait for the disk, and no timer is needed.
             self._schedule.may_have_effects = True
+
+    def abandon(self, handles: Container[int], now: Now) -> None:
+        """The clients of these requests have disconnected. Each request still gets its `Reply`."""
+        self._begin(now)
+        self._on_late(lambda handle, _command, _deadline_ms: handle in handles, now)
+
+    def _on_late(self, is_late: IsLate, now: Now) -> None:
+        """Apply the rules for late requests to every queue."""
+        self._schedule.wake()
+        self._intake.on_late(is_late, now)
+        self._entering.on_late(is_late)
+        self._consensus.on_late(is_late, now)
 
     # --- observe -------------------------------------------------------------------------
 
@@ -562,8 +591,9 @@ class Node:
         """Every entry point calls this first, so the first call after a pause detects the pause."""
         gap_ms = now.mono_ms - self._now.mono_ms
         self._now = now
-        if gap_ms > self.settings.pause_guard_ms and self._pausing.on_pause(gap_ms, now):
-            self._schedule.wake()
+        if gap_ms > self.settings.pause_guard_ms:
+            self._pausing.on_pause(gap_ms, now)
+            self._on_late(self._late_requests.after_pause(gap_ms, now), now)
 
     def is_joined(self) -> bool:
         """Whether this node has everything that a member had when that member first replied."""

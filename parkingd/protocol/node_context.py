@@ -57,6 +57,8 @@ class NodeContext:
         """Whether every read and write about cars needs a quorum."""
         self.admission_modes = tuple(m for m in ADMISSION_MODES if (m == STRONG) == self.is_strong)
         """The admission modes that this node supports."""
+        self.resumed_ms: int | None = None
+        """When the last pause of this process ended, in monotonic milliseconds."""
         self.is_quorum_lost = False
         """The quorum has been unreachable for so long that this node must not serve gates."""
         self.quorum_confirmed_ms = 0

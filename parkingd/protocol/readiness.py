@@ -73,7 +73,9 @@ class Readiness:
         """Whether a member may have recorded something that this node has not received."""
         if self._parts.shared.is_strong:
             return False
-        return bool(self._parts.peering.book.missing()) or self.may_be_catching_up()
+        parts = self._parts
+        is_behind = not parts.replication.is_complete or not self.may_know_requests()
+        return is_behind or bool(parts.peering.book.missing()) or self.may_be_catching_up()
 
     def is_ready(self) -> bool:
         """Whether discovery has ended a round, the node has caught up or no node has answered, and

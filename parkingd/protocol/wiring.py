@@ -73,7 +73,7 @@ def wire(shared: NodeContext, now: Now) -> tuple[Parts, Reactions, Readiness]:
         shared,
         parts.consensus,
         readiness.may_mint_unprompted,
-        lambda: readiness.may_lack_events() or not parts.replication.is_complete,
+        readiness.may_lack_events,
     )
     local = LocalAdmission(shared, parts.replication.pull, parts.gates.claimants)
     parts.local_admission, parts.fair_shares = local, local.fair_shares

@@ -9,6 +9,7 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 
 from parkingd.adapters.control.server import ControlServer
+from parkingd.adapters.system.clock import boot_ms
 from parkingd.adapters.system.rundir import ControlLock, control_socket_path
 from parkingd.core.lot.gates import FencingToken
 from parkingd.core.lot.groups import GroupRow
@@ -292,6 +293,9 @@ class RunningServer:
         self.path = path
         self.node = node
         self._loop = asyncio.new_event_loop()
+        self.times: list[tuple[int, int | None]] = []
+        """For each command, the time left until its deadline, and its time of arrival."""
+        self.abandoned: list[int] = []
         self._bound = threading.Event()
         self._thread = threading.Thread(target=self._run)
         self._lock = ControlLock.acquire(path)
@@ -301,7 +305,12 @@ class RunningServer:
     def _run(self) -> None:
         asyncio.set_event_loop(self._loop)
         self.server = ControlServer(
-            self._loop, self.path, self._on_command, self._on_direct, node="gary"
+            self._loop,
+            self.path,
+            self._on_command,
+            self._on_direct,
+            node="gary",
+            on_abandoned=self.abandoned.extend,
         )
         self.server.start_polling()
         self._bound.set()
@@ -310,7 +319,10 @@ class RunningServer:
         self._loop.close()
         self._lock.release()
 
-    def _on_command(self, handle: int, command: Command, until_ms: int) -> None:
+    def _on_command(
+        self, handle: int, command: Command, until_ms: int, arrived_ms: int | None
+    ) -> None:
+        self.times.append((until_ms - boot_ms(), arrived_ms))
         outcomes = list(self.node(command))
         for outcome in outcomes[:-1]:
             self.server.reply(handle, outcome, last=False)

@@ -172,13 +172,18 @@ class Box:
         stage = self.stage
         return Now(stage.mono_ms, WALL_MS + stage.mono_ms + self.skew_ms)
 
-    def submit(self, command: Command, wait_ms: int = 5_000) -> int:
+    def submit(self, command: Command, wait_ms: int = 5_000, arrived_ms: int | None = None) -> int:
         """Submit a request and return its handle. Its responses appear in ``replies``."""
         self._handles += 1
         now = self.now
-        self.node.submit(self._handles, command, now.mono_ms + wait_ms, now)
+        self.node.submit(self._handles, command, now.mono_ms + wait_ms, now, arrived_ms)
         self.take()
         return self._handles
+
+    def abandon(self, handle: int) -> None:
+        """Report that the client of this request has disconnected."""
+        self.node.abandon({handle}, self.now)
+        self.take()
 
     def ask(self, command: Command, kind: type[O], wait_ms: int = 5_000) -> O:
         """Submit a request that is answered at once, and return its response."""

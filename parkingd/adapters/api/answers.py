@@ -51,6 +51,8 @@ class Answers:
             return Trouble(ErrorCode.OVERLOADED, reason, "try again in a moment")
         if isinstance(client, Trouble):
             return client
+        if arrival is not None:
+            client.relay_for(arrival.has_client_left)
         try:
             return client.call(verb, args, timeout_s, None if arrival is None else arrival.at_ms)
         except UsageError as error:

@@ -52,7 +52,12 @@ class CameraEndpoint:
             cars = camera.read_all(messages, arrived_s)
         except UsageError as error:
             cars = [error]
-        found = [self._outcome(each, request.arrival) for each in cars if not isinstance(each, str)]
+        began_ms = boot_ms()
+        found = [
+            self._outcome(each, request.arrival, boot_ms() - began_ms)
+            for each in cars
+            if not isinstance(each, str)
+        ]
         if not found:
             reason = f"the message reports no car: {cars[0]}"
             return self._answers.note("passed_over", reason, camera.answer)
@@ -69,12 +74,15 @@ class CameraEndpoint:
         return document({**chosen, **camera.answer, **more})
 
     def _outcome(
-        self, car: CarSeen | UsageError, arrival: Arrival
+        self, car: CarSeen | UsageError, arrival: Arrival, turn_ms: int
     ) -> tuple[Document | Trouble, str]:
-        """The reply for one car, and the problem to log (empty if none)."""
+        """The reply for one car, and the problem to log (empty if none). ``turn_ms``: how long the
+        earlier cars of the message took, which does not make an `enter` late."""
         if isinstance(car, UsageError):
             problem_text = f"{car}; {car.hint}" if car.hint else str(car)
             return Trouble("usage", str(car), car.hint), problem_text
+        if car.verb == "enter":
+            arrival = arrival._replace(at_ms=arrival.at_ms + turn_ms)
         answer = self._answers.call(car.verb, car.args, arrival)
         return answer, answer.reason if isinstance(answer, Trouble) else ""
 

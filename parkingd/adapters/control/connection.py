@@ -59,6 +59,11 @@ class Connection:
         """Whether the handshake has completed."""
         return self._parser.is_ready
 
+    @property
+    def has_unsent(self) -> bool:
+        """Whether a request has not reached the daemon's socket yet."""
+        return bool(self._unsent)
+
     def send(self, frame: bytes) -> None:
         """Send one request. If the connection has closed, the request is dropped."""
         if self.has_ended:

@@ -2,9 +2,9 @@
 
 A request is ``{v, id, verb, args, deadline_ms, until_ms, first_ms}``. The last three are the
 client's timeout, its absolute deadline by `clock.boot_ms`, and the time of its first attempt.
-Version 0.1.0 sends neither ``until_ms`` nor ``first_ms``. A reply is ``{v, id, last, kind, node,
-at, body}``; ``at`` is wall-clock milliseconds, and ``last`` is false while more pages follow. One
-frame holds one request or one reply.
+Version 0.1.0 sends neither ``until_ms`` nor ``first_ms``, and the HTTP API sends no ``until_ms``
+while its client waits. A reply is ``{v, id, last, kind, node, at, body}``; ``at`` is wall-clock
+milliseconds, and ``last`` is false while more pages follow. One frame holds one request or reply.
 
 Both sides ignore unknown fields, so a field can be added at any time. ``v`` is incremented only
 when an older daemon would misinterpret a request; that daemon then rejects it with
@@ -55,7 +55,7 @@ class Request(NamedTuple):
     deadline_ms: int
     """The client's timeout; 1 to `DEADLINE_MS_MAX`."""
     until_ms: int | None = None
-    """The absolute deadline by `clock.boot_ms`; None from clients of version 0.1.0."""
+    """The absolute deadline by `clock.boot_ms`; None if it is unknown."""
     first_ms: int | None = None
     """The time of the client's first attempt by `clock.boot_ms`; None: now."""
 

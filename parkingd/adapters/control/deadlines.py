@@ -1,15 +1,16 @@
-"""Deadline propagation: detects requests whose client gave up before the daemon read them.
+"""Deadline propagation: the times that the node needs to recognise a late request.
 
 After a pause (SIGSTOP, a suspended machine, a busy loop), the socket may hold requests whose
-clients timed out long ago and retried on another node. Executing one now could undo later events:
-an exit would remove a car that has since come back.
+clients timed out long ago and retried on another node. `protocol.requests.late_requests` has the
+rules for them.
 
 A client sends its absolute deadline on the clock that all processes of a machine share. A client of
 version 0.1.0 sends only a timeout, from which the worst-case queueing delay is subtracted: the time
 since the socket was last seen empty.
 
-A client also sends the time of its first attempt. A request that has been retried for a long time
-is recorded with that time, because the car may have come back since.
+A client also sends the time of its first attempt. A reading is recorded as of that time, because
+the car may have come back since. The HTTP API does not know the deadline of its client. It sends
+only the time at which the request arrived.
 """
 
 from __future__ import annotations
@@ -34,11 +35,15 @@ SETTLE_MS: Final = 500
 long after a pause an empty socket proves nothing."""
 
 
-def first_attempt_ms(request: Request, now_ms: int) -> int:
-    """The time of the client's first attempt, by `clock.boot_ms`."""
-    if request.first_ms is None or request.first_ms >= now_ms:
-        return now_ms
-    return max(request.first_ms, now_ms - AGE_MS_MAX)
+WAITED_MS: Final = 50
+"""The client of a younger request has not timed out. If it has closed, it needs no reply."""
+
+
+def has_waited(request: Request, now_ms: int) -> bool:
+    """Whether the request is old enough for its client to have given up before its deadline."""
+    until_ms = request.until_ms
+    sent_ms = request.first_ms if until_ms is None else until_ms - request.deadline_ms
+    return sent_ms is not None and now_ms - sent_ms >= WAITED_MS
 
 
 class DeadlineTracker:
@@ -58,9 +63,16 @@ class DeadlineTracker:
         if now_ms >= self._settled_ms:
             self._empty_ms = now_ms
 
-    def time_left_ms(self, request: Request, now_ms: int) -> int:
-        """The time until the client's deadline; 0 or less if the client may have given up."""
-        if request.until_ms is not None:
-            return min(request.deadline_ms, request.until_ms - now_ms)
-        waited_ms = now_ms - self._empty_ms
-        return request.deadline_ms - (waited_ms if waited_ms > PAUSE_MS else 0)
+    def times_of(self, request: Request, now_ms: int) -> tuple[int, int | None, int | None]:
+        """The deadline, which may have passed; the time of the client's first attempt, if it is
+        known; and the time of arrival, if the deadline is not the client's own."""
+        _, _, _, timeout_ms, until_ms, first_ms = request
+        if first_ms is not None:
+            first_ms = max(min(first_ms, now_ms), now_ms - AGE_MS_MAX)
+        if until_ms is not None:
+            return min(now_ms + timeout_ms, until_ms), first_ms, None
+        if first_ms is not None:
+            return now_ms + timeout_ms, first_ms, first_ms
+        if now_ms - self._empty_ms > PAUSE_MS:
+            return self._empty_ms + timeout_ms, None, None
+        return now_ms + timeout_ms, now_ms, None

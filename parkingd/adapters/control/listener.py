@@ -13,6 +13,7 @@ from __future__ import annotations
 
 import contextlib
 import os
+import select
 import selectors
 import socket
 import time
@@ -55,6 +56,14 @@ class Client:
         self.is_gone = False
         """The client can no longer receive replies."""
 
+    def has_closed(self) -> bool:
+        """Whether the client has closed its socket, even if some of its requests are unread."""
+        if self.is_gone:
+            return True
+        poll = select.poll()
+        poll.register(self.socket, select.POLLHUP)
+        return bool(poll.poll(0))
+
 
 class Listener:
     """Binds the path on construction, replacing any existing file. Raises OSError."""
@@ -68,6 +77,8 @@ class Listener:
         """New clients, each with its handshake deadline."""
         self._with_requests: deque[Client] = deque()
         """Clients with buffered requests, in round-robin order."""
+        self.disconnected: list[Client] = []
+        """The clients that have disconnected since the owner last cleared this list."""
         self._is_accepting = False
         self._file_due_s = 0.0
         self.is_closed = False
@@ -216,6 +227,7 @@ class Listener:
             client.socket.close()
             client.unsent.clear()
             client.is_gone = True
+            self.disconnected.append(client)
 
 
 def _send_some(client: Client, data: bytes | bytearray) -> int:

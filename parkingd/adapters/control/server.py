@@ -2,8 +2,8 @@
 
 Each request frame is decoded, parsed and passed with a new handle to ``on_command`` (for the node)
 or ``on_direct`` (for the daemon). The handler calls `reply` or `reply_document` with that handle,
-once per page, immediately or later. A request whose deadline may have passed is rejected instead:
-see `deadlines`.
+once per page, immediately or later. The node decides about a request whose client has given up;
+`deadlines` supplies the facts.
 
 Each turn of the loop does a bounded part of the work, so that a flood delays the node by
 milliseconds at most. `listener` has the connections.
@@ -36,7 +36,7 @@ from parkingd.adapters.control.control_wire import (
     decode_request_untrusted,
     encode_reply,
 )
-from parkingd.adapters.control.deadlines import POLL_MS, DeadlineTracker, first_attempt_ms
+from parkingd.adapters.control.deadlines import POLL_MS, DeadlineTracker, has_waited
 from parkingd.adapters.control.listener import Client, Listener
 from parkingd.adapters.documents.documents import to_wire
 from parkingd.adapters.request_errors import fail_request
@@ -98,19 +98,22 @@ class ControlServer:
         self,
         loop: asyncio.AbstractEventLoop,
         path: Path,
-        on_command: Callable[[int, Command, int], None],
+        on_command: Callable[[int, Command, int, int | None], None],
         on_direct: Callable[[int, Direct], None],
         *,
         node: str,
         on_taken: Callable[[], None] = lambda: None,
+        on_abandoned: Callable[[set[int]], None] = lambda _handles: None,
     ) -> None:
-        """``on_command(handle, command, until_ms)`` and ``on_direct(handle, verb)`` may reply
-        before they return; ``until_ms`` is the client's deadline by `clock.boot_ms`. ``on_taken``
-        is called after each turn's requests. ``node`` is the node name in every reply."""
+        """``on_command(handle, command, until_ms, arrived_ms)`` and ``on_direct(handle, verb)``
+        may reply before they return; the times are those of `Node.submit`. ``on_taken`` is called
+        after each turn's requests, and ``on_abandoned`` with the unanswered requests of a client
+        that has disconnected. ``node`` is the node name in every reply."""
         self._loop = loop
         self._on_command = on_command
         self._on_direct = on_direct
         self._on_taken = on_taken
+        self._on_abandoned = on_abandoned
         self._node = node
         self._in_flight: dict[int, _InFlight] = {}
         self._queues: dict[Client, _Queue] = {}
@@ -227,6 +230,8 @@ class ControlServer:
         now_ms = boot_ms()
         self._deadlines.note_poll(now_ms)
         is_all_read = self._listener.exchange()
+        while self._listener.disconnected:
+            self._abandon(self._listener.disconnected.pop())
         more_pages = bool(self._queues) and self._send_queued()
         before = self.counters["requests"]
         more_requests = self._take_requests()
@@ -270,16 +275,19 @@ class ControlServer:
                 client, id_, Failure(ErrorCode.OVERLOADED, reason, "try again in a moment")
             )
             return
-        until_ms = now_ms + self._deadlines.time_left_ms(request, now_ms)
-        if until_ms <= now_ms:
-            self._refuse(client, id_, TOO_LATE)
-            return
+        until_ms, asked_ms, arrived_ms = self._deadlines.times_of(request, now_ms)
+        if verb != "track" and has_waited(request, now_ms) and client.has_closed():
+            until_ms = now_ms  # A `track` is recorded either way.
         try:
-            command = parse_command(verb, args, first_attempt_ms(request, now_ms))
-            if isinstance(command, Direct):
+            command = parse_command(verb, args, asked_ms)
+            if not isinstance(command, Direct):
+                # A late reading is recorded, and its client may still read the reply.
+                kept_ms = until_ms if until_ms > now_ms else now_ms + request.deadline_ms
+                self._on_command(self._admit((client, id_, kept_ms)), command, until_ms, arrived_ms)
+            elif until_ms > now_ms:
                 self._on_direct(self._admit((client, id_, until_ms)), command)
             else:
-                self._on_command(self._admit((client, id_, until_ms)), command, until_ms)
+                self._refuse(client, id_, TOO_LATE)
         except UsageError as error:
             self._refuse(client, id_, Failure(ErrorCode.USAGE, str(error), error.hint))
         except Exception as error:  # noqa: BLE001 - see `request_errors`
@@ -364,8 +372,15 @@ class ControlServer:
         queue = self._queues.pop(client, None)
         if queue is not None:
             self._pages -= len(queue.pages)
-        for handle in [handle for handle, (of, _, _) in self._in_flight.items() if of is client]:
-            del self._in_flight[handle]
+        for handle in self._abandon(client):
+            self._in_flight.pop(handle, None)
+
+    def _abandon(self, client: Client) -> set[int]:
+        """Report that this client waits for none of its requests, and return their handles."""
+        handles = {handle for handle, (of, _, _) in self._in_flight.items() if of is client}
+        if handles:
+            self._on_abandoned(handles)
+        return handles
 
     def poll(self) -> None:
         """Poll the socket and expire overdue requests. The owner calls this at least about every

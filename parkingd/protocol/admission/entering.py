@@ -37,7 +37,7 @@ from parkingd.protocol.admission.modes import AdmissionMode, Verdict
 from parkingd.protocol.admission.pending import PendingEnter
 from parkingd.protocol.api.commands import AskToEnter
 from parkingd.protocol.api.denials import WARNING_MISREAD_EXIT, WARNING_UNKNOWN_MODE, Denial
-from parkingd.protocol.api.outcomes import Decision, ErrorCode, Failure, Outcome
+from parkingd.protocol.api.outcomes import CANCELLED, Decision, ErrorCode, Failure, Outcome
 from parkingd.protocol.car_events.entries import mint_entry
 from parkingd.protocol.car_events.idempotency import WARNING_REPEATED, repeated
 from parkingd.protocol.car_events.plate_keys import key_of, names_a_car, text_for
@@ -49,6 +49,7 @@ from parkingd.protocol.members import GONE
 from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.outbox import draining, storage_failure
 from parkingd.protocol.requests.changes.recounting import Recounting
+from parkingd.protocol.requests.late_requests import IsLate
 from parkingd.protocol.settings import ADMISSION_MODES
 from parkingd.protocol.wire.messages import EnterAnswer, EnterAsk, Route, Sender
 
@@ -135,7 +136,8 @@ class Entering:
         if self._is_duplicate(sender, ask.nonce):
             self._shared.counters["enter_asks_repeated"] += 1
             return
-        if self._is_expired(sender, ask, now):
+        age_ms = self._age_ms(sender, ask, now)
+        if age_ms > ask.remaining_ms + LATE_MS:  # The car may have entered elsewhere since.
             self._shared.counters["enter_asks_late"] += 1
             return
         deadline_ms = now.mono_ms + ask.remaining_ms
@@ -150,8 +152,18 @@ class Entering:
             ask.nonce,
             known_claim,
             ask.seen,
+            now.mono_ms - age_ms,
         )
         self._consider(car, now)
+
+    def on_late(self, is_late: IsLate) -> None:
+        """Cancel the pending requests of this node's clients that are late."""
+        for car in list(self.waiting):
+            if car.handle is not None and is_late(car.handle, car.command, car.deadline_ms):
+                del self.waiting[car]
+                if car.forward_nonce is not None:
+                    self._forwarded.pop(car.forward_nonce, None)
+                self._respond(car, CANCELLED)
 
     def _is_duplicate(self, sender: Sender, nonce: int) -> bool:
         """Whether this message is a duplicate. Denials are not remembered, so a delayed duplicate
@@ -167,13 +179,23 @@ class Entering:
         del nonces[:-NONCES_MAX]
         return False
 
-    def _is_expired(self, sender: Sender, ask: EnterAsk, now: Now) -> bool:
-        """Whether the request was delayed in transit beyond its client's deadline. The car may have
-        entered at another gate since then."""
+    def _age_ms(self, sender: Sender, ask: EnterAsk, now: Now) -> int:
+        """How much longer than usual the request was in transit; 0 if that is unknown."""
         member = self._shared.members.get(sender.name)
         if member is None or ask.wall_ms is None:
+            return 0
+        return max(0, member.age_ms(ask.wall_ms, now))
+
+    def _may_be_abandoned(self, car: PendingEnter, now: Now) -> bool:
+        """Whether the client of a forwarded request may have disconnected since: this node was
+        paused, or a retry of the forwarding node is due. That node repeats the request at once if
+        its client still waits."""
+        if car.sent_ms is None:
             return False
-        return member.age_ms(ask.wall_ms, now) > ask.remaining_ms + LATE_MS
+        resumed_ms = self._shared.resumed_ms
+        was_paused = resumed_ms is not None and car.sent_ms < resumed_ms - LATE_MS
+        retry_ms = car.sent_ms + self._shared.settings.forward_retry_ms
+        return was_paused or now.mono_ms > retry_ms + LATE_MS
 
     def receive_answer(self, answer: EnterAnswer, now: Now) -> None:
         """Handle the response to a forwarded request: a decision, a failure or `not_owner`.
@@ -249,6 +271,9 @@ class Entering:
         if now.mono_ms > car.deadline_ms + LATE_MS:
             # The process stalled. The car may have entered at another gate since then.
             return self._expire(car, Denial.NO_OWNER, now)
+        if self._may_be_abandoned(car, now):
+            self._send_answer(car, NOT_OWNER, NOT_OWNER)
+            return True
         if self._gates.is_leaving and not shared.peers_in_lot():
             return self._deny(car, Denial.DRAINING, now)
         if is_served:
@@ -372,7 +397,8 @@ class Entering:
             return self._expire(car, Denial.NO_OWNER, now)
         else:
             decide, refuse = partial(self._decide_agreed, car), partial(self._respond, car)
-            self._consensus.submit(Request(decide, refuse, car.deadline_ms), now)
+            client = (car.handle, car.command)
+            self._consensus.submit(Request(decide, refuse, car.deadline_ms, client), now)
         return True
 
     def _refusal(self) -> Failure | None:

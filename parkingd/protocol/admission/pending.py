@@ -6,6 +6,7 @@ from dataclasses import dataclass
 
 from parkingd.core.events.records import GROUP, Listed
 from parkingd.core.lot.gates import FencingToken
+from parkingd.protocol.api.commands import AskToEnter
 from parkingd.protocol.wire.messages import Route
 
 
@@ -28,6 +29,8 @@ class PendingEnter:
     """(epoch, owner) of the greatest claim to the gate that the forwarding node knows."""
     seen: FencingToken | None = None
     """The greatest fencing token that the barrier has seen, if it has rejected a smaller one."""
+    sent_ms: int | None = None
+    """When the forwarding node sent the request, in monotonic milliseconds of this node."""
     forward_nonce: int | None = None
     """The nonce with which this node forwarded the request, while a response may still arrive."""
     forward_fence: FencingToken | None = None
@@ -41,6 +44,11 @@ class PendingEnter:
     """The plate, normalised."""
     listed: Listed | None = None
     """The car's entry in the list of known plates."""
+
+    @property
+    def command(self) -> AskToEnter:
+        """The request as a command."""
+        return AskToEnter(self.plate, self.gate, self.request, self.seen)
 
     @property
     def group(self) -> str:

@@ -496,3 +496,9 @@ TOO_LATE: Final = Failure(
     "the request timed out before it was read: nothing was done",
     "retry with the same request id",
 )
+
+CANCELLED: Final = Failure(
+    ErrorCode.TIMED_OUT,
+    "the request was cancelled because its client may have given up: it may have had an effect",
+    "retry with the same request id",
+)

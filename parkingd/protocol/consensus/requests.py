@@ -8,6 +8,7 @@ from typing import NamedTuple, TypeAlias
 
 from parkingd.core.events.kinds import Correction, Enter, Event, Exit, Listing, Removal, Setting
 from parkingd.core.time.ids import Now
+from parkingd.protocol.api.commands import Command
 from parkingd.protocol.api.outcomes import Failure
 
 Action: TypeAlias = Callable[[], None]
@@ -24,6 +25,8 @@ class Request:
     refuse: Callable[[Failure], None]
     """Fail the request, for example because no quorum responded before the deadline."""
     deadline_ms: int
+    client: tuple[int, Command] | None = None
+    """The handle and the command, if a client of this node has sent the request."""
 
 
 class Decided(NamedTuple):

@@ -16,7 +16,8 @@ that existed when it sent the transaction. A *round* is one such transaction.
 6. *Timeout*: the outcome is unknown. The next round resolves it: only one run can follow a head.
 7. Requests are idempotent by their id, so a request may take part in several rounds.
 8. Agreed events are applied in log order only, whichever node delivers them (`Replica`).
-9. A request past its deadline takes part in no further round.
+9. A request past its deadline takes part in no further round. Nor does a late one, unless it is a
+   reading (see `requests.late_requests`).
 10. A node that is farther from etcd than the others could starve. After repeated conflicts it
    requests the next turn (a *wish*), and a node that reads a new wish yields to it.
 11. If etcd reports an earlier head than this node held, or a different log, it has lost committed
@@ -34,7 +35,7 @@ from parkingd.core.events.kinds import Enter, Event
 from parkingd.core.lot.agreed_log import AGREED, EMPTY, Head, head_of
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.node_warnings import WarningKind
-from parkingd.protocol.api.outcomes import ErrorCode, Failure, Majority
+from parkingd.protocol.api.outcomes import CANCELLED, ErrorCode, Failure, Majority
 from parkingd.protocol.consensus.requests import Action, Decided, Request, needs_own_run, subjects
 from parkingd.protocol.effects import Consult, Level
 from parkingd.protocol.facts import Consulted, ConsultFailed, LogRun
@@ -42,6 +43,7 @@ from parkingd.protocol.lifecycle.founding import Founding
 from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.replica.replica import head_after
 from parkingd.protocol.replication.replication import Replication
+from parkingd.protocol.requests.late_requests import IsLate, late_deadline_ms
 from parkingd.protocol.wire.codec import pack_event
 from parkingd.protocol.wire.messages import Delta, Run
 
@@ -144,6 +146,17 @@ class Consensus:
             self.waiting[request] = None
         else:
             request.refuse(failure)
+
+    def on_late(self, is_late: IsLate, now: Now) -> None:
+        """Cancel the late requests, but give the readings among them a new deadline."""
+        for request in list(self.waiting):
+            if request.client is None or not is_late(*request.client, request.deadline_ms):
+                continue
+            _, command = request.client
+            if (deadline_ms := late_deadline_ms(command, now)) is None:
+                self._refuse([request], CANCELLED)
+            else:
+                request.deadline_ms = deadline_ms
 
     def refusal(self) -> Failure | None:
         """The failure with which all requests about cars are refused now, if there is one."""

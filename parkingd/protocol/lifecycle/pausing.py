@@ -34,22 +34,22 @@ class Pausing:
         self._exchanges_at_stop = 0
         self._woke_ms = 0
 
-    def on_pause(self, gap_ms: int, now: Now) -> bool:
+    def on_pause(self, gap_ms: int, now: Now) -> None:
         """Handle a gap of ``gap_ms``, more than `pause_guard_ms`, between two calls of the node.
-        Call this before anything else. Returns True if the node stops serving gates."""
+        Call this before anything else."""
+        self._shared.resumed_ms = now.mono_ms
         self._failure_detector.on_pause(now)
         self._gates.on_view_changed(now)
         settings = self._shared.settings
         is_thinning = self._thinning.every > 1
         if gap_ms <= (settings.pause_stop_among_many_ms if is_thinning else settings.pause_stop_ms):
-            return False
+            return
         self._shared.outbox.notice(Level.WARNING, "paused", ms=gap_ms)
         self._gates.stop()
         self._replication.forget_pulls()
         self._exchanges_at_stop = self._replication.full_exchanges
         self._woke_ms = now.mono_ms
         self._replication.pull_all()
-        return True
 
     def resume(self, now: Now) -> None:
         """Resume serving gates after a long pause, once an exchange has completed or all other

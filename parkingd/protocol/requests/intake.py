@@ -2,8 +2,9 @@
 
 A request runs at once, or is queued until the node is ready for it: a write until the replica may
 mint, a read until there is a lot, and every request while a snapshot is being joined. A request
-that is still queued at its deadline fails with `not_ready` and has no effect. Long responses are
-paginated, one page per turn of the event loop, so that they do not delay heartbeats.
+that is still queued at its deadline fails with `not_ready` and has no effect; `late_requests` has
+the exception. Long responses are paginated, one page per turn of the event loop, so that they do
+not delay heartbeats.
 
 The table `commands.VERBS` says which requests need a quorum, and which need a level.
 """
@@ -59,6 +60,7 @@ from parkingd.protocol.requests.changes.recording import Recording
 from parkingd.protocol.requests.changes.recounting import Recounting
 from parkingd.protocol.requests.changes.rereads import Rereads
 from parkingd.protocol.requests.changes.track_batch import track_batch
+from parkingd.protocol.requests.late_requests import IsLate, late_deadline_ms
 from parkingd.protocol.requests.queries.repairs import Repairs
 from parkingd.protocol.requests.queries.reports import Reports
 
@@ -139,10 +141,22 @@ class Intake:
             shared.replies.answer_all(zip(handles, outcomes, strict=True))
             return
         for handle, command, deadline_ms in requests:
-            if now.mono_ms < deadline_ms:
-                self.on_request(handle, command, deadline_ms, now)
-            else:  # The process stalled while it collected the batch.
+            until_ms = deadline_ms if now.mono_ms < deadline_ms else late_deadline_ms(command, now)
+            if until_ms is None:
                 shared.outbox.reply(handle, TOO_LATE)
+            else:
+                self.on_request(handle, command, until_ms, now)
+
+    def on_late(self, is_late: IsLate, now: Now) -> None:
+        """Refuse the queued requests that are late, but give the readings a new deadline."""
+        waiting, self.waiting = self.waiting, []
+        for handle, command, deadline_ms in waiting:
+            is_on_time = not is_late(handle, command, deadline_ms)
+            until_ms = deadline_ms if is_on_time else late_deadline_ms(command, now)
+            if until_ms is None:
+                self._shared.outbox.reply(handle, TOO_LATE)
+            else:
+                self.waiting.append((handle, command, until_ms))
 
     def _propose(self, handle: int, command: Read | Write, deadline_ms: int, now: Now) -> None:
         """Perform the request linearizably, on a state that the etcd quorum confirms."""
@@ -159,7 +173,7 @@ class Intake:
             command = replace(command, request=request)
         decide = partial(self._perform, handle, command)
         refuse = partial(self._refuse, handle, command, now)
-        self._consensus.submit(Request(decide, refuse, deadline_ms), now)
+        self._consensus.submit(Request(decide, refuse, deadline_ms, (handle, command)), now)
 
     def _refuse(self, handle: int, command: Read | Write, now: Now, failure: Failure) -> None:
         """Fail a request that the quorum has not confirmed. An exit is queued for later instead."""
@@ -191,11 +205,10 @@ class Intake:
                 self._shared.replies.answer(handle, result)
 
         refuse = partial(self._shared.outbox.reply, handle)
-        self._consensus.submit(Request(decide, refuse, deadline_ms), now)
+        self._consensus.submit(Request(decide, refuse, deadline_ms, (handle, command)), now)
 
     def retry(self, now: Now) -> None:
-        """Retry the queued requests. No request is performed after its deadline, not even by a node
-        that stalled: a car that left a minute ago may be back by now."""
+        """Retry the queued requests. No request is performed after its deadline."""
         if not self.waiting:
             return
         waiting, self.waiting = self.waiting, []

@@ -395,17 +395,23 @@ def test_a_flood_of_requests_does_not_starve_the_event_loop(
     assert max(steps) <= 2 * control.FRAMES_PER_TURN
 
 
-def test_a_request_that_is_read_after_its_deadline_is_not_executed(
+def test_the_node_learns_that_a_deadline_has_passed_or_is_unknown(
     server: RunningServer, connect: Connect
 ) -> None:
     client = connect(server)
     fields = {"v": 1, "id": 1, "verb": "exit", "args": {"plate": "A1", "gate": 1}}
     late = fields | {"deadline_ms": 5_000, "until_ms": boot_ms() - 1}
     client.send(msgpack.packb(late))
-    assert answer(client).body["code"] == "timed_out"
-    assert server.node.seen == []
-    client.send(msgpack.packb(late | {"until_ms": boot_ms() + 5_000}))
     assert answer(client).kind == "Exit"
+    arrived_ms = boot_ms() - 3_000
+    client.send(msgpack.packb(fields | {"deadline_ms": 60_000, "first_ms": arrived_ms}))
+    assert answer(client).kind == "Exit"
+    assert [(left_ms > 0, at_ms) for left_ms, at_ms in server.times] == [
+        (False, None),
+        (True, arrived_ms),
+    ]
+    client.send(msgpack.packb(late | {"verb": "version", "args": {}}))
+    assert answer(client).body["code"] == "timed_out"
 
 
 def test_a_request_without_an_absolute_deadline_expires_during_a_longer_pause(
@@ -425,9 +431,9 @@ def test_a_request_without_an_absolute_deadline_expires_during_a_longer_pause(
     assert is_paused.wait(5)
     client.send(request(2, "exit", deadline_ms=1_200, plate="A1", gate=1))
     client.send(request(3, "exit", deadline_ms=60_000, plate="A2", gate=1))
-    answers = {reply.id: reply for reply in (answer(client), answer(client))}
-    assert answers[2].body["code"] == "timed_out"
-    assert answers[3].kind == "Exit"
+    assert [answer(client).id, answer(client).id] == [2, 3]
+    assert [left_ms > 0 for left_ms, _ in server.times[1:]] == [False, True]
+    assert [each.asked_ms for each in server.node.seen[1:]] == [None, None]
     until(lambda: lot_is_answered(server))
 
 
@@ -452,10 +458,11 @@ def test_requests_read_just_after_a_pause_are_treated_as_queued_during_it() -> N
     deadlines.note_poll(10_000)
     deadlines.note_empty(10_000)
     old = Request(1, "exit", {}, 5_000)
-    assert deadlines.time_left_ms(old, 10_001) < 0
+    assert deadlines.times_of(old, 10_001) == (5_000, None, None)
     deadlines.note_poll(10_000 + SETTLE_MS)
     deadlines.note_empty(10_000 + SETTLE_MS)
-    assert deadlines.time_left_ms(old, 10_001 + SETTLE_MS) == 5_000
+    now_ms = 10_001 + SETTLE_MS
+    assert deadlines.times_of(old, now_ms) == (now_ms + 5_000, now_ms, None)
 
 
 def test_a_deleted_socket_file_is_recreated(server: RunningServer) -> None:

@@ -33,7 +33,7 @@ from parkingd.protocol.replica.saved_values import (
     framed,
     unframed,
 )
-from parkingd.protocol.requests.changes.recording import Recording
+from parkingd.protocol.requests.changes.recording import Recording, backdating_ms
 from parkingd.protocol.wire.codec import pack_event, unpack_event_untrusted
 
 MATCHED_LATER: Final = "later"
@@ -85,11 +85,12 @@ class LateExits:
             plate = unreadable_key(request)
         if len(self._queued) >= EXITS_MAX:
             return None
-        at_ms = command.time_ms or self._shared.event_time_ms(now)
+        late_ms = backdating_ms(self._shared, command, now)
+        at_ms = command.time_ms or self._shared.event_time_ms(now) - late_ms
         gate = command.gate if command.gate <= GATES_MAX else 0
         body = ExitEvent(plate, gate, request, raw=command.plate)
         if command.time_ms is None:
-            body = body._replace(causes=(self._boot,), since=now.mono_ms)
+            body = body._replace(causes=(self._boot,), since=max(0, now.mono_ms - late_ms))
         self._queued[request] = pack_event(Event(AGREED, 1, from_ms(at_ms), body))
         self._save()
         dot = (self._shared.replica_id, 0)

@@ -37,6 +37,8 @@ from parkingd.core.events.records import (
     EXTRA_FIELDS,
     GATE,
     PLATE,
+    SINCE,
+    Mark,
     RequestEffect,
     Stay,
     dot_of,
@@ -100,10 +102,12 @@ members, the corrected stay must have the latest timestamp."""
 
 MATCHED_WORDS = {MATCHED_NONE: "none", MATCHED_EXACT: "exact", MATCHED_CONFLICT: "conflict"}
 
-LATE_MS: Final = 5_000
-"""A request older than this is timestamped this long after the client first sent it. If halved, an
-exit may get an earlier time than its entry, because the clocks of nodes may differ by 5 s. If
-doubled, an exit that was retried for that long may end the stay of a car that has come back."""
+LATE_MS: Final = 500
+"""An older reading is recorded as of its arrival. If halved, a busy node backdates ordinary
+readings, which is slower. If doubled, a late exit may end the stay of a car that has come back."""
+
+ARRIVAL_ERROR_MS: Final = 20
+"""The time of an arrival may be early by this much, because the kernel counts in ticks."""
 
 AHEAD_MS_MAX: Final = 60_000
 """A client's timestamp may be this far ahead of the node's clock. It then counts as now."""
@@ -249,9 +253,16 @@ class Recording:
         is_read_again = self._rereads.is_duplicate(latest, command.gate, read, came=False)
         self._note_reading(command, plate, now)
         is_inside = any(time_of(stay) <= until for stay in stays.visible(plate))
-        if latest is None or not is_read_again or is_inside:
+        if is_inside:
             return None
-        dot = self._rereads.left_again(latest, command.request, now, at)
+        reread_ms = self._shared.replica.state.metadata.reread_ms
+        if latest is not None and is_read_again:
+            dot = self._rereads.left_again(latest, command.request, now, at)
+        elif reread_ms and (latest := _exit_of_stay_at(stays, plate, until)) is not None:
+            self._rereads.record_request_id(plate, command.request, now, came=False)
+            dot = dot_of(latest)
+        else:
+            return None
         _, _, time, _, gate, _, _, matched, since = latest
         stay_s = _stay_s(hybrid.physical_ms(time), since)
         words = MATCHED_WORDS[matched]
@@ -401,10 +412,13 @@ class Recording:
     # --- shared by the commands -----------------------------------------------------------
 
     def _note_reading(self, command: Track | RecordExit, plate: str, now: Now) -> None:
-        """Note that the car is at the gate now. A client's retry also counts as a reading."""
+        """Note when the car was at the gate. A client's retry also counts as a reading."""
         if command.time_ms is None:
-            came = isinstance(command, Track)
-            note = partial(self._rereads.note, plate, command.gate, now, came=came)
+            came, read_ms = (
+                isinstance(command, Track),
+                now.mono_ms - backdating_ms(self._shared, command, now),
+            )
+            note = partial(self._rereads.note, plate, command.gate, read_ms, came=came)
             self._shared.replies.when_decided(note)
 
     def _key_of_reading(self, command: Track | RecordExit, now: Now) -> tuple[str, tuple[str, ...]]:
@@ -450,11 +464,11 @@ class Recording:
     ) -> HybridTime | Failure | None:
         """The timestamp for the event, or None for the current time."""
         is_exit = isinstance(command, RecordExit)
-        time_ms, asked_ms = command.time_ms, command.asked_ms
+        time_ms = command.time_ms
         physical_ms = self._shared.event_time_ms(now)
         if time_ms is None:
-            late_ms = 0 if asked_ms is None else now.mono_ms - asked_ms - LATE_MS
-            if late_ms <= 0 or self._has_future_timestamp(plate, physical_ms):
+            late_ms = backdating_ms(self._shared, command, now)
+            if not late_ms or self._has_future_timestamp(plate, physical_ms):
                 return None
             time_ms = physical_ms - late_ms
         if time_ms > physical_ms + AHEAD_MS_MAX:
@@ -469,7 +483,7 @@ class Recording:
         stays = self._shared.replica.state.stays
         latest = max(map(time_of, stays.stays_of(plate)), default=0)
         latest = max(latest, stays.latest_mark_time(plate))
-        return hybrid.physical_ms(latest) > physical_ms + LATE_MS
+        return hybrid.physical_ms(latest) > physical_ms + self._shared.settings.clock_spread_ms_max
 
     def _note_time_source(
         self, command: Track | RecordExit, event: Event, physical_ms: int, at: HybridTime | None
@@ -492,6 +506,18 @@ class Recording:
         )
 
 
+def backdating_ms(shared: NodeContext, command: Track | RecordExit, now: Now) -> int:
+    """How long before now a reading without a time of its own is recorded. Its arrival is taken by
+    the fastest clock that stamps events, so that it follows every event that preceded it."""
+    age_ms = 0 if command.asked_ms is None else now.mono_ms - command.asked_ms
+    if age_ms <= LATE_MS:
+        return 0
+    own_ms = shared.event_time_ms(now) - now.mono_ms
+    leads_ms = (member.clock_offset_ms - own_ms for member in shared.members.all())
+    lead_ms = max([0, *(ms for ms in leads_ms if ms <= shared.settings.clock_spread_ms_max)])
+    return max(0, age_ms - ARRIVAL_ERROR_MS - lead_ms)
+
+
 def _read_at(command: Track | RecordExit, at: HybridTime | None, now: Now) -> Now | None:
     """When a camera read this car; None if an operator or an import supplied the time."""
     if at is None:
@@ -500,6 +526,16 @@ def _read_at(command: Track | RecordExit, at: HybridTime | None, now: Now) -> No
         return None
     late_ms = now.mono_ms - command.asked_ms
     return Now(now.mono_ms - late_ms, now.wall_ms - late_ms)
+
+
+def _exit_of_stay_at(stays: Stays, plate: str, at: HybridTime) -> Mark | None:
+    """The later exit that has ended the stay which the car had at this time. A client that gives up
+    may report the same exit elsewhere, under another request id."""
+    for mark in stays.marks_of(plate):
+        since_ms = mark[SINCE]
+        if time_of(mark) > at and since_ms is not None and since_ms <= hybrid.physical_ms(at):
+            return mark
+    return None
 
 
 def _replayed_exit(effect: RequestEffect, plate: str, gate: int) -> Exit:

@@ -8,9 +8,9 @@ length of time.
 Only the request id of a duplicate is recorded, so that a retry of that request has no effect on any
 node either.
 
-A node that cannot reach every member does not know whether the car left, or came back, between two
-readings. It restamps the stay or the exit with the time of the second reading. Whatever a member
-recorded between the two readings is then ordered before it, and cannot override it.
+A node that may lack events (`Readiness.may_lack_events`) does not know whether the car left, or
+came back, between two readings. It restamps the stay or the exit with the time of the second
+reading. Whatever a member recorded in between is then ordered before it, and cannot override it.
 """
 
 from __future__ import annotations
@@ -96,11 +96,13 @@ class Rereads:
         )
         """Gate -> the plates of its latest entries, each with its folded form, oldest first."""
 
-    def note(self, plate: str, gate: int, now: Now, *, came: bool) -> None:
-        """Note that the car is being read now."""
+    def note(self, plate: str, gate: int, read_ms: int, *, came: bool) -> None:
+        """Note that the car was read at this monotonic time, unless it has been read since."""
+        if read_ms < self._last.get((plate, gate, came), read_ms):
+            return
         if came:
             self._recent_entries[gate].append((plate, folded(plate)))
-        self._note((plate, gate, came), now)
+        self._note((plate, gate, came), read_ms)
 
     def note_if_distinct(self, plate: str, gate: int, now: Now) -> bool:
         """Like `note` for an entry, but returns False instead if `alike` may find a match."""
@@ -109,12 +111,12 @@ class Rereads:
             if plate_distance(plate, other):
                 return False
         before.append((plate, form))
-        self._note((plate, gate, True), now)
+        self._note((plate, gate, True), now.mono_ms)
         return True
 
-    def _note(self, reading: tuple[str, int, bool], now: Now) -> None:
+    def _note(self, reading: tuple[str, int, bool], read_ms: int) -> None:
         self._last.pop(reading, None)
-        self._last[reading] = now.mono_ms
+        self._last[reading] = read_ms
         if len(self._last) > 2 * READINGS_MAX:
             # Evict in bulk: finding the first key of a dict is linear in its deleted entries.
             for oldest in list(islice(self._last, READINGS_MAX)):
@@ -143,13 +145,14 @@ class Rereads:
 
     def came_again(self, stay: Stay, request: bytes | None, now: Now, at: HybridTime | None) -> Dot:
         """Handle a duplicate reading of an entry. Returns the dot of the event that represents it.
-        ``at``: the time of the reading, if the client has been retrying for a long time."""
-        self._record_request_id(stay[PLATE], request, now, came=True)
+        ``at``: the time of the reading, if it is recorded late."""
+        self.record_request_id(stay[PLATE], request, now, came=True)
         replica, physical_ms = self._shared.replica, self._shared.event_time_ms(now)
         stays = replica.state.stays
         cause = None if request is None else _cause_of(request)
         is_recorded = cause is not None and stays.request_effect(cause) is not None
-        if is_recorded or not self._may_lack_events():
+        is_earlier = at is not None and at <= time_of(stay)
+        if is_recorded or is_earlier or not self._may_lack_events():
             return dot_of(stay)
         earlier = requests_of(stays, (stay,))
         body = restamped_entry(stay)
@@ -162,7 +165,7 @@ class Rereads:
     def left_again(self, mark: Mark, request: bytes | None, now: Now, at: HybridTime | None) -> Dot:
         """Handle a duplicate reading of an exit. Returns the dot of the event that represents it.
         ``at`` is as in `came_again`."""
-        self._record_request_id(mark[PLATE], request, now, came=False)
+        self.record_request_id(mark[PLATE], request, now, came=False)
         if not self._may_lack_events():
             return dot_of(mark)
         event = self._record(restamped_exit(mark), now, at)
@@ -174,9 +177,7 @@ class Rereads:
             return replica.mint_at(body, at)
         return replica.mint(body, self._shared.event_time_ms(now))
 
-    def _record_request_id(
-        self, plate: str, request: bytes | None, now: Now, *, came: bool
-    ) -> None:
+    def record_request_id(self, plate: str, request: bytes | None, now: Now, *, came: bool) -> None:
         """Record the request id, so that a retry is idempotent on every node."""
         if request is not None:
             body = Removal(plate, request, (), (request,) if came else ())

@@ -109,14 +109,15 @@ def test_a_long_retried_duplicate_reading_has_no_effect(
     assert a.shown("KA1") == b.shown("KA1") == {came}
 
 
-def test_a_request_retried_for_a_few_seconds_gets_the_time_of_the_retry(
+def test_a_delayed_exit_ends_an_earlier_stay_that_a_fast_clock_has_stamped(
     stage: Stage, pair: tuple[Box, Box]
 ) -> None:
-    """The clocks of two nodes may differ by that much."""
     a, b = pair
-    asked_ms = stage.mono_ms
-    stage.pass_ms(4_000)
+    a.skew_ms = 4_000
+    stage.pass_ms(1_000)
     a.track("KA1")
+    asked_ms = stage.mono_ms
+    stage.pass_ms(6_000)
     b.ask(RecordExit("KA1", 1, b"r" * 16, asked_ms=asked_ms), Exit)
     assert a.shown("KA1") == b.shown("KA1") == set()
 

@@ -41,7 +41,7 @@ def draw(dice, now):
         seldom(dice.randint(1, 2), 9),
         seldom(dice.randbytes(16), None, b"1" * 16, b"2" * 16),
         seldom(None, now.wall_ms - 60_000),
-        seldom(now.mono_ms, None, now.mono_ms - 5_000, now.mono_ms - 5_001),
+        seldom(now.mono_ms, None, now.mono_ms - 500, now.mono_ms - 501, now.mono_ms - 5_000),
     )
 
 
@@ -129,7 +129,7 @@ def test_packed_and_unpacked_stays_of_a_batch_are_listed_identically(stage, pair
     assert a.answer(packed) == a.answer(unpacked)
 
 
-def test_a_request_in_a_batch_has_no_effect_after_its_deadline(pair):
+def test_an_undated_request_in_a_batch_has_no_effect_after_its_deadline(pair):
     a, _ = pair
     submit_batch(a, 0, 50)
     assert a.answer(100) == TOO_LATE
