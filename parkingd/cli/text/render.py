@@ -140,7 +140,8 @@ def as_tsv(document: Document) -> Iterator[str]:
     """A header and one line per item, or one line per field of a single object."""
     columns = _columns(document, _COLUMNS)
     if columns is None:
-        for field, value in _flat(document):
+        first = {"verdict": document["verdict"]} if document.get("verdict") else {}
+        for field, value in _flat({**first, **document}):
             yield f"{field}\t{_tsv_cell(value)}"
         return
     if columns:

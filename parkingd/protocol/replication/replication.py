@@ -395,7 +395,8 @@ class Replication:
         if theirs != self._shared.replica.state.context:
             return
         if reply.root == own:
-            if self._differing.pop(member.name, None) is not None and not self._differing:
+            had_differed = self._differing.pop(member.name, None) is not None
+            if had_differed and self._shared.none_alive(self._differing)(now):
                 self._shared.clear_warnings(*DIVERGENCE)
             return
         since_ms = self._differing.setdefault(member.name, now.mono_ms)

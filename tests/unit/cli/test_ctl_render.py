@@ -332,3 +332,11 @@ def test_a_list_of_a_new_kind_gets_a_column_for_each_field() -> None:
 def test_an_empty_list_of_a_new_kind_has_no_header() -> None:
     counts = envelope("CountList", "gary", 0, {"items": []})
     assert (list(as_table(counts, False)), list(as_tsv(counts))) == (["(none)"], [])
+
+
+def test_a_status_begins_with_its_verdict_and_keeps_its_other_lines() -> None:
+    old = {"kind": "Status", "replica": "ab", "synced": True}
+    new = old | {"verdict": {"state": "ok", "text": "nothing needs attention"}}
+    table, tsv = list(as_table(new, False)), list(as_tsv(new))
+    assert table == ["verdict  ok: nothing needs attention", *as_table(old, False)]
+    assert tsv == ["verdict.state\tok", "verdict.text\tnothing needs attention", *as_tsv(old)]

@@ -102,6 +102,7 @@ def test_a_denial_names_the_silent_member_and_decommissioning_releases_its_share
     a.ask(ForgetMember("b"), Change)
     stage.pass_ms(1_000)
     assert reserved(a) == {}
+    assert not warns(a, WarningKind.SPACES_RESERVED)
     assert arrive(stage, a, cars=20) == 15
     assert b.runs
 

@@ -377,6 +377,7 @@ def test_all_gates_are_unowned_while_no_node_is_eligible() -> None:
     assert warns(a, WarningKind.GATES_UNOWNED, gates=(1, 2, 3, 4))
     repair_disk(a)
     stage.pass_ms(500)
+    assert not warns(a, WarningKind.GATES_UNOWNED)
     assert gates_are_settled([a])
 
 

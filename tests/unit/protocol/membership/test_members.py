@@ -398,6 +398,9 @@ def test_a_clock_set_back_by_an_hour_changes_nothing_of_members_and_gates() -> N
         assert {*states(a).values(), *states(b).values(), *states(c).values()} == {"alive"}
     assert claims(a) == claims(b) == claims(c) == before
     assert warns(a, WarningKind.CLOCK_SKEW, name="b", offset_s=-3600)
+    b.skew_ms = 0
+    stage.pass_ms(2_000)
+    assert not warns(a, WarningKind.CLOCK_SKEW)
 
 
 def test_a_node_started_with_its_clock_set_back_is_still_the_newer_incarnation() -> None:

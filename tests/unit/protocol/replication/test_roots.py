@@ -219,6 +219,9 @@ def test_two_diverged_nodes_repair_nothing_and_warn_the_operator() -> None:
         assert not box.has_sent(SnapshotRequest)
     assert a.shown("KA1")
     assert not b.shown("KA1")
+    b.kill()
+    stage.pass_ms(5_000)
+    assert not warns(a, WarningKind.REPAIR_IMPOSSIBLE)
 
 
 def test_a_node_that_holds_more_events_has_no_vote() -> None:

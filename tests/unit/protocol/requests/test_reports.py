@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from parkingd.protocol.api.commands import (
+    ForgetMember,
     ImportRows,
     ReadLog,
     ReadLot,
@@ -70,6 +71,8 @@ def test_the_lot_reports_its_fullness_and_by_how_much_it_is_overbooked(
     assert (lot.inside, lot.state, lot.free, lot.overbooked) == (cars, word, free, overbooked)
     warned = warns(a, WarningKind.OVERBOOKED, cars=overbooked)
     assert warned == bool(overbooked)
+    a.ask(SetSpaces(100, None), Change)
+    assert not warns(a, WarningKind.OVERBOOKED)
 
 
 def test_spaces_are_one_register_for_all_and_the_last_writer_wins() -> None:
@@ -105,6 +108,7 @@ def test_a_conflict_is_listed_until_it_is_settled() -> None:
     left = b.ask(RecordExit("KA1", 1, None), Exit)
     assert left.matched == "conflict"
     assert a.ask(ReadLot(), Lot).conflicts == ()
+    assert not warns(a, WarningKind.PLATE_CONFLICT)
 
 
 def test_an_entry_of_a_car_that_is_inside_warns_of_the_missed_exit() -> None:
@@ -233,6 +237,8 @@ def test_the_warning_about_retained_exit_marks_names_the_absent_members(
     stage.pass_ms(5_000)
     for box in (a, b):
         assert warnings(box, WarningKind.TOMBSTONES_RETAINED) == [{"names": "c"}]
+    a.ask(ForgetMember("c"), Change)
+    assert not warns(a, WarningKind.TOMBSTONES_RETAINED)
 
 
 # --- wait --------------------------------------------------------------------------------------

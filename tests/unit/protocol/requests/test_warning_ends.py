@@ -8,7 +8,15 @@ from parkingd.core.events.kinds import Setting
 from parkingd.protocol.api.commands import ReadLog, SetMode, SetSpaces
 from parkingd.protocol.api.node_warnings import Severity, WarningKind
 from parkingd.protocol.api.outcomes import Change
-from parkingd.protocol.facts import Candidate, ConnectionFailed, LinkFailure
+from parkingd.protocol.facts import (
+    Candidate,
+    ConnectionFailed,
+    DescriptorsScarce,
+    Fact,
+    LinkFailure,
+    StorageFailed,
+    StorageRecovered,
+)
 from parkingd.protocol.lifecycle.founding import MISMATCH_MS
 from parkingd.protocol.wire.messages import Address, Hello
 from tests.docs.warning_table import example
@@ -89,6 +97,35 @@ def test_each_held_gate_is_a_warning_with_its_own_journal_lines(mode: str, code:
     assert status(a).warnings == ()
     stage.pass_ms(12_000)
     assert codes(a, "warning_ended") == [code, code]
+
+
+@pytest.mark.parametrize(
+    ("begin", "end", "code"),
+    [
+        (StorageFailed("no space"), StorageRecovered(), "storage_failed"),
+        (StorageFailed("no space"), StorageRecovered(), "disk_failing"),
+        (DescriptorsScarce(True), DescriptorsScarce(False), "few_descriptors"),
+    ],
+)
+def test_a_resource_warning_ends_with_its_cause(begin: Fact, end: Fact, code: str) -> None:
+    stage = Stage()
+    (a,) = stage.found("a")
+    a.observe(begin)
+    assert code in status(a).warning_codes
+    a.observe(end)
+    stage.pass_ms(1_000)
+    assert status(a).warnings == ()
+
+
+def test_a_differing_configuration_is_a_warning_until_the_value_is_set() -> None:
+    stage = Stage()
+    stage.found("a")
+    b = stage.box("b", 9, spaces=7).start(knows=["a"])
+    b.node._shared.configured = frozenset({"spaces"})
+    stage.pass_ms(3_000)
+    assert status(b).warning_codes == ("configuration_differs",)
+    b.ask(SetSpaces(b.node.state.metadata.spaces, None), Change)
+    assert status(b).warnings == ()
 
 
 def test_an_admission_mismatch_ends_when_the_other_node_is_gone() -> None:
