@@ -119,7 +119,7 @@ class Node:
         self._snapshots, self._roots = parts.snapshots, parts.roots
         self._own_id, self._decommissioning = parts.own_id, parts.decommissioning
         self._exit_marks, self._restamping = parts.exit_marks, parts.restamping
-        self._own_level = parts.own_level
+        self._own_level, self._own_goodbye = parts.own_level, parts.own_goodbye
         self._recounting, self._open_spaces = parts.recounting, parts.open_spaces
         self._pausing, self._leaving, self._heartbeat_sender = (
             parts.pausing,
@@ -580,6 +580,7 @@ class Node:
                 self._exit_marks.tick(now)
             self._decommissioning.tick(now)
             self._own_level.tick(now)
+            self._own_goodbye.tick(now)
             self._intake.late_exits.tick(now)
             self._open_spaces.tick(now)
             self._snapshots.server.size.tick()

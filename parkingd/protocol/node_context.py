@@ -6,7 +6,8 @@ from collections import Counter
 from collections.abc import Callable, Collection
 from random import Random
 
-from parkingd.core.lot.levels import FIRST_LEVEL, LEVEL, LEVEL_OF_STRONG, level_of
+from parkingd.core.lot.goodbyes import LEVEL_OF_GOODBYES, RecordedGoodbye, goodbye_of
+from parkingd.core.lot.levels import FIRST_LEVEL, LEVEL, LEVEL_OF_STRONG, level_of, registered_level
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.ids import Now, ReplicaId
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
@@ -135,6 +136,22 @@ class NodeContext:
         """The highest feature level that no node of the lot is known to lack."""
         lowest = LEVEL_OF_STRONG if self.is_strong else FIRST_LEVEL
         return max(lowest, min([LEVEL, *filter(None, self.levels())]))
+
+    def goodbyes(self) -> dict[str, RecordedGoodbye]:
+        """The nodes that were stopped on purpose and have not returned, by name. The record keeps
+        their goodbyes across restarts. A node that was downgraded cannot withdraw its goodbye, so
+        that one does not count."""
+        metadata = self.replica.state.metadata
+        found: dict[str, RecordedGoodbye] = {}
+        for replica, join in metadata.names.items():
+            goodbye = goodbye_of(metadata, replica)
+            if goodbye is None or metadata.is_forgotten(replica):
+                continue
+            member = self.members.get(join.name)
+            is_back = member is not None and member.incarnation > goodbye.incarnation
+            if not is_back and (registered_level(metadata, replica) or LEVEL) >= LEVEL_OF_GOODBYES:
+                found[join.name] = goodbye
+        return found
 
     def event_time_ms(self, now: Now) -> int:
         """The cluster time for a new event, in wall milliseconds: see `ClusterClock`. Every event

@@ -13,6 +13,7 @@ from parkingd.protocol.lifecycle.founding import Founding
 from parkingd.protocol.lifecycle.heartbeat_sender import HeartbeatSender
 from parkingd.protocol.lifecycle.leaving import Leaving
 from parkingd.protocol.lifecycle.merging import LotMerge
+from parkingd.protocol.lifecycle.own_goodbye import OwnGoodbye
 from parkingd.protocol.lifecycle.own_id import OwnId
 from parkingd.protocol.lifecycle.own_level import OwnLevel
 from parkingd.protocol.lifecycle.pausing import Pausing
@@ -51,6 +52,7 @@ class Parts:
     restamping: Restamping
     roots: Roots
     pausing: Pausing
+    own_goodbye: OwnGoodbye
     leaving: Leaving
     own_level: OwnLevel
     heartbeat_sender: HeartbeatSender

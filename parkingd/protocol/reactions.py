@@ -18,7 +18,7 @@ from parkingd.protocol.parts import Parts
 from parkingd.protocol.replication.record_size import snapshot_source
 from parkingd.protocol.replication.replication import ReplicationListener
 from parkingd.protocol.replication.snapshots import SnapshotListener
-from parkingd.protocol.wire.messages import Hello, Sender
+from parkingd.protocol.wire.messages import Hello, Sender, Shares
 from parkingd.protocol.wire.plain_entries import Events, PlainEntries
 
 
@@ -129,6 +129,14 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
         if is_first or parts.gates.is_stopped or parts.gates.is_leaving:
             parts.gates.check_soon()
         parts.lot_merge.reconcile(now)
+
+    def shares_for(self, member: str) -> Shares | None:
+        """See `ReplicationListener`."""
+        return self._parts.fair_shares.report_for(member)
+
+    def on_shares(self, member: str, shares: Shares | None, *, is_synced: bool) -> None:
+        """See `ReplicationListener`."""
+        self._parts.fair_shares.on_report(member, shares, is_synced=is_synced)
 
     def on_log_too_short(self, member: Member, now: Now) -> None:
         """See `ReplicationListener`."""

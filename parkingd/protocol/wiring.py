@@ -15,6 +15,7 @@ from parkingd.protocol.lifecycle.founding import Founding
 from parkingd.protocol.lifecycle.heartbeat_sender import HeartbeatSender
 from parkingd.protocol.lifecycle.leaving import Leaving
 from parkingd.protocol.lifecycle.merging import LotMerge
+from parkingd.protocol.lifecycle.own_goodbye import OwnGoodbye
 from parkingd.protocol.lifecycle.own_id import OwnId
 from parkingd.protocol.lifecycle.own_level import OwnLevel
 from parkingd.protocol.lifecycle.pausing import Pausing
@@ -60,8 +61,11 @@ def wire(shared: NodeContext, now: Now) -> tuple[Parts, Reactions, Readiness]:
     parts.restamping = Restamping(shared, readiness.may_mint_unprompted)
     parts.snapshots = Snapshots(shared, reactions)
     parts.pausing = Pausing(shared, parts.failure_detector, parts.gates, parts.replication)
-    parts.leaving = Leaving(shared, parts.replication, parts.gates, parts.decommissioning)
     parts.own_level = OwnLevel(shared, readiness.may_mint_unprompted, now)
+    parts.own_goodbye = OwnGoodbye(shared, readiness.may_mint_unprompted)
+    parts.leaving = Leaving(
+        shared, parts.replication, parts.gates, parts.decommissioning, parts.own_goodbye
+    )
     parts.heartbeat_sender = HeartbeatSender(
         shared, parts.failure_detector, parts.claims, parts.gates, parts.leaving, now
     )
@@ -75,7 +79,7 @@ def wire(shared: NodeContext, now: Now) -> tuple[Parts, Reactions, Readiness]:
         readiness.may_mint_unprompted,
         readiness.may_lack_events,
     )
-    local = LocalAdmission(shared, parts.replication.pull, parts.gates.claimants)
+    local = LocalAdmission(shared, parts.replication.pull, parts.gates.claimants, parts.own_goodbye)
     parts.local_admission, parts.fair_shares = local, local.fair_shares
     modes: dict[str, AdmissionMode] = {LOCAL: local, STRONG: StrongAdmission(shared)}
     parts.entering = Entering(

@@ -234,6 +234,10 @@ runs = st.lists(st.builds(msg.Run, replicas, st.integers(1, 2**40), event_lists)
     tuple
 )
 
+shares = st.none() | st.builds(
+    msg.Shares, st.booleans(), st.lists(st.tuples(names, numbers), max_size=3).map(tuple)
+)
+
 messages: dict[type, st.SearchStrategy[msg.Message]] = {
     msg.Hello: st.builds(
         msg.Hello,
@@ -301,7 +305,9 @@ messages: dict[type, st.SearchStrategy[msg.Message]] = {
     ),
     msg.Goodbye: st.builds(msg.Goodbye, numbers),
     msg.Delta: st.builds(msg.Delta, runs),
-    msg.Pull: st.builds(msg.Pull, nonces, ids16, contexts, st.none() | contexts, st.none() | roots),
+    msg.Pull: st.builds(
+        msg.Pull, nonces, ids16, contexts, st.none() | contexts, st.none() | roots, shares
+    ),
     msg.PullReply: st.builds(
         msg.PullReply,
         nonces,
@@ -312,6 +318,7 @@ messages: dict[type, st.SearchStrategy[msg.Message]] = {
         contexts,
         st.none() | contexts,
         st.none() | roots,
+        shares,
     ),
     msg.Want: st.builds(
         msg.Want,

@@ -127,6 +127,8 @@ LATER: dict[type, tuple[object, ...]] = {
     msg.SnapshotHeader: (0,),
     msg.EnterAsk: (None,),
     msg.EnterAnswer: ("",),
+    msg.Pull: (None,),
+    msg.PullReply: (None,),
 }
 """The optional trailing fields that later versions added, with their defaults."""
 

@@ -132,6 +132,10 @@ LATER: dict[str, msg.Message] = {
         level=2,
         last_announced=(OTHER, 12),
     ),
+    "message/Pull/shares": msg.Pull(9, LOT, CONTEXT, None, None, msg.Shares(True, (("hoek", 33),))),
+    "message/PullReply/shares": msg.PullReply(
+        9, LOT, (), False, False, CONTEXT, None, None, msg.Shares(False)
+    ),
 }
 """Messages with a field that was added later, which those of `MESSAGES` lack."""
 

@@ -5,24 +5,29 @@ for each silent member a fair share of the spaces that were free when it was las
 cars only to the rest. The silent member does the same on its side. Admissions then exceed the
 capacity by at most one car for each owner of a gate.
 
-Nothing is reserved for a member whose machine refuses connections, that said goodbye, or that was
-decommissioned with `members forget`, because no process admits cars there. Reservations are on
-disk, so that a node that restarts in a partition does not give the same spaces away again. For the
-rules and their reasons, see docs/protocol-admission.md#fair-shares.
+A member that was killed keeps its share, because it may restart in a partition. A member that said
+goodbye has handed its share to the others, and admits no car until it has a new one. Reservations
+are on disk, so that a node that restarts in a partition does not give the same spaces away again,
+and members compare them in every exchange. See docs/protocol-admission.md#fair-shares.
 """
 
 from __future__ import annotations
 
 import json
-from collections.abc import Callable
+from collections.abc import Callable, Set
 from typing import Final
 
 from parkingd.core.lot.registers import SHARE
 from parkingd.core.time.ids import Now
-from parkingd.protocol.members import ALIVE, DEAD, LEFT, Member
+from parkingd.protocol.lifecycle.own_goodbye import OwnGoodbye
+from parkingd.protocol.limits import HELLO_PEERS_MAX
+from parkingd.protocol.members import ALIVE, Member
 from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.replica.saved_values import META_KEPT_SPACES
+from parkingd.protocol.wire.messages import Shares
 
+LEVEL_OF_SHARE_REPORTS: Final = 3
+"""Members of this level report their reservations in every exchange."""
 EXCHANGE_MS: Final = 500
 """Interval between exchange requests to a member that is reachable again. Its share stays reserved
 until this node knows which cars the member has admitted meanwhile."""
@@ -36,17 +41,19 @@ class FairShares:
         shared: NodeContext,
         exchange: Callable[[Member, Now], None],
         unconfirmed: Callable[[Member], int],
+        own_goodbye: OwnGoodbye,
     ) -> None:
         """``exchange`` starts an anti-entropy exchange with a member. ``unconfirmed`` returns how
         many of this node's admissions a member has not acknowledged."""
         self._shared = shared
         self._exchange = exchange
         self._unconfirmed = unconfirmed
+        self._own_goodbye = own_goodbye
         self._reserved = _unpack(shared.replica.saved_values[META_KEPT_SPACES])
         self._shares: dict[str, int] = {}
         """Reachable member -> the share to reserve if it fell silent now."""
-        self._heard_again_ms: dict[str, int] = {}
-        """Member with a reservation -> since when it has been reachable again."""
+        self._waiting_ms: dict[str, int] = {}
+        """Member with a reservation -> since when its release has been waiting for exchanges."""
         self._exchanged_ms: dict[str, int] = {}
         self._synced: set[tuple[str, int]] = set()
         """(name, incarnation) of the reachable members with which an exchange has completed."""
@@ -59,6 +66,8 @@ class FairShares:
     @property
     def total(self) -> int:
         """The number of reserved spaces, which this node may not give away."""
+        if self._own_goodbye.is_in_force and self.is_on:
+            return max(0, self._shared.replica.state.free)
         return sum(self._reserved.values())
 
     def listed(self) -> tuple[tuple[str, int], ...]:
@@ -80,70 +89,87 @@ class FairShares:
         """Reserve the share of a member that has not acknowledged admissions in time."""
         if self.is_on:
             self._reserve(member.name, self._shares.get(member.name, self._share_of(member)))
-            self._heard_again_ms[member.name] = now.mono_ms
+            self._waiting_ms[member.name] = now.mono_ms
 
     def tick(self, now: Now) -> None:
         """Reserve the shares of silent members, and release those of members that are back."""
+        if self._own_goodbye.is_in_force:
+            self._await_share()
         if not self.is_on or not self._shared.has_lot:
-            if self._reserved:
-                self._reserved = {}
-                self._save()
+            self._replace({})
             self._shares.clear()
-            return
-        for member in self._shared.members.all():
-            if member.lot != self._shared.lot:
-                continue
-            if self._is_gone(member):
-                self._release(member.name)
-            elif member.state is ALIVE:
-                self._release_if_synced(member, now)
-            else:
-                self._heard_again_ms.pop(member.name, None)
-                if member.name not in self._reserved:
-                    share = self._shares.pop(member.name, None)
-                    self._reserve(member.name, self._share_of(member) if share is None else share)
-        self._reserve_for_unseen()
-        self._raise_after_exchange()
+        elif not self._own_goodbye.is_in_force:
+            departed = self._shared.goodbyes().keys()
+            for member in self._shared.members.all():
+                if member.lot == self._shared.lot:
+                    self._update(member, now, has_departed=member.name in departed)
+            self._reserve_for_unseen(departed)
+            self._release_departed(departed, now)
+            self._raise_after_exchange()
 
-    def _is_gone(self, member: Member) -> bool:
-        """Whether no process of this member can admit cars."""
-        is_refused = member.state is DEAD and member.refused_ms is not None
-        is_forgotten = member.replica in self._shared.replica.state.metadata.released
-        return member.state is LEFT or is_refused or is_forgotten
-
-    def _release_if_synced(self, member: Member, now: Now) -> None:
-        """Release the share of a member that is reachable again, once an exchange has completed."""
+    def _update(self, member: Member, now: Now, *, has_departed: bool) -> None:
         name = member.name
-        if name not in self._reserved:
-            return
-        since_ms = self._heard_again_ms.setdefault(name, now.mono_ms)
-        if member.synced_ms is not None and member.synced_ms > since_ms:
+        if member.replica in self._shared.replica.state.metadata.released:
             self._release(name)
-        elif now.mono_ms - self._exchanged_ms.get(name, 0) >= EXCHANGE_MS:
-            self._exchanged_ms[name] = now.mono_ms
-            self._exchange(member, now)
+        elif member.state is ALIVE:
+            if name in self._reserved and self._has_synced(name, [member], now):
+                self._release(name)
+        else:
+            share = self._shares.pop(name, None)
+            if not has_departed:
+                self._waiting_ms.pop(name, None)
+            if name not in self._reserved and not (has_departed and share is None):
+                self._reserve(name, self._share_of(member) if share is None else share)
 
-    def _reserve_for_unseen(self) -> None:
+    def _has_synced(self, name: str, members: list[Member], now: Now) -> bool:
+        """Whether an exchange with each of these members has completed since the reservation for
+        ``name`` began to wait for them. Starts the exchanges that are missing."""
+        since_ms = self._waiting_ms.setdefault(name, now.mono_ms)
+        missing = [m for m in members if m.synced_ms is None or m.synced_ms <= since_ms]
+        if missing and now.mono_ms - self._exchanged_ms.get(name, 0) >= EXCHANGE_MS:
+            self._exchanged_ms[name] = now.mono_ms
+            for member in missing:
+                self._exchange(member, now)
+        return not missing
+
+    def _release_departed(self, departed: Set[str], now: Now) -> None:
+        """Release the shares of members that said goodbye, once all others have responded. While a
+        member is silent, both sides of the partition could take such a share."""
+        is_any_silent = any(name not in departed for name in self._reserved)
+        peers = self._shared.peers_in_lot()
+        for name in sorted((self._reserved.keys() & departed) - {m.name for m in peers}):
+            if is_any_silent:
+                self._waiting_ms.pop(name, None)
+            elif self._has_synced(name, peers, now):
+                self._release(name)
+
+    def _recorded(self) -> set[str]:
+        """The names of the other members that the record waits for."""
+        state = self._shared.replica.state
+        roster = state.roster.members(state.context.vector, state.metadata.released)
+        names = {state.metadata.names[r].name for r in roster if r in state.metadata.names}
+        return names - {self._shared.settings.name}
+
+    def _reserve_for_unseen(self, departed: Set[str]) -> None:
         """Reserve shares for members that this process knows only from the record. They may have
         been partitioned from this node before it restarted."""
-        shared, state = self._shared, self._shared.replica.state
-        roster = state.roster.members(state.context.vector, state.metadata.released)
-        recorded = {state.metadata.names[r].name for r in roster if r in state.metadata.names}
-        seen = {member.name for member in shared.members.all()}
-        unseen = sorted(recorded - seen - {shared.settings.name})
-        new = [name for name in unseen if name not in self._reserved]
+        recorded = self._recorded()
+        seen = {member.name for member in self._shared.members.all()}
+        new = sorted(recorded - seen - departed - self._reserved.keys())
         if new:
-            share = self._divided(state.free - self.total, len(self._reachable()) + len(new) + 1)
+            free = self._shared.replica.state.free - self.total
+            share = self._divided(free, len(self._reachable()) + len(new) + 1)
             for name in new:
                 self._reserve(name, share)
         for name in [name for name in self._reserved if name not in recorded and name not in seen]:
             self._release(name)
 
     def _raise_after_exchange(self) -> None:
-        """Raise the reservations after a first exchange with a member. It may report free spaces
-        that a silent member also knew of and has given away since. The share is half of them,
-        because the two may have been alone in their partition."""
-        seen = {(m.name, m.incarnation) for m in self._reachable() if m.synced_ms is not None}
+        """Raise the reservations after a first exchange with a member that reports no shares. It
+        may report free spaces that a silent member also knew of and has given away since. The share
+        is half of them, because the two may have been alone in their partition."""
+        synced = (m for m in self._reachable() if m.synced_ms is not None)
+        seen = {(m.name, m.incarnation) for m in synced if m.level < LEVEL_OF_SHARE_REPORTS}
         if self._reserved and seen - self._synced:
             for name, spaces in list(self._reserved.items()):
                 free = self._shared.replica.state.free - self.total + spaces
@@ -151,6 +177,58 @@ class FairShares:
                 if share > spaces:
                     self._reserve(name, share)
         self._synced = seen
+
+    # --- after this node's goodbye ---------------------------------------------------------
+
+    def _await_share(self) -> None:
+        """Leave all free spaces to the members that may have received this node's share. If all
+        members said goodbye, that is the one that said it last. The wait ends when this node has
+        exchanged with all of them, or with one that has a share (`on_report`)."""
+        shared = self._shared
+        goodbyes = shared.goodbyes()
+        awaited = self._recorded() - goodbyes.keys()
+        if goodbyes and not awaited:
+            awaited = {max(goodbyes, key=goodbyes.__getitem__)} - {shared.settings.name}
+        awaited -= {m.name for m in shared.peers_in_lot() if m.synced_ms is not None}
+        if self.is_on:
+            share = self._divided(shared.replica.state.free, max(1, len(awaited)))
+            self._replace(dict.fromkeys(sorted(awaited), share))
+        self._own_goodbye.is_in_force = bool(awaited)
+
+    # --- reports -------------------------------------------------------------------------
+
+    def report_for(self, name: str) -> Shares | None:
+        """This node's division of the free spaces, for an exchange with this member."""
+        if self._own_goodbye.is_in_force:
+            return Shares(has_share=False)
+        if not self.is_on:
+            return None
+        rows = [row for row in (self._shares | self._reserved).items() if row[0] != name]
+        return Shares(True, tuple(rows[:HELLO_PEERS_MAX]))
+
+    def on_report(self, name: str, shares: Shares | None, *, is_synced: bool) -> None:
+        """Align the reservations with those of a member, so that both leave a silent member the
+        same spaces. ``is_synced``: this node has all events of that member."""
+        if shares is not None and not shares.has_share:
+            self._pass_on(name)
+            return
+        theirs = {} if shares is None else dict(shares.spaces)
+        if not self._own_goodbye.is_in_force:
+            own = self._reserved
+            self._replace({each: max(own[each], theirs.get(each, 0)) for each in own})
+        elif is_synced:
+            self._own_goodbye.is_in_force = False
+            self._replace(theirs)
+
+    def _pass_on(self, name: str) -> None:
+        """Move the reservation of a member that has returned without a share to the silent
+        members, which may have received that share with its goodbye."""
+        alive = {member.name for member in self._shared.peers_in_lot()}
+        silent = [other for other in self._reserved if other != name and other not in alive]
+        if silent and name in self._reserved and not self._own_goodbye.is_in_force:
+            for other in silent:
+                self._reserved[other] += self._divided(self._reserved[name], len(silent))
+            self._release(name)
 
     # --- shares --------------------------------------------------------------------------
 
@@ -173,9 +251,14 @@ class FairShares:
         self._save()
 
     def _release(self, name: str) -> None:
-        self._heard_again_ms.pop(name, None)
+        self._waiting_ms.pop(name, None)
         self._exchanged_ms.pop(name, None)
         if self._reserved.pop(name, None) is not None:
+            self._save()
+
+    def _replace(self, reserved: dict[str, int]) -> None:
+        if reserved != self._reserved:
+            self._reserved = reserved
             self._save()
 
     def _save(self) -> None:

@@ -23,6 +23,7 @@ from parkingd.protocol.admission.fair_shares import FairShares
 from parkingd.protocol.admission.modes import Verdict
 from parkingd.protocol.admission.pending import PendingEnter
 from parkingd.protocol.api.denials import Denial, kept_for, kept_for_groups
+from parkingd.protocol.lifecycle.own_goodbye import OwnGoodbye
 from parkingd.protocol.members import Member
 from parkingd.protocol.node_context import NodeContext
 
@@ -39,13 +40,14 @@ class LocalAdmission:
         shared: NodeContext,
         exchange: Callable[[Member, Now], None],
         claimants: Callable[[], set[str]],
+        own_goodbye: OwnGoodbye,
     ) -> None:
         """``exchange`` starts an anti-entropy exchange: the member reports what it holds and sends
         what this node lacks. ``claimants``: the nodes that own a gate or are about to."""
         self._shared = shared
         self._exchange = exchange
         self._claimants = claimants
-        self.fair_shares = FairShares(shared, exchange, self._unacked_by)
+        self.fair_shares = FairShares(shared, exchange, self._unacked_by, own_goodbye)
         self._unacked: deque[int] = deque()
         """The seqs of this node's admissions that some other owner may not have yet."""
         self._blocked_ms: int | None = None

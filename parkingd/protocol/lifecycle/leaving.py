@@ -11,6 +11,7 @@ from parkingd.core.time.ids import Now
 from parkingd.protocol.api.outcomes import Left
 from parkingd.protocol.effects import Level, Stop
 from parkingd.protocol.gates.serving import Gates
+from parkingd.protocol.lifecycle.own_goodbye import OwnGoodbye
 from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.replication.decommissioning import Decommissioning
 from parkingd.protocol.replication.replication import Replication
@@ -28,11 +29,13 @@ class Leaving:
         replication: Replication,
         gates: Gates,
         decommissioning: Decommissioning,
+        own_goodbye: OwnGoodbye,
     ) -> None:
         self._shared = shared
         self._gates = gates
         self._replication = replication
         self._decommissioning = decommissioning
+        self._own_goodbye = own_goodbye
         self._handles: list[int] = []
         self._deadline_ms: int | None = None
         self._pull_ms = 0
@@ -54,6 +57,7 @@ class Leaving:
         self._deadline_ms = now.mono_ms + shared.settings.leave_wait_ms
         shared.outbox.notice(Level.INFO, "leaving")
         if may_mint and not shared.replica.failing:
+            self._own_goodbye.record(now)
             self._gates.leave(now)
         self._must_decommission = shared.settings.ephemeral and may_mint
         self._decommission_ms = now.mono_ms + shared.settings.release_timeout_ms
@@ -87,7 +91,7 @@ class Leaving:
 
     def _finish(self, safe_with: str | None) -> None:
         shared = self._shared
-        self.say_goodbye()
+        self._say_goodbye()
         for handle in self._handles:
             shared.outbox.reply(handle, Left(shared.replica.durable_seq, safe_with))
         self._handles.clear()
@@ -95,7 +99,7 @@ class Leaving:
         if shared.outbox.end is None:
             shared.outbox.end = Stop()
 
-    def say_goodbye(self) -> None:
+    def _say_goodbye(self) -> None:
         """Announce to all members that this incarnation has ended."""
         shared = self._shared
         goodbye = Goodbye(shared.replica.durable_seq)

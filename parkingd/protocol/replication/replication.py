@@ -38,6 +38,7 @@ from parkingd.protocol.wire.messages import (
     Route,
     Run,
     Sender,
+    Shares,
     Want,
 )
 from parkingd.protocol.wire.plain_entries import Events
@@ -99,6 +100,12 @@ class ReplicationListener(Protocol):
 
     def on_events_applied(self, events: Events, now: Now) -> None:
         """These events from other nodes have been applied to the state."""
+
+    def shares_for(self, member: str) -> Shares | None:
+        """The division of the free spaces to report to this member."""
+
+    def on_shares(self, member: str, shares: Shares | None, *, is_synced: bool) -> None:
+        """The member has reported its division. ``is_synced``: this node has all its events."""
 
     def on_log_too_short(self, member: Member, now: Now) -> None:
         """This member's log no longer has the events that are missing here."""
@@ -263,7 +270,14 @@ class Replication:
         self._pulls[nonce] = (member.name, now.mono_ms)
         shared.outbox.send(
             member.address,
-            Pull(nonce, shared.lot, shared.context_wire(), self._durable_wire(), self._root()),
+            Pull(
+                nonce,
+                shared.lot,
+                shared.context_wire(),
+                self._durable_wire(),
+                self._root(),
+                self._listener.shares_for(member.name),
+            ),
         )
 
     def _durable_wire(self) -> ContextWire | None:
@@ -284,9 +298,11 @@ class Replication:
         theirs = from_wire(pull.context)
         self._note_context(sender, theirs, pull.durable)
         self._note_held(sender, theirs, pull.root)
+        self._listener.on_shares(sender.name, pull.shares, is_synced=False)
         shown = shared.replica.shown_context()
         context, durable = to_wire(shown), self._durable_wire()
-        reply = PullReply(pull.nonce, shared.lot, (), False, False, context, durable, self._root())
+        root, shares = self._root(), self._listener.shares_for(sender.name)
+        reply = PullReply(pull.nonce, shared.lot, (), False, False, context, durable, root, shares)
         if not self.is_paused and not theirs.covers(shown):
             runs, more, behind = shared.replica.log.missing_runs(shown, theirs, _run_bytes(reply))
             reply = reply._replace(runs=runs, more=more or behind, behind=behind)
@@ -328,6 +344,7 @@ class Replication:
         if context.covers(theirs) and not is_joiner:
             self.full_exchanges += 1
             member.synced_ms = now.mono_ms
+            self._listener.on_shares(member.name, reply.shares, is_synced=True)
             # A crash of the member would lose the events that it holds in memory only.
             durable = theirs if reply.durable is None else from_wire(reply.durable)
             self._listener.on_in_sync(durable, now)

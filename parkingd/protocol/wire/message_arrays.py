@@ -58,6 +58,7 @@ PORT: Final = checked(parts.port)
 ROOT: Final = checked(parts.root)
 OWNER: Final = checked(parts.owner)
 CONTEXT: Final = checked(parts.context_of, parts.context_fields)
+SHARES: Final = optional(checked(parts.shares))
 RUNS: Final = array(parts.run, REPLICAS_MAX)
 REPLICAS: Final = array(checks.replica_id, REPLICAS_MAX)
 
@@ -77,11 +78,12 @@ LAYOUTS: Final[dict[int, Layout[messages.Message]]] = {
     6: layout(
         messages.Pull, 5,
         nonce=NONCE, lot=LOT, context=CONTEXT, durable=optional(CONTEXT), root=optional(ROOT),
+        shares=SHARES,
     ),
     KIND_PULL_REPLY: layout(
         messages.PullReply, 8,
         nonce=NONCE, lot=LOT, runs=RUNS, more=BOOLEAN, behind=BOOLEAN, context=CONTEXT,
-        durable=optional(CONTEXT), root=optional(ROOT),
+        durable=optional(CONTEXT), root=optional(ROOT), shares=SHARES,
     ),
     8: layout(messages.Want, 1, spans=checked(parts.gaps, parts.gap_fields)),
     9: layout(messages.SnapshotRequest, 3, nonce=NONCE, lot=LOT, join_seq=SEQ),

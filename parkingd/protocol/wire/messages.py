@@ -201,6 +201,16 @@ class Delta(NamedTuple):
     runs: tuple[Run, ...]
 
 
+class Shares(NamedTuple):
+    """The sender's division of the free spaces under the rule ``share``."""
+
+    has_share: bool
+    """False: the sender gave its share up with a goodbye, and has no new one yet."""
+    spaces: tuple[tuple[str, int], ...] = ()
+    """(member, spaces): what the sender reserves for each third member, or would reserve if that
+    member fell silent."""
+
+
 class Pull(NamedTuple):
     """Anti-entropy: the sender says what it holds, and asks for the events that it lacks."""
 
@@ -212,6 +222,8 @@ class Pull(NamedTuple):
     root: bytes | None
     """The root of the sender's state; None while the state holds events that ``context`` does not
     name."""
+    shares: Shares | None = None
+    """None: the lot does not have the rule ``share``, or the sender is older than level 3."""
 
 
 class PullReply(NamedTuple):
@@ -229,6 +241,7 @@ class PullReply(NamedTuple):
     context: ContextWire
     durable: ContextWire | None
     root: bytes | None
+    shares: Shares | None = None
 
 
 class Want(NamedTuple):

@@ -23,7 +23,7 @@ from parkingd.protocol.limits import (
 )
 from parkingd.protocol.wire import checks
 from parkingd.protocol.wire.layout import Fields, flat_spans
-from parkingd.protocol.wire.messages import PORT_MAX, Address, ContextWire, Run, Whereabouts
+from parkingd.protocol.wire.messages import PORT_MAX, Address, ContextWire, Run, Shares, Whereabouts
 
 ROOT_BYTES_MAX: Final = 32
 ARRAY_LENGTH_MAX: Final = 4_096
@@ -42,6 +42,16 @@ def root(value: object) -> bytes:
     if type(value) is bytes and 1 <= len(value) <= ROOT_BYTES_MAX:
         return value
     raise checks.malformed("root")
+
+
+def shares(value: object) -> Shares:
+    """A node's division of the free spaces."""
+    has_share, spaces = checks.fields(value, 2, "shares")[:2]
+    rows = (checks.fields(row, 2, "share") for row in checks.array(spaces, REPLICAS_MAX, "shares"))
+    return Shares(
+        checks.boolean(has_share, "shares"),
+        tuple([(checks.name(row[0]), checks.integer(row[1], 0, SEQ_MAX, "share")) for row in rows]),
+    )
 
 
 def context_fields(context: Iterable[Part]) -> Fields:

@@ -107,13 +107,101 @@ def test_a_denial_names_the_silent_member_and_decommissioning_releases_its_share
     assert b.runs
 
 
-def test_nothing_is_reserved_for_a_member_whose_process_has_ended() -> None:
+def leave(stage: Stage, *boxes: Box) -> None:
+    """Stop these nodes gracefully, at the same moment."""
+    stage.auto_deliver = False
+    for box in boxes:
+        box.submit(Leave(), 10_000)
+    stage.auto_deliver = True
+    wait_until(stage, lambda: not any(box.runs for box in boxes))
+    stage.pass_ms(2_000)
+
+
+def restart_apart(stage: Stage, *groups: list[Box]) -> None:
+    """Partition each group from all other nodes, and start its nodes."""
+    for group in groups:
+        stage.partition(*(box.name for box in group))
+    for group in groups:
+        for box in group:
+            box.start()
+    stage.pass_ms(8_000)
+
+
+def test_a_killed_member_keeps_its_share_for_a_restart_in_a_partition() -> None:
     stage = Stage()
     a, b, c = sharing(stage, "a", "b", "c")
-    b.kill()
-    c.submit(Leave(), 10_000)
-    stage.pass_ms(5_000)
-    assert reserved(a) == {}
+    a.kill()
+    stage.pass_ms(3_000)
+    assert arrive(stage, b, c, cars=15) in (20, 21)
+    restart_apart(stage, [a])
+    assert arrive(stage, a, cars=15) == 10
+
+
+def test_a_member_that_said_goodbye_has_no_share_until_it_reaches_a_member() -> None:
+    stage = Stage()
+    a, b, c = sharing(stage, "a", "b", "c")
+    leave(stage, a)
+    assert reserved(b) == reserved(c) == {}
+    restart_apart(stage, [a])
+    assert reserved(a) == {"b": 15, "c": 15}
+    assert arrive(stage, a, cars=3) == 0
+    stage.heal()
+    wait_until(stage, lambda: not reserved(a) and not b.node._shared.goodbyes())
+    restart_apart(stage, [a])
+    assert arrive(stage, a, cars=15) == 10
+    assert not a.lines("setting_changed")[1:]
+
+
+def test_a_goodbye_is_known_after_a_restart_and_to_a_member_that_joins_later() -> None:
+    stage = Stage()
+    a, b, c = sharing(stage, "a", "b", "c")
+    leave(stage, a)
+    b.start()
+    c.start()
+    d = stage.box("d", 4).start(knows=["b"])
+    stage.pass_ms(8_000)
+    assert [reserved(box) for box in (b, c, d)] == [{}, {}, {}]
+    assert list(d.node._shared.goodbyes()) == ["a"]
+
+
+@pytest.mark.parametrize("is_simultaneous", [False, True])
+def test_after_all_said_goodbye_exactly_one_node_has_the_spaces(is_simultaneous: bool) -> None:
+    stage = Stage()
+    boxes = sharing(stage, "a", "b", "c")
+    for group in [boxes] if is_simultaneous else [[box] for box in boxes]:
+        leave(stage, *group)
+    restart_apart(stage, *([box] for box in boxes))
+    assert sorted(arrive(stage, box, cars=35) for box in boxes) == [0, 0, SPACES]
+
+
+def test_two_members_that_said_goodbye_cannot_give_each_other_a_share() -> None:
+    stage = Stage()
+    a, b, _ = sharing(stage, "a", "b", "c")
+    leave(stage, a, b)
+    restart_apart(stage, [a, b])
+    assert arrive(stage, a, b, cars=3) == 0
+
+
+def test_a_member_that_says_goodbye_on_one_side_and_returns_on_the_other_adds_no_spaces() -> None:
+    stage = Stage()
+    a, b, c = sharing(stage, "a", "b", "c")
+    stage.partition("c")
+    stage.pass_ms(4_000)
+    leave(stage, a)
+    stage.partition("b")
+    stage.partitions.remove(frozenset("ac"))
+    a.start()
+    stage.pass_ms(10_000)
+    assert 20 <= arrive(stage, a, b, c, cars=25) <= SPACES + 3
+
+
+def test_the_share_of_a_goodbye_is_not_taken_by_both_ends_of_a_broken_link() -> None:
+    stage = Stage()
+    a, b, c = sharing(stage, "a", "b", "c")
+    stage.partitions.add(frozenset("bc"))
+    leave(stage, a)
+    stage.pass_ms(4_000)
+    assert 20 <= arrive(stage, b, c, cars=25) <= SPACES + 2
 
 
 def test_reservations_survive_a_restart_and_a_lone_survivor_still_admits() -> None:

@@ -56,7 +56,7 @@ def test_a_copy_in_a_members_memory_is_not_enough_to_leave() -> None:
     a.commits = True
     a.persist()
     stage.pass_ms(1_000)
-    assert b.answer(handle) == Left(entry[DOT_SEQ], "a")
+    assert b.answer(handle) == Left(entry[DOT_SEQ] + 1, "a")  # The goodbye follows the entry.
 
 
 def test_a_node_alone_leaves_at_once() -> None:
@@ -73,7 +73,7 @@ def test_a_leaving_node_waits_at_most_three_seconds() -> None:
     stage.holds = (Pull, PullReply, Delta)
     entry = b.track("KB1")
     left, passed = leave(stage, b)
-    assert left == Left(entry[DOT_SEQ], None)
+    assert left == Left(entry[DOT_SEQ] + 1, None)  # The goodbye follows the entry.
     assert 2_900 <= passed <= 3_100
 
 

@@ -1,0 +1,49 @@
+"""Goodbyes in the record: which members were stopped on purpose and have not returned.
+
+A node that leaves writes its incarnation to a register keyed by its replica id, and empties the
+register when it is back. So every member knows of the goodbye, also after a restart and also if it
+joined later.
+"""
+
+from __future__ import annotations
+
+from functools import lru_cache
+from typing import Final, NamedTuple
+
+from parkingd.core.events.kinds import Setting
+from parkingd.core.lot.levels import KEYS_MAX
+from parkingd.core.lot.metadata import LotMetadata
+from parkingd.core.time.ids import HybridTime, ReplicaId, replica_base32
+
+LEVEL_OF_GOODBYES: Final = 3
+"""Members of a lower level would show the register as a setting."""
+
+_GOODBYE: Final = "b"
+"""The prefix of the register key. The id of the replica follows."""
+
+
+class RecordedGoodbye(NamedTuple):
+    """One goodbye. A later goodbye compares greater."""
+
+    time: HybridTime
+    replica: ReplicaId
+    incarnation: int
+
+
+@lru_cache(maxsize=KEYS_MAX)
+def _key(replica: ReplicaId) -> str:
+    return _GOODBYE + replica_base32(replica)
+
+
+def goodbye_setting(replica: ReplicaId, incarnation: int | None) -> Setting:
+    """The write that records the goodbye of this incarnation; None withdraws the goodbye."""
+    return Setting(_key(replica), "" if incarnation is None else incarnation, None)
+
+
+def goodbye_of(metadata: LotMetadata, replica: ReplicaId) -> RecordedGoodbye | None:
+    """The goodbye of this replica; None if it has none or has withdrawn it."""
+    event = metadata.setting_event(_key(replica))
+    if event is None or not isinstance(event.body, Setting):
+        return None
+    value = event.body.value
+    return RecordedGoodbye(event.time, replica, value) if isinstance(value, int) else None
