@@ -39,6 +39,10 @@ COLLECTOR_THRESHOLD: Final = 50_000
 garbage collection takes an eighth of its time.
 """
 
+LOCAL_TIME_COMMANDS: Final = ("import", "list", "report", "top")
+"""These use local time in every output format."""
+TIME_ARGUMENTS: Final = ("since", "until", "time", "older_than")
+
 
 def main(argv: Sequence[str] | None = None) -> int:
     """Run the command line (default: the one of this process) and return the exit status."""
@@ -75,6 +79,8 @@ def _run(argv: Sequence[str]) -> int:
         print(f"{PROGRAM} {__version__}")
         return EXIT_DONE
     session = Session(command, args, trimmed(os.environ))
+    if "TZ" in os.environ:
+        _check_time_zone(command, session)
     try:
         return run(command, session)
     except KeyboardInterrupt:
@@ -82,6 +88,18 @@ def _run(argv: Sequence[str]) -> int:
         return EXIT_INTERRUPTED
     finally:
         session.close()
+
+
+def _check_time_zone(command: str, session: Session) -> None:
+    """Warn if this run may read or show local times, and ``TZ`` cannot be loaded."""
+    from parkingd.cli.text.time_zone import unknown_zone
+
+    has_time = any(getattr(session.args, name, None) is not None for name in TIME_ARGUMENTS)
+    if has_time or command in LOCAL_TIME_COMMANDS or session.output == "table":
+        zone = unknown_zone(os.environ)
+        if zone is not None:
+            reason = f"the time zone {zone!r} in TZ is unknown here, so local times are UTC"
+            session.note("unknown_time_zone", reason, "correct TZ, or install the package tzdata")
 
 
 def _interrupted(session: Session) -> Trouble:

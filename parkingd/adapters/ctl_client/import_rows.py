@@ -6,16 +6,14 @@ file, a program or the HTTP API is the same entry or exit.
 
 from __future__ import annotations
 
-import hashlib
 from bisect import bisect_right
 from collections.abc import Callable, Iterable, Iterator
 from itertools import accumulate, islice
 from operator import itemgetter
 from typing import Any, Final
 
-from parkingd.core.plates.normalization import normalise_plate
-from parkingd.core.time.ids import REQUEST_ID_BYTES
 from parkingd.errors import UsageError
+from parkingd.protocol.car_events.row_ids import row_request
 from parkingd.protocol.limits import IMPORT_ROWS_MAX
 
 SentRow = tuple[object, ...]
@@ -26,7 +24,6 @@ BATCH_BYTES_MAX: Final = 48 * 1024
 ROW_BYTES: Final = 58
 """The maximum encoded size of a row, excluding its strings."""
 
-_new_hash: Final = hashlib.blake2b(digest_size=REQUEST_ID_BYTES).copy
 _plate_of: Final = itemgetter(1)
 
 
@@ -40,17 +37,6 @@ def sent_row(
     request = row_request(plate, gate, since_ms, when, has_left=left_ms is not None)
     row = (line, plate, gate, since_ms, request)
     return row if left_ms is None else (*row, left_ms)
-
-
-def row_request(
-    plate: str, gate: int, since_ms: int | None, when: int | str, *, has_left: bool
-) -> bytes:
-    """The request id of a row. ``since_ms``: the entry time, if known. ``when``: the time of the
-    row's event, or the day if the row has no time."""
-    key = normalise_plate(plate) or plate
-    hashed = _new_hash()
-    hashed.update(f"({key!r}, {gate}, {since_ms}, {int(has_left)}, {when!r})".encode())
-    return hashed.digest()
 
 
 def in_batches(

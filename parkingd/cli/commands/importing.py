@@ -18,15 +18,17 @@ from pathlib import Path
 from typing import IO, Any, Final, TypeAlias
 
 from parkingd.adapters.client import GRACE_S, ControlClient, Trouble
-from parkingd.adapters.ctl_client.import_rows import SentRow, in_batches, row_request
+from parkingd.adapters.ctl_client.import_rows import SentRow, in_batches
 from parkingd.adapters.documents.document_values import rfc3339
 from parkingd.cli.commands.row_tally import Phrases, Tally, summarise
 from parkingd.cli.lists.car_list import CarList, DetectedFormat, LeftRow, ListOptions, Row
 from parkingd.cli.lists.records import BadRow
 from parkingd.cli.lists.source_file import open_file, size_of
-from parkingd.cli.session.ctl_session import Session
+from parkingd.cli.session.ctl_session import EXIT_NO, Session, local_document
 from parkingd.cli.text.render import message
 from parkingd.errors import UsageError
+from parkingd.protocol.api.outcomes import ErrorCode
+from parkingd.protocol.car_events.row_ids import row_request
 
 IN_FLIGHT_MAX: Final = 4
 """While the daemon commits one request, it applies the next, and the others wait in the socket."""
@@ -35,7 +37,7 @@ _Rows: TypeAlias = Iterator[Row | LeftRow | BadRow]
 
 
 def run_import(session: Session) -> int:
-    """Run the command and return the exit status: 1 if a row failed or there was none, otherwise
+    """Run the command and return the exit status: 1 if a row failed, otherwise
     the status of the error that stopped the import, if any."""
     given = session.args
     client = session.connect()
@@ -49,7 +51,10 @@ def run_import(session: Session) -> int:
         size = size_of(source)
         written_ms = _written_ms(given.file)
         options = ListOptions(given.encoding, given.dates, given.gate)
-        cars = CarList(source, lambda: _named_gates(client), options)
+        try:
+            cars = CarList(source, lambda: _named_gates(client), options)
+        except UsageError as error:
+            return _refuse_file(session, tally, error)
         detected = cars.detected
         early_warnings = [f"unused columns: {', '.join(detected.unused)}"]
         early_warnings = early_warnings if detected.unused else []
@@ -70,7 +75,15 @@ def run_import(session: Session) -> int:
     if session.wants_json:  # Other formats have printed it before the first row.
         body |= {"understood": _document(detected)}
     phrases = Phrases("car", "nothing was recorded", "rows already recorded are skipped")
-    return summarise(session, tally, body, trouble, phrases)
+    return summarise(session, tally, body, trouble, phrases, is_empty=not detected.rows)
+
+
+def _refuse_file(session: Session, tally: Tally, error: UsageError) -> int:
+    """Report a file of which no row can be read, with the result and the status of failed rows."""
+    tally.fail(BadRow(1, str(error)))
+    session.show(local_document("ImportResult", tally.body(), tally.node))
+    session.fail(Trouble(ErrorCode.USAGE, str(error), error.hint))
+    return EXIT_NO
 
 
 def _named_gates(client: ControlClient) -> dict[str, int]:

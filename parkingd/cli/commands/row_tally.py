@@ -93,9 +93,16 @@ class Phrases(NamedTuple):
 
 
 def summarise(
-    session: Session, tally: Tally, body: dict[str, Any], trouble: Trouble | None, phrases: Phrases
+    session: Session,
+    tally: Tally,
+    body: dict[str, Any],
+    trouble: Trouble | None,
+    phrases: Phrases,
+    *,
+    is_empty: bool = False,
 ) -> int:
-    """Print the summary and return the exit status. ``trouble``: the error that stopped it."""
+    """Print the summary and return the exit status. ``trouble``: the error that stopped it.
+    ``is_empty``: the file is a valid list without rows, such as the export of an empty lot."""
     given = session.args
     if session.wants_json and given.dry_run:
         body |= {"readable": tally.readable}
@@ -111,6 +118,9 @@ def summarise(
         return session.fail(trouble._replace(hint=hint))
     if not tally.accepted + tally.skipped + tally.readable + tally.failed_count:
         reason = f"nothing was read: {given.file} contains no {phrases.row}"
+        if is_empty:
+            session.note(CODE_NOTHING_READ, reason)
+            return EXIT_DONE
         session.fail(Trouble(CODE_NOTHING_READ, reason))
         return EXIT_NO
     return EXIT_NO if tally.failed_count else EXIT_DONE

@@ -4,6 +4,10 @@ The file is read in two passes. The first pass finds the columns, the order of d
 gate names, and whether any column marks exits. Any error that affects the whole list is therefore
 reported before the first row is recorded. The parser never guesses: an invalid row is reported with
 its line and reason, and unused columns and lines are listed.
+
+The *basic form* of a list has only entries, in the columns plate, gate and time (ISO 8601 with a
+zone), and any other columns. A row that is valid in that form is never refused because of another
+column. It is read without that column, with a warning.
 """
 
 from __future__ import annotations
@@ -22,7 +26,7 @@ from parkingd.cli.lists.column_names import (
     plain,
     require_plate,
 )
-from parkingd.cli.lists.moments import DateOrders, joined, wall_ms
+from parkingd.cli.lists.moments import DAY_FIRST, DateOrders, joined, wall_ms, zoned_ms
 from parkingd.cli.lists.opening import open_records
 from parkingd.cli.lists.plate_cells import NO_VALUES, BadPlate, read_plate
 from parkingd.cli.lists.records import BadRow, Record
@@ -109,10 +113,14 @@ class CarList:
         self._columns: dict[tuple[str, ...] | None, Columns | None] = {None: HEADERLESS}
         self._directions = False
         """Whether a column distinguishes entries from exits."""
+        self._has_exits = self._has_gate_column = False
         self._dates = DateOrders(self._options.dates)
         self._future_ms = time.time() * 1_000 + FUTURE_MS
         self._skipped: list[str] = []
         self._skipped_count = self._future_count = 0
+        self._first_basic: BadRow | None = None
+        """Why the first of `_basic_count` rows was read in the basic form."""
+        self._basic_count = 0
         self.detected = self._first_pass()
         # The file may grow, but a request for names now would discard replies to rows in flight.
         self._gates = self._gates or {}
@@ -152,6 +160,9 @@ class CarList:
         self._dates.observe(cell.time)
         if cell.exit_time:
             self._dates.observe(cell.exit_time)
+            self._has_exits = self._has_exits or isinstance(wall_ms(cell.exit_time, DAY_FIRST), int)
+        self._has_exits |= cell.direction in OUTWARD
+        self._has_gate_column |= columns.gate is not None
         if cell.direction and not self._directions:
             self._directions = cell.direction in OUTWARD or cell.direction in INWARD
         return record.names is not None or (has_gate and is_plain_row(record.cells))
@@ -166,12 +177,13 @@ class CarList:
                 "the file has no header, and no line has the form plate,gate",
                 "add a header line, such as plate,gate,time",
             )
-        if used.gate is None and self._options.gate is None:
+        if not self._has_gate_column and self._options.gate is None:
             raise UsageError(
                 f"no gate column among: {', '.join(filter(None, used.names))}",
                 "name one of them gate, or add --gate N for all rows",
             )
-        if self._dates.is_ambiguous and self._dates.order is None:
+        is_undecided = self._dates.is_ambiguous and self._dates.order is None
+        if is_undecided and not any(map(self._basic_row, self._records)):
             raise UsageError(
                 f"{self._dates.ambiguous} is ambiguous: no other date shows whether the day or"
                 " the month comes first",
@@ -188,8 +200,13 @@ class CarList:
     def rows(self) -> Iterator[Row | LeftRow | BadRow]:
         """Every row of the file."""
         self._skipped, self._skipped_count, self._future_count = [], 0, 0
+        self._first_basic, self._basic_count = None, 0
         for record in self._records:
             row = record if isinstance(record, BadRow) else self._row(record)
+            if isinstance(row, BadRow) and (basic := self._basic_row(record)) is not None:
+                self._first_basic = self._first_basic or row
+                self._basic_count += 1
+                row = basic
             if row is not None:
                 yield row
 
@@ -202,7 +219,28 @@ class CarList:
             found.append(f"not read as cars: {lines}")
         if self._future_count:
             found.append(f"{self._future_count} of the times are in the future")
+        if self._first_basic is not None:
+            line, reason = self._first_basic
+            found.append(
+                f"only plate, gate and time were read in {self._basic_count} of the rows;"
+                f" line {line}: {reason}"
+            )
         return found
+
+    def _basic_row(self, record: Record | BadRow) -> Row | None:
+        """The row in the basic form; None if it is not valid in that form."""
+        if isinstance(record, BadRow) or self._has_exits:
+            return None
+        columns = HEADERLESS if record.names is None else Columns.basic(record.names)
+        if columns is None:
+            return None
+        cell = _Cells(record, columns)
+        plate = read_plate(cell.plate, "", "", self._text)
+        gate = self._gate(cell.gate) if cell.gate.isdecimal() and len(cell.gate) < 10 else None
+        since_ms = zoned_ms(cell.time)
+        if cell.surplus or isinstance(plate, BadPlate) or not gate:
+            return None
+        return None if cell.time and since_ms is None else Row(record.line, plate, gate, since_ms)
 
     def _row(self, record: Record) -> Row | LeftRow | BadRow | None:
         line = record.line
@@ -240,6 +278,8 @@ class CarList:
         """Whether this row is a total or a remark among the rows of a table."""
         if self._text is not None and not isinstance(self._records, SeparatedText):
             return False
+        if cell.gate.isdecimal() and any(map(str.isdecimal, cell.plate)) and ":" not in cell.plate:
+            return False  # A plate such as SUM 123.
         filled = [text for text in record.cells if text]
         if not cell.time and (is_total(filled[0]) or is_total(cell.plate)):
             return True

@@ -241,6 +241,15 @@ class Columns(NamedTuple):
         is_utc = time in utc
         return cls(tuple(names), plate, gate, time, date, exit_time, direction, region, is_utc)
 
+    @classmethod
+    def basic(cls, names: Sequence[str]) -> Columns | None:
+        """Only the columns called plate, gate and time. None if one of the first two is missing."""
+        words = [name.strip().casefold() for name in names]
+        if "plate" not in words or "gate" not in words:
+            return None
+        time = words.index("time") if "time" in words else None
+        return cls(tuple(names), words.index("plate"), words.index("gate"), time)
+
     @property
     def known(self) -> int:
         """How many columns have a meaning."""

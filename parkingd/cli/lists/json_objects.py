@@ -79,19 +79,20 @@ class ObjectArray:
 
 def objects_of(source: TextSource) -> ObjectLines | ObjectArray:
     """The list in this file. Raises UsageError."""
-    for _, line in source.lines():
-        if line is None:
-            break
-        text = line.strip().removesuffix(",")
-        if text and not is_comment(text):
-            try:
-                found: object = json.loads(text)
-            except (ValueError, RecursionError):
-                break
-            if isinstance(found, dict) and _array_in(found) is None:
-                return ObjectLines(source)
-            break
-    return ObjectArray(source)
+    texts = ((line or "").strip().removesuffix(",") for _, line in source.lines())
+    first = next((text for text in texts if text and not is_comment(text)), "")
+    try:
+        found: object = json.loads(first)
+    except (ValueError, RecursionError):
+        found = None
+    if isinstance(found, dict) and _array_in(found) is None:
+        return ObjectLines(source)
+    try:
+        return ObjectArray(source)
+    except UsageError:
+        if first.startswith("{"):
+            return ObjectLines(source)  # The first line is broken, or is not a car.
+        raise
 
 
 def _array_in(found: dict[str, object]) -> list[object] | None:

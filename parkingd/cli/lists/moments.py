@@ -148,6 +148,16 @@ def wall_ms(text: str, order: str | None, is_utc: bool = False) -> int | str:
     return at_ms if 0 <= at_ms <= WALL_MS_MAX else _NOT_A_TIME
 
 
+def zoned_ms(text: str) -> int | None:
+    """An ISO 8601 time with a zone, in milliseconds since 1970; None for any other text."""
+    try:
+        moment = datetime.fromisoformat(text)
+        at_ms = round(moment.timestamp() * 1_000)
+    except (ValueError, OverflowError):
+        return None
+    return at_ms if moment.tzinfo is not None and 0 <= at_ms <= WALL_MS_MAX else None
+
+
 def end_ms(text: str, order: str | None) -> int | str:
     """An expiry time, as `wall_ms` returns it. A date means the end of its day, even if a
     spreadsheet has appended midnight; a time with a zone is exact."""

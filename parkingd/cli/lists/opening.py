@@ -13,7 +13,11 @@ from parkingd.errors import UsageError
 
 SAMPLE_BYTES: Final = 4_096
 
-_OTHER_FORMS: Final = {b"%PDF": "a PDF", b"\x1f\x8b": "a compressed file", b"SQLi": "a database"}
+_OTHER_FORMS: Final = {
+    b"%PDF": "a PDF",
+    b"\x1f\x8b": "a compressed file",
+    b"SQLite format": "a database",
+}
 
 
 def open_records(source: IO[bytes], encoding: str | None) -> tuple[Records, TextSource | None]:
@@ -28,6 +32,6 @@ def open_records(source: IO[bytes], encoding: str | None) -> tuple[Records, Text
         return Workbook(source), None
     text = TextSource(source, named_columns, encoding)
     for _, line in text.lines():
-        if line is None or (line.strip() and not is_comment(line)):
-            return objects_of(text) if is_json(line or "") else SeparatedText(text), text
+        if line is not None and line.strip() and not is_comment(line):
+            return objects_of(text) if is_json(line) else SeparatedText(text), text
     return SeparatedText(text), text

@@ -140,7 +140,10 @@ def _header(
     best: tuple[int, str, Columns] | None = None
     for line, text in lines:
         for separator in SEPARATORS:
-            columns = Columns.of(fields_of(text, separator) or [])
+            cells = fields_of(text, separator) or []
+            if len(cells) > 1 and cells[1].isdecimal():
+                continue  # A row with a plate such as REG, and its gate.
+            columns = Columns.of(cells)
             if columns is not None and (best is None or columns.known > best[2].known):
                 best = line, separator, columns
     return best

@@ -708,13 +708,46 @@ def test_a_dry_run_prints_the_detected_format_and_records_nothing(
     assert rows_of(server) == 0
 
 
-@pytest.mark.parametrize("text", ["", "plate,gate\n", "plate,gate\nTotal,0\n"])
-def test_an_import_without_rows_fails(
+@pytest.mark.parametrize("text", ["garbage\nmore\n", '{"a": 1}\n', "{no\n", "plate\nA1\n", "%PDF"])
+def test_a_file_without_a_readable_row_gives_a_result_and_status_1(
     ctl: Ctl, server: RunningServer, tmp_path: Path, text: str
 ) -> None:
     (tmp_path / "cars.csv").write_text(text)
+    run = ctl("import", str(tmp_path / "cars.csv"), "--json")
+    result = json.loads(run.out)
+    assert (run.status, result["kind"], result["accepted"]) == (1, "ImportResult", 0)
+    assert result["failed"][0]["line"] == 1
+
+
+@pytest.mark.parametrize(
+    ("zone", "is_reported"), [("Europe/Berlin", True), ("CET-1CEST", False), ("Etc/UTC", False)]
+)
+def test_an_import_reports_a_time_zone_without_a_file(
+    ctl: Ctl,
+    server: RunningServer,
+    tmp_path: Path,
+    monkeypatch: pytest.MonkeyPatch,
+    zone: str,
+    is_reported: bool,
+) -> None:
+    (tmp_path / "cars.csv").write_text("A1,1,2026-08-01 08:00\n")
+    with monkeypatch.context() as patch:
+        patch.setenv("TZ", zone)
+        patch.setenv("TZDIR", str(tmp_path))
+        run = ctl("import", str(tmp_path / "cars.csv"), "--json")
+    time.tzset()
+    assert (run.status, "unknown_time_zone" in run.err) == (0, is_reported)
+
+
+@pytest.mark.parametrize(
+    ("text", "status"), [("", 0), ("plate,gate\n", 0), ("plate,gate\nTotal,0\n", 1)]
+)
+def test_an_import_without_cars_says_so_and_fails_unless_the_list_is_empty(
+    ctl: Ctl, server: RunningServer, tmp_path: Path, text: str, status: int
+) -> None:
+    (tmp_path / "cars.csv").write_text(text)
     run = ctl("import", str(tmp_path / "cars.csv"))
-    assert run.status == 1
+    assert run.status == status
     assert "nothing was read" in run.err
 
 

@@ -25,12 +25,15 @@ from parkingd.protocol.car_events.idempotency import repeated
 from parkingd.protocol.car_events.plate_keys import key_of, names_a_car
 from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.replication.exit_marks import exits_known_since_ms
+from parkingd.protocol.requests.changes.legacy_imports import LegacyImports
 
 NOT_A_PLATE: Final = "not a plate: 1 to 16 letters or digits, separators do not count"
 REUSED: Final = "its request id was already used for another plate or command"
 WARNING_TOO_OLD: Final = "too_old"
 """Entries were skipped because the exit marks of their period have been collected."""
 
+BATCH_GAP_MS: Final = 10_000
+"""Batches that are further apart than this belong to different imports."""
 
 _NEVER_MS: Final = 1 << 62
 
@@ -57,6 +60,8 @@ class Importer:
         self._doubtful_ms = _NEVER_MS
         """Rows from this wall time on cannot be ordered against readings made since the machine
         booted, because the node's time is only an estimate and may be far behind."""
+        self._legacy: LegacyImports | None = None
+        self._last_batch_ms = 0
 
     def record(self, command: ImportRows, now: Now) -> ImportResult:
         """Record the rows that are not known yet."""
@@ -71,7 +76,11 @@ class Importer:
         new = NewCars(self._shared.replica, physical_ms, FLAG_IMPORTED)
         usual_ms = range(known_since_ms, min(physical_ms + AHEAD_MS_MAX + 1, self._doubtful_ms))
         warnings: tuple[str, ...] = ()
+        legacy = self._legacy_imports(now)
         for row in command.rows:
+            if legacy.is_known(row):
+                skipped += 1
+                continue
             if _add_to_batch(new, row, usual_ms, physical_ms):
                 accepted += 1
                 continue
@@ -86,6 +95,13 @@ class Importer:
             skipped += is_new is not True
         new.record()
         return ImportResult(accepted, skipped, tuple(failed), warnings)
+
+    def _legacy_imports(self, now: Now) -> LegacyImports:
+        """The index for this import. Its batches share one."""
+        if self._legacy is None or now.mono_ms - self._last_batch_ms > BATCH_GAP_MS:
+            self._legacy = LegacyImports(self._shared.replica.state.stays)
+        self._last_batch_ms = now.mono_ms
+        return self._legacy
 
     def _record(self, row: ImportRow, physical_ms: int, known_since_ms: int) -> bool | str:
         """Record one row. Returns whether it was new, or the reason why it was rejected."""

@@ -251,7 +251,7 @@ def test_an_exit_has_the_time_given_in_the_file() -> None:
     assert stay == LeftRow(2, "A", 1, eight_ms, half_past_nine_ms)
     (left,) = rows("plate,gate,time,direction\nA,1,2026-08-01T09:30:00Z,out\n")
     assert left == LeftRow(2, "A", 1, None, half_past_nine_ms)
-    (bad,) = rows("plate,gate,time,exit_time\nA,1,2026-08-01T08:00:00Z,soon\n")
+    _, bad = rows(f"plate,gate,time,exit_time\nA,1,{times}\nB,1,2026-08-01T08:00:00Z,soon\n")
     assert isinstance(bad, BadRow)
 
 
@@ -363,3 +363,30 @@ def test_a_field_in_quotes_may_have_several_lines() -> None:
     one, two, broken, last = rows(text)
     assert (one, two) == (Row(2, "A1", 1, None), Row(4, "B 2", 1, None))
     assert (broken, last) == (BadRow(6, "broken quotes"), Row(7, "D4", 1, None))
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        '{"plate": "J0", "ga\n{"plate": "A1", "gate": 1}\n',
+        '{"plate": "J0"}\n{"plate": "A1", "gate": 1}\n',
+        '{"notes": [{"a": 1}]}\n{"plate": "A1", "gate": 1}\n',
+        '{"plate": "A1", "gate": 1, "timestamp": 17}\n',
+        "plate,gate,date\nA1,1,Monday\n",
+        "plate,gate,date\nA1,1,01/08/2026\n",
+        "plate,gate,exit\nA1,1,North\n",
+        "plate,lane,gate\nA1,left,1\n",
+        "plate,gate,status\nB1,2,entered\nA1,1,paid\n",
+        "plate,gate,time\nB1,2,01/08/2026\nA1,1,\n",
+        "A1,1\nREG,2\n",
+    ],
+)
+def test_a_row_that_0_1_0_recorded_is_read(text: str) -> None:
+    assert ("A1", 1, None) in [row[1:] for row in rows(text)]
+
+
+def test_a_row_that_is_read_without_a_column_causes_a_warning() -> None:
+    found = cars("plate,gate,date\nSUM 123,1,\nA1,1,Monday\n")
+    assert [row.plate for row in found.rows()] == ["SUM 123", "A1"]
+    (warning,) = found.warnings()
+    assert "in 1 of the rows; line 3: the time 'Monday'" in warning
