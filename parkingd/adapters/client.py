@@ -221,9 +221,11 @@ class ControlClient:
         args: dict[Any, Any],
         timeout_s: float | None = None,
         first_ms: int | None = None,
+        take_items: Callable[[list[Document]], None] | None = None,
     ) -> Document | Trouble:
         """Send a request and return the complete reply. The rows of each page are converted to
-        items while the daemon produces the next page. ``first_ms``: see `send`."""
+        items while the daemon produces the next page. ``first_ms``: see `send`. ``take_items``
+        receives the items of each page, which the reply then lacks."""
         timeout_s = self._timeout_s if timeout_s is None else timeout_s
         until_s = time.monotonic() + timeout_s + GRACE_S
         id_ = self.send(verb, args, timeout_s, first_ms)
@@ -233,7 +235,7 @@ class ControlClient:
                 page = self.page(id_, until_s)
                 if isinstance(page, Trouble):
                     return page
-                items += items_of(page)
+                (take_items or items.extend)(items_of(page))
                 if page.last:
                     return document_of(page, items)
 

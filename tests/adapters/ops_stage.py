@@ -9,7 +9,9 @@ from collections import Counter
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 
-from parkingd.adapters.ops.http import HttpServer, Request, Response
+from parkingd.adapters.http.messages import Request, Response
+from parkingd.adapters.http.server import HttpServer
+from parkingd.adapters.ops.capacity import Router
 from parkingd.adapters.ops.routes import Routes
 from parkingd.adapters.ops.scrape import DaemonView, MetricsInput
 from parkingd.adapters.ops.service import OpsService
@@ -134,7 +136,13 @@ class Client:
             self._more()
         head, _, self._read = self._read.partition(b"\r\n\r\n")
         reply = Reply(bytes(head), b"")
-        size = 0 if is_head else int(reply.headers["content-length"])
+        size = (
+            0
+            if is_head
+            else int(reply.headers["content-length"])
+            if reply.status not in (100, 204)
+            else 0
+        )
         while len(self._read) < size:
             self._more()
         reply.body = bytes(self._read[:size])
@@ -159,7 +167,7 @@ class Client:
 @contextmanager
 def running() -> Iterator[Running]:
     """A running server with `answer` as its handler."""
-    server = Running(lambda ended: HttpServer(ANY_PORT, answer, ended))
+    server = Running(lambda ended: HttpServer(ANY_PORT, Router(answer).route, ended))
     try:
         yield server
     finally:

@@ -5,7 +5,6 @@ from __future__ import annotations
 import http.client
 import json
 import shutil
-import socket
 import ssl
 import subprocess
 import uuid
@@ -350,14 +349,6 @@ def test_a_node_leaves_when_an_operator_names_it(cluster: Cluster) -> None:
     status, document = api.ask("POST", "/v1/leave", {"node": "diane"})
     assert (status, document["kind"]) == (200, "Left")
     assert diane.wait() == 0
-
-
-def test_a_request_body_that_never_arrives_times_out(gary: Daemon) -> None:
-    with socket.create_connection(address(gary), timeout=TIMEOUT_S) as client:
-        head = "POST /v1/track HTTP/1.1\r\nHost: gary\r\nContent-Length: 9\r\n"
-        client.sendall(f"{head}Expect: 100-continue\r\n\r\n".encode())
-        assert client.recv(100).startswith(b"HTTP/1.1 100 ")
-        assert client.recv(100).startswith(b"HTTP/1.1 408 ")
 
 
 def test_with_a_certificate_the_api_speaks_https_only(cluster: Cluster) -> None:

@@ -7,7 +7,7 @@ import socket
 import pytest
 
 from tests.daemon.harness import COMMAND, TIMEOUT_S
-from tests.daemon.test_api import Api, address, tokens
+from tests.daemon.test_api import TOKENS, Api, address, tokens
 from tests.watching.test_ops import get
 
 BROKEN_ONCE = """
@@ -46,9 +46,10 @@ def assert_logged_once_and_serving(daemon):
 @pytest.mark.parametrize("length", [5, 20_000], ids=["body is missing", "body is too large"])
 def test_a_head_request_with_a_bad_body_is_refused_without_a_body(cluster, length):
     gary = cluster.start("gary", "--api", 0, "--api-tokens", tokens(cluster))
-    head = f"HEAD /v1/lot HTTP/1.1\r\nHost: lane\r\nContent-Length: {length}\r\n\r\n".encode()
+    head = f"HEAD /v1/lot HTTP/1.1\r\nHost: lane\r\nContent-Length: {length}\r\n"
+    head += f"Authorization: Bearer {TOKENS['read']}\r\n\r\n"
     with socket.create_connection(address(gary), TIMEOUT_S) as client:
-        client.sendall(head + b"x" * (length - 5))
+        client.sendall(head.encode() + b"x" * (length - 5))
         client.shutdown(socket.SHUT_WR)
         response = client.makefile("rb").read()
     assert response.startswith(b"HTTP/1.1 400" if length == 5 else b"HTTP/1.1 413")
@@ -60,7 +61,7 @@ def test_a_head_request_with_a_bad_body_is_refused_without_a_body(cluster, lengt
 @pytest.mark.parametrize(
     ("target", "trigger"),
     [
-        ("parkingd.adapters.api.service:ApiService._body_limit", "track"),
+        ("parkingd.adapters.api.service:ApiService._route", "track"),
         ("parkingd.adapters.api.answers:Answers.ask", "track"),
         ("parkingd.adapters.control.server:parse_command", "track"),
         ("parkingd.protocol.node:Node.submit_tracks", "A1"),

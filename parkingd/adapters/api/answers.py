@@ -5,26 +5,24 @@ from __future__ import annotations
 import json
 import os
 import time
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import Final
 
 from parkingd.adapters.api.openapi import STATUS_OF_CODE
+from parkingd.adapters.api.packing import JSON, PackedItems
 from parkingd.adapters.api.verbs import VERBS
 from parkingd.adapters.client import ControlClient, Trouble
 from parkingd.adapters.ctl_client.conventions import LONGER_TIMEOUTS_S
 from parkingd.adapters.documents.document_values import Document, envelope
-from parkingd.adapters.ops.arrival import Arrival
-from parkingd.adapters.ops.http import CLOSE, Response
+from parkingd.adapters.http.arrival import Arrival
+from parkingd.adapters.http.messages import CLOSE, TRY_AGAIN, Response
 from parkingd.core.time.ids import REQUEST_ID_BYTES
 from parkingd.errors import UsageError
 from parkingd.protocol.api.outcomes import ErrorCode
 
 ANSWER_S: Final = 5.0
 """The timeout of a request to the node, in addition to the long-poll time of `journal`."""
-
-JSON: Final = "application/json"
-TRY_AGAIN: Final = (("Retry-After", "1"),)
 
 
 class Answers:
@@ -36,9 +34,14 @@ class Answers:
         self._control = control
 
     def call(
-        self, verb: str, args: dict[str, object], arrival: Arrival | None = None
+        self,
+        verb: str,
+        args: dict[str, object],
+        arrival: Arrival | None = None,
+        take_items: Callable[[list[Document]], None] | None = None,
     ) -> Document | Trouble:
-        """Send a request to the control socket. A write without a request id gets a random one."""
+        """Send a request to the control socket. A write without a request id gets a random one.
+        ``take_items``: see `ControlClient.call`."""
         if "request" not in args and VERBS[verb].takes_key:
             args = {**args, "request": os.urandom(REQUEST_ID_BYTES)}
         wait_s = args.get("wait")
@@ -54,7 +57,9 @@ class Answers:
         if arrival is not None:
             client.relay_for(arrival.has_client_left)
         try:
-            return client.call(verb, args, timeout_s, None if arrival is None else arrival.at_ms)
+            return client.call(
+                verb, args, timeout_s, None if arrival is None else arrival.at_ms, take_items
+            )
         except UsageError as error:
             return Trouble("usage", str(error), error.hint)
         finally:
@@ -62,9 +67,10 @@ class Answers:
 
     def ask(self, verb: str, args: dict[str, object], arrival: Arrival | None = None) -> Response:
         """Send a request to the control socket and convert its reply to an HTTP response."""
-        found = self.call(verb, args, arrival)
+        items = PackedItems()
+        found = self.call(verb, args, arrival, items.add)
         if not isinstance(found, Trouble):
-            return document(found, (CLOSE,) if verb == "leave" else ())
+            return document(found, (CLOSE,)) if verb == "leave" else items.response(found)
         if found.code == ErrorCode.REQUEST_REUSED:
             found = found._replace(hint="use a new Idempotency-Key for each request")
         return self.refusal(found)
@@ -81,7 +87,7 @@ class Answers:
     ) -> Response:
         """A response with an object of kind Error. ``more``: additional fields."""
         status = status_of(why)
-        headers += TRY_AGAIN if status == 503 else ()
+        headers += (TRY_AGAIN,) if status == 503 else ()
         return Response(status, _text({**self.error(why), **(more or {})}), JSON, headers)
 
     def note(self, code: str, reason: str, more: Mapping[str, object]) -> Response:

@@ -6,16 +6,17 @@ A recurring problem with a camera is logged once, not once per car.
 from __future__ import annotations
 
 import logging
+import threading
 from collections.abc import Iterable
-from urllib.parse import unquote
 
 from parkingd.adapters.api.answers import Answers, document, status_of
+from parkingd.adapters.api.bodies import BodyReducer
 from parkingd.adapters.api.cameras import Camera, CarSeen
 from parkingd.adapters.api.messages import read_messages
 from parkingd.adapters.client import Trouble
 from parkingd.adapters.documents.document_values import Document
-from parkingd.adapters.ops.arrival import Arrival
-from parkingd.adapters.ops.http import Request, Response
+from parkingd.adapters.http.arrival import Arrival
+from parkingd.adapters.http.messages import Request, Response
 from parkingd.adapters.system.clock import boot_ms, wall_ms
 from parkingd.errors import UsageError
 
@@ -28,30 +29,28 @@ class CameraEndpoint:
     def __init__(self, answers: Answers, cameras: Iterable[Camera]) -> None:
         self._answers = answers
         self._cameras = {camera.name: camera for camera in cameras}
+        self._parsing = threading.Lock()
+        """Only one message at a time exists as objects, which are far larger than its text."""
         self._problems: dict[str, str] = {}
         """Camera name -> the problem last logged. Cleared by the camera's next good message."""
 
     def find(self, name: str) -> Camera | Trouble:
-        """The camera with this URL-encoded name."""
-        camera = self._cameras.get(unquote(name))
+        """The camera with this name."""
+        camera = self._cameras.get(name)
         if camera is not None:
             return camera
         hint = f"configured cameras: {', '.join(self._cameras) or 'none'}"
         return Trouble("unknown_path", "unknown camera", hint)
 
-    def take(self, camera: Camera, request: Request) -> Response:
+    def take(self, camera: Camera, request: Request, body: BodyReducer) -> Response:
         """Record each car of a message. Blocks until the node has replied.
 
         With one car, the response is the node's reply. With several, it is the first reply, or an
         error if a car could not be recorded; a transient error takes precedence, because it makes
         the camera retry. ``cars`` then lists every reply.
         """
-        arrived_s = (wall_ms() - (boot_ms() - request.arrival.at_ms)) / 1_000
-        try:
-            messages = read_messages(request.headers.get("content-type", ""), request.body)
-            cars = camera.read_all(messages, arrived_s)
-        except UsageError as error:
-            cars = [error]
+        with self._parsing:
+            cars = _cars(camera, request, body)
         began_ms = boot_ms()
         found = [
             self._outcome(each, request.arrival, boot_ms() - began_ms)
@@ -94,6 +93,17 @@ class CameraEndpoint:
             self._problems[camera.name] = problem
             values = {"camera": camera.name, "warning": problem}
             _log.warning("camera_message", extra={"values": values})
+
+
+def _cars(camera: Camera, request: Request, body: BodyReducer) -> list[CarSeen | str | UsageError]:
+    """See `Camera.read_all`. An error is copied, because its traceback holds the messages."""
+    arrived_s = (wall_ms() - (boot_ms() - request.arrival.at_ms)) / 1_000
+    try:
+        messages = read_messages(request.headers.get("content-type", ""), body.finish())
+        cars = camera.read_all(messages, arrived_s)
+    except UsageError as error:
+        return [UsageError(str(error), error.hint)]
+    return [UsageError(str(car), car.hint) if isinstance(car, UsageError) else car for car in cars]
 
 
 def _severity(answer: Document | Trouble) -> int:

@@ -1,42 +1,41 @@
 """The HTTP API server: authenticates each request and proxies it to the control socket.
 
-Each request is validated on the daemon's event loop, which takes microseconds. A worker thread then
-calls the daemon's own control socket, as `parkingd-ctl` does, and encodes the reply as JSON.
-Deadlines, bounds and documents are therefore the same for all clients, and a list of a hundred
-thousand cars does not block the loop.
+A request is authorized by its head, and validated on the daemon's event loop, which takes
+microseconds. A worker thread of its class (see `capacity`) then calls the daemon's own control
+socket, as `parkingd-ctl` does, and encodes the reply as JSON. Deadlines, bounds and documents are
+therefore the same for all clients, and a list of a hundred thousand cars does not block the loop.
 """
 
 from __future__ import annotations
 
 import asyncio
 import json
-import re
 import ssl
 from collections.abc import Callable, Iterable
-from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 from pathlib import Path
 from typing import Any, Final
-from urllib.parse import parse_qsl
+from urllib.parse import parse_qs
 
-from parkingd.adapters.api.answers import JSON, Answers, wrong_role
-from parkingd.adapters.api.arguments import parameters_of, wire_arguments
+from parkingd.adapters.api.answers import Answers, wrong_role
+from parkingd.adapters.api.bodies import BodyReducer
 from parkingd.adapters.api.camera_endpoint import CameraEndpoint
 from parkingd.adapters.api.cameras import Camera
-from parkingd.adapters.api.openapi import CAMERA_ROLES, CAMERAS_PATH, KEY_PATTERN, PATH, openapi
-from parkingd.adapters.api.stream import CONTENT_TYPE, EventStream
+from parkingd.adapters.api.capacity import Capacity, Pool
+from parkingd.adapters.api.long_poll import LongPolls
+from parkingd.adapters.api.openapi import CAMERA_ROLES, CAMERAS_PATH, PATH, openapi
+from parkingd.adapters.api.packing import JSON, PackedItems
+from parkingd.adapters.api.request_arguments import read_arguments
+from parkingd.adapters.api.stream import COMMENT, CONTENT_TYPE, UNBUFFERED, EventStream
 from parkingd.adapters.api.tokens import Tokens
 from parkingd.adapters.api.verbs import EVENTS, VERBS
 from parkingd.adapters.client import Trouble
 from parkingd.adapters.discovery.addresses import is_loopback
-from parkingd.adapters.documents.document_values import Document
-from parkingd.adapters.ops.http import CLOSE, METHODS, BodyLimit, HttpServer, Request, Response
+from parkingd.adapters.http.messages import CLOSE, READ_METHODS, Request, Response, allow, options
+from parkingd.adapters.http.server import HttpServer, Route
 from parkingd.errors import ConfigError, UsageError
 from parkingd.protocol.api.commands import Verb
 from parkingd.protocol.wire.messages import Address
-
-CLIENTS_MAX: Final = 64
-"""The limit on connections and on worker threads; a journal long poll holds one for up to 30 s.
-Event streams have a separate pool of the same size, so they never delay other requests."""
 
 BODY_BYTES_MAX: Final = 16 * 1024
 """The largest ordinary request is one that carries an operator's reason."""
@@ -47,13 +46,10 @@ ROWS_BYTES_MAX: Final = 64 * 1024
 CAMERA_BYTES_MAX: Final = 8 * 1024 * 1024
 """The largest camera message: three images of 2 MB, each a third larger in base64."""
 
-CAMERA_S: Final = 15.0
-"""The timeout for receiving a camera message, allowing for a slow network."""
-
 LEAVE_RESPONSE_S: Final = 2.0
 """How long shutdown waits for the response to `leave` to be sent."""
 
-FIELDS_MAX: Final = 16
+POST: Final = ("POST",)
 PATHS: Final = {f"/v1/{verb.name}": verb for verb in (*VERBS.values(), EVENTS)}
 
 
@@ -80,18 +76,16 @@ class ApiService:
         self._tokens = tokens
         self._server = HttpServer(
             address,
-            self._answer,
+            self._route,
             ended,
             flag="--api",
-            clients_max=CLIENTS_MAX,
-            body_limit=self._body_limit,
             tls=tls,
             failed=lambda why: self._answers.refusal(
                 Trouble(why.code, why.reason, why.hint), (CLOSE,)
             ),
         )
-        self._threads = ThreadPoolExecutor(CLIENTS_MAX, "api")
-        self._following = ThreadPoolExecutor(CLIENTS_MAX, "api events")
+        self._capacity = Capacity()
+        self._polls = LongPolls(partial(self._answers.call, "journal"), self._capacity.followers)
         self._description = json.dumps(openapi(), indent=1).encode() + b"\n"
         self.address = Address(address.host, self._server.port)
         """The address where this service listens. The port is never 0."""
@@ -101,135 +95,121 @@ class ApiService:
         self._server.start(loop)
 
     async def stop(self) -> None:
-        """Send pending `leave` responses, then disconnect all clients. Worker threads that are
-        still blocked end when the control socket closes."""
+        """Send pending `leave` responses, then disconnect all clients."""
         if self._leaving:
             await asyncio.wait(self._leaving, timeout=LEAVE_RESPONSE_S)
         await self._server.stop()
-        for threads in (self._threads, self._following):
-            threads.shutdown(wait=False, cancel_futures=True)
+        self._capacity.close()
 
-    def _body_limit(self, request: Request) -> BodyLimit:
-        path, _, query = request.target.partition("?")
-        if not path.startswith(CAMERAS_PATH):
-            return BodyLimit(ROWS_BYTES_MAX if path == "/v1/import_rows" else BODY_BYTES_MAX)
-        role = self._tokens.role_of_camera(request.headers.get("authorization", ""), query)
-        return BodyLimit(CAMERA_BYTES_MAX, CAMERA_S, is_kept=role in CAMERA_ROLES)
+    # --- the head of a request -----------------------------------------------------------
 
-    async def _answer(self, request: Request) -> Response:
-        path, _, query = request.target.partition("?")
-        if path == PATH and request.method in METHODS:
-            return Response(200, self._description, JSON)
+    def _route(self, request: Request) -> Route | Response:
+        path = request.path
+        if request.method == "OPTIONS" and (methods := _methods(path)):
+            return options(methods)
         if path.startswith(CAMERAS_PATH):
-            return await self._answer_camera(request, path.removeprefix(CAMERAS_PATH), query)
-        refuse = self._answers.refusal
-        role = self._tokens.role(request.headers.get("authorization", ""))
-        if role is None:
-            trouble = Trouble(
-                "unauthorized", "no valid token", "send the header Authorization: Bearer TOKEN"
-            )
-            return refuse(trouble, (("WWW-Authenticate", "Bearer"),))
-        verb = PATHS.get(path)
-        if verb is None:
-            return refuse(Trouble("unknown_path", "no such path", f"{PATH} lists all paths"))
-        methods = ("POST",) if verb.changes else METHODS
-        if request.method not in methods:
-            hint = f"send it as {methods[0]}"
-            trouble = Trouble("wrong_method", f"{path} does not allow {request.method}", hint)
-            return refuse(trouble, (("Allow", ", ".join(methods)),))
-        if role not in verb.roles:
-            return refuse(wrong_role(role, verb.roles))
-        return await self._answer_verb(verb, request, query)
+            return self._route_camera(request, path.removeprefix(CAMERAS_PATH))
+        if path == PATH:
+            return self._wrong_method(request) or Response(200, self._description, JSON)
+        authorization = request.headers.get("authorization", "")
+        if (role := self._tokens.role(authorization)) is None:
+            hint = "send the header Authorization: Bearer TOKEN"
+            is_bearer = authorization.lower().startswith("bearer ")
+            error = ', error="invalid_token"' if is_bearer else ""
+            return self._unauthorized(hint, f'Bearer realm="parkingd"{error}')
+        if (verb := PATHS.get(path)) is None:
+            hint = f"{PATH} lists all paths"
+            return self._answers.refusal(Trouble("unknown_path", "no such path", hint))
+        return self._wrong_method(request) or self._route_verb(request, verb, role)
 
-    async def _answer_verb(self, verb: Verb, request: Request, query: str) -> Response:
-        """Serve a request that has passed authorization."""
-        refuse = self._answers.refusal
+    def _route_verb(self, request: Request, verb: Verb, role: str) -> Route | Response:
+        if role not in verb.roles:
+            return self._answers.refusal(wrong_role(role, verb.roles))
         if verb.is_secret and not self._is_private:
             hint = "give --api-cert, or bind --api to loopback and send the request locally"
-            return refuse(Trouble("forbidden", "a secret response requires HTTPS", hint))
+            trouble = Trouble("forbidden", "a secret response requires HTTPS", hint)
+            return self._answers.refusal(trouble)
+        capacity = self._capacity
+        follows = verb is EVENTS or (verb.name == "journal" and "wait" in parse_qs(request.query))
+        pool = capacity.followers if follows else capacity.pool_of(verb, role)
+        return Route(
+            pool,
+            partial(self._answer_verb, verb, pool),
+            ROWS_BYTES_MAX if verb.name == "import_rows" else BODY_BYTES_MAX,
+            may_wait=pool in (capacity.followers, capacity.lists),
+        )
+
+    def _route_camera(self, request: Request, name: str) -> Route | Response:
+        role = self._tokens.role_of_camera(request.headers.get("authorization", ""), request.query)
+        if role is None:
+            hint = "give the token as the password, or as ?token=TOKEN if it has the role lane"
+            return self._unauthorized(hint, 'Basic realm="parkingd"')
+        if role not in CAMERA_ROLES:
+            return self._answers.refusal(wrong_role(role, CAMERA_ROLES))
+        if isinstance(camera := self._cameras.find(name), Trouble):
+            return self._answers.refusal(camera)
+        body = BodyReducer(request.headers.get("content-type", ""))
+        answer = partial(self._answer_camera, camera, body)
+        route = Route(self._capacity.cameras, answer, CAMERA_BYTES_MAX, body.feed)
+        return self._wrong_method(request) or route
+
+    def _unauthorized(self, hint: str, challenge: str) -> Response:
+        trouble = Trouble("unauthorized", "no valid token", hint)
+        return self._answers.refusal(trouble, (("WWW-Authenticate", challenge),))
+
+    def _wrong_method(self, request: Request) -> Response | None:
+        if request.method in (methods := _methods(request.path)):
+            return None
+        reason = f"{request.path} does not allow {request.method}"
+        trouble = Trouble("wrong_method", reason, f"send it as {methods[0]}")
+        return self._answers.refusal(trouble, (allow(methods),))
+
+    # --- a complete request --------------------------------------------------------------
+
+    async def _answer_verb(self, verb: Verb, pool: Pool, request: Request) -> Response:
         try:
-            given = _raw_arguments(verb, query, request.body)
-            if verb.names_node and given.pop("node", None) != self._node:
-                raise UsageError(f"this is {self._node}", f'add {{"node": "{self._node}"}}')
-            args = wire_arguments(given, parameters_of(verb))
-            if "idempotency-key" in request.headers:
-                args["request"] = _key(verb, request.headers["idempotency-key"])
+            args = read_arguments(verb, request, self._node)
             if verb is EVENTS:
                 last_id = request.headers.get("last-event-id")
-                return await self._follow(EventStream(self._read_journal, args, last_id))
+                return await self._follow(EventStream(self._polls.poll, args, last_id))
         except UsageError as error:
-            return refuse(Trouble("usage", str(error), error.hint))
-        loop = asyncio.get_running_loop()
+            return self._answers.refusal(Trouble("usage", str(error), error.hint))
+        if pool is self._capacity.followers:
+            page = await self._polls.poll(args)
+            return self._response(
+                page if isinstance(page, Trouble) else PackedItems().response(page)
+            )
         if verb.name == "leave" and (client := asyncio.current_task()) is not None:
             self._leaving.add(client)
             client.add_done_callback(self._leaving.discard)
-        ask = self._answers.ask
-        return await loop.run_in_executor(self._threads, ask, verb.name, args, request.arrival)
+        # A late read does no harm, so its time begins when it has a thread.
+        arrival = request.arrival if verb.changes else None
+        return self._response(await pool.run(partial(self._answers.ask, verb.name, args, arrival)))
 
-    async def _answer_camera(self, request: Request, name: str, query: str) -> Response:
-        refuse = self._answers.refusal
-        role = self._tokens.role_of_camera(request.headers.get("authorization", ""), query)
-        if role is None:
-            hint = "give the token as the password, or as ?token=TOKEN if it has the role lane"
-            trouble = Trouble("unauthorized", "no valid token", hint)
-            return refuse(trouble, (("WWW-Authenticate", 'Basic realm="parkingd"'),))
-        if role not in CAMERA_ROLES:
-            return refuse(wrong_role(role, CAMERA_ROLES))
-        camera = self._cameras.find(name)
-        if isinstance(camera, Trouble):
-            return refuse(camera)
-        if request.method != "POST":
-            trouble = Trouble("wrong_method", "camera messages must use POST", "send it as POST")
-            return refuse(trouble, (("Allow", "POST"),))
-        loop = asyncio.get_running_loop()
-        return await loop.run_in_executor(self._threads, self._cameras.take, camera, request)
-
-    # --- events --------------------------------------------------------------------------
+    async def _answer_camera(self, camera: Camera, body: BodyReducer, request: Request) -> Response:
+        take = partial(self._cameras.take, camera, request, body)
+        return self._response(await self._capacity.cameras.run(take))
 
     async def _follow(self, stream: EventStream) -> Response:
-        trouble = await stream.open()
-        if trouble is not None:
-            return self._answers.refusal(trouble)
-        return Response(200, b"", CONTENT_TYPE, stream=stream.blocks())
+        return self._response(
+            await stream.open()
+            or Response(200, b"", CONTENT_TYPE, (UNBUFFERED,), stream.blocks(), padding=COMMENT)
+        )
 
-    async def _read_journal(self, args: dict[str, object]) -> Document | Trouble:
-        loop = asyncio.get_running_loop()
-        return await loop.run_in_executor(self._following, self._answers.call, "journal", args)
-
-
-def _raw_arguments(verb: Verb, query: str, body: bytes) -> dict[str, Any]:
-    """The raw arguments of the request. Raises UsageError."""
-    if not verb.changes:
-        if body:
-            raise UsageError("a GET must not have a body", "put the arguments in the query string")
-        return _fields(query)
-    if query:
-        raise UsageError("a POST must not have a query string", "send a JSON object as the body")
-    try:
-        found = json.loads(body)
-    except (ValueError, RecursionError):
-        found = None
-    if not isinstance(found, dict):
-        raise UsageError("the body is not a JSON object", 'send one such as {"plate": "ABC 123"}')
-    return found
+    def _response(self, result: Response | Trouble) -> Response:
+        return self._answers.refusal(result) if isinstance(result, Trouble) else result
 
 
-def _fields(query: str) -> dict[str, Any]:
-    """The arguments in a query string. Raises UsageError."""
-    try:
-        return dict(parse_qsl(query, keep_blank_values=True, max_num_fields=FIELDS_MAX))
-    except ValueError:
-        raise UsageError(f"more than {FIELDS_MAX} arguments") from None
-
-
-def _key(verb: Verb, text: str) -> bytes:
-    """The request id. Raises UsageError."""
-    if not verb.takes_key:
-        raise UsageError(f"{verb.name} does not accept an Idempotency-Key", "leave it out")
-    if re.fullmatch(KEY_PATTERN, text) is None:
-        what = "is neither a UUID nor 32 hexadecimal digits" if text else "is empty"
-        raise UsageError(f"Idempotency-Key {what}", "generate one for each request")
-    return bytes.fromhex(text.replace("-", ""))
+def _methods(path: str) -> tuple[str, ...]:
+    """The methods of this path, which the OpenAPI document tells everybody; none if it is unknown.
+    ``*`` stands for the whole port."""
+    if path == "*":
+        return (*READ_METHODS, *POST)
+    if path.startswith(CAMERAS_PATH):
+        return POST
+    if (verb := PATHS.get(path)) is not None:
+        return POST if verb.changes else READ_METHODS
+    return READ_METHODS if path == PATH else ()
 
 
 def load_certificate(certificate: Path, key: Path | None) -> ssl.SSLContext:

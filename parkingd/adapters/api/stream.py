@@ -27,7 +27,15 @@ from parkingd.errors import UsageError
 CONTENT_TYPE: Final = "text/event-stream"
 
 WAIT_S: Final = 10
-"""The long-poll time. A disconnected client is detected at the next write."""
+"""The long-poll time, and so the interval of keepalives. Proxies close a stream after 60 s."""
+
+PAGE_LINES: Final = 100
+"""A page stays in memory until its client has read it."""
+
+UNBUFFERED: Final = ("X-Accel-Buffering", "no")
+"""Without this header, nginx holds events back until its buffer is full."""
+
+COMMENT: Final = b":\n"
 
 RETRY: Final = b"retry: 1000\n\n"
 """Sets the client's reconnection delay, in milliseconds."""
@@ -46,7 +54,7 @@ class EventStream:
         self._args = args
         self._journal = ""
         self._first: Page | None = None
-        if last_id is not None:
+        if last_id:
             if re.fullmatch(EVENT_ID_PATTERN, last_id) is None:
                 raise UsageError("Last-Event-ID is not a valid event id", "leave it out")
             self._journal, _, after = last_id.partition("-")
@@ -79,7 +87,7 @@ class EventStream:
             page = await self._page(WAIT_S)
 
     async def _page(self, wait_s: int) -> Page | Trouble:
-        found = await self._ask(self._args | {"wait": wait_s})
+        found = await self._ask(self._args | {"wait": wait_s, "limit": PAGE_LINES})
         if isinstance(found, Trouble):
             return found
         shared = {"kind": "Event", **{name: found[name] for name in ("api", "node", "at")}}

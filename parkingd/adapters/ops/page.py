@@ -15,7 +15,7 @@ from http import HTTPStatus
 from importlib.resources import files
 from typing import Final
 
-from parkingd.adapters.ops.http import Response
+from parkingd.adapters.http.messages import Response
 
 HTML: Final = "text/html"
 

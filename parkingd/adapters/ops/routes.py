@@ -15,9 +15,9 @@ from typing import Final, Protocol, TypeVar
 
 from parkingd.adapters.documents.document_values import Document, envelope
 from parkingd.adapters.documents.documents import to_document
+from parkingd.adapters.http.messages import Request, Response
 from parkingd.adapters.ops.day import Day
 from parkingd.adapters.ops.health import Check, degradations, live_checks, ready_checks, report
-from parkingd.adapters.ops.http import Request, Response
 from parkingd.adapters.ops.metrics import CONTENT_TYPE, exposition
 from parkingd.adapters.ops.page import load_page, wants_page
 from parkingd.adapters.ops.scrape import DaemonView, MetricsInput
@@ -92,7 +92,7 @@ class Routes:
 
     async def answer(self, request: Request) -> Response:
         """The response to a GET request, which may have the query ``?verbose``."""
-        path, _, query = request.target.partition("?")
+        path, query = request.path, request.query
         if path == "/" and wants_page(request.headers.get("accept", "")):
             return self._page
         page = self._paths.get(path)

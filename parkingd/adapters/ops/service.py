@@ -15,7 +15,8 @@ from collections.abc import Callable
 from typing import Final
 
 from parkingd.adapters.documents.document_values import Document
-from parkingd.adapters.ops.http import HttpServer
+from parkingd.adapters.http.server import HttpServer
+from parkingd.adapters.ops.capacity import Router
 from parkingd.adapters.ops.routes import OutcomeT, Routes, Unanswered, not_answered
 from parkingd.adapters.ops.scrape import DaemonView, MetricsInput, clock_offsets_s
 from parkingd.adapters.ops.tally import Tally
@@ -74,7 +75,7 @@ class OpsService:
         self._journal = journal
         self._pending: dict[int, asyncio.Future[Outcome]] = {}
         self._next_handle = FIRST_HANDLE
-        self._server = HttpServer(address, Routes(self).answer, ended)
+        self._server = HttpServer(address, Router(Routes(self).answer).route, ended)
         self.address = Address(address.host, self._server.port)
         """The address where this service listens. The port is never 0."""
 

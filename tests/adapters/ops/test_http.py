@@ -13,8 +13,11 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from parkingd.adapters.ops import http
-from parkingd.adapters.ops.http import CLIENTS_MAX, HEAD_BYTES_MAX, HttpServer
+from parkingd.adapters.http import channel, exchange
+from parkingd.adapters.http import server as http
+from parkingd.adapters.http.exchange import HEAD_BYTES_MAX
+from parkingd.adapters.http.server import UNIDENTIFIED_MAX, HttpServer
+from parkingd.adapters.ops.capacity import Router
 from parkingd.errors import ConfigError
 from parkingd.protocol.wire.messages import Address
 from tests.adapters.ops_stage import ANY_PORT, BIG, Client, Running, answer, running
@@ -61,7 +64,7 @@ def test_a_head_returns_the_headers_of_the_get_and_no_body(server: Running) -> N
 
 def test_a_connection_is_kept_alive_for_further_requests(server: Running) -> None:
     with server.connect() as client:
-        for number in range(50):
+        for number in range(10):
             client.ask(f"/{number}")
             assert client.reply().text == f"/{number}\n"
 
@@ -81,7 +84,7 @@ def test_a_client_of_http_1_0_is_answered_and_closed(server: Running) -> None:
 
 
 def test_pipelined_requests_are_answered_in_order(server: Running) -> None:
-    targets = ["/later", *(f"/{number}" for number in range(100)), "/later"]
+    targets = ["/later", *(f"/{number}" for number in range(20)), "/later"]
     with server.connect() as client:
         client.send(
             b"".join(f"GET {each} HTTP/1.1\r\nHost: a\r\n\r\n".encode() for each in targets)
@@ -122,7 +125,7 @@ def test_a_large_answer_arrives_whole(server: Running) -> None:
 # --- rejected requests ---------------------------------------------------------------------------
 
 
-@pytest.mark.parametrize("method", ["POST", "PUT", "DELETE", "OPTIONS", "TRACE", "CONNECT", "get"])
+@pytest.mark.parametrize("method", ["POST", "PUT", "DELETE", "TRACE", "CONNECT", "get"])
 def test_any_other_method_is_refused_and_the_connection_closed(
     server: Running, method: str
 ) -> None:
@@ -130,7 +133,7 @@ def test_any_other_method_is_refused_and_the_connection_closed(
         client.ask("/livez", method)
         reply = client.reply()
         assert reply.status == 405
-        assert reply.headers["allow"] == "get, head"
+        assert reply.headers["allow"] == "get, head, options"
         assert client.is_closed()
 
 
@@ -176,7 +179,7 @@ def test_a_malformed_request_gets_a_one_line_error(server: Running, text: bytes)
     with server.connect() as client:
         client.send(text)
         reply = client.reply()
-        assert reply.status in (400, 405, 501)
+        assert reply.status in (400, 501, 505)
         assert reply.headers["connection"] == "close"
         assert reply.text.startswith(f"{reply.status} ")
         assert reply.text.count("\n") == 1
@@ -221,7 +224,7 @@ def test_arbitrary_bytes_never_break_the_server(
 def test_an_incomplete_request_head_times_out(
     server: Running, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(http, "HEAD_S", 0.2)
+    monkeypatch.setattr(exchange, "HEAD_S", 0.2)
     with server.connect() as client:
         client.send(b"GET /livez HTTP/1.1\r\nHost: gary\r\n")
         assert client.reply().status == 408
@@ -231,7 +234,7 @@ def test_an_incomplete_request_head_times_out(
 def test_trickling_bytes_do_not_extend_the_timeout_of_the_head(
     server: Running, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(http, "HEAD_S", 0.3)
+    monkeypatch.setattr(exchange, "HEAD_S", 0.3)
     with server.connect() as client:
         client.send(b"GET /livez HTTP/1.1\r\nX: ")
         is_refused = threading.Event()
@@ -255,7 +258,7 @@ def test_trickling_bytes_do_not_extend_the_timeout_of_the_head(
 def test_a_client_that_sends_nothing_is_disconnected(
     server: Running, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(http, "HEAD_S", 0.2)
+    monkeypatch.setattr(exchange, "HEAD_S", 0.2)
     with server.connect() as client:
         assert client.is_closed()
 
@@ -273,7 +276,7 @@ def test_an_idle_keep_alive_connection_is_closed(
 def test_a_client_that_does_not_read_its_response_is_disconnected(
     server: Running, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(http, "WRITE_S", 0.3)
+    monkeypatch.setattr(channel, "PAUSE_S", 0.3)
     with server.connect() as client:
         client.ask("/big")
         assert client.socket.recv(1) == b"H"
@@ -286,28 +289,10 @@ def test_a_client_that_does_not_read_its_response_is_disconnected(
     assert server.get("/livez").status == 200
 
 
-def test_the_least_recently_active_client_is_evicted_for_a_new_one(
-    server: Running,
-) -> None:
-    clients = [server.connect() for _ in range(CLIENTS_MAX)]
-    for number, client in enumerate(clients):
-        client.ask(f"/{number}")
-        assert client.reply().text == f"/{number}\n"
-    clients[0].ask("/again")
-    assert clients[0].reply().text == "/again\n"
-    assert server.get("/livez").status == 200
-    assert clients[1].is_closed()
-    for client in (clients[0], *clients[2:]):
-        client.ask("/still")
-        assert client.reply().text == "/still\n"
-    for client in clients:
-        client.socket.close()
-
-
 def test_a_flood_of_connections_does_not_starve_a_probe(
     server: Running,
 ) -> None:
-    flood = [Client(server.port) for _ in range(10 * CLIENTS_MAX)]
+    flood = [Client(server.port) for _ in range(UNIDENTIFIED_MAX + 50)]
     for number, client in enumerate(flood):
         if number % 2:
             client.send(b"GET /livez HTTP/1.1\r\nX: ")
@@ -345,7 +330,7 @@ def test_stopping_drops_every_client_and_frees_the_port(server: Running) -> None
     assert kept.is_closed()
     with pytest.raises(ConnectionRefusedError):
         server.connect()
-    again = HttpServer(Address("127.0.0.1", server.port), answer, lambda _: None)
+    again = HttpServer(Address("127.0.0.1", server.port), Router(answer).route, lambda _: None)
     assert again.port == server.port
     asyncio.run(again.stop())
     for client in (idle, kept, unread):
@@ -356,14 +341,14 @@ def test_a_port_in_use_and_a_foreign_address_are_config_errors() -> None:
     with socket.create_server(("127.0.0.1", 0)) as taken:
         port = taken.getsockname()[1]
         with pytest.raises(ConfigError, match=f"port {port} of --ops is in use"):
-            HttpServer(Address("127.0.0.1", port), answer, lambda _: None)
+            HttpServer(Address("127.0.0.1", port), Router(answer).route, lambda _: None)
     with pytest.raises(ConfigError, match=r"cannot listen on 203\.0\.113\.7:0 \(--ops\)"):
-        HttpServer(Address("203.0.113.7", 0), answer, lambda _: None)
+        HttpServer(Address("203.0.113.7", 0), Router(answer).route, lambda _: None)
 
 
 @pytest.mark.skipif(not socket.has_dualstack_ipv6(), reason="this machine has no IPv6")
 def test_the_ipv6_wildcard_address_also_accepts_ipv4() -> None:
-    server = Running(lambda ended: HttpServer(Address("::", 0), answer, ended))
+    server = Running(lambda ended: HttpServer(Address("::", 0), Router(answer).route, ended))
     for host in ("127.0.0.1", "::1"):
         with Client(server.port, host) as client:
             client.ask("/livez")

@@ -12,10 +12,11 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from parkingd.adapters.api.bodies import BodyReducer
 from parkingd.adapters.api.camera_tables import read_cameras
 from parkingd.adapters.api.cameras import CARS_MAX, Camera, CarSeen
 from parkingd.adapters.api.formats import FORMATS
-from parkingd.adapters.api.messages import DEPTH_MAX, read_messages
+from parkingd.adapters.api.messages import DEPTH_MAX, Message, read_messages
 from parkingd.core.time.ids import REQUEST_ID_BYTES
 from parkingd.errors import ConfigError, UsageError
 
@@ -107,9 +108,17 @@ def camera(text: str) -> Camera:
     return found
 
 
+def parsed(content_type: str, body: bytes, piece_bytes: int = 32_768) -> list[Message]:
+    """The messages of a body that arrives in pieces of this size."""
+    reducer = BodyReducer(content_type)
+    for start in range(0, len(body), piece_bytes):
+        reducer.feed(body[start : start + piece_bytes])
+    return read_messages(content_type, reducer.finish())
+
+
 def every(text: str, message: tuple[str, bytes], now_s: float = NOW_S) -> Any:
     """The result for each car in the message."""
-    return camera(text).read_all(read_messages(*message), now_s)
+    return camera(text).read_all(parsed(*message), now_s)
 
 
 def seen(text: str, message: tuple[str, bytes], now_s: float = NOW_S) -> Any:
@@ -261,7 +270,7 @@ def test_a_late_message_is_tracked_instead_of_requesting_admission() -> None:
         (("", b"[]"), "not a JSON object"),
         (("", b"[{}, 1]"), "not a JSON object"),
         (("", b"[%b]" % b",".join([b"{}"] * (CARS_MAX + 1))), f"more than {CARS_MAX} cars"),
-        (as_json({"lpr": [{"text": "A1"}] * 99_999}), f"more than {CARS_MAX} cars"),
+        (as_json({"lpr": [{"text": "A1"}] * 10_000}), f"more than {CARS_MAX} cars"),
         (("", b"[" * 9_000), "not valid JSON"),
         (("", b"<a><b></a>"), "not valid XML (line 1)"),
         (("", b'<?xml version="1.0" encoding="no-such"?><a/>'), "not valid XML"),
@@ -294,7 +303,7 @@ def test_any_body_is_parsed_or_rejected_with_a_usage_error(
     kind: str, body: bytes, at: int, noise: bytes
 ) -> None:
     with suppress(UsageError):
-        camera(OWN).read_all(read_messages(kind, body[:at] + noise + body[at + 1 :]), NOW_S)
+        camera(OWN).read_all(parsed(kind, body[:at] + noise + body[at + 1 :]), NOW_S)
 
 
 VALUES = st.recursive(
@@ -309,7 +318,7 @@ VALUES = st.recursive(
 
 @given(st.fixed_dictionaries(dict.fromkeys(("lpr", "lane", "way", "n", "at"), VALUES)))
 def test_arbitrary_field_values_raise_no_unexpected_exception(message: dict[str, Any]) -> None:
-    camera(OWN + 'time = "at"').read_all(read_messages(*as_json(message)), NOW_S)
+    camera(OWN + 'time = "at"').read_all(parsed(*as_json(message)), NOW_S)
 
 
 @pytest.mark.parametrize(

@@ -58,18 +58,11 @@ class TimedSocket(socket.socket):
         self._waited_ms = 0
 
     def recv(self, *args: Any) -> bytes:
-        """The event loop reads plain connections with this method."""
+        """Read, and note how long the data has waited."""
         now_ms, waited_ms = self._sample()
         if data := super().recv(*args):
             self._note_read(now_ms, waited_ms)
         return data
-
-    def recv_into(self, *args: Any, **kwargs: Any) -> int:
-        """The event loop reads TLS connections with this method."""
-        now_ms, waited_ms = self._sample()
-        if count := super().recv_into(*args, **kwargs):
-            self._note_read(now_ms, waited_ms)
-        return count
 
     def take_arrival(self) -> Arrival:
         """The arrival of the request that has just been read completely. A pipelined request that

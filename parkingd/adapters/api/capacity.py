@@ -1,0 +1,84 @@
+"""The connections and threads of each class of API clients.
+
+No class can use the capacity of another, and the sum of all fits the 256 MiB of the Kubernetes
+manifests. The table in docs/howto-api.md states the connections for users.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import math
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+from typing import Final, TypeVar
+
+from parkingd.adapters.client import Trouble
+from parkingd.adapters.http.shares import Share
+from parkingd.protocol.api.commands import LANE, Verb
+from parkingd.protocol.api.outcomes import ErrorCode
+
+LONG_LISTS: Final = frozenset({"VehicleList", "ConflictList", "UnmatchedList", "PlateList"})
+"""The kinds of answers that grow with the number of cars."""
+
+ResultT = TypeVar("ResultT")
+
+
+class Pool(Share):
+    """A share with its own worker threads. A request that finds them busy waits without one."""
+
+    def __init__(
+        self,
+        name: str,
+        *,
+        connections: int,
+        threads: int,
+        wait_s: float | None,
+        per_s: float = math.inf,
+    ) -> None:
+        """``wait_s``: how long a request waits for a thread; None: without a limit."""
+        super().__init__(name, connections, per_s)
+        self.threads = ThreadPoolExecutor(threads, f"api {name}")
+        self._wait_s = wait_s
+
+    async def run(self, work: Callable[[], ResultT]) -> ResultT | Trouble:
+        """Do this in a worker thread. Work that is cancelled before it begins is not done."""
+        submitted = self.threads.submit(work)
+        result = asyncio.wrap_future(submitted)
+        try:
+            await asyncio.wait([result], timeout=self._wait_s)
+            if submitted.cancel():
+                reason = f"the node is busy with other {self.name}"
+                return Trouble(ErrorCode.OVERLOADED, reason, "try again in a moment")
+            return await result
+        finally:
+            result.cancel()
+
+
+class Capacity:
+    """The pools of one API port."""
+
+    def __init__(self) -> None:
+        # A lane's thread sleeps while the node decides. A reader's thread computes, and takes the
+        # interpreter from the event loop meanwhile: so readers have few.
+        # A car is never refused for its wait: the node judges it by its time of arrival.
+        self.lanes = Pool("lanes", connections=128, threads=64, wait_s=None)
+        self.cameras = Pool("cameras", connections=128, threads=64, wait_s=None)
+        self.operators = Pool("operators", connections=64, threads=16, wait_s=3)
+        self.readers = Pool("readers", connections=128, threads=4, wait_s=3)
+        self.followers = Pool(
+            "streams and long polls", connections=128, threads=4, wait_s=20, per_s=500
+        )
+        self.lists = Pool("long lists", connections=16, threads=1, wait_s=20)
+
+    def pool_of(self, verb: Verb, role: str) -> Pool:
+        """The pool of a request that does not wait for events."""
+        if verb.changes:
+            return self.lanes if LANE in verb.roles else self.operators
+        if verb.answer in LONG_LISTS:
+            return self.lists
+        return self.operators if role == LANE else self.readers
+
+    def close(self) -> None:
+        """Drop the work that has not begun. Blocked threads end when the control socket closes."""
+        for pool in vars(self).values():
+            pool.threads.shutdown(wait=False, cancel_futures=True)

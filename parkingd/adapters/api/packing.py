@@ -1,0 +1,68 @@
+"""JSON responses that may be long. They wait for a slow reader in compressed form.
+
+A list of 100,000 cars is 17 MB of JSON and several times that as objects. It is encoded and
+compressed page by page, and expanded again only as fast as its client reads.
+"""
+
+from __future__ import annotations
+
+import json
+import zlib
+from collections.abc import AsyncGenerator, Mapping
+from typing import Final
+
+from parkingd.adapters.documents.document_values import Document
+from parkingd.adapters.http.messages import Response
+
+JSON: Final = "application/json"
+PIECE_BYTES: Final = 64 * 1024
+"""A list up to this size is not compressed; a longer one is sent in pieces of this size."""
+
+_FASTEST: Final = 1
+
+
+class PackedItems:
+    """The ``items`` of one response."""
+
+    def __init__(self) -> None:
+        self._packed: list[bytes] = []
+        self._plain = b""
+        self._length = 0
+
+    def add(self, items: list[Document]) -> None:
+        """Append these items."""
+        if not items:
+            return
+        text = (b", " if self._length else b"") + _encoded(items)[1:-1]
+        self._length += len(text)
+        self._plain += text
+        if len(self._plain) > PIECE_BYTES:
+            self._packed.append(zlib.compress(self._plain, _FASTEST))
+            self._plain = b""
+
+    def response(self, document: Mapping[str, object]) -> Response:
+        """A 200 response with this document, whose own items follow those that were added."""
+        if not isinstance(items := document.get("items"), list):
+            return Response(200, _encoded(document) + b"\n", JSON)
+        self.add(items)
+        before = {key: value for key, value in document.items() if key < "items"}
+        after = {key: value for key, value in document.items() if key > "items"}
+        head = _encoded(before | {"items": []})[:-2]
+        tail = self._plain + _encoded({"items": []} | after)[len('{"items": [') :] + b"\n"
+        if not self._packed:
+            return Response(200, head + tail, JSON)
+        length = len(head) + self._length - len(self._plain) + len(tail)
+        return Response(200, head, JSON, stream=_pieces(self._packed, tail), length=length)
+
+
+async def _pieces(packed: list[bytes], tail: bytes) -> AsyncGenerator[bytes, None]:
+    for block in packed:
+        inflater, rest = zlib.decompressobj(), block
+        while not inflater.eof:
+            yield inflater.decompress(rest, PIECE_BYTES)
+            rest = inflater.unconsumed_tail
+    yield tail
+
+
+def _encoded(value: object) -> bytes:
+    return json.dumps(value, sort_keys=True).encode()

@@ -1,0 +1,1 @@
+"""The HTTP/1.1 server of the ops port and of the API port."""
