@@ -3,7 +3,8 @@
 The membership table starts empty in every process, but the record names every node that has joined
 and was not forgotten. Such a member is listed even if this process has never reached it: as
 suspect at first, and as dead after `CONNECT_MS`. A dead member that the record waits for is
-*missing*, which is a warning. A forgotten member is not listed unless it returns.
+*missing*, which is a warning. A silent member whose goodbye is in the record has left, whether or
+not this process heard the goodbye. A forgotten member is not listed unless it returns.
 """
 
 from __future__ import annotations
@@ -25,7 +26,6 @@ class Unreached(NamedTuple):
     """A member of the record that this process has not reached."""
 
     name: str
-    state: MemberState
     replica: ReplicaId
     since_ms: int
     """Since when this process has known of the member, in monotonic milliseconds."""
@@ -52,18 +52,22 @@ class Attendance:
 
     def unreached(self, now: Now) -> list[Unreached]:
         """The members of the record that are not in the membership table."""
-        awaited, found = self._awaited(), []
+        awaited = self._awaited()
         self._since_ms = {name: self._since_ms.get(name, now.mono_ms) for name in awaited}
-        for name, since_ms in self._since_ms.items():
-            if self._shared.members.get(name) is None:
-                state = DEAD if now.mono_ms - since_ms >= CONNECT_MS else SUSPECT
-                found.append(Unreached(name, state, awaited[name], since_ms, self._book.get(name)))
-        return found
+        return [
+            Unreached(name, awaited[name], since_ms, self._book.get(name))
+            for name, since_ms in self._since_ms.items()
+            if self._shared.members.get(name) is None
+        ]
 
     def states(self, now: Now) -> dict[str, MemberState]:
         """The state of every listed member, sorted by name."""
-        listed: list[Member | Unreached] = [*self.reached(), *self.unreached(now)]
-        return {each.name: each.state for each in sorted(listed, key=lambda each: each.name)}
+        states = {member.name: member.state for member in self.reached()}
+        for each in self.unreached(now):
+            states[each.name] = DEAD if now.mono_ms - each.since_ms >= CONNECT_MS else SUSPECT
+        if silent := {name for name in states if states[name] in (SUSPECT, DEAD)}:
+            states |= dict.fromkeys(silent & self._shared.goodbyes().keys(), LEFT)
+        return dict(sorted(states.items()))
 
     def missing(self, now: Now) -> list[str]:
         """The names of the dead members that the record waits for."""

@@ -80,7 +80,8 @@ class SearchWarnings:
         """The warnings whose cause is present now."""
         refusing = [each for each in self._table.entries if each.state == _OTHER_COOKIE]
         if not self._shared.members.alive():
-            missing = self._book.missing()
+            left = self._shared.goodbyes()
+            missing = [name for name in self._book.missing() if name not in left]
             if missing:
                 yield WarningKind.ISOLATED.of(names=_listed(missing))
             elif not self._shared.members.all():

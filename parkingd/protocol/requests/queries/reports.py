@@ -277,10 +277,11 @@ class Reports:
             served[settings.name],
             settings.version,
         )
+        states = self._attendance.states(now)
         others = [
             MemberRow(
                 m.name,
-                m.state.value,
+                states[m.name].value,
                 m.replica,
                 m.incarnation,
                 str(m.address),
@@ -293,7 +294,9 @@ class Reports:
             )
             for m in self._attendance.reached()
         ]
-        others += [_unreached_row(each, now) for each in self._attendance.unreached(now)]
+        others += [
+            _unreached_row(each, states[each.name], now) for each in self._attendance.unreached(now)
+        ]
         return MemberList((own, *sorted(others, key=lambda row: row.name)))
 
     def _events_behind(self, member: Member) -> int | None:
@@ -410,11 +413,11 @@ def _replaces_a_value(event: Event | None) -> bool:
     return event is not None and isinstance(event.body, Setting) and event.body.old is not None
 
 
-def _unreached_row(member: Unreached, now: Now) -> MemberRow:
+def _unreached_row(member: Unreached, state: MemberState, now: Now) -> MemberRow:
     seen = member.last_seen
     return MemberRow(
         member.name,
-        member.state.value,
+        state.value,
         member.replica,
         0 if seen is None else seen.incarnation,
         None if seen is None else str(Address(seen.host, seen.port)),

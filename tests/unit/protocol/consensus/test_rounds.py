@@ -270,8 +270,10 @@ def test_nodes_refuse_requests_while_etcd_lacks_committed_events() -> None:
     assert failure.code == "engine_lost"
     assert lost[0] in failure.reason
     assert a.ask(Track("KA2", 1, None), Failure).code == "engine_lost"
+    assert warns(a, WarningKind.ENGINE_LOST)
     etcd.end = lost[0]  # Restore the head as documented; members supply the events.
     stage.pass_ms(1_500)
+    assert not warns(a, WarningKind.ENGINE_LOST)
     assert inside(a) == inside(b) == 1
 
 

@@ -91,4 +91,28 @@ def test_a_member_that_said_goodbye_is_listed_as_left_and_is_no_warning() -> Non
     stage.pass_ms(CONNECT_MS + 2_000)
     assert listed(a)["c"] == "left"
     assert status(a).verdict == OK
-    assert_c_is_forgotten(stage, a)
+    a.stop()
+    a.start()
+    stage.pass_ms(CONNECT_MS + 2_000)
+    assert (listed(a)["c"], status(a).verdict) == ("left", OK)
+    d = stage.box("d", 9).start(knows=["a"])
+    stage.pass_ms(CONNECT_MS + 2_000)
+    assert (listed(d)["c"], status(d).verdict) == ("left", OK)
+    assert unreachable(stage, d) == ()
+    assert_c_is_forgotten(stage, a, d)
+
+
+def test_a_member_that_returned_after_its_goodbye_and_then_died_is_missing() -> None:
+    stage = Stage()
+    a, _, c = stage.found("a", "b", "c")
+    stage.pass_ms(2_000)
+    c.submit(Leave())
+    stage.pass_ms(3_000)
+    c.stop()
+    c.start(knows=["a"])
+    stage.pass_ms(5_000)
+    for box in (a, c):
+        box.stop()
+    a.start()
+    stage.pass_ms(CONNECT_MS + 2_000)
+    assert_c_is_missing(stage, a)
