@@ -564,6 +564,9 @@ class Event:
     request: str | None = None
     more: Mapping[str, Any] = field(default_factory=dict)
     """The fields that only this type of event has, such as ``stay_s``."""
+    text: str | None = None
+    """The plate as it was given, if that has letters which ``plate`` lacks; or the message of a
+    warning. It is in ``more`` too."""
 
 
 # --- from JSON -----------------------------------------------------------------------------------
@@ -621,4 +624,4 @@ def _answer_reader(kind: Any) -> _Reader:
     return lambda document: answer_of(kind, document)
 
 
-_OF_ALL_EVENTS: Final = frozenset({*_ENVELOPE, *(each.name for each in fields(Event))})
+_OF_ALL_EVENTS: Final = frozenset({*_ENVELOPE, *(each.name for each in fields(Event))}) - {"text"}

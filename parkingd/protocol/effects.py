@@ -46,6 +46,8 @@ class Occurrence(NamedTuple):
 CORRECTED: Final = "corrected"
 """The type of a line that has a second plate in its details, under `WAS`."""
 WAS: Final = "was"
+TEXT: Final = "text"
+"""The detail key for the plate as it was given, if that has letters which its key lacks."""
 FREE_TEXT_REASON_TYPES: Final = frozenset({"removed", "listed", "unlisted"})
 """The types of lines about cars whose reason is free text, which may contain the plate."""
 
@@ -100,7 +102,8 @@ class ErasedLines(NamedTuple):
         until = dict(self.until)
         if line.plate is not None and line.at_ms <= until.get(erased_key(line.plate), -1):
             reason = None if line.type in FREE_TEXT_REASON_TYPES else line.reason
-            line = line._replace(plate=None, request=None, reason=reason)
+            detail = tuple(each for each in line.detail if each[0] != TEXT)
+            line = line._replace(plate=None, request=None, reason=reason, detail=detail)
         for name, value in line.detail if line.type == CORRECTED else ():
             if name == WAS and line.at_ms <= until.get(erased_key(str(value)), -1):
                 line = line._replace(detail=tuple(d for d in line.detail if d[0] != WAS))

@@ -47,14 +47,23 @@ from parkingd.core.events.kinds import (
     Setting,
     Unknown,
 )
-from parkingd.core.events.records import EXTRA_FLAGS, ORIGIN, Stay
+from parkingd.core.events.records import EXTRA_FLAGS, EXTRA_RAW, ORIGIN, Stay
 from parkingd.core.lot.groups import shown_setting
 from parkingd.core.lot.metadata import FOUNDING_KEYS, is_known_register
 from parkingd.core.lot.registers import HELD_KEYS, decommissioned_id, is_recount_key
+from parkingd.core.plates.normalization import differs_from_key
 from parkingd.core.time.hybrid import AHEAD_MS_MAX as CLOCKS_DIFFER_MS
 from parkingd.core.time.hybrid import COUNTER_BITS, physical_ms
 from parkingd.core.time.ids import Dot, HybridTime, Now, ReplicaId, replica_hex
-from parkingd.protocol.effects import CORRECTED, WAS, Detail, ErasedLines, MovedLines, Occurrence
+from parkingd.protocol.effects import (
+    CORRECTED,
+    TEXT,
+    WAS,
+    Detail,
+    ErasedLines,
+    MovedLines,
+    Occurrence,
+)
 from parkingd.protocol.members import Member
 from parkingd.protocol.replica.replica import Replica
 from parkingd.protocol.wire.plain_entries import Events, PlainEntries
@@ -69,6 +78,7 @@ CLOSED: Final = "closed"
 
 _EVENTS_WITH_REASON: Final = (Setting, Removal, Listing)
 """Events with a free-text reason."""
+_EVENTS_WITH_TEXT: Final = (Enter, Exit, Correction)
 
 AHEAD_MS_MAX: Final = 60_000
 """An event that is further in the future than this came from a wrong clock. Its line gets the
@@ -181,10 +191,13 @@ class Journal:
         )
 
     def note_denied(
-        self, plate: str | None, gate: int, reason: str, request: bytes, now: Now
+        self, plate: str | None, text: str, gate: int, reason: str, request: bytes, now: Now
     ) -> None:
         """Add a line for a denied car. ``plate`` is None if the text was not a valid plate."""
-        self.note("denied", now, plate=plate, gate=gate, reason=reason, request=request)
+        detail = _text(text, plate)
+        self.note(
+            "denied", now, plate=plate, gate=gate, reason=reason, request=request, detail=detail
+        )
 
     def note_member(
         self, type_: str, member: Member, now: Now, reason: str | None = None, detail: Detail = ()
@@ -217,6 +230,8 @@ class Journal:
         for seq, _, time, key, gate, request, extra in stays:
             plate = _unless_erased(key) if has_erased else key
             type_, detail = _ENTERED[0 if extra is None else extra[EXTRA_FLAGS]]
+            if extra is not None and extra[EXTRA_RAW] is not None:
+                detail += _text(extra[EXTRA_RAW], plate)
             if (at_ms := time >> COUNTER_BITS) > latest_ms:
                 at_ms = wall_ms
             number += 1
@@ -252,6 +267,8 @@ class Journal:
         if state.stays.erased:
             plate = _unless_erased(plate)
             detail = detail and tuple(it for it in detail if _unless_erased(it[1]) == it[1])
+        if isinstance(body, _EVENTS_WITH_TEXT) and body.raw is not None:
+            detail += _text(body.raw, plate)
         self.used_seq = number = self.used_seq + 1
         name = state.metadata.name_of(origin)
         what = (number, at_ms, type_, plate, gate, name, origin, seq, reason, request, detail)
@@ -392,6 +409,11 @@ class Journal:
 def _unless_erased(value: _T) -> _T | None:
     """The plate, or another value of a line; None for one that was erased."""
     return None if isinstance(value, str) and is_erased(value) else value
+
+
+def _text(text: str | None, plate: str | None) -> Detail:
+    """The detail with the plate as it was given, if that has letters which its key lacks."""
+    return ((TEXT, text),) if text and plate and differs_from_key(text, plate) else ()
 
 
 def _was(covers: tuple[Dot, ...]) -> Detail:

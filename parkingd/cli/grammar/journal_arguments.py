@@ -24,6 +24,7 @@ HOOK_FIELDS: Final = (
     "node",
     "member",
     "plate",
+    "text",
     "gate",
     "reason",
     "request",

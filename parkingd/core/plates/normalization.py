@@ -162,6 +162,13 @@ def is_unreadable(key: str) -> bool:
     return len(key) == len(UNREADABLE) + 8 and key.startswith(UNREADABLE)
 
 
+def differs_from_key(text: str, plate: str) -> bool:
+    """Whether the original text of a plate has letters that its key lacks."""
+    if text.isascii():
+        return plate.startswith(UNREADABLE)
+    return any(letter.isalnum() and letter not in plate for letter in text.upper())
+
+
 def _hash_letters(seed: bytes, count: int) -> str:
     # Imported late, because parkingd-ctl loads this module for every command.
     from base64 import b32encode

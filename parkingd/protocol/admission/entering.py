@@ -491,7 +491,9 @@ class Entering:
     ) -> bool:
         shared = self._shared
         plate = None if reason is Denial.INVALID_PLATE else car.key
-        note = partial(shared.journal.note_denied, plate, car.gate, reason, car.request, now)
+        note = partial(
+            shared.journal.note_denied, plate, car.plate, car.gate, reason, car.request, now
+        )
         shared.replies.when_decided(note)
         is_served = shared.is_strong or self._gates.served_under(car.gate) is not None
         claim = shared.replica.state.metadata.claim(car.gate) if is_served else None

@@ -15,7 +15,7 @@ from parkingd.core.events.kinds import (
 from parkingd.core.events.records import EXTRA_RAW, ORIGIN, PLATE
 from parkingd.core.lot.registers import CLOSED, OPEN, Thresholds
 from parkingd.core.plates.normalization import (
-    UNREADABLE,
+    differs_from_key,
     may_be_same_car,
     normalise_plate,
     without_region,
@@ -245,7 +245,7 @@ class Reports:
             for stay in shown:
                 seq, origin, _, plate, gate, _, extra = stay
                 text = None if extra is None else extra[EXTRA_RAW]
-                if text and _differs_from_key(text, plate):
+                if text and differs_from_key(text, plate):
                     texts.append((len(rows), text))
                 if origin not in names:
                     names[origin] = state.metadata.name_of(origin)
@@ -426,10 +426,3 @@ def _unreached_row(member: Unreached, state: MemberState, now: Now) -> MemberRow
         0,
         "",
     )
-
-
-def _differs_from_key(text: str, plate: str) -> bool:
-    """Whether the original text of a plate has letters that its key lacks."""
-    if text.isascii():
-        return plate.startswith(UNREADABLE)
-    return any(letter.isalnum() and letter not in plate for letter in text.upper())

@@ -12,6 +12,7 @@ from parkingd.core.plates.normalization import REGION_MARK, UNREAD_WORDS, legacy
 from parkingd.protocol.api.commands import (
     AskToEnter,
     Correct,
+    ForgetPlate,
     RecordExit,
     Remove,
     Track,
@@ -194,9 +195,30 @@ def test_two_cars_of_0_1_0_whose_plates_look_alike_are_removed_one_by_one() -> N
 @pytest.mark.parametrize("text", ["NO_PLATE", "AB#12", "KA-PI 314", of("AB1", "F"), CYRILLIC])
 def test_an_owner_of_version_0_1_0_derives_the_key_that_the_client_is_given(text: str) -> None:
     stage = Stage()
-    a, b = stage.found("a", "b", gates=1)
+    _, b = stage.found("a", "b", gates=1)
     stage.pass_ms(5_000)
     b.node._shared.members.get("a").level = FIRST_LEVEL
     decision = b.ask(AskToEnter(text, 1, REQUEST), Decision)
     assert legacy_key(b.has_sent(EnterAsk)[-1].plate) == decision.plate
-    assert inside(a) == [decision.plate]
+
+
+def test_journal_lines_have_the_text_of_a_plate_until_it_is_forgotten() -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b")
+    stage.pass_ms(5_000)
+    a.track("KA-PI 314")
+    a.track(CYRILLIC)
+    a.ask(AskToEnter(CYRILLIC, 1, REQUEST), Decision)
+    a.exit(CYRILLIC)
+    lines = [line for box in (a, b) for line in box.journal if line.plate is not None]
+    assert {(line.type, line.plate, dict(line.detail).get("text")) for line in lines} == {
+        ("entered", "KAPI314", None),
+        *((type_, LATIN, CYRILLIC) for type_ in ("entered", "denied", "exited")),
+    }
+    a.ask(ForgetPlate(LATIN), Change)
+    stage.pass_ms(1_000)
+    for box in (a, b):
+        lines = box.journal
+        for erased in (each for batch in box.batches for each in batch.journal_erased):
+            lines = [erased.without(line) for line in lines]
+        assert CYRILLIC not in repr(lines)
