@@ -54,6 +54,8 @@ class Started:
     """The URL of the web page; None if it is disabled."""
     api: str | None
     """The base URL of the HTTP API; None if it is disabled."""
+    advertised: str | None = None
+    """The address given with --advertise."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -83,6 +85,8 @@ def node_settings(config: Config, port: int, pub_port: int) -> NodeSettings:
         journal_ms=config.journal_days * DAY_MS,
         port=port,
         pub_port=pub_port,
+        advertise=config.advertise,
+        dials_out_only=config.dials_out_only,
         boot=boot_id(),
     )
 
@@ -190,16 +194,26 @@ def make_sources(
         from parkingd.adapters.discovery.announcement import Announcement
         from parkingd.adapters.discovery.mdns import MdnsSource
 
+        outer = config.advertise
         announcement = Announcement(
             config.cluster,
             config.name,
             own.replica,
             own.incarnation,
-            own.port,
-            own.pub_port,
+            own.port if outer is None else outer.port,
+            own.pub_port if outer is None else outer.port + 1,
             fingerprint,
         )
-        yield MdnsSource(announcement, network, needs_discovery)
+        yield MdnsSource(
+            announcement, network, needs_discovery, None if outer is None else outer.host
+        )
+
+
+def advertised_at(config: Config, network: OwnNetwork, port: int) -> tuple[Address, ...]:
+    """The addresses at which other machines reach this node, the most useful first."""
+    if config.advertise is not None:
+        return (config.advertise,)
+    return tuple(Address(host, port) for host in network.addresses)
 
 
 def describe_start(
@@ -229,6 +243,7 @@ def describe_start(
         source_names(config),
         page=None if ops is None else f"http://{_reachable(ops, own)}/",
         api=None if api is None else f"{scheme}://{_reachable(api, own)}/v1/",
+        advertised=None if config.advertise is None else str(config.advertise),
     )
 
 

@@ -43,6 +43,7 @@ from parkingd.adapters.transport.transport import Transport
 from parkingd.assembly import (
     Endpoint,
     Started,
+    advertised_at,
     check_stored_admission,
     configured_lot_keys,
     describe_start,
@@ -416,13 +417,13 @@ class Daemon:
     @property
     def _advertised(self) -> str:
         """This node's address, for display."""
-        return str(Address(self._network.addresses[0], self._port))
+        return str(advertised_at(self._config, self._network, self._port)[0])
 
     def _invite(self, valid_s: int) -> Invitation:
         """Create an invitation with which another machine can join."""
         return Invitation(
             self._config.cluster,
-            tuple(Address(host, self._port) for host in self._network.addresses[:ADDRESSES_MAX]),
+            advertised_at(self._config, self._network, self._port)[:ADDRESSES_MAX],
             self._cookie.text,
             int(time.time()) + valid_s,
         )

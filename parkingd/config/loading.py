@@ -17,7 +17,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
-from parkingd.adapters.discovery.addresses import valid_name
+from parkingd.adapters.discovery.addresses import dialable, valid_name
 from parkingd.adapters.etcd.access import EtcdAddress
 from parkingd.adapters.secrets.invitation import Invitation
 from parkingd.adapters.storage.data_dir import sibling_names, stored_name
@@ -30,7 +30,7 @@ from parkingd.core.lot.registers import DEFAULT_THRESHOLDS, PERCENT_MAX, Thresho
 from parkingd.errors import ConfigError
 from parkingd.protocol.limits import GATES_MAX, NAME_LENGTH_MAX, SPACES_MAX
 from parkingd.protocol.settings import ADMISSION_MODES, LOCAL, STRONG
-from parkingd.protocol.wire.messages import Address
+from parkingd.protocol.wire.messages import Address, host_and_port
 
 if TYPE_CHECKING:
     from parkingd.adapters.api.cameras import Camera
@@ -83,6 +83,9 @@ class Config:
     """IP address; None: all interfaces."""
     port: int | None
     """0: any; None: the first free pair."""
+    advertise: Address | None
+    """The address at which other nodes reach this one; None: where it listens."""
+    dials_out_only: bool
     peers: tuple[Address, ...]
     """The hosts may be names."""
     mdns: bool
@@ -206,6 +209,8 @@ def _checked(settings: Settings, host_name: str | None, warnings: tuple[str, ...
         full_clear=thresholds.full_clear,
         host=_host(settings),
         port=settings.integer("port", 0, PORT_MAX),
+        advertise=_advertise(settings),
+        dials_out_only=_dials_out_only(settings),
         peers=tuple(dict.fromkeys((*settings.peers(), *(join.addresses if join else ())))),
         mdns=settings.switch("mdns", True),
         srv=settings.dns_name("srv"),
@@ -389,6 +394,26 @@ def _host(settings: Settings) -> str | None:
         assert value is not None
         raise value.invalid("is not an IP address", "give one of this machine, such as 127.0.0.1")
     return str(address)
+
+
+def _dials_out_only(settings: Settings) -> bool:
+    return (settings.text("advertise") or "").strip().lower() == "none"
+
+
+def _advertise(settings: Settings) -> Address | None:
+    value = settings.get("advertise")
+    if value is None or _dials_out_only(settings):
+        return None
+    host, port = host_and_port((settings.text("advertise") or "").strip())
+    if port is None or not dialable(host) or "%" in host:
+        allowed = "write 203.0.113.7:17744, [2001:db8::7]:17744 or none; a name is not resolved"
+        raise value.invalid("is not an IP address with a port", allowed)
+    if not 0 < port < PORT_MAX:
+        allowed = f"the next port is used too, so give one from 1 to {PORT_MAX - 1}"
+        raise value.invalid("has no usable port", allowed)
+    address = ipaddress.ip_address(host)
+    mapped = address.ipv4_mapped if isinstance(address, ipaddress.IPv6Address) else None
+    return Address(str(mapped or address), port)
 
 
 def _or(value: int | None, default: int) -> int:

@@ -69,6 +69,11 @@ OPTIONS: Final = (
     Option("port", "--port", "PARKINGD_PORT", "N", "Network",
            "Port on which this node listens. It uses the next port too. 0 takes any free pair.",
            "the first free pair from 7744"),
+    Option("advertise", "--advertise", "PARKINGD_ADVERTISE", "HOST:PORT", "Network",
+           "IP address and port at which other nodes reach this one through NAT or a container's "
+           "port mapping. The next port must lead to this node's second port. With the value none, "
+           "this node only dials out, and no node warns that it cannot be reached.",
+           "the address and port on which this node listens"),
     Option("peers", "--peer", "PARKINGD_PEERS", "HOST:PORT", "Network",
            "Another node to connect to. Repeat the flag for several nodes; in the variable "
            "separate them by commas.",

@@ -12,7 +12,7 @@ from typing import Final
 
 from parkingd.core.lot.levels import FIRST_LEVEL
 from parkingd.core.time.ids import Dot, Now, ReplicaId, is_later_replica_id
-from parkingd.protocol.wire.messages import Address, Sender, Suspicion
+from parkingd.protocol.wire.messages import Address, Route, Sender, Suspicion
 
 CLOCK_LOWER_AFTER_MS: Final = 3_000
 
@@ -35,6 +35,30 @@ the state of every member."""
 
 GONE: Final = (DEAD, LEFT)
 """The states of members from which nothing is expected any more."""
+
+
+@dataclass(slots=True)
+class Reach:
+    """Which ports of a member's address work: see `membership.reachability`. All times are local
+    monotonic milliseconds."""
+
+    since_ms: int = 0
+    """When the member got this address."""
+    published_ms: int | None = None
+    """When its last message came by subscription."""
+    has_answered: bool = False
+    """A message has come on the connection to its address."""
+    is_dial_failing: bool = False
+    route: Route | None = None
+    """The connection on which its last request came."""
+    return_route: Route | None = None
+    """That connection, while it replaces the member's address."""
+    fault_ms: int | None = None
+    """Since when one of its ports has not worked."""
+    renew_ms: int = 0
+    """When the next `Unreachable` is due."""
+    redial_ms: int = 0
+    """When the next hello to its address is due."""
 
 
 @dataclass(slots=True)
@@ -105,8 +129,25 @@ class Member:
     refused_ms: int | None = None
     """When its machine refused a connection, if nothing was heard from the member since."""
     probed_ms: int | None = None
+    every: int = 1
+    """It publishes at least one in this many heartbeats."""
+    advertised: Address | None = None
+    """The address that it was configured to advertise."""
+    dials_out_only: bool = False
+    reach: Reach = field(default_factory=Reach)
     _lower_since_ms: int | None = None
     _lower_offset_ms: int = 0
+
+    @property
+    def link(self) -> Address | Route:
+        """Where to send a message for this member."""
+        return self.reach.return_route or self.address
+
+    def move(self, address: Address, pub_port: int, now: Now) -> None:
+        """Use these ports from now on."""
+        if address != self.address:
+            self.reach = Reach(now.mono_ms)
+        self.address, self.pub_port = address, pub_port
 
     def renew(self, replica: ReplicaId) -> None:
         """Switch to the new replica id that the same process has taken."""

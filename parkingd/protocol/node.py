@@ -80,6 +80,7 @@ from parkingd.protocol.wire.messages import (
     SnapshotHeader,
     SnapshotRequest,
     SnapshotTrailer,
+    Unreachable,
     Want,
 )
 from parkingd.protocol.wiring import wire
@@ -238,6 +239,10 @@ class Node:
             self._schedule.wake()
             self._from_non_member(sender, message, now)
             return
+        if sender.link is None:
+            member.reach.published_ms = now.mono_ms
+        else:
+            self._peering.reachability.heard(member, sender.link)
         if isinstance(sender.link, Route) and sender.link.host != member.address.host:
             self._peering.heard_elsewhere(member, sender.link.host, now)
             self._schedule.invalidate_deadline()
@@ -252,6 +257,9 @@ class Node:
                 self._gates.check_soon()
                 self._peering.table.check_soon()
                 self._shared.outbox.notice(Level.INFO, "member_left", member=member.name)
+            case Unreachable():
+                if self._peering.reachability.receive(member, message, now):
+                    self._failure_detector.beat_wanted = True
             case _ if member.lot is None or member.lot != self.lot:
                 self._shared.counters["refused_other_lot"] += 1
             case Delta():
@@ -445,7 +453,9 @@ class Node:
 
     def _observe_failure(self, fact: ConnectionFailed, now: Now) -> None:
         self._peering.table.failed(fact)
-        if fact.failure is LinkFailure.REFUSED:
+        reachability = self._peering.reachability
+        reachability.failed(fact.address)
+        if fact.failure is LinkFailure.REFUSED and reachability.is_refusal_evidence(fact.address):
             self._failure_detector.refused(fact.address, now)
         elif fact.failure is LinkFailure.OTHER_ADMISSION:
             self._founding.on_admission_mismatch(fact.address, now)

@@ -113,6 +113,11 @@ class NodeContext:
         self._nonce += 1
         return self._nonce
 
+    def make_nonces_unique(self) -> None:
+        """From now on, use nonces that no other process of this node uses. The response to a
+        request on a return route goes to this node's address, where a later process may get it."""
+        self._nonce = max(self._nonce, (self.incarnation % 2**42) << 21)
+
     def levels(self) -> list[int | None]:
         """The feature levels of the other nodes of the lot; None for one that is not known yet.
 

@@ -54,6 +54,8 @@ class Outbox:
 
     def __init__(self) -> None:
         self.outgoing: list[Outgoing] = []
+        self.copies_to: list[Address | Route] = []
+        """The members that cannot subscribe, and so are sent a copy of each publication."""
         self.replies: list[Reply] = []
         self.notices: list[Notice] = []
         self.occurrences: list[Occurrence] = []
@@ -79,6 +81,8 @@ class Outbox:
     def publish(self, message: Message) -> None:
         """Send a message to all subscribers."""
         self.outgoing.append(Publish(message))
+        for link in self.copies_to:
+            self.send(link, message)
 
     def reply(self, handle: int, outcome: Outcome, *, last: bool = True) -> None:
         """Reply to the client that submitted ``handle``."""

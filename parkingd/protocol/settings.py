@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from parkingd.core.lot.registers import (
     DEFAULT_GATES,
@@ -11,6 +11,9 @@ from parkingd.core.lot.registers import (
     DEFAULT_THRESHOLDS,
     Thresholds,
 )
+
+if TYPE_CHECKING:
+    from parkingd.protocol.wire.messages import Address
 
 DAY_MS: Final = 24 * 3_600_000
 
@@ -43,6 +46,10 @@ class NodeSettings:
     """The port of the bound ROUTER socket. Hellos announce it to other nodes."""
     pub_port: int = 0
     """The port of the PUB socket."""
+    advertise: Address | None = None
+    """The address that hellos announce in place of ``port``. The PUB port follows it."""
+    dials_out_only: bool = False
+    """The operator has declared that other nodes cannot dial this one."""
 
     boot: str = ""
     """The boot id of the machine, whose monotonic clock restarts at each boot. Empty: unknown."""

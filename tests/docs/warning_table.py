@@ -9,6 +9,7 @@ from parkingd.protocol.api.node_warnings import NodeWarning, Value, WarningKind
 
 EXAMPLES: Final[dict[str, Value]] = {
     "address": "10.0.0.2:7744",
+    "addresses": "10.0.0.2:7744 and 10.0.0.2:7745",
     "are": "is",
     "cars": 3,
     "command": "set spaces 50",

@@ -16,7 +16,7 @@ import os
 import shutil
 import signal
 import subprocess
-from collections.abc import Collection, Iterable
+from collections.abc import Collection, Iterable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import Final
@@ -37,6 +37,19 @@ table bridge cuts {
 }
 """
 """Frames between the ports in `pairs` are dropped. The set is empty at first."""
+
+GATEWAY: Final = "172.17.0.1"
+INNER: Final = "172.17.0.2"
+ROUTER_RULES: Final = """
+table ip router {
+    chain inbound {
+        type nat hook prerouting priority -100;
+        %s
+    }
+    chain outbound { type nat hook postrouting priority 100; oifname eth0 masquerade; }
+    chain input { type filter hook input priority 0; iifname eth0 meta l4proto tcp %s; }
+}
+"""
 
 _counter = itertools.count(1)
 _open: list[Network] = []
@@ -120,6 +133,29 @@ class Network:
         run("ip", "-n", lan, "link", "set", port, "master", "lan", "up")
         run("ip", "-n", name, "addr", "add", f"{machine.address}/24", "dev", "eth0")
         run("ip", "-n", name, "link", "set", "eth0", "up")
+
+    def add_behind_router(
+        self, forwards: Mapping[int, int] | None = None, *, verdict: str = "drop"
+    ) -> tuple[Machine, Machine]:
+        """Add a masquerading router on the LAN, and a machine with the address `INNER` behind it.
+
+        ``forwards`` maps ports of the router to ports of that machine. Any other connection to the
+        router gets this nftables ``verdict``.
+        """
+        router, inner = self.add_machine(), self.add_machine(plugged=False)
+        cable = ("type", "veth", "peer", "name", "eth0", "netns", inner.namespace)
+        run("ip", "-n", router.namespace, "link", "add", "inside", *cable)
+        for machine, device, address in ((router, "inside", GATEWAY), (inner, "eth0", INNER)):
+            run("ip", "-n", machine.namespace, "addr", "add", f"{address}/24", "dev", device)
+            run("ip", "-n", machine.namespace, "link", "set", device, "up")
+        run("ip", "-n", inner.namespace, "route", "add", "default", "via", GATEWAY)
+        run(*router.prefix, "sh", "-c", "echo 1 > /proc/sys/net/ipv4/ip_forward")
+        dnat = "\n".join(
+            f"iifname eth0 tcp dport {outer} dnat to {INNER}:{port}"
+            for outer, port in (forwards or {}).items()
+        )
+        run(*router.prefix, "nft", "-f", "-", stdin=ROUTER_RULES % (dnat, verdict))
+        return router, inner
 
     def cut(self, ones: Collection[Machine], others: Iterable[Machine]) -> None:
         """Partition ``ones`` from ``others``."""

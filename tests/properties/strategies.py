@@ -257,7 +257,10 @@ messages: dict[type, st.SearchStrategy[msg.Message]] = {
             max_size=3,
         ).map(tuple),
         st.tuples(replicas, numbers),
+        texts,
+        st.booleans(),
     ),
+    msg.Unreachable: st.builds(msg.Unreachable, texts, st.tuples(ports), st.booleans()),
     msg.Refused: st.builds(msg.Refused, names, texts, contexts),
     msg.Heartbeat: st.builds(
         lambda *fields: msg.Heartbeat(*fields[:-1], *fields[-1]),

@@ -123,7 +123,7 @@ def test_every_truncated_frame_is_refused(message: msg.Message) -> None:
 LATER: dict[type, tuple[object, ...]] = {
     msg.Heartbeat: ([], False, 1, [], 0),
     msg.Refused: ([],),
-    msg.Hello: (1, [], None),
+    msg.Hello: (1, [], None, "", False),
     msg.SnapshotHeader: (0,),
     msg.EnterAsk: (None,),
     msg.EnterAnswer: ("",),

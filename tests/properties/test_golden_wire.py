@@ -62,6 +62,7 @@ MESSAGES: tuple[msg.Message, ...] = (
     msg.SnapshotTrailer(13, 3, 1_000, ROOT),
     msg.SnapshotAbort(13, "gone"),
     msg.RootQuery(14),
+    msg.Unreachable("10.0.0.2", (7744, 7745), True),
     msg.RootAnswer(14, ROOT, CONTEXT),
     msg.FreezeReport(CONTEXT[0], (REPLICA, OTHER), (REPLICA + 1,)),
     msg.EnterAsk(15, "mü-kr 1", 3, CAUSE, 4, "hoek", 4_900, FencingToken(6, OTHER, "gary")),
@@ -117,6 +118,10 @@ LATER: dict[str, msg.Message] = {
         (),
         level=2,
         away=(msg.Whereabouts("larry", OTHER, WALL_MS, "fd00::3", 7746),),
+    ),
+    "message/SnapshotHeader/metadata_chunks": msg.SnapshotHeader(13, LOT, (), (), TIME, (), 9, 2),
+    "message/Hello/host": msg.Hello(
+        False, LOT, 17744, 17745, WALL_MS, (), False, "0.3.0", True, (), 3, host="10.0.0.2"
     ),
     "message/Hello/told": msg.Hello(
         False,

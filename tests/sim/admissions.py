@@ -18,7 +18,7 @@ from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import Dot
 from parkingd.protocol.api.outcomes import Decision
 from parkingd.protocol.effects import Send
-from parkingd.protocol.wire.messages import EnterAnswer, EnterAsk, Route
+from parkingd.protocol.wire.messages import Address, EnterAnswer, EnterAsk, Route
 from tests.sim.boot_clocks import OFF_MS
 from tests.sim.clock import EPOCH_MS
 from tests.sim.history import Violation
@@ -62,14 +62,23 @@ class AdmissionChecker:
         if isinstance(message, EnterAsk):
             self._forwarded[machine.index, machine.process, message.nonce] = message
         elif isinstance(message, EnterAnswer):
-            assert isinstance(effect.to, Route)
-            index, process = route_of(effect.to)
+            index, process = self._asker(effect.to, message.nonce)
             ask = self._forwarded[index, process, message.nonce]
             if message.answer == ADMITTED:
                 self._acknowledge(machine, ask.request)
                 self._answered.add((index, process, ask.request))
             elif message.reason == "already_inside":
                 self._check_denied(machine, ask.request, ask.plate)
+
+    def _asker(self, to: Address | Route, nonce: int) -> tuple[int, int]:
+        """(machine, process) that has sent the request which is answered on this link."""
+        if isinstance(to, Route):
+            return route_of(to)
+        machine = self._cluster.at_host(to.host)
+        askers = [key[:2] for key in self._forwarded if key[2] == nonce]
+        # The request came on a return route, and its machine may have moved since.
+        (asker,) = [it for it in askers if len(askers) == 1 or (machine and it[0] == machine.index)]
+        return asker
 
     def replied(self, machine: Machine, decision: Decision) -> None:
         """Check a decision sent to a client. Unless relayed, it must be on this disk."""

@@ -97,6 +97,8 @@ class Box:
         self.skew_ms = 0
         self.runs = self.is_paused = False
         self.subscribed: set[str] = set()
+        self.blocked_ports: dict[int, LinkFailure] = {}
+        """The ports that others cannot dial, and how their attempts fail."""
         self.reaches_etcd = True
         self.consults: list[Consult] = []
         """Pending requests to etcd: see `answer_consults`."""
@@ -289,19 +291,24 @@ class Box:
     def route(self) -> Route:
         return Route(f"{self.name}/{self.process}".encode(), self.address.host)
 
+    def _dial(self, to: Address, message: Message) -> None:
+        other = self.stage.at(to)
+        if other is not None and PORT in other.blocked_ports:
+            self.stage.connection_attempts.append((self, to))
+        elif other is not None:
+            self.stage.post(self, other, 0, self.sender(self.route), message)
+
     def _post(self, outgoing: Outgoing) -> None:
         stage = self.stage
         match outgoing:
             case Publish(message=message):
                 self.sent.append(message)
                 for other in stage.boxes.values():
-                    if self.name in other.subscribed:
+                    if self.name in other.subscribed and PUB_PORT not in self.blocked_ports:
                         stage.post(self, other, 0, self.sender(None), message)
             case Send(to=Address() as to, message=message):
                 self.sent.append(message)
-                other = stage.at(to)
-                if other is not None:
-                    stage.post(self, other, 0, self.sender(self.route), message)
+                self._dial(to, message)
             case Send(to=Route() as to, message=message):
                 self.sent.append(message)
                 name, _, process = to.id.decode().partition("/")
@@ -440,9 +447,11 @@ class Stage:
     def _answer_connection(self, box: Box, address: Address) -> None:
         """A machine without a process refuses the connection. An unreachable machine is silent."""
         there = self.at(address)
-        if there is None or there.runs or not box.runs or box.is_paused:
+        if there is None or not box.runs or box.is_paused:
             return
-        if self._reaches(box, there) and self._reaches(there, box):
+        if PORT in there.blocked_ports:
+            box.observe(ConnectionFailed(address, there.blocked_ports[PORT]))
+        elif not there.runs and self._reaches(box, there) and self._reaches(there, box):
             box.observe(ConnectionFailed(address, LinkFailure.REFUSED))
 
     def release(self, *holds: type[Message]) -> None:

@@ -382,6 +382,11 @@ def test_a_cookie_in_a_world_readable_file_causes_a_warning(toml):
         ("PARKINGD_DNS", "0.0.0.0", "is not the address of a name server"),
         ("PARKINGD_DNS", "224.0.0.251:5353", "is not the address of a name server"),
         ("PARKINGD_DNS", "ns.lot.test:53", "is not the address of a name server"),
+        ("PARKINGD_ADVERTISE", "10.0.0.3", "is not an IP address with a port"),
+        ("PARKINGD_ADVERTISE", "0.0.0.0:17744", "is not an IP address with a port"),
+        ("PARKINGD_ADVERTISE", "lane.test:17744", "a name is not resolved"),
+        ("PARKINGD_ADVERTISE", "10.0.0.3:0", "has no usable port"),
+        ("PARKINGD_ADVERTISE", "10.0.0.3:65535", "the next port is used too"),
         ("PARKINGD_PEERS", "a:1,b", "'b' is not HOST:PORT"),
     ],
 )
@@ -389,6 +394,12 @@ def test_an_invalid_variable_is_reported_with_its_value_and_the_allowed_values(
     variable: str, text: str, expected: str
 ):
     assert expected in config_error({}, {variable: text})
+
+
+def test_the_advertised_address_is_canonical_or_none():
+    assert load({"advertise": "[FD00:0::3]:17744"}).advertise == Address("fd00::3", 17744)
+    config = load({}, {"PARKINGD_ADVERTISE": "none"})
+    assert (config.advertise, config.dials_out_only) == (None, True)
 
 
 def test_booleans_are_parsed_from_words_and_digits():

@@ -77,8 +77,11 @@ class MdnsSource:
         own: Announcement,
         network: Callable[[], OwnNetwork],
         needs_discovery: Callable[[], bool] = lambda: False,
+        advertised: str | None = None,
     ) -> None:
-        """``network`` returns the current addresses and adapters of this machine."""
+        """``network`` returns the current addresses and adapters of this machine. ``advertised``
+        is an IP address to announce in place of those addresses."""
+        self._advertised = advertised
         self.problem: str | None = None
         self.malformed = 0
         """The number of announcements that were dropped as invalid."""
@@ -204,13 +207,14 @@ class MdnsSource:
 
     async def _announce(self, zeroconf: AsyncZeroconf, interfaces: Sequence[str]) -> None:
         own = self._own
+        hosts = self._bound_network.addresses if self._advertised is None else (self._advertised,)
         service = AsyncServiceInfo(
             SERVICE_TYPE,
             f"{own.instance}.{SERVICE_TYPE}",
             port=own.port,
             properties=own.text(),
             server=f"{own.instance}.local.",
-            parsed_addresses=[host.partition("%")[0] for host in self._bound_network.addresses],
+            parsed_addresses=[host.partition("%")[0] for host in hosts],
         )
         try:
             # The name is unique by construction, so the 1.2 s of conflict probing are skipped.

@@ -13,7 +13,11 @@ if TYPE_CHECKING:
 
 def print_banner(started: Started) -> None:
     """Write the banner to a terminal. A supervisor's log has the event `started` instead."""
-    ways_in = (("page", started.page), ("HTTP API", started.api))
+    ways_in = (
+        ("advertised", started.advertised),
+        ("page", started.page),
+        ("HTTP API", started.api),
+    )
     rows = (
         ("node", started.name),
         ("cluster", started.cluster),

@@ -51,7 +51,7 @@ from parkingd.protocol.outbox import draining, storage_failure
 from parkingd.protocol.requests.changes.recounting import Recounting
 from parkingd.protocol.requests.late_requests import IsLate
 from parkingd.protocol.settings import ADMISSION_MODES
-from parkingd.protocol.wire.messages import EnterAnswer, EnterAsk, Route, Sender
+from parkingd.protocol.wire.messages import EnterAnswer, EnterAsk, Sender
 
 ADMITTED: Final = "admitted"
 DENIED: Final = "denied"
@@ -130,7 +130,7 @@ class Entering:
     def receive_ask(self, sender: Sender, ask: EnterAsk, now: Now) -> None:
         """Handle a request that another node has forwarded, because it considers this node the
         owner of the gate."""
-        if not isinstance(sender.link, Route) or len(self.waiting) >= CARS_MAX:
+        if sender.link is None or len(self.waiting) >= CARS_MAX:
             self._shared.counters["enter_asks_dropped"] += 1
             return
         if self._is_duplicate(sender, ask.nonce):
@@ -539,7 +539,7 @@ class Entering:
         remaining_ms = max(0, car.deadline_ms - now.mono_ms)
         shared.counters["enters_passed_on"] += 1
         shared.outbox.send(
-            member.address,
+            member.link,
             EnterAsk(
                 car.forward_nonce,
                 text_for(member.level, car.plate, car.key),

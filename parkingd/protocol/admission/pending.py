@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from parkingd.core.events.records import GROUP, Listed
 from parkingd.core.lot.gates import FencingToken
 from parkingd.protocol.api.commands import AskToEnter
-from parkingd.protocol.wire.messages import Route
+from parkingd.protocol.wire.messages import Address, Route
 
 
 @dataclass(slots=True, eq=False)
@@ -21,7 +21,7 @@ class PendingEnter:
     deadline_ms: int
     handle: int | None
     """The client's handle; None if another node forwarded the request."""
-    route: Route | None = None
+    route: Address | Route | None = None
     """The return path to the forwarding node."""
     nonce: int = 0
     """The nonce that the forwarding node chose."""

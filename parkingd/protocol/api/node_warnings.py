@@ -107,6 +107,16 @@ class WarningKind(Enum):
         "this node receives no heartbeats from {name}, but other nodes do",
         "Check the cable and the firewalls between the two machines.",
         "The heartbeats arrive again.")
+    PORT_UNREACHABLE = (_WARNING,
+        "this node hears {name}, but cannot connect to it at {addresses}",
+        "Open or forward both ports, and start that node with `--advertise HOST:PORT` if the "
+        "address differs. If it can only dial out, start it with `--advertise none`.",
+        "The ports can be reached, or that node has `--advertise none`.")
+    OWN_PORT_UNREACHABLE = (_WARNING,
+        "{names} cannot connect to this node at {addresses}",
+        "Open or forward both ports, and start this node with `--advertise HOST:PORT` if the "
+        "address differs. If it can only dial out, start it with `--advertise none`.",
+        "The ports can be reached, or this node has `--advertise none`.")
     MEMBER_FLAPPING = (_WARNING,
         "{name} failed {deaths} times within {window_s} s: it is assigned no gate until "
         "{penalty_s} s after its last failure",

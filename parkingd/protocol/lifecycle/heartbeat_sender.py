@@ -82,7 +82,7 @@ class HeartbeatSender:
             shared.outbox.publish(beat)
         else:
             for member in thinning.watchers:
-                shared.outbox.send(member.address, beat)
+                shared.outbox.send(member.link, beat)
         failure_detector.beat_wanted = False
 
     def _must_publish(self, beat: Heartbeat, now: Now) -> bool:

@@ -105,7 +105,7 @@ class Leaving:
         goodbye = Goodbye(shared.replica.durable_seq)
         shared.outbox.publish(goodbye)
         for member in shared.members.alive():
-            shared.outbox.send(member.address, goodbye)
+            shared.outbox.send(member.link, goodbye)
 
     def next_deadline(self, now_ms: int) -> int | None:
         """When the next `tick` is due."""

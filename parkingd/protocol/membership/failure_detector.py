@@ -98,7 +98,7 @@ class FailureDetector:
         fresh_ms = shared.settings.suspicion_fresh_ms + member.pause_ms
         is_watched = beat.every == 1 or shared.settings.name in beat.watchers
         member.pause_ms = 0 if is_watched else beat.every * shared.settings.heartbeat_ms
-        member.calls = beat.calls
+        member.calls, member.every = beat.calls, beat.every
         is_called = beat.calls > self.calls
         if is_called:
             self._join_roll_call(beat.calls, now)

@@ -19,11 +19,12 @@ from parkingd.protocol.effects import (
 )
 from parkingd.protocol.facts import Candidate
 from parkingd.protocol.limits import HELLO_PEERS_MAX
-from parkingd.protocol.members import ALIVE, LEFT, Member
+from parkingd.protocol.members import ALIVE, LEFT, Member, Reach
 from parkingd.protocol.membership.address_book import AddressBook
 from parkingd.protocol.membership.candidates import STATE_SELF, Candidates
 from parkingd.protocol.membership.first_contact import FirstContact
 from parkingd.protocol.membership.name_conflicts import NameConflicts
+from parkingd.protocol.membership.reachability import Reachability
 from parkingd.protocol.membership.search_warnings import SearchWarnings
 from parkingd.protocol.node_context import NodeContext, from_wire
 from parkingd.protocol.wire.messages import (
@@ -70,6 +71,7 @@ class Peering:
         self.book = AddressBook(shared)
         self.table = Candidates(shared, self.book, self.send_hello)
         self.name_conflicts = NameConflicts(shared, self.table.propose)
+        self.reachability = Reachability(shared, self.send_hello)
         self.first_contact = FirstContact(shared, self.book, self.table)
         self._warnings = SearchWarnings(shared, self.book, self.table, self.first_contact)
         self._next_gossip_ms = now.mono_ms + GOSSIP_INTERVAL_MS
@@ -80,6 +82,7 @@ class Peering:
         """Send the hellos that are due."""
         self.table.send_due_hellos(now)
         self.name_conflicts.tick(now)
+        self.reachability.tick(now)
         self.book.tick()
         self.first_contact.tick(now)
         self._warnings.tick(now)
@@ -110,20 +113,25 @@ class Peering:
         return now.mono_ms - last_ms < self._shared.settings.suspect_after_ms + member.pause_ms
 
     def send_hello(self, address: Address, now: Now) -> None:
-        """Send a hello to this address."""
+        """Send a hello to this address, and to the members there that cannot be dialled."""
         hello = self._hello(now, answer=False, to=address, name=self.table.name_at(address))
         self._shared.outbox.send(address, hello)
+        for member in self._shared.members.all():
+            if member.reach.return_route is not None and member.address == address:
+                hello = self._hello(now, answer=False, to=address, name=member.name)
+                self._shared.outbox.send(member.link, hello)
 
     def _hello(self, now: Now, *, answer: bool, to: Address, name: str | None) -> Hello:
         shared = self._shared
         others = (m for m in shared.members.alive() if m.address != to and m.name != name)
-        peers = (m.address for m in others)
+        peers = (m.advertised or m.address for m in others)
+        advertise = shared.settings.advertise
         known = shared.members.get(name) if name is not None else None
         return Hello(
             answer,
             shared.shown_lot,
-            shared.settings.port,
-            shared.settings.pub_port,
+            shared.settings.port if advertise is None else advertise.port,
+            shared.settings.pub_port if advertise is None else advertise.port + 1,
             now.wall_ms,
             shared.context_wire(),
             shared.settings.ephemeral,
@@ -133,6 +141,8 @@ class Peering:
             LEVEL,
             self.book.away(name),
             known.last_announced if known is not None else None,
+            "" if advertise is None else advertise.host,
+            shared.settings.dials_out_only,
         )
 
     # --- hellos --------------------------------------------------------------------------
@@ -258,7 +268,7 @@ class Peering:
             member = known
             if lot not in (None, member.lot):  # A process never goes back to having no lot.
                 member.lot, has_changed = lot, True
-            member.address, member.pub_port = address, hello.pub_port
+            member.move(address, _pub_port_of(address, hello), now)
             member.last_heard_ms = now.mono_ms  # The next failure check updates its state.
             member.sample_clock(hello.wall_ms, now)
         else:
@@ -267,13 +277,16 @@ class Peering:
                 sender.replica,
                 sender.incarnation,
                 address,
-                hello.pub_port,
+                _pub_port_of(address, hello),
                 hello.version,
                 lot,
                 hello.ephemeral,
                 now.mono_ms,
                 hello.wall_ms - now.mono_ms,
                 hello.level,
+                advertised=Address(hello.host, hello.port) if hello.host else None,
+                dials_out_only=hello.dials_out_only,
+                reach=Reach(now.mono_ms),
             )
             if known is not None:  # The same machine, the same clock: see `Member.sample_clock`.
                 member.clock_offset_ms = known.clock_offset_ms
@@ -288,7 +301,8 @@ class Peering:
             )
         own_seq = from_wire(hello.context).highest(member.replica)
         member.announced_seq = max(member.announced_seq, own_seq)
-        shared.outbox.outgoing.append(Subscribe(address.host, hello.pub_port))
+        shared.outbox.outgoing.append(Subscribe(address.host, member.pub_port))
+        self.reachability.heard(member, sender.link)
         self.book.note(member)
         for peer in hello.peers:
             self.table.on_gossip(peer, sender.name, now)
@@ -315,5 +329,12 @@ class Peering:
 
 
 def _address_of(link: Address | Route, hello: Hello) -> Address:
-    """The sender's listening address: the address that replied, or the source of the hello."""
-    return link if isinstance(link, Address) else Address(link.host, hello.port)
+    """The sender's listening address: the address that replied, or else the one that it advertises,
+    or else the source of the hello."""
+    return link if isinstance(link, Address) else Address(hello.host or link.host, hello.port)
+
+
+def _pub_port_of(address: Address, hello: Hello) -> int:
+    """The PUB port at this address. A node that advertises an address has one pair of ports there,
+    and another where it listens."""
+    return address.port + 1 if hello.host else hello.pub_port

@@ -35,7 +35,6 @@ from parkingd.protocol.wire.messages import (
     Delta,
     Pull,
     PullReply,
-    Route,
     Run,
     Sender,
     Shares,
@@ -233,7 +232,7 @@ class Replication:
             if member is not None:
                 shared.counters["gap_requests"] += 1
                 want = Want(tuple((origin, *span) for span in spans[:SPANS_MAX]))
-                shared.outbox.send(member.address, want)
+                shared.outbox.send(member.link, want)
 
     def receive_want(self, sender: Sender, want: Want) -> None:
         """Answer a gap request with as many of the requested events as fit into one frame."""
@@ -269,7 +268,7 @@ class Replication:
         nonce = shared.next_nonce()
         self._pulls[nonce] = (member.name, now.mono_ms)
         shared.outbox.send(
-            member.address,
+            member.link,
             Pull(
                 nonce,
                 shared.lot,
@@ -293,7 +292,7 @@ class Replication:
     def receive_pull(self, sender: Sender, pull: Pull, now: Now) -> None:
         """Answer a pull with the events that the peer lacks."""
         shared = self._shared
-        if shared.lot is None or pull.lot != shared.lot or not isinstance(sender.link, Route):
+        if shared.lot is None or pull.lot != shared.lot or sender.link is None:
             return
         theirs = from_wire(pull.context)
         self._note_context(sender, theirs, pull.durable)
@@ -395,7 +394,7 @@ class Replication:
         for _ in range(BACK_FRAMES_MAX):
             runs, more, _ = replica.log.missing_runs(replica.shown_context(), held, RUN_BYTES_MAX)
             if runs:
-                self._shared.outbox.send(member.address, Delta(runs))
+                self._shared.outbox.send(member.link, Delta(runs))
             if not (runs and more):
                 return
             held = held.copy()

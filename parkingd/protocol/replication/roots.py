@@ -56,7 +56,7 @@ class Roots:
         deadline_ms = now.mono_ms + shared.settings.request_timeout_ms
         self.rounds[nonce] = Round(deadline_ms, waiting, unreachable, finish)
         for member in asked:
-            shared.outbox.send(member.address, RootQuery(nonce))
+            shared.outbox.send(member.link, RootQuery(nonce))
 
     def receive_query(self, sender: Sender, query: RootQuery) -> None:
         """Answer a root query with the root of the events that are on disk."""

@@ -33,6 +33,7 @@ from parkingd.protocol.replication.record_size import (
 )
 from parkingd.protocol.wire.codec import pack_metadata_chunk, pack_records, pack_requests
 from parkingd.protocol.wire.messages import (
+    Address,
     Route,
     Sender,
     SnapshotAbort,
@@ -58,7 +59,7 @@ SERVED_MAX: Final = 4
 class Serving:
     """A snapshot that is being sent to one peer."""
 
-    route: Route
+    route: Address | Route
     nonce: int
     deadline_ms: int
     own_seq: int
@@ -81,7 +82,7 @@ class SnapshotServer:
         self._shared = shared
         self._is_joining = is_joining
         self.size = RecordSize(shared)
-        self.serving: dict[bytes, Serving] = {}
+        self.serving: dict[Address | Route, Serving] = {}
         """The transfers that have not ended, by route; read only."""
         self._last_nonces: dict[tuple[ReplicaId, int], int] = {}
         """The nonce of the latest request from each (replica, incarnation)."""
@@ -89,7 +90,7 @@ class SnapshotServer:
     def receive_request(self, sender: Sender, request: SnapshotRequest, now: Now) -> None:
         """Start a transfer, or refuse the request."""
         shared = self._shared
-        if not isinstance(sender.link, Route) or request.lot != shared.lot:
+        if sender.link is None or request.lot != shared.lot:
             return
         requester = (sender.replica, sender.incarnation)
         if request.nonce <= self._last_nonces.get(requester, 0):
@@ -102,16 +103,16 @@ class SnapshotServer:
         refusal = ""
         if self._is_joining():
             refusal = "joining a snapshot itself"
-        elif len(self.serving) >= SERVED_MAX and sender.link.id not in self.serving:
+        elif len(self.serving) >= SERVED_MAX and sender.link not in self.serving:
             refusal = "busy"
         elif len(shared.replica.state.stays.early) > EARLY_MAX:
             refusal = "too far behind itself"
         if refusal:
             shared.outbox.send(sender.link, SnapshotAbort(request.nonce, refusal))
             return
-        serving = self.serving.get(sender.link.id)
+        serving = self.serving.get(sender.link)
         if serving is None or serving.has_begun:
-            serving = self.serving[sender.link.id] = self._frozen(sender.link, request.nonce)
+            serving = self.serving[sender.link] = self._frozen(sender.link, request.nonce)
         serving.nonce = request.nonce  # The peer may retry while the freeze waits for the disk.
         serving.deadline_ms = now.mono_ms + shared.settings.snapshot_timeout_ms
         self.serve_waiting()
@@ -131,7 +132,7 @@ class SnapshotServer:
             if not serving.has_begun and self._shared.replica.durable_seq >= serving.own_seq:
                 self._begin(serving)
 
-    def _frozen(self, route: Route, nonce: int) -> Serving:
+    def _frozen(self, route: Address | Route, nonce: int) -> Serving:
         shared = self._shared
         state = shared.replica.state
         records = state.cut()
@@ -168,13 +169,13 @@ class SnapshotServer:
     def receive_ack(self, sender: Sender, ack: SnapshotAck, now: Now) -> None:
         """Send the next chunk in response to an acknowledgement."""
         link = sender.link
-        serving = self.serving.get(link.id) if isinstance(link, Route) else None
+        serving = self.serving.get(link) if link is not None else None
         if serving is None or serving.nonce != ack.nonce:
             return
         serving.deadline_ms = now.mono_ms + self._shared.settings.snapshot_timeout_ms
         self._send_chunk(serving)
         if serving.is_done and ack.index + 1 >= serving.sent:
-            del self.serving[serving.route.id]
+            del self.serving[serving.route]
 
     # --- time ----------------------------------------------------------------------------
 
@@ -184,7 +185,7 @@ class SnapshotServer:
             return
         for serving in list(self.serving.values()):
             if now.mono_ms >= serving.deadline_ms:
-                del self.serving[serving.route.id]
+                del self.serving[serving.route]
         self.serve_waiting()
 
     def next_deadline(self) -> int | None:

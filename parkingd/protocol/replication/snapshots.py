@@ -115,11 +115,11 @@ class Snapshots:
         self.receiving = Receiving(member.name, nonce, deadline_ms, repair)
         first = replica.log.floor(replica.id) + 1
         for run in replica.own_runs(first, replica.durable_seq)[:1]:
-            shared.outbox.send(member.address, Delta((run,)))
+            shared.outbox.send(member.link, Delta((run,)))
         # Version 0.1.0 refuses a receiver whose join event it does not know. If the receiver
         # already has records, that event may have been trimmed from all logs long ago.
         join_seq = min(1, replica.durable_seq) if replica.is_empty else 0
-        shared.outbox.send(member.address, SnapshotRequest(nonce, shared.lot, join_seq))
+        shared.outbox.send(member.link, SnapshotRequest(nonce, shared.lot, join_seq))
         shared.outbox.notice(Level.INFO, "snapshot_asked", member=member.name, repair=repair)
 
     def receive_header(self, sender: Sender, header: SnapshotHeader, now: Now) -> None:
@@ -171,7 +171,7 @@ class Snapshots:
         assert sender.link is not None
         member = self._shared.members.get(receiving.member)
         if member is not None:
-            self._shared.outbox.send(member.address, SnapshotAck(chunk.nonce, chunk.index))
+            self._shared.outbox.send(member.link, SnapshotAck(chunk.nonce, chunk.index))
 
     def receive_trailer(self, sender: Sender, trailer: SnapshotTrailer, now: Now) -> None:
         """Start the join, now that all chunks have arrived."""

@@ -69,7 +69,7 @@ LAYOUTS: Final[dict[int, Layout[messages.Message]]] = {
         context=CONTEXT, ephemeral=BOOLEAN, version=TEXT, founded=BOOLEAN,
         peers=array(parts.address, HELLO_PEERS_MAX, lambda peer: (peer.host, peer.port)),
         level=integer(1, LEVEL_MAX), away=array(parts.whereabouts, HELLO_PEERS_MAX),
-        last_announced=optional(checked(parts.last_dot)),
+        last_announced=optional(checked(parts.last_dot)), host=TEXT, dials_out_only=BOOLEAN,
     ),
     2: layout(messages.Refused, 2, reason=CODE, detail=PROSE, held=CONTEXT),
     3: cast("Layout[messages.Message]", HEARTBEAT),
@@ -122,6 +122,7 @@ LAYOUTS: Final[dict[int, Layout[messages.Message]]] = {
         warnings=array(lambda item: checks.text(item, "warning"), WARNINGS_MAX, shortened),
         group=GROUP,
     ),
+    20: layout(messages.Unreachable, 3, host=TEXT, ports=array(parts.port, 2), is_lasting=BOOLEAN),
 }  # fmt: skip
 
 KIND_OF: Final = {it.cls: kind for kind, it in LAYOUTS.items()}

@@ -62,8 +62,8 @@ class Sender(NamedTuple):
     replica: ReplicaId
     incarnation: int
     link: Address | Route | None
-    """Address: an answer on this node's DEALER. Route: a request at its ROUTER. None: the message
-    was published and came on SUB."""
+    """Address: it came on this node's DEALER, usually as an answer. Route: it came at its ROUTER.
+    None: the message was published and came on SUB."""
 
 
 ContextWire: TypeAlias = tuple[Part, ...]
@@ -126,6 +126,11 @@ class Hello(NamedTuple):
     last_announced: Dot | None = None
     """The last own event that the receiver has announced to the sender, whether or not the sender
     holds that event."""
+    host: str = ""
+    """The IP address that the sender advertises together with ``port``. Empty: the receiver takes
+    the source address of the connection, as versions up to 0.2.0 always do."""
+    dials_out_only: bool = False
+    """The sender is configured as a node that cannot be dialled, so that is no fault."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -192,6 +197,16 @@ class Goodbye:
 
     final_seq: int
     """The seq of its last event."""
+
+
+class Unreachable(NamedTuple):
+    """The sender cannot connect to these ports of the receiver, and asks for a copy of each
+    publication for 3 s. Needs level 3."""
+
+    host: str
+    ports: tuple[int, ...]
+    is_lasting: bool
+    """This has lasted long enough for a warning."""
 
 
 class Delta(NamedTuple):
@@ -402,6 +417,7 @@ Message: TypeAlias = (
     | Refused
     | Heartbeat
     | Goodbye
+    | Unreachable
     | Delta
     | Pull
     | PullReply
