@@ -26,7 +26,7 @@ declare -A INSTALLED=(
     [openssl]=openssl [shellcheck]=shellcheck [systemd-analyze]=systemd [zsh]=zsh
 )
 # These are only unpacked, because their packages would start services.
-declare -A UNPACKED=([etcd]=etcd-server [etcdctl]=etcd-client [promtool]=prometheus)
+declare -A UNPACKED=([etcd]=etcd-server [etcdctl]=etcd-client [nginx]=nginx [promtool]=prometheus)
 
 apt_get() { DEBIAN_FRONTEND=noninteractive apt-get -qq -o Acquire::Retries=3 "$@"; }
 
@@ -49,7 +49,7 @@ need() { # PROGRAM...: install those that are missing
             cd "$scratch"
             apt_get download "${UNPACKED[$program]}"
             dpkg -x "${UNPACKED[$program]}"_*.deb "$program.deb"
-            mv "$program.deb/usr/bin/$program" bin
+            mv "$program.deb"/usr/*bin/"$program" bin
         )
     done
 }

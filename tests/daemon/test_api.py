@@ -4,11 +4,14 @@ from __future__ import annotations
 
 import http.client
 import json
+import select
 import shutil
 import ssl
 import subprocess
 import uuid
+from collections import Counter
 from collections.abc import Iterator
+from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
 
@@ -17,10 +20,12 @@ from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
 from parkingd.adapters.api.arguments import parameters_of
+from parkingd.adapters.api.capacity import Capacity
 from parkingd.adapters.api.openapi import STATUS_OF_CODE
 from parkingd.adapters.api.service import BODY_BYTES_MAX
 from parkingd.adapters.api.verbs import VERBS
 from parkingd.protocol.api.commands import ROLES
+from tests.adapters.ops_stage import Client
 from tests.daemon.harness import Cluster, Daemon
 from tests.polling import until
 
@@ -191,6 +196,58 @@ def test_a_program_follows_the_journal_over_http(gary: Daemon) -> None:
     (event,) = found["items"]
     assert event["plate"] == "EVENT1"
     assert event["request"], "also a request without a key has an id, by which exits are counted"
+
+
+def test_requests_are_understood_as_libraries_write_them(gary: Daemon) -> None:
+    api, key = Api(gary), str(uuid.uuid4())
+    car = {"plate": "LIB1", "gate": 1}
+    api.ask("POST", "/v1/track", car, Idempotency_Key=key)
+    assert (
+        "repeated" in api.ask("POST", "/v1/track", car, Idempotency_Key=f'"{key}"')[1]["warnings"]
+    )
+    api.ask("POST", "/v1/exit", car)
+    found = api.ask("GET", "/v1/journal?after=0&plate=LIB1&types=entered&types=exited")[1]
+    assert [event["type"] for event in found["items"]] == ["entered", "exited"]
+    assert api.ask("GET", "/v1/where?plate=A1&plate=B1")[0] == 400
+    assert api.ask("GET", "/v1/journal?wait=31")[0] == 400
+    latin = {"Content_Type": "application/json; charset=ISO-8859-1"}
+    assert api.ask("POST", "/v1/track", b'{"plate": "M\xdc 1", "gate": 1}', **latin)[0] == 200
+    assert api.ask("GET", "/v1/where?plate=M%C3%9C1")[1]["inside"]
+
+
+@pytest.mark.parametrize(
+    ("method", "path", "status", "name", "value"),
+    [
+        ("OPTIONS", "/v1/enter", 204, "allow", "post, options"),
+        ("OPTIONS", "*", 204, "allow", "get, head, post, options"),
+        ("POST", "/v1/openapi.json", 405, "allow", "get, head, options"),
+        ("GET", "/v1/lot", 401, "www-authenticate", 'bearer realm="parkingd"'),
+    ],
+)
+def test_a_client_without_a_token_learns_how_to_ask(
+    gary: Daemon, method: str, path: str, status: int, name: str, value: str
+) -> None:
+    with Client(address(gary)[1]) as client:
+        client.ask(path, method)
+        reply = client.reply()
+    assert (reply.status, reply.headers[name]) == (status, value)
+
+
+def test_a_lane_is_served_beside_more_long_polls_than_their_share(gary: Daemon) -> None:
+    last = Api(gary).ask("GET", "/v1/journal?limit=1")[1]["last"]
+    path = f"/v1/journal?after={last}&wait=30&plate=POLL1"
+    share = Capacity().followers.connections_max
+    with ExitStack() as stack:
+        displays = [stack.enter_context(Client(address(gary)[1])) for _ in range(share + 1)]
+        for display in displays:
+            display.ask(path, "GET", f"Authorization: bEaReR {TOKENS['read']}")
+        assert select.select([each.socket for each in displays], [], [], TIMEOUT_S)[0]
+        assert Api(gary, "lane").ask("POST", "/v1/track", {"plate": "POLL1", "gate": 1})[0] == 200
+        replies = [display.reply() for display in displays]
+    assert Counter((each.status, b"POLL1" in each.body) for each in replies) == {
+        (200, True): share,
+        (503, False): 1,
+    }
 
 
 def blocks(response: http.client.HTTPResponse) -> Iterator[tuple[str, dict[str, Any] | None]]:

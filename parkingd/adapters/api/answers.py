@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Final
 
 from parkingd.adapters.api.openapi import STATUS_OF_CODE
-from parkingd.adapters.api.packing import JSON, PackedItems
+from parkingd.adapters.api.packing import JSON, LONG_LISTS, PackedItems
 from parkingd.adapters.api.verbs import VERBS
 from parkingd.adapters.client import ControlClient, Trouble
 from parkingd.adapters.ctl_client.conventions import LONGER_TIMEOUTS_S
@@ -23,6 +23,9 @@ from parkingd.protocol.api.outcomes import ErrorCode
 
 ANSWER_S: Final = 5.0
 """The timeout of a request to the node, in addition to the long-poll time of `journal`."""
+
+LIST_S: Final = 20.0
+"""The timeout of a long list. A hundred thousand cars take a second of CPU time."""
 
 
 class Answers:
@@ -45,7 +48,8 @@ class Answers:
         if "request" not in args and VERBS[verb].takes_key:
             args = {**args, "request": os.urandom(REQUEST_ID_BYTES)}
         wait_s = args.get("wait")
-        timeout_s = LONGER_TIMEOUTS_S.get(verb, ANSWER_S)
+        usual_s = LIST_S if VERBS[verb].answer in LONG_LISTS else ANSWER_S
+        timeout_s = LONGER_TIMEOUTS_S.get(verb, usual_s)
         timeout_s += min(wait_s, 30) if isinstance(wait_s, int) else 0
         try:
             client = ControlClient.connect(self._control, ANSWER_S)

@@ -8,17 +8,17 @@ from __future__ import annotations
 
 import asyncio
 import math
+from collections import Counter
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
-from typing import Final, TypeVar
+from typing import TypeVar
 
+from parkingd.adapters.api.packing import LONG_LISTS
 from parkingd.adapters.client import Trouble
+from parkingd.adapters.http.messages import Response
 from parkingd.adapters.http.shares import Share
 from parkingd.protocol.api.commands import LANE, Verb
 from parkingd.protocol.api.outcomes import ErrorCode
-
-LONG_LISTS: Final = frozenset({"VehicleList", "ConflictList", "UnmatchedList", "PlateList"})
-"""The kinds of answers that grow with the number of cars."""
 
 ResultT = TypeVar("ResultT")
 
@@ -54,6 +54,36 @@ class Pool(Share):
             result.cancel()
 
 
+class SharedReads:
+    """Equal reads that wait for a thread together get one response. A read never joins one that has
+    begun, so its response is not older than its request."""
+
+    def __init__(self, pool: Pool) -> None:
+        self._pool = pool
+        self._waiting: dict[str, asyncio.Task[Response | Trouble]] = {}
+        self._clients: Counter[asyncio.Task[Response | Trouble]] = Counter()
+
+    async def run(self, key: str, read: Callable[[], Response]) -> Response | Trouble:
+        """As `Pool.run`. ``key`` is the same for equal reads."""
+
+        def begin() -> Response:
+            self._waiting.pop(key, None)
+            return read()
+
+        if (task := self._waiting.get(key)) is None or task.done():
+            task = self._waiting[key] = asyncio.create_task(self._pool.run(begin))
+        self._clients[task] += 1
+        try:
+            return await asyncio.shield(task)
+        finally:
+            self._clients[task] -= 1
+            if not self._clients[task]:
+                del self._clients[task]
+                task.cancel()
+                if self._waiting.get(key) is task:
+                    self._waiting.pop(key, None)
+
+
 class Capacity:
     """The pools of one API port."""
 
@@ -68,7 +98,7 @@ class Capacity:
         self.followers = Pool(
             "streams and long polls", connections=128, threads=4, wait_s=20, per_s=500
         )
-        self.lists = Pool("long lists", connections=16, threads=1, wait_s=20)
+        self.lists = Pool("long lists", connections=32, threads=1, wait_s=20)
 
     def pool_of(self, verb: Verb, role: str) -> Pool:
         """The pool of a request that does not wait for events."""

@@ -9,6 +9,7 @@ from __future__ import annotations
 import json
 import zlib
 from collections.abc import AsyncGenerator, Mapping
+from functools import partial
 from typing import Final
 
 from parkingd.adapters.documents.document_values import Document
@@ -17,6 +18,9 @@ from parkingd.adapters.http.messages import Response
 JSON: Final = "application/json"
 PIECE_BYTES: Final = 64 * 1024
 """A list up to this size is not compressed; a longer one is sent in pieces of this size."""
+
+LONG_LISTS: Final = frozenset({"VehicleList", "ConflictList", "UnmatchedList", "PlateList"})
+"""The kinds of answers that grow with the number of cars."""
 
 _FASTEST: Final = 1
 
@@ -52,7 +56,8 @@ class PackedItems:
         if not self._packed:
             return Response(200, head + tail, JSON)
         length = len(head) + self._length - len(self._plain) + len(tail)
-        return Response(200, head, JSON, stream=_pieces(self._packed, tail), length=length)
+        pieces = partial(_pieces, self._packed, tail)
+        return Response(200, head, JSON, stream=pieces, length=length)
 
 
 async def _pieces(packed: list[bytes], tail: bytes) -> AsyncGenerator[bytes, None]:

@@ -21,7 +21,7 @@ from parkingd.adapters.api.answers import Answers, wrong_role
 from parkingd.adapters.api.bodies import BodyReducer
 from parkingd.adapters.api.camera_endpoint import CameraEndpoint
 from parkingd.adapters.api.cameras import Camera
-from parkingd.adapters.api.capacity import Capacity, Pool
+from parkingd.adapters.api.capacity import Capacity, Pool, SharedReads
 from parkingd.adapters.api.long_poll import LongPolls
 from parkingd.adapters.api.openapi import CAMERA_ROLES, CAMERAS_PATH, PATH, openapi
 from parkingd.adapters.api.packing import JSON, PackedItems
@@ -85,6 +85,7 @@ class ApiService:
             ),
         )
         self._capacity = Capacity()
+        self._lists = SharedReads(self._capacity.lists)
         self._polls = LongPolls(partial(self._answers.call, "journal"), self._capacity.followers)
         self._description = json.dumps(openapi(), indent=1).encode() + b"\n"
         self.address = Address(address.host, self._server.port)
@@ -184,7 +185,10 @@ class ApiService:
             client.add_done_callback(self._leaving.discard)
         # A late read does no harm, so its time begins when it has a thread.
         arrival = request.arrival if verb.changes else None
-        return self._response(await pool.run(partial(self._answers.ask, verb.name, args, arrival)))
+        ask = partial(self._answers.ask, verb.name, args, arrival)
+        if pool is self._capacity.lists:
+            return self._response(await self._lists.run(f"{verb.name} {args}", ask))
+        return self._response(await pool.run(ask))
 
     async def _answer_camera(self, camera: Camera, body: BodyReducer, request: Request) -> Response:
         take = partial(self._cameras.take, camera, request, body)
@@ -193,7 +197,7 @@ class ApiService:
     async def _follow(self, stream: EventStream) -> Response:
         return self._response(
             await stream.open()
-            or Response(200, b"", CONTENT_TYPE, (UNBUFFERED,), stream.blocks(), padding=COMMENT)
+            or Response(200, b"", CONTENT_TYPE, (UNBUFFERED,), stream.blocks, padding=COMMENT)
         )
 
     def _response(self, result: Response | Trouble) -> Response:

@@ -10,6 +10,7 @@ from __future__ import annotations
 import asyncio
 import re
 from collections.abc import AsyncGenerator
+from contextlib import aclosing
 from email.utils import formatdate
 from http import HTTPStatus
 from typing import Final
@@ -161,12 +162,10 @@ class Exchange:
             await self._send(head, *body, h11.EndOfMessage())
             return
         await self._send(head, *body)
-        try:
-            async for piece in response.stream:
+        async with aclosing(response.stream()) as pieces:
+            async for piece in pieces:
                 await self._send(h11.Data(data=piece))
                 await asyncio.sleep(0)
-        finally:
-            await response.stream.aclose()
         await self._send(h11.EndOfMessage())
 
     async def wait_for_end_of_input(self) -> None:

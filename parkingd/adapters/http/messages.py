@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncGenerator, Mapping
+from collections.abc import AsyncGenerator, Callable, Mapping
 from dataclasses import dataclass, field
 from http import HTTPStatus
 from typing import Final
@@ -57,8 +57,8 @@ class Response:
     body: bytes
     content_type: str = TEXT
     headers: Headers = ()
-    stream: AsyncGenerator[bytes, None] | None = None
-    """Pieces that are sent after the body, each when the client has taken the previous one."""
+    stream: Callable[[], AsyncGenerator[bytes, None]] | None = None
+    """Produces the pieces after the body, each when the client has taken the previous one."""
     length: int | None = None
     """The length of body and stream together; None if the stream has no end."""
     padding: bytes = b""

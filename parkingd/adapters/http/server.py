@@ -229,6 +229,7 @@ class HttpServer:
         try:
             await self._answer(current, route, request)
         finally:
+            client.is_idle = True
             watching.cancel()
             await asyncio.wait([watching])  # It must have left the socket before anyone else reads.
         client.expendable_from_s = math.inf
