@@ -13,10 +13,8 @@ from parkingd.adapters.discovery.addresses import LOOPBACK, OwnNetwork
 from parkingd.adapters.discovery.local import AddressFile, LocalSource
 from parkingd.adapters.discovery.search import Source
 from parkingd.adapters.discovery.static import StaticSource
-from parkingd.adapters.etcd.access import EtcdAccess
 from parkingd.adapters.secrets.keys import Cookie, load_cookie, save_cookie
 from parkingd.adapters.system.clock import boot_id
-from parkingd.adapters.system.text_files import decoded
 from parkingd.adapters.transport.curve import KeyPair
 from parkingd.config import Config
 from parkingd.core.lot.metadata import FOUNDING_KEYS
@@ -107,28 +105,6 @@ def find_cookie(config: Config) -> Cookie:
             cookie, text=text, file=file, home=home, data_dir=data_dir, is_expired=is_expired
         )
     return load_cookie(text=text, file=file, home=home, data_dir=data_dir)
-
-
-def etcd_access(config: Config) -> EtcdAccess | None:
-    """The etcd endpoints and credentials; None unless the mode is `strong`. Raises ConfigError."""
-    if config.admission != STRONG:
-        return None
-    password, file = "", config.etcd_password_file
-    if file is not None:
-        try:
-            password = decoded(file.read_bytes()).strip("\n")
-        except (OSError, UnicodeDecodeError) as error:
-            raise ConfigError(
-                f"cannot read the etcd password from {file}: {error}", "see --etcd-password-file"
-            ) from error
-    return EtcdAccess(
-        addresses=config.etcd,
-        ca=config.etcd_ca,
-        cert=config.etcd_cert,
-        cert_key=config.etcd_cert_key,
-        user=config.etcd_user,
-        password=password,
-    )
 
 
 def wire_cluster_name(cluster: str, admission: str) -> str:

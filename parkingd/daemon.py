@@ -28,6 +28,7 @@ from parkingd.adapters.discovery.search import Search
 from parkingd.adapters.ops.extra import require_extra
 from parkingd.adapters.ops.scrape import DaemonView
 from parkingd.adapters.request_errors import fail_request
+from parkingd.adapters.secrets.credential_files import CredentialFiles
 from parkingd.adapters.secrets.invitation import ADDRESSES_MAX, Invitation
 from parkingd.adapters.secrets.keys import derive_keys, weak_cookie_warnings
 from parkingd.adapters.storage.current_store import BATCH_DELAY_S, CurrentStore
@@ -47,7 +48,6 @@ from parkingd.assembly import (
     check_stored_admission,
     configured_lot_keys,
     describe_start,
-    etcd_access,
     find_cookie,
     has_seed_nodes,
     is_other_admission,
@@ -58,16 +58,18 @@ from parkingd.assembly import (
 )
 from parkingd.config import Config
 from parkingd.core.time.ids import Now
+from parkingd.credentials import api_tls, api_tokens, etcd_credentials
 from parkingd.ending import Shutdown
 from parkingd.errors import ConfigError, StorageError, WireError
 from parkingd.execution import MANAGER_HANDLE, OWN_HANDLE, EffectExecutor, Show
 from parkingd.protocol.api.commands import Command, Leave, ReadStatus, Track
+from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.effects import Reply, StoredState
 from parkingd.protocol.facts import (
     ConnectionFailed,
-    DescriptorsScarce,
     Fact,
     LinkFailure,
+    MachineWarnings,
     OwnAddressChanged,
 )
 from parkingd.protocol.members import MemberState
@@ -136,6 +138,7 @@ class Daemon:
         self._timer: asyncio.TimerHandle | None = None
         self._timer_due_ms = 0
         self._manager = ServiceManager.from_environment(os.environ)
+        self._files = CredentialFiles()
         self._ops: OpsService | None = None
         self._api: ApiService | None = None
         self._etcd: Etcd | None = None
@@ -148,7 +151,7 @@ class Daemon:
     async def run(self) -> int:
         """Start the daemon, and serve until it shuts down."""
         self._loop = asyncio.get_running_loop()
-        self._shutdown = Shutdown(self._loop, self._leave)
+        self._shutdown = Shutdown(self._loop, self._leave, self._files.request_reload)
         try:
             await self._run()
         except Exception:
@@ -202,6 +205,7 @@ class Daemon:
         tasks = {
             self._loop.create_task(self._discover(keys), name="discover"),
             self._loop.create_task(self._monitor_machine(), name="machine"),
+            self._loop.create_task(self._files.watch(self._observe), name="credentials"),
         }
         for task in tasks:
             task.add_done_callback(self._shutdown.task_ended)
@@ -269,13 +273,13 @@ class Daemon:
 
     def _open_etcd(self, cleanup: contextlib.AsyncExitStack) -> None:
         """Create the etcd client if the admission mode is `strong`."""
-        access = etcd_access(self._config)
-        if access is None:
+        credentials = etcd_credentials(self._config, self._files)
+        if credentials is None:
             return
         from parkingd.adapters.etcd.client import Etcd
 
         self._etcd = Etcd(
-            access, self._config.cluster, self._on_io_result, self._shutdown.task_ended
+            credentials, self._config.cluster, self._on_io_result, self._shutdown.task_ended
         )
         cleanup.push_async_callback(self._etcd.close)
 
@@ -301,19 +305,13 @@ class Daemon:
     def _open_api(self, cleanup: contextlib.AsyncExitStack) -> None:
         """Open the port of the HTTP API if one is configured."""
         config = self._config
-        if config.api is None or config.api_tokens is None:
+        tokens, tls = api_tokens(config, self._files), api_tls(config, self._files)
+        if config.api is None or tokens is None:
             return
-        from parkingd.adapters.api.service import ApiService, load_certificate
-        from parkingd.adapters.api.tokens import Tokens
+        from parkingd.adapters.api.service import ApiService
 
-        tokens = Tokens.load(config.api_tokens)
         for warning in tokens.warnings:
             _log.warning("api_tokens", extra={"values": {"warning": warning}})
-        tls = (
-            None
-            if config.api_cert is None
-            else load_certificate(config.api_cert, config.api_cert_key)
-        )
         self._api = ApiService(
             config.name,
             config.api,
@@ -337,6 +335,7 @@ class Daemon:
             started_s=self._started_s,
             network=self._transport.counters,
             control=self._control.counters,
+            certificate_expiries_s=self._files.expiries_s,
         )
 
     def _make_node(self, stored: StoredState) -> None:
@@ -406,7 +405,8 @@ class Daemon:
                 self._lock.refresh()
             if are_descriptors_scarce() != is_scarce:
                 is_scarce = not is_scarce
-                self._observe(DescriptorsScarce(is_scarce))
+                kind = WarningKind.FEW_DESCRIPTORS
+                self._observe(MachineWarnings((kind,), (kind.of(),) if is_scarce else ()))
             before = self._network
             self._network = own_network(self._config.host, before)
             if self._network.addresses != before.addresses:

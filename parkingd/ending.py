@@ -1,7 +1,8 @@
 """Daemon shutdown, caused by a signal, by the node or by a bug.
 
 The first signal starts a graceful leave, and a second signal stops the daemon at once. Until the
-daemon is serving, no other node knows of it, so the first signal stops it at once.
+daemon is serving, no other node knows of it, so the first signal stops it at once. SIGHUP stops
+only a daemon that runs in a terminal; any other daemon reloads its credential files.
 
 An uncaught exception in a callback, a task or a thread is a bug. The daemon is fail-stop: it exits
 with a crash report, because a partly working daemon is worse than one that restarts. An exception
@@ -13,6 +14,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import logging
+import os
 import signal
 import threading
 from collections.abc import Callable, Iterator
@@ -24,7 +26,9 @@ _log = logging.getLogger("parkingd")
 class Shutdown:
     """The shutdown state of one daemon. The constructor installs the signal handlers."""
 
-    def __init__(self, loop: asyncio.AbstractEventLoop, leave: Callable[[], None]) -> None:
+    def __init__(
+        self, loop: asyncio.AbstractEventLoop, leave: Callable[[], None], reload: Callable[[], None]
+    ) -> None:
         """``leave`` starts a graceful leave; called at most once, and only if `is_serving`."""
         self._loop = loop
         self._leave = leave
@@ -35,8 +39,9 @@ class Shutdown:
         loop.set_exception_handler(self._callback_failed)
         for number in (signal.SIGTERM, signal.SIGINT):
             loop.add_signal_handler(number, self._signalled)
-        if signal.getsignal(signal.SIGHUP) is not signal.SIG_IGN:  # Under nohup it is ignored.
-            loop.add_signal_handler(signal.SIGHUP, self._hung_up)
+        is_nohup = signal.getsignal(signal.SIGHUP) is signal.SIG_IGN
+        is_in_terminal = not is_nohup and any(map(os.isatty, range(3)))
+        loop.add_signal_handler(signal.SIGHUP, self._hung_up if is_in_terminal else reload)
 
     @property
     def is_requested(self) -> bool:

@@ -124,7 +124,7 @@ def _is_below_missing_mount(filename: object) -> bool:
 async def _wait_for_retry(config: Config, reason: str, hint: str) -> bool:
     """Wait until the next attempt. Return True if a signal has stopped the daemon."""
     loop = asyncio.get_running_loop()
-    shutdown = Shutdown(loop, leave=lambda: None)
+    shutdown = Shutdown(loop, leave=lambda: None, reload=lambda: None)
     manager = ServiceManager.from_environment(os.environ)
     manager.waiting(f"waiting: {reason}", for_s=10 * RETRY_S)
     manager.tick(read_now().mono_ms)

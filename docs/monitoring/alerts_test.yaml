@@ -283,3 +283,19 @@ tests:
             exp_annotations:
               summary: No node of lot reaches an etcd quorum
               description: No car is admitted. Exits are allowed, and recorded later. Start the members of etcd.
+  - name: a certificate raises an alert 30 days before it expires
+    interval: 15s
+    input_series:
+      - series: parkingd_certificate_expiry_timestamp_seconds{instance="gary", certificate="api_cert"}
+        values: 2592060x20
+    alert_rule_test:
+      - eval_time: 45s
+        alertname: CertificateExpires
+        exp_alerts: []
+      - eval_time: 2m
+        alertname: CertificateExpires
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: gary, certificate: api_cert}
+            exp_annotations:
+              summary: A certificate expires within 30 days
+              description: "`parkingd-ctl status` on that node names the file. Replace it."

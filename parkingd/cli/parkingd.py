@@ -142,36 +142,31 @@ def _run(config: Config) -> int:
 def _check(config: Config) -> int:
     if config.ops is not None:
         require_extra()
-    _check_etcd(config)
-    for warning in (*config.warnings, *_api_warnings(config), *_cookie_warnings(config)):
+    for warning in (*config.warnings, *_credential_warnings(config), *_cookie_warnings(config)):
         print(message(f"parkingd: warning: {warning}"), file=sys.stderr)
     return _print("configuration is valid\n")
 
 
-def _check_etcd(config: Config) -> None:
-    """Load the password and the certificates for etcd. Raises ConfigError if that fails."""
-    if not config.etcd:
-        return
-    from parkingd.adapters.etcd.client import tls_context
-    from parkingd.assembly import etcd_access
+def _credential_warnings(config: Config) -> list[str]:
+    """Load tokens, certificates and passwords as the daemon will. Raises ConfigError if one of them
+    cannot work."""
+    if config.api is None and not config.etcd:
+        return []
+    from parkingd.adapters.secrets.credential_files import CredentialFiles
+    from parkingd.credentials import api_tls, api_tokens, etcd_credentials
+    from parkingd.protocol.api.node_warnings import WarningKind
 
-    access = etcd_access(config)
-    if access is not None:
-        tls_context(access)
-
-
-def _api_warnings(config: Config) -> tuple[str, ...]:
-    """Read the tokens and the certificate of the HTTP API as the daemon will. Raises ConfigError if
-    the daemon could not start with them."""
-    if config.api is None or config.api_tokens is None:
-        return ()
-    require_extra("--api")
-    from parkingd.adapters.api.service import load_certificate
-    from parkingd.adapters.api.tokens import Tokens
-
-    if config.api_cert is not None:
-        load_certificate(config.api_cert, config.api_cert_key)
-    return Tokens.load(config.api_tokens).warnings
+    if config.api is not None:
+        require_extra("--api")
+    files = CredentialFiles()
+    etcd_credentials(config, files)
+    api_tls(config, files)
+    tokens = api_tokens(config, files)
+    warnings = files.warnings()
+    for warning in warnings:
+        if warning.kind is WarningKind.CERTIFICATE_EXPIRED:
+            raise ConfigError(warning.text, "if that date is in the future, correct the clock")
+    return [*(warning.text for warning in warnings), *(tokens.warnings if tokens else ())]
 
 
 def _cookie_warnings(config: Config) -> tuple[str, ...]:

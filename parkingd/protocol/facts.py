@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from enum import Enum
 from typing import NamedTuple, TypeAlias
 
+from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
 from parkingd.protocol.wire.messages import Address
 
 
@@ -101,10 +102,11 @@ class DiscoveryReady:
 
 
 @dataclass(frozen=True, slots=True)
-class DescriptorsScarce:
-    """The process is running out of file descriptors, or has enough again."""
+class MachineWarnings:
+    """The driver's current warnings of some kinds, about things that only the driver can see."""
 
-    is_scarce: bool
+    kinds: tuple[WarningKind, ...]
+    warnings: tuple[NodeWarning, ...]
 
 
 @dataclass(frozen=True, slots=True)
@@ -168,7 +170,7 @@ Fact: TypeAlias = (
     | LookUp
     | DiscoveryReady
     | OwnAddressChanged
-    | DescriptorsScarce
+    | MachineWarnings
     | Consulted
     | ConsultFailed
 )

@@ -40,11 +40,11 @@ from parkingd.protocol.facts import (
     ConnectionFailed,
     Consulted,
     ConsultFailed,
-    DescriptorsScarce,
     DiscoveryReady,
     Fact,
     LinkFailure,
     LookUp,
+    MachineWarnings,
     OwnAddressChanged,
     Persisted,
     StorageFailed,
@@ -416,17 +416,11 @@ class Node:
         shared = self._shared
         match fact:
             case Persisted(token=token, own_seq=own_seq):
-                shared.replica.persisted(token, own_seq)
-                shared.outbox.occurrences += shared.journal.persisted(token)
-                self._replication.publish_durable(now)
-                shared.replies.release()
-                self._entering.should_retry = True
-                self._snapshots.server.serve_waiting()
-                self._reactions.ask_for_snapshot(now)
-                if own_seq and not shared.replica.is_join_known:
-                    self._replication.pull_all()
-            case StorageFailed() | StorageRecovered() | StorageSlow() | DescriptorsScarce():
-                self._observe_resource_fault(fact, now)
+                self._on_persisted(token, own_seq, now)
+            case StorageFailed() | StorageRecovered() | StorageSlow():
+                self._observe_disk(fact, now)
+            case MachineWarnings(kinds=kinds, warnings=warnings):
+                shared.replace_warnings(kinds, warnings)
             case ConnectionFailed():
                 self._observe_failure(fact, now)
             case Candidate():
@@ -451,6 +445,18 @@ class Node:
             case _:
                 assert_never(fact)
 
+    def _on_persisted(self, token: int, own_seq: int, now: Now) -> None:
+        shared = self._shared
+        shared.replica.persisted(token, own_seq)
+        shared.outbox.occurrences += shared.journal.persisted(token)
+        self._replication.publish_durable(now)
+        shared.replies.release()
+        self._entering.should_retry = True
+        self._snapshots.server.serve_waiting()
+        self._reactions.ask_for_snapshot(now)
+        if own_seq and not shared.replica.is_join_known:
+            self._replication.pull_all()
+
     def _observe_failure(self, fact: ConnectionFailed, now: Now) -> None:
         self._peering.table.failed(fact)
         reachability = self._peering.reachability
@@ -460,10 +466,8 @@ class Node:
         elif fact.failure is LinkFailure.OTHER_ADMISSION:
             self._founding.on_admission_mismatch(fact.address, now)
 
-    def _observe_resource_fault(
-        self, fact: StorageFailed | StorageRecovered | StorageSlow | DescriptorsScarce, now: Now
-    ) -> None:
-        """Handle the start or end of a disk failure, a slow disk or a descriptor shortage."""
+    def _observe_disk(self, fact: StorageFailed | StorageRecovered | StorageSlow, now: Now) -> None:
+        """Handle the start or end of a disk failure, or a slow disk."""
         shared = self._shared
         match fact:
             case StorageFailed(reason=reason):
@@ -478,12 +482,6 @@ class Node:
                 shared.outbox.notice(Level.WARNING, "storage_recovered")
             case StorageSlow(commit_ms=commit_ms):
                 shared.note_commit_latency(commit_ms)
-            case DescriptorsScarce(is_scarce=True):
-                warning = shared.warn(WarningKind.FEW_DESCRIPTORS.of())
-                shared.outbox.notice(Level.WARNING, "few_descriptors", reason=warning.text)
-            case DescriptorsScarce():
-                shared.clear_warnings(WarningKind.FEW_DESCRIPTORS)
-                shared.outbox.notice(Level.INFO, "few_descriptors_ended")
 
     # --- announcing the lot --------------------------------------------------------------
 

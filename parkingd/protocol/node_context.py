@@ -201,6 +201,20 @@ class NodeContext:
             if is_over is not None and is_over(now):
                 del self.warnings[kind]
 
+    def replace_warnings(
+        self, kinds: tuple[WarningKind, ...], warnings: tuple[NodeWarning, ...]
+    ) -> None:
+        """Show exactly these warnings of these kinds. Logs each new one, and the end of a kind."""
+        for kind in kinds:
+            before = self.warnings.pop(kind, ())
+            if current := tuple(warning for warning in warnings if warning.kind is kind):
+                self.warnings[kind] = current
+            elif before:
+                self.outbox.notice(Level.INFO, f"{kind.code}_ended")
+            for warning in current:
+                if warning not in before:
+                    self.outbox.notice(Level.WARNING, kind.code, reason=warning.text)
+
     def clear_warnings(self, *kinds: WarningKind) -> None:
         """End the warnings of these kinds, if there are any."""
         for kind in kinds:

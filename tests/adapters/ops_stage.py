@@ -238,6 +238,7 @@ class OpsOnStage:
             started_s=1.0,
             network=self.network,
             control=Counter(requests=3),
+            certificate_expiries_s={"api_cert": 2_000_000_000},
         )
 
     def __enter__(self) -> OpsOnStage:

@@ -10,6 +10,7 @@ import pytest
 from parkingd.adapters.etcd import client as etcd
 from parkingd.adapters.etcd.access import EtcdAccess, EtcdAddress
 from parkingd.adapters.etcd.client import Etcd
+from parkingd.adapters.etcd.credentials import EtcdCredentials
 from parkingd.protocol.effects import Consult
 from parkingd.protocol.facts import Consulted, ConsultFailed, LogRun
 from tests.adapters.etcd_fake import EtcdFake
@@ -28,7 +29,7 @@ def fake() -> Iterator[EtcdFake]:
 
 
 def ask(
-    *requests: Consult, fakes: tuple[EtcdFake, ...], is_tls: bool = False, **more: str
+    *requests: Consult, fakes: tuple[EtcdFake, ...], is_tls: bool = False, user: str | None = None
 ) -> list[Consulted | ConsultFailed]:
     """Send the requests in order through one client, and return the results."""
 
@@ -41,7 +42,9 @@ def ask(
                 failures.append(error)
 
         addresses = tuple(EtcdAddress("127.0.0.1", each.port, is_tls) for each in fakes)
-        client = Etcd(EtcdAccess(addresses=addresses, **more), "garage", facts.append, ended)
+        credentials = EtcdCredentials(EtcdAccess(addresses=addresses, user=user))
+        credentials.password = "secret"
+        client = Etcd(credentials, "garage", facts.append, ended)
         for count, request in enumerate(requests, 1):
             client.submit(request)
             await until_async(lambda count=count: len(facts) >= count or failures, timeout_s=5)
@@ -169,9 +172,22 @@ def test_a_run_is_refused_when_etcd_is_out_of_space(fake: EtcdFake) -> None:
     assert fact.is_full
 
 
+def test_too_many_requests_do_not_mean_that_etcd_is_full(fake: EtcdFake) -> None:
+    fake.fault = 429, b'{"error": "etcdserver: too many requests", "code": 8}'
+    (fact,) = ask(found(), fakes=(fake,))
+    assert isinstance(fact, ConsultFailed)
+    assert not fact.is_full
+    assert "too many requests" in fact.reason
+
+
+def test_a_page_of_runs_is_requested_without_a_sort_order(fake: EtcdFake) -> None:
+    ask(found(), fakes=(fake,))
+    assert set(fake.bodies[0]["failure"][1]["request_range"]) == {"key", "range_end", "limit"}
+
+
 def test_the_client_authenticates_again_when_its_token_has_expired(fake: EtcdFake) -> None:
     fake.token = "first"
-    assert ask(found(), fakes=(fake,), user="larry", password="secret") == [Consulted(1, True)]
+    assert ask(found(), fakes=(fake,), user="larry") == [Consulted(1, True)]
     assert fake.bodies[0] == {"name": "larry", "password": "secret"}
     (fact,) = ask(found(), fakes=(fake,))
     assert isinstance(fact, ConsultFailed)

@@ -234,11 +234,9 @@ def test_a_database_of_a_newer_format_is_refused_and_left_alone(cluster: Cluster
     assert database.read_bytes() == content
 
 
-@pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT, signal.SIGHUP])
+@pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT])
 def test_a_signal_stops_the_daemon_gracefully_with_status_0(cluster: Cluster, number: int) -> None:
-    before = signal.signal(signal.SIGHUP, signal.SIG_DFL)  # Under nohup it would ignore SIGHUP.
     gary = cluster.start("gary", lot=False)
-    signal.signal(signal.SIGHUP, before)
     assert gary.end(number, timeout_s=10.0) == 0
     (started,) = gary.events("started")
     assert started["data"].endswith("/gary")

@@ -101,6 +101,16 @@ def test_a_node_authenticates_to_etcd_with_a_certificate(cluster: Cluster, tmp_p
         assert larry.read("enter", "KA1", 1)["decision"] == "admitted"
         until(lambda: "no_quorum" in warnings(stranger), "a warning")
         assert stranger.ctl("lot").error["code"] == "no_majority"
+        stranger.stop()
+        larry.stop()
+        (other := tmp_path / "other").mkdir()
+        for path, untrusted in zip((own_cert, own_key), certificate(other, "larry"), strict=True):
+            path.write_bytes(untrusted.read_bytes())
+        own = ("--etcd-cert", own_cert, "--etcd-cert-key", own_key)
+        larry = cluster.start("larry", *known, *own, lot=False)
+        until(lambda: "no_quorum" in warnings(larry), "etcd refuses the certificate")
+        certificate(folder, "larry")
+        until(lambda: larry.ctl("enter", "KA2", 1).status == 0, "the renewed one is used")
     finally:
         member.send(signal.SIGKILL)
 
@@ -127,6 +137,21 @@ def test_a_node_authenticates_to_etcd_with_a_password(
     stranger = cluster.start("stranger", *known, apart=True, lot=False)
     assert stranger.ctl("lot").error["code"] == "no_majority"
     assert "user name is empty" in warnings(stranger)["no_quorum"]
+    root = ("--user", "root:secret")
+    file.write_text("changed\n")
+    until(lambda: larry.events("reloaded"), "the new password is read")
+    for number, words in enumerate(
+        (
+            (*root, "auth", "disable"),
+            ("user", "delete", "larry"),
+            ("user", "add", "larry:changed"),
+            ("user", "grant-role", "larry", "parking"),
+            ("auth", "enable"),
+            (*root, "user", "add", "other:program"),
+        )
+    ):
+        etcdctl(member, *words)
+        assert larry.read("enter", f"KB{number}", 1)["decision"] == "admitted", words
 
 
 def test_a_new_etcd_continues_the_log_after_the_old_one_is_lost(

@@ -24,8 +24,16 @@ def signals_as_before() -> Iterator[None]:
         signal.signal(number, handler)
 
 
+@pytest.fixture(autouse=True)
+def in_a_terminal(monkeypatch):
+    monkeypatch.setattr(os, "isatty", lambda _: True)
+
+
 def ended_by(
-    happening: Callable[[Shutdown], Awaitable[None]], *, is_serving: bool = True
+    happening: Callable[[Shutdown], Awaitable[None]],
+    *,
+    is_serving: bool = True,
+    reload=lambda: None,
 ) -> tuple[bool, int]:
     """Run the action. Return whether the daemon has shut down, and the number of leave requests.
 
@@ -33,7 +41,7 @@ def ended_by(
     asked: list[None] = []
 
     async def run() -> bool:
-        ending = Shutdown(asyncio.get_running_loop(), lambda: asked.append(None))
+        ending = Shutdown(asyncio.get_running_loop(), lambda: asked.append(None), reload)
         ending.is_serving = is_serving
         with ending.watching_threads():
             await happening(ending)
@@ -69,9 +77,15 @@ def test_one_signal_stops_a_daemon_that_is_not_yet_serving() -> None:
     assert ended_by(lambda _: sent(signal.SIGTERM), is_serving=False) == (True, 0)
 
 
-def test_sighup_is_ignored_under_nohup() -> None:
-    signal.signal(signal.SIGHUP, signal.SIG_IGN)
-    assert ended_by(lambda _: sent(signal.SIGHUP)) == (False, 0)
+@pytest.mark.parametrize("is_nohup", [True, False])
+def test_sighup_reloads_under_nohup_or_without_a_terminal(is_nohup, monkeypatch) -> None:
+    if is_nohup:
+        signal.signal(signal.SIGHUP, signal.SIG_IGN)
+    else:
+        monkeypatch.setattr(os, "isatty", lambda _: False)
+    reloads = []
+    assert ended_by(lambda _: sent(signal.SIGHUP), reload=lambda: reloads.append(1)) == (False, 0)
+    assert reloads == [1]
 
 
 def fail() -> None:

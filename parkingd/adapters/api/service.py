@@ -31,9 +31,10 @@ from parkingd.adapters.api.tokens import Tokens
 from parkingd.adapters.api.verbs import EVENTS, VERBS
 from parkingd.adapters.client import Trouble
 from parkingd.adapters.discovery.addresses import is_loopback
+from parkingd.adapters.documents.document_values import Document
 from parkingd.adapters.http.messages import CLOSE, READ_METHODS, Request, Response, allow, options
 from parkingd.adapters.http.server import HttpServer, Route
-from parkingd.errors import ConfigError, UsageError
+from parkingd.errors import UsageError
 from parkingd.protocol.api.commands import Verb
 from parkingd.protocol.wire.messages import Address
 
@@ -172,11 +173,11 @@ class ApiService:
             args = read_arguments(verb, request, self._node)
             if verb is EVENTS:
                 last_id = request.headers.get("last-event-id")
-                return await self._follow(EventStream(self._polls.poll, args, last_id))
+                return await self._follow(EventStream(partial(self._poll, request), args, last_id))
         except UsageError as error:
             return self._answers.refusal(Trouble("usage", str(error), error.hint))
         if pool is self._capacity.followers:
-            page = await self._polls.poll(args)
+            page = await self._poll(request, args)
             return self._response(
                 page if isinstance(page, Trouble) else PackedItems().response(page)
             )
@@ -193,6 +194,13 @@ class ApiService:
     async def _answer_camera(self, camera: Camera, body: BodyReducer, request: Request) -> Response:
         take = partial(self._cameras.take, camera, request, body)
         return self._response(await self._capacity.cameras.run(take))
+
+    async def _poll(self, request: Request, args: dict[str, object]) -> Document | Trouble:
+        """One long poll of the journal. The client's token may be revoked while it waits."""
+        page = await self._polls.poll(args)
+        if self._tokens.role(request.headers.get("authorization", "")) not in EVENTS.roles:
+            return Trouble("unauthorized", "the token was revoked", "use a valid token")
+        return page
 
     async def _follow(self, stream: EventStream) -> Response:
         return self._response(
@@ -214,19 +222,3 @@ def _methods(path: str) -> tuple[str, ...]:
     if (verb := PATHS.get(path)) is not None:
         return POST if verb.changes else READ_METHODS
     return READ_METHODS if path == PATH else ()
-
-
-def load_certificate(certificate: Path, key: Path | None) -> ssl.SSLContext:
-    """A server-side TLS context with this certificate. Raises ConfigError."""
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-    try:
-        # Without a password, Python would ask for one on the terminal.
-        context.load_cert_chain(certificate, key, password="")
-    except (OSError, ValueError) as error:
-        files = str(certificate) if key is None else f"{certificate} with {key}"
-        raise ConfigError(
-            f"cannot use the certificate {files}: {getattr(error, 'strerror', None) or error}",
-            "give PEM files: --api-cert has the certificate, and --api-cert-key its key without a"
-            " password",
-        ) from error
-    return context

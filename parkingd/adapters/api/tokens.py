@@ -25,15 +25,22 @@ HINT: Final = f"write lines such as 'lane TOKEN'; the roles are {', '.join(ROLES
 
 
 class Tokens:
-    """Maps token digests to roles."""
+    """Maps the digests of a file's tokens to their roles."""
 
-    def __init__(self, roles: dict[bytes, str], warnings: tuple[str, ...] = ()) -> None:
-        self._roles = roles
-        self.warnings = warnings
+    def __init__(self, path: Path) -> None:
+        """Raises ConfigError, like `reload`."""
+        self._path = path
+        self._roles: dict[bytes, str] = {}
+        self.warnings: tuple[str, ...] = ()
+        self.reload()
 
-    @classmethod
-    def load(cls, path: Path) -> Tokens:
-        """Read the file. Raises ConfigError, whose message never contains a token."""
+    def reload(self) -> None:
+        """Read the file. Raises ConfigError, whose message never contains a token.
+
+        The valid lines apply even if another line is invalid, so that a typing error does not keep
+        a revoked token alive. A file without a valid line changes nothing.
+        """
+        path = self._path
         try:
             found = path.stat()
             if not path.is_file() or found.st_size > FILE_BYTES_MAX:
@@ -44,23 +51,25 @@ class Tokens:
         except UnicodeDecodeError as error:
             raise ConfigError(f"the token file {path} is not text", HINT) from error
         roles: dict[bytes, str] = {}
+        errors: list[ConfigError] = []
         for number, line in enumerate(lines, 1):
             words = line.split()
             if not words or words[0].startswith("#"):
                 continue
             where = f"{path}, line {number}"
             if len(words) != 2 or words[0] not in ROLES:
-                raise ConfigError(f"{where}: expected a role and a token", HINT)
-            if len(words[1]) < TOKEN_LENGTH_MIN or not words[1].isascii():
+                errors.append(ConfigError(f"{where}: expected a role and a token", HINT))
+            elif len(words[1]) < TOKEN_LENGTH_MIN or not words[1].isascii():
                 wanted = f"{TOKEN_LENGTH_MIN} or more ASCII characters"
-                raise ConfigError(f"{where}: the token must have {wanted}", NEW_TOKEN)
-            if roles.setdefault(_digest(words[1]), words[0]) != words[0]:
-                raise ConfigError(f"{where}: this token already has another role", HINT)
-        if not roles:
-            raise ConfigError(f"{path} contains no tokens", HINT)
+                errors.append(ConfigError(f"{where}: the token must have {wanted}", NEW_TOKEN))
+            elif roles.setdefault(_digest(words[1]), words[0]) != words[0]:
+                errors.append(ConfigError(f"{where}: this token already has another role", HINT))
+        self._roles = roles or self._roles
+        if errors or not roles:
+            raise errors[0] if errors else ConfigError(f"{path} contains no tokens", HINT)
         is_open = found.st_mode & others_bits(found) and not is_credential(path)
         warning = f"others can read the tokens {path}: chmod 600 {path}"
-        return cls(roles, (warning,) if is_open else ())
+        self.warnings = (warning,) if is_open else ()
 
     def role(self, authorization: str) -> str | None:
         """The role for this Authorization header; None if it has no known bearer token."""

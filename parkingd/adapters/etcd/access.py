@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from pathlib import Path
 
 
@@ -35,4 +35,4 @@ class EtcdAccess:
     cert_key: Path | None = None
     """The private key; None if it is in the certificate file."""
     user: str | None = None
-    password: str = field(default="", repr=False)
+    password_file: Path | None = None

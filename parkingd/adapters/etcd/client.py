@@ -21,9 +21,8 @@ from collections.abc import Callable
 from types import TracebackType
 from typing import Any, Final
 
-from parkingd.adapters.etcd.access import EtcdAccess
+from parkingd.adapters.etcd.credentials import EtcdCredentials
 from parkingd.adapters.etcd.gateway import Gateway
-from parkingd.errors import ConfigError
 from parkingd.protocol.effects import Consult
 from parkingd.protocol.facts import Consulted, ConsultFailed, LogRun
 from parkingd.protocol.replica.saved_values import framed, unframed
@@ -48,8 +47,11 @@ TRIM_EVERY: Final = 1_000
 
 FORMAT: Final = b"1"
 
-_FULL: Final = 8
-"""The gRPC code for "no space left"."""
+# etcd gives one gRPC code to several errors, so its own client compares the messages too.
+_NO_SPACE: Final = "database space exceeded"
+_AUTH_DISABLED: Final = "authentication is not enabled"
+_STALE_TOKEN: Final = ("invalid auth token", "revision of auth store is old", "user name is empty")
+"""The token has expired, users or roles have changed, or authentication was enabled."""
 _UNAUTHENTICATED: Final = 16
 _NO_TLS: Final = ("WRONG_VERSION_NUMBER", "RECORD_LAYER_FAILURE")
 """The errors that different OpenSSL versions report for a plain-text response."""
@@ -60,7 +62,7 @@ class Refused(OSError):
 
     def __init__(self, code: int, reason: str) -> None:
         super().__init__(reason)
-        self.code = code
+        self.is_token_stale = code == _UNAUTHENTICATED or any(it in reason for it in _STALE_TOKEN)
 
 
 class Etcd:
@@ -68,15 +70,14 @@ class Etcd:
 
     def __init__(
         self,
-        access: EtcdAccess,
+        credentials: EtcdCredentials,
         cluster: str,
         observe: Callable[[Consulted | ConsultFailed], None],
         ended: Callable[[asyncio.Task[None]], None],
     ) -> None:
-        """``ended`` is the done callback of every task. Raises ConfigError."""
-        tls = tls_context(access)
-        self._access = access
-        self._gateways = [Gateway(address, tls) for address in access.addresses]
+        """``ended`` is the done callback of every task."""
+        self._credentials = credentials
+        self._gateways = [Gateway(address) for address in credentials.access.addresses]
         """The first endpoint is the current one."""
         self._prefix = f"/parkingd/{cluster}/"
         self._observe = observe
@@ -84,6 +85,7 @@ class Etcd:
         self._timeouts = 0
         """The number of timeouts since the last fast response."""
         self._token: str | None = None
+        """None: the client must authenticate. Empty: etcd has no authentication enabled."""
         self._tasks: set[asyncio.Task[None]] = set()
         self._lock = asyncio.Lock()
         """Serializes requests, because each endpoint has one connection."""
@@ -124,7 +126,7 @@ class Etcd:
                 self._timeouts = 0
             return _fact_of(request, response)
         except Refused as error:
-            is_full = error.code == _FULL and request.run is not None
+            is_full = _NO_SPACE in str(error) and request.run is not None
             if not is_full:
                 self._fail_over()
             return ConsultFailed(request.number, f"{gateway.address}: {error}", is_full)
@@ -140,26 +142,36 @@ class Etcd:
     async def _trim(self, upto: int) -> None:
         """Delete the runs up to this position. If that fails, the next trim deletes them."""
         body = {"key": self._run_key(0), "range_end": self._run_key(upto + 1)}
-        with contextlib.suppress(OSError, TimeoutError), SteppedTimeout(TIMEOUT_S):
+        with contextlib.suppress(OSError, LookupError), SteppedTimeout(TIMEOUT_S):
             await self._post(self._gateways[0], "/v3/kv/deleterange", body)
 
     # --- requests ------------------------------------------------------------------------
 
     async def _post(self, gateway: Gateway, path: str, body: dict[str, Any]) -> dict[str, Any]:
         """Send a request as the configured user. Raises OSError or `Refused`."""
-        if self._access.user is not None and self._token is None:
-            await self._authenticate(gateway)
-        status, response = await gateway.post(path, body, self._token)
-        if status != 200 and self._token is not None and response.get("code") == _UNAUTHENTICATED:
-            await self._authenticate(gateway)  # The token expired, so the request had no effect.
-            status, response = await gateway.post(path, body, self._token)
-        return _accepted(status, response)
+        tls = self._credentials.tls
+        if self._credentials.access.user is None:
+            return _accepted(*await gateway.post(path, body, None, tls))
+        if self._token is not None:
+            try:
+                return _accepted(*await gateway.post(path, body, self._token, tls))
+            except Refused as error:
+                if not error.is_token_stale:
+                    raise
+                self._token = None  # The request had no effect, so it can be sent again.
+        self._token = await self._authenticate(gateway)
+        return _accepted(*await gateway.post(path, body, self._token, tls))
 
-    async def _authenticate(self, gateway: Gateway) -> None:
-        self._token = None
-        body = {"name": self._access.user, "password": self._access.password}
-        response = _accepted(*await gateway.post("/v3/auth/authenticate", body, None))
-        self._token = str(response["token"])
+    async def _authenticate(self, gateway: Gateway) -> str:
+        credentials = self._credentials
+        body = {"name": credentials.access.user, "password": credentials.password}
+        try:
+            response = await gateway.post("/v3/auth/authenticate", body, None, credentials.tls)
+            return str(_accepted(*response)["token"])
+        except Refused as error:
+            if _AUTH_DISABLED in str(error):
+                return ""
+            raise
 
     def _transaction(self, request: Consult) -> dict[str, Any]:
         head, turn = _text(f"{self._prefix}head"), _text(f"{self._prefix}turn")
@@ -171,12 +183,11 @@ class Etcd:
             # No log ends with "?", so the comparison fails and the transaction reads the log.
             compare |= {"target": "VALUE", "value": _text(request.end or "?")}
         read_head = {"request_range": {"key": head}}
+        # etcd returns keys in ascending order. With a sort order it would read the whole range.
         new_runs = {
             "key": self._run_key(request.position + 1),
             "range_end": _text(f"{self._prefix}log0"),
             "limit": str(RUNS_MAX),
-            "sort_target": "KEY",
-            "sort_order": "ASCEND",
         }
         success: list[dict[str, Any]] = [read_head]
         if run is not None:
@@ -293,26 +304,6 @@ def unpack_run(value: bytes) -> LogRun:
     if mark != FORMAT or not events:
         raise ValueError("a run in etcd was written by a later version of parkingd, or is damaged")
     return LogRun(after.decode(), head.decode(), int(first), tuple(events))
-
-
-def tls_context(access: EtcdAccess) -> ssl.SSLContext | None:
-    """The TLS context for etcd; None if no endpoint uses TLS. Raises ConfigError if a certificate
-    or key cannot be read."""
-    if not any(each.is_tls for each in access.addresses):
-        return None
-    try:
-        context = ssl.create_default_context(cafile=access.ca)
-        if access.cert is not None:
-            context.load_cert_chain(access.cert, access.cert_key, password="")
-    except (OSError, ValueError) as error:
-        given = [
-            str(path) for path in (access.ca, access.cert, access.cert_key) if path is not None
-        ]
-        raise ConfigError(
-            f"cannot use the certificates for etcd ({', '.join(given)}): {error}",
-            "give PEM files that this user can read, and a key without a password",
-        ) from error
-    return context
 
 
 def _text(text: str) -> str:

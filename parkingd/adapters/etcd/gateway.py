@@ -19,15 +19,19 @@ RESPONSE_BYTES_MAX: Final = 32 * 1024 * 1024
 class Gateway:
     """A connection to one endpoint, opened on demand."""
 
-    def __init__(self, address: EtcdAddress, tls: ssl.SSLContext | None) -> None:
+    def __init__(self, address: EtcdAddress) -> None:
         self.address = address
-        self._tls = tls if address.is_tls else None
+        self._tls: ssl.SSLContext | None = None
+        """The context with which the connection was opened."""
         self._streams: tuple[asyncio.StreamReader, asyncio.StreamWriter] | None = None
 
     async def post(
-        self, path: str, body: dict[str, Any], authorization: str | None
+        self, path: str, body: dict[str, Any], authorization: str | None, tls: ssl.SSLContext | None
     ) -> tuple[int, dict[str, Any]]:
         """Return the HTTP status and the JSON body. Raises OSError without a valid response."""
+        if self.address.is_tls and tls is not self._tls:
+            self.close()  # The certificates were reloaded.
+            self._tls = tls
         try:
             if self._streams is None:
                 self._streams = await asyncio.open_connection(
@@ -54,7 +58,7 @@ class Gateway:
             "Content-Type: application/json",
             f"Content-Length: {len(data)}",
         ]
-        if authorization is not None:
+        if authorization:
             lines.append(f"Authorization: {authorization}")
         return "\r\n".join([*lines, "", ""]).encode("latin-1") + data
 

@@ -146,6 +146,12 @@ def _process(scrape: MetricsInput) -> Iterator[Metric]:
     yield _gauges("build_info", "Always 1; labelled with versions and names.", labels, [(row, 1)])
     started_s = scrape.daemon.started_s
     yield _gauge("start_time_seconds", "Unix time at which the daemon started.", started_s)
+    yield _gauges(
+        "certificate_expiry_timestamp_seconds",
+        "Unix time at which a loaded certificate expires, by its configuration key.",
+        ("certificate",),
+        _by_word(scrape.daemon.certificate_expiries_s),
+    )
     yield _histogram(
         "event_loop_lag_seconds", "How late the event loop's timer fired.", scrape.tally.lag
     )

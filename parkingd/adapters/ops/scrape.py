@@ -27,6 +27,8 @@ class DaemonView:
     """Wall time, seconds since 1970."""
     network: Counters
     control: Mapping[str, int]
+    certificate_expiries_s: Mapping[str, int]
+    """Configuration key -> the Unix time at which its certificate expires."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

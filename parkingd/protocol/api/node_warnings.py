@@ -174,6 +174,18 @@ class WarningKind(Enum):
         "connections, or raise the limit (`ulimit -n`, or LimitNOFILE under systemd)",
         "Stop the programs that stay connected, or raise the limit.",
         "Enough descriptors are free.")
+    RELOAD_FAILED = (_WARNING,
+        "{reason}: correct the file; this node keeps the credentials that it could read",
+        "Correct the file. The node reads it again by itself.",
+        "The file can be used.")
+    CERTIFICATE_EXPIRING = (_WARNING,
+        "the certificate {path} expires on {date}: renew it",
+        "Replace the file. The node reads it again by itself.",
+        "The certificate is valid for 30 days or more.")
+    CERTIFICATE_EXPIRED = (_CRITICAL,
+        "the certificate {path} expired on {date}: renew it",
+        "Replace the file. Until then, every client or server that verifies it refuses to connect.",
+        "The certificate is renewed.")
     MEMBER_OUTDATED = (_WARNING,
         "{name} runs version {version}, which cannot read this record: upgrade it",
         "Upgrade that node. It serves no gate until then.",

@@ -101,7 +101,7 @@ def test_a_token_has_the_role_of_its_line(tmp_path: Any) -> None:
     path = tmp_path / "tokens"
     path.write_text(f"# cameras\nlane {LANE}\n\nread {LANE}x\n", encoding="utf-8")
     path.chmod(0o600)
-    tokens = Tokens.load(path)
+    tokens = Tokens(path)
     assert tokens.warnings == ()
     assert tokens.role(f"Bearer {LANE}") == "lane"
     assert tokens.role(f"bearer {LANE}x") == "read"
@@ -123,14 +123,28 @@ def test_a_token_has_the_role_of_its_line(tmp_path: Any) -> None:
     ):
         assert tokens.role_of_camera(authorization, query) is None
     path.chmod(0o644)
-    assert "chmod 600" in Tokens.load(path).warnings[0]
+    assert "chmod 600" in Tokens(path).warnings[0]
+
+
+@pytest.mark.parametrize(
+    ("text", "is_revoked"),
+    [(f"read {'r' * 16}\nlnae {'n' * 16}\n", True), ("", False), ("nonsense", False)],
+)
+def test_a_reload_applies_the_valid_lines_unless_there_is_none(tmp_path, text, is_revoked):
+    path = tmp_path / "tokens"
+    path.write_text(f"lane {LANE}\n")
+    tokens = Tokens(path)
+    path.write_text(text)
+    with pytest.raises(ConfigError):
+        tokens.reload()
+    assert (tokens.role(f"Bearer {LANE}") is None) == is_revoked
 
 
 @pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
 def test_a_token_file_in_a_windows_encoding_is_read(tmp_path: Any, encoding: str) -> None:
     path = tmp_path / "tokens"
     path.write_bytes(f"lane {LANE}\r\n# cameras\r\n".encode(encoding))
-    assert Tokens.load(path).role(f"Bearer {LANE}") == "lane"
+    assert Tokens(path).role(f"Bearer {LANE}") == "lane"
 
 
 @pytest.mark.parametrize(
@@ -143,10 +157,10 @@ def test_an_invalid_token_file_is_rejected_without_revealing_a_token(
     path = tmp_path / "tokens"
     path.write_text(content, encoding="utf-8")
     with pytest.raises(ConfigError) as caught:
-        Tokens.load(path)
+        Tokens(path)
     assert LANE not in str(caught.value)
     with pytest.raises(ConfigError):
-        Tokens.load(tmp_path / "missing")
+        Tokens(tmp_path / "missing")
 
 
 def test_descriptor_exhaustion_gives_503_with_retry_after(

@@ -54,6 +54,7 @@ LABELS = {
     "sync_rounds": {"result"},
     "lot_kept_spaces": {"member"},
     "lot_state": {"state"},
+    "certificate_expiry_timestamp_seconds": {"certificate"},
     "gate_owned": {"gate"},
     "entries": {"gate"},
     "exits": {"gate", "match"},
@@ -149,6 +150,7 @@ def test_the_lot_and_the_gates_are_as_the_node_reports_them(ops: OpsOnStage) -> 
         ("scripted", "gary", platform.python_version(), __version__, "1"): 1
     }
     assert values["start_time_seconds"][()] == 1
+    assert list(values["certificate_expiry_timestamp_seconds"].values()) == [2_000_000_000]
     assert values["control_requests_total"][()] == 3
 
 

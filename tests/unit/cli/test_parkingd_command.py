@@ -16,11 +16,12 @@ from pathlib import Path
 import pytest
 
 import parkingd
-from parkingd.assembly import etcd_access
+from parkingd.adapters.secrets.credential_files import CredentialFiles
 from parkingd.cli.parkingd import CRASH_FILE, config_as_toml, main
 from parkingd.cli.text.logs import LIMIT_KEYS_MAX, RateLimit, configure_logging
 from parkingd.config import Config, load_config
 from parkingd.config.options import OPTIONS
+from parkingd.credentials import etcd_credentials
 from parkingd.errors import ConfigError, StorageError
 
 Run = Callable[[Config], int]
@@ -216,7 +217,7 @@ def test_an_etcd_password_file_saved_on_windows_is_read(tmp_path: Path) -> None:
     file.write_bytes("secret\r\n".encode("utf-16"))
     known = {"admission": "strong", "etcd": "http://127.0.0.1:2379", "etcd_user": "larry"}
     flags = known | {"etcd_password_file": str(file)}
-    access = etcd_access(load_config(flags, {"HOME": str(tmp_path)}))
+    access = etcd_credentials(load_config(flags, {"HOME": str(tmp_path)}), CredentialFiles())
     assert access is not None
     assert access.password == "secret"
 

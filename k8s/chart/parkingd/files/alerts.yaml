@@ -144,6 +144,13 @@ groups:
         annotations:
           summary: More than 5 % of the exits match no entry
           description: An entry camera misreads or misses plates.
+      - alert: CertificateExpires
+        expr: parkingd_certificate_expiry_timestamp_seconds - time() < 30 * 24 * 3600
+        labels:
+          severity: warning
+        annotations:
+          summary: A certificate expires within 30 days
+          description: "`parkingd-ctl status` on that node names the file. Replace it."
       - alert: RecordGrows
         expr: max by (namespace, job) (parkingd_exit_marks) > 1000
         for: 1h
