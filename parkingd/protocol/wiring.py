@@ -45,8 +45,8 @@ from parkingd.protocol.settings import LOCAL, STRONG
 def wire(shared: NodeContext, now: Now) -> tuple[Parts, Reactions, Readiness]:
     """Returns the parts, their mediator and the readiness checks."""
     parts = Parts()
-    reactions, readiness = Reactions(parts), Readiness(parts)
     parts.shared = shared
+    reactions, readiness = Reactions(parts), Readiness(parts)
     parts.founding = Founding(shared)
     parts.lot_merge = LotMerge(shared, readiness.may_mint_unprompted)
     parts.own_id = OwnId(shared)

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 from typing import Final
 
+from parkingd.core.time.ids import Now
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.limits import ORIGINS_MAX
 from parkingd.protocol.members import Member
@@ -19,6 +20,8 @@ from parkingd.protocol.wire.messages import SnapshotHeader
 from parkingd.protocol.wire.part_arrays import ARRAY_LENGTH_MAX
 
 LEVEL_OF_LARGE_RECORDS: Final = 3
+NEWER_WAIT_MS: Final = 1_000
+"""How long a node that has just met an older member waits for the heartbeat of a newer one."""
 
 
 def whole_header(shared: NodeContext) -> SnapshotHeader:
@@ -72,10 +75,30 @@ class RecordSize:
             shared.warn(WarningKind.REPLICA_IDS_EXHAUSTED.of(count=ORIGINS_MAX))
 
 
-def snapshot_source(shared: NodeContext, member: Member) -> Member:
-    """The member to ask for a snapshot in place of this one. If this member would exit over a large
-    record, that is a newer member which serves gates, and so has the record."""
-    if member.level >= LEVEL_OF_LARGE_RECORDS or not shared.replica.is_empty:
-        return member
-    newer = (m for m in shared.peers_in_lot() if m.level >= LEVEL_OF_LARGE_RECORDS)
-    return next((m for m in newer if m.gates is not None), member)
+class SnapshotSource:
+    """Chooses the member to ask for a snapshot. The size of a record is unknown to a node that
+    lacks it, so an older member, which may exit over the request, is asked last."""
+
+    def __init__(self, shared: NodeContext) -> None:
+        self._shared = shared
+        self._has_used_other = False
+        """The last snapshot came from a newer member in place of an older one."""
+        self._is_other = False
+
+    def choose(self, member: Member, now: Now, *, is_dialling: bool) -> Member | None:
+        """The source in place of this member, whose log is too short; None: wait for the others.
+        ``is_dialling``: some hello is unanswered."""
+        self._is_other = False
+        if member.level >= LEVEL_OF_LARGE_RECORDS or self._has_used_other:
+            return member
+        newer = [m for m in self._shared.peers_in_lot() if m.level >= LEVEL_OF_LARGE_RECORDS]
+        for other in newer:
+            if other.gates is not None:  # It may serve gates, so it has the record.
+                self._is_other = True
+                return other
+        is_early = now.mono_ms - member.alive_since_ms < NEWER_WAIT_MS
+        return None if is_early and (newer or is_dialling) else member
+
+    def on_joined(self) -> None:
+        """A snapshot was joined. If it was not enough, the older member is asked next."""
+        self._has_used_other = self._is_other
