@@ -149,6 +149,8 @@ class Persist(NamedTuple):
     """Numbers of pending stays (see `StoredState.pending`) that have now been recorded again."""
     meta: tuple[tuple[str, bytes], ...] = ()
     """Upserts by key: the causal context, the highest hybrid time, the lot metadata and others."""
+    level: int = 0
+    """From this batch on, only software of this level reads the data correctly; 0: no change."""
     own_seq: int = 0
     """The highest local seq that this batch makes durable; echoed in `facts.Persisted`."""
     token: int = 0

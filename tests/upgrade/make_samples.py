@@ -2,7 +2,8 @@
 
 The daemon and the parkingd-ctl of that release create everything: a data directory of the admission
 mode local, a data directory and the etcd keys of the mode strong, and the responses that tests
-compare with. Run it once for each release; it needs the program ``etcd``.
+compare with. Run it once for each release; it needs the program ``etcd``. With ``format-N`` as
+VERSION, the working tree writes a sample of its database format, in the mode local only.
 """
 
 from __future__ import annotations
@@ -18,7 +19,8 @@ from contextlib import closing
 from pathlib import Path
 from typing import Any, Final
 
-from tests.daemon.harness import Cluster
+from parkingd import __version__
+from tests.daemon.harness import COMMAND, Cluster
 from tests.daemon.samples import GOLDEN, PLAIN_FILES
 from tests.strong.etcd import EtcdCluster
 from tests.upgrade.release import Release, installed
@@ -92,6 +94,9 @@ def etcd_keys(etcd: EtcdCluster) -> dict[str, str]:
 def main(version: str) -> None:
     with tempfile.TemporaryDirectory() as name:
         scratch, folder = Path(name), GOLDEN / version
+        if version.startswith("format-"):
+            record(Release(__version__, COMMAND, sys.executable), folder, scratch / "local")
+            return
         release = installed(version, scratch)
         record(release, folder / "local", scratch / "local")
         with EtcdCluster(scratch / "etcd") as etcd:

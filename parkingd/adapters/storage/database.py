@@ -44,7 +44,7 @@ from parkingd.adapters.storage.counts_table import (
     count_lines,
     read_counts,
 )
-from parkingd.adapters.storage.database_format import OVERWRITES, create_or_migrate
+from parkingd.adapters.storage.database_format import OVERWRITES, create_or_migrate, require_level
 from parkingd.adapters.storage.journal_table import (
     META_JOURNAL_SEQ,
     LineQuery,
@@ -253,6 +253,7 @@ class Database:
             self._clear_buffers(keep_meta=True)
             for table in ("run", "record", "request"):
                 self._connection.execute(f"DELETE FROM {table}")
+        require_level(self._connection, batch.level)
         for run in batch.runs:
             self._runs[signed(run.origin), run.first] = (run.last, pack_events(run.events))
         if batch.floors:

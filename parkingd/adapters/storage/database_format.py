@@ -1,4 +1,10 @@
-"""The schema of a node's database, and the migration of older formats."""
+"""The schema of a node's database, its format number, and the migration of older formats.
+
+Format 3 has the tables of format 2. A file gets that number when it first stores data that the
+*previous version* would misread, so that this version refuses it: see `core.state.stored_level`.
+The previous version is 0.2.0 if that has opened the file, and otherwise 0.1.0. Both accept the same
+numbers, so no number shuts out only the older one.
+"""
 
 from __future__ import annotations
 
@@ -8,11 +14,16 @@ from typing import Final
 
 from parkingd.adapters.storage.counts_table import COUNTS_SCHEMA
 from parkingd.adapters.storage.journal_table import JOURNAL_SCHEMA
+from parkingd.core.lot.levels import FIRST_LEVEL
+from parkingd.core.state.stored_level import LEVEL_OF_0_2_0
 from parkingd.errors import ConfigError
 
-FORMAT: Final = 2
-"""The format of this version, kept in ``PRAGMA user_version``. A file with a larger number is
-refused. A file of format 1, which has no journal, is upgraded."""
+FORMAT: Final = 3
+"""The newest format, kept in ``PRAGMA user_version``. A file with a larger number is refused."""
+
+SHARED_FORMAT: Final = 2
+"""The format of a new file, which versions 0.1.0 and 0.2.0 open. A file of format 1, which has no
+journal, is migrated to it."""
 
 OVERWRITES: Final = 0x706B6431
 """The ``application_id`` of a file in which every deleted row was overwritten. A file of version
@@ -29,7 +40,7 @@ _SCHEMA: Final = (
     "CREATE TABLE store (key TEXT NOT NULL PRIMARY KEY, value BLOB NOT NULL) WITHOUT ROWID",
     *JOURNAL_SCHEMA,
     f"PRAGMA application_id = {OVERWRITES}",
-    f"PRAGMA user_version = {FORMAT}",
+    f"PRAGMA user_version = {SHARED_FORMAT}",
 )
 
 _UPGRADES: Final = {1: JOURNAL_SCHEMA}
@@ -45,20 +56,27 @@ def create_or_migrate(connection: sqlite3.Connection, path: Path) -> None:
             f"the database {path} was written by a newer parkingd (format {version})",
             hint="install that version, or give --data-dir another directory",
         )
-    if version == FORMAT:
-        for statement in COUNTS_SCHEMA:
-            connection.execute(statement)
-        return
+    tables = {name for (name,) in connection.execute("SELECT name FROM sqlite_master")}
     statements: list[str] = []
     if version in _UPGRADES:
-        for step in range(version, FORMAT):
+        for step in range(version, SHARED_FORMAT):
             statements += _UPGRADES[step]
-        statements.append(f"PRAGMA user_version = {FORMAT}")
-    elif connection.execute("SELECT 1 FROM sqlite_master LIMIT 1").fetchone() is not None:
-        raise sqlite3.DatabaseError("not a parkingd database")
-    else:
+        statements.append(f"PRAGMA user_version = {SHARED_FORMAT}")
+    elif version < SHARED_FORMAT:
+        if tables:
+            raise sqlite3.DatabaseError("not a parkingd database")
         statements += _SCHEMA
+    if "previous_version" not in tables:
+        level = LEVEL_OF_0_2_0 if "lot_count" in tables else FIRST_LEVEL  # 0.1.0 has no counts.
+        statements.append(f"CREATE TABLE previous_version AS SELECT {level} AS level")
     connection.execute("BEGIN IMMEDIATE")
     for statement in (*statements, *COUNTS_SCHEMA):
         connection.execute(statement)
     connection.execute("COMMIT")
+
+
+def require_level(connection: sqlite3.Connection, level: int) -> None:
+    """Raise the format in the open transaction, if the previous version is below this level."""
+    sql = "SELECT 1 FROM previous_version WHERE level >= ?"
+    if level and connection.execute(sql, (level,)).fetchone() is None:
+        connection.execute(f"PRAGMA user_version = {FORMAT}")

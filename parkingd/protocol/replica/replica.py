@@ -23,11 +23,13 @@ from parkingd.core.events.erased import ALL_PLATES, erased_event, erased_key
 from parkingd.core.events.kinds import Body, Correction, Enter, Event, Setting, Unknown
 from parkingd.core.events.records import ORIGIN, PLATE, SEQ, TIME, Record, Stay
 from parkingd.core.lot.agreed_log import AGREED, EMPTY, Head, head_of
+from parkingd.core.lot.levels import FIRST_LEVEL
 from parkingd.core.state.lot_state import (
     Applied,
     LotState,
     covers_of,
 )
+from parkingd.core.state.stored_level import stored_level
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.hybrid import from_ms, latest_of, physical_ms
 from parkingd.core.time.ids import DOT_ORIGIN, DOT_SEQ, Dot, HybridTime, ReplicaId, Vector
@@ -148,6 +150,7 @@ class Replica:
         """The new replica id is not saved yet."""
         self._wipe = False
         self._has_joined = False
+        self._level_saved = FIRST_LEVEL
         self._early_saved: dict[Dot, None] | None = None
         """The dots of `Stays.early` as they were last saved; None: not saved yet."""
         self._packed_lot = PackedLot()
@@ -631,6 +634,7 @@ class Replica:
         unsaved = self.state.stays.unsaved
         records = unsaved.records
         self._token += 1
+        level = stored_level(self.state, records)
         batch = Persist(
             wipe=self._wipe,
             open_ended=self._open_ended,
@@ -650,9 +654,11 @@ class Replica:
             journal_before=forget_before,
             pending_done=tuple(self._pending_done),
             meta=() if self._open_ended else self._meta(),
+            level=level if level > self._level_saved else 0,
             own_seq=self.own_seq,
             token=self._token,
         )
+        self._level_saved = max(level, self._level_saved)
         self._wipe = self._has_joined = self._is_renewed = False
         self._runs, self._floors, self._pending_done = [], {}, []
         self._rewritten = []

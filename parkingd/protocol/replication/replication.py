@@ -20,6 +20,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Final, Protocol
 
+from parkingd.core.lot.levels import FIRST_LEVEL
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.ids import Now, ReplicaId
 from parkingd.errors import WireError
@@ -289,6 +290,13 @@ class Replication:
         replica = self._shared.replica
         return replica.shown_root() if replica.state.is_contiguous() else None
 
+    def _root_for(self, member: Member | None) -> bytes | None:
+        """The root to compare with this member's. Version 0.1.0 computes another root while a car
+        whose plate was once erased is inside, and no repair would end that difference."""
+        stays = self._shared.replica.state.stays
+        is_old = member is None or member.level == FIRST_LEVEL
+        return None if is_old and any(map(stays.visible, stays.erased)) else self._root()
+
     def receive_pull(self, sender: Sender, pull: Pull, now: Now) -> None:
         """Answer a pull with the events that the peer lacks."""
         shared = self._shared
@@ -300,7 +308,8 @@ class Replication:
         self._listener.on_shares(sender.name, pull.shares, is_synced=False)
         shown = shared.replica.shown_context()
         context, durable = to_wire(shown), self._durable_wire()
-        root, shares = self._root(), self._listener.shares_for(sender.name)
+        root = self._root_for(shared.members.get(sender.name))
+        shares = self._listener.shares_for(sender.name)
         reply = PullReply(pull.nonce, shared.lot, (), False, False, context, durable, root, shares)
         if not self.is_paused and not theirs.covers(shown):
             runs, more, behind = shared.replica.log.missing_runs(shown, theirs, _run_bytes(reply))
@@ -405,7 +414,7 @@ class Replication:
     def _compare_roots(
         self, member: Member, theirs: CausalContext, reply: PullReply, now: Now
     ) -> None:
-        own = self._root()
+        own = self._root_for(member)
         if own is None or reply.root is None:
             return
         if theirs != self._shared.replica.state.context:

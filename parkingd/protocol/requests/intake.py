@@ -284,7 +284,9 @@ class Intake:
         level = VERB_OF_COMMAND[type(command)].level
         if level is None or self._shared.common_level() >= level.number:
             return None
-        hint = "upgrade the member, or decommission it with `parkingd-ctl members forget NAME`"
+        hint = (
+            "upgrade every member, also those that are down: `parkingd-ctl status` lists versions"
+        )
         return Failure(Code.OLD_MEMBER, level.refusal, hint)
 
     def _refusal(self) -> Failure | None:
