@@ -74,7 +74,7 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 
 {{/* The admission mode and the addresses of etcd. */}}
 {{- define "parkingd.admission" -}}
-{{- if .Values.etcd.enabled -}}
+{{- if (.Values.etcd).enabled -}}
 {{- if .Values.config.etcd -}}
 {{- fail "\n\nconfig.etcd names an etcd, and etcd.enabled deploys another one: choose one of them\n" -}}
 {{- end -}}

@@ -1,4 +1,7 @@
-{{- if .Values.etcd.enabled }}
+{{- if (.Values.etcd).enabled }}
+{{- if not (and .Values.etcd.image .Values.etcd.state .Values.etcd.size) }}
+{{- fail "\n\netcd.image, etcd.state or etcd.size is not set: upgrade with --reset-then-reuse-values instead of --reuse-values\n" }}
+{{- end }}
 {{- $name := include "parkingd.etcd" . }}
 apiVersion: v1
 kind: Service

@@ -49,7 +49,7 @@ spec:
           port: 53
         - protocol: TCP
           port: 53
-    {{- if .Values.etcd.enabled }}
+    {{- if (.Values.etcd).enabled }}
     - to:
         - podSelector:
             matchLabels:
