@@ -57,7 +57,7 @@ need() { # PROGRAM...: install those that are missing
 # The programs that groups of tests call.
 # shellcheck disable=SC2034
 {
-    FOR_DEFAULT_TESTS=(dnsmasq fish mandoc mount openssl zsh)
+    FOR_DEFAULT_TESTS=(dnsmasq fish mandoc mount zsh)
     FOR_DAEMONS=(curl dnsmasq ip mkfs.ext4 mosquitto mosquitto_pub mount nft openssl)
     FOR_ETCD=(curl etcd etcdctl openssl)
 }

@@ -13,6 +13,7 @@ import pytest
 from parkingd.protocol.api.commands import AskToEnter, Command
 from parkingd.protocol.api.outcomes import Decision, Outcome
 from tests.adapters.control_fake import RunningServer, running
+from tests.programs import program_or_skip
 
 EXAMPLES = Path(__file__).parents[2] / "examples"
 SHELL = ("bash", str(EXAMPLES / "camera.sh"))
@@ -28,6 +29,7 @@ def run_camera(
     folder: Path, plates: str, barrier: str = "printf o", camera: Sequence[str] = SHELL
 ) -> list[str]:
     """Run a camera and return its output. Each opening of the barrier appends to `opened`."""
+    program_or_skip(camera[0])
     environ = {
         "PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}",
         "HOME": str(folder),

@@ -5,9 +5,7 @@ from __future__ import annotations
 import http.client
 import json
 import select
-import shutil
 import ssl
-import subprocess
 import uuid
 from collections import Counter
 from collections.abc import Iterator
@@ -26,6 +24,7 @@ from parkingd.adapters.api.service import BODY_BYTES_MAX
 from parkingd.adapters.api.verbs import VERBS
 from parkingd.protocol.api.commands import ROLES
 from tests.adapters.ops_stage import Client
+from tests.certificates import make_certificate
 from tests.daemon.harness import Cluster, Daemon
 from tests.polling import until
 
@@ -409,14 +408,7 @@ def test_a_node_leaves_when_an_operator_names_it(cluster: Cluster) -> None:
 
 
 def test_with_a_certificate_the_api_speaks_https_only(cluster: Cluster) -> None:
-    openssl = shutil.which("openssl")
-    assert openssl is not None
-    certificate, key = cluster.root / "cert.pem", cluster.root / "key.pem"
-    words = (
-        f"req -x509 -newkey rsa:2048 -nodes -days 2 -subj /CN=lane -keyout {key} -out {certificate}"
-    )
-    more = ("-addext", "subjectAltName=IP:127.0.0.1")
-    subprocess.run([openssl, *words.split(), *more], check=True, capture_output=True)
+    certificate, key = make_certificate(cluster.root, "lane")
     flags = ("--api", 0, "--api-tokens", tokens(cluster), "--api-cert", certificate)
     refused = cluster.fail_to_start("gary", *flags)
     assert (refused.status, "cannot use the certificate" in refused.err) == (2, True)

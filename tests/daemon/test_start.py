@@ -25,6 +25,7 @@ from tests.daemon.harness import (
     run_here,
 )
 from tests.polling import until
+from tests.programs import program_or_skip
 
 
 @pytest.mark.parametrize(
@@ -335,7 +336,7 @@ def test_the_documented_script_starts_a_daemon_and_waits_for_it(
     (script,) = (body for body in re.findall(r"```bash\n(.*?)```", text, re.S) if "kill -0" in body)
     search_path = f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}"
     ended = subprocess.run(
-        ["bash", "-c", f"trap 'kill $! 2>/dev/null; wait' EXIT\n{script}"],
+        [program_or_skip("bash"), "-c", f"trap 'kill $! 2>/dev/null; wait' EXIT\n{script}"],
         env=cluster.environment(PATH=search_path, PARKINGD_SPACES=spaces, PARKINGD_MDNS="false"),
         capture_output=True,
         text=True,

@@ -10,6 +10,7 @@ import urllib.error
 from pathlib import Path
 
 from parkingd.adapters.client import Trouble
+from tests.certificates import make_certificate
 from tests.daemon.harness import Cluster, Daemon
 from tests.net.lab import frozen
 from tests.polling import until
@@ -38,49 +39,13 @@ def warnings(daemon: Daemon) -> dict[str, str]:
     return dict(zip(status["warning_codes"], status["warnings"], strict=True))
 
 
-def certificate(folder: Path, name: str) -> tuple[Path, Path]:
-    """A certificate signed by the CA in that folder, which is created on first use."""
-    ca, ca_key = folder / "ca.crt", folder / "ca.key"
-    cert, key, request = (folder / f"{name}.{end}" for end in ("crt", "key", "csr"))
-    new = ("openssl", "req", "-newkey", "rsa:2048", "-nodes")
-    if not ca.exists():
-        words = (*new, "-x509", "-days", "2", "-subj", "/CN=ca", "-keyout", ca_key, "-out", ca)
-        subprocess.run(words, check=True, capture_output=True)
-    more = folder / "names.txt"
-    more.write_text("subjectAltName=IP:127.0.0.1\n")
-    subprocess.run(
-        (*new, "-subj", f"/CN={name}", "-keyout", key, "-out", request),
-        check=True,
-        capture_output=True,
-    )
-    words = (
-        "openssl",
-        "x509",
-        "-req",
-        "-days",
-        "2",
-        "-in",
-        request,
-        "-CA",
-        ca,
-        "-CAkey",
-        ca_key,
-        "-CAcreateserial",
-        "-extfile",
-        more,
-        "-out",
-        cert,
-    )
-    subprocess.run(words, check=True, capture_output=True)
-    return cert, key
-
-
 def test_a_node_authenticates_to_etcd_with_a_certificate(cluster: Cluster, tmp_path: Path) -> None:
     folder = tmp_path / "certificates"
     folder.mkdir()
-    cert, key = certificate(folder, "etcd")
-    own_cert, own_key = certificate(folder, "larry")
-    ca = folder / "ca.crt"
+    issuer = make_certificate(folder, "ca")
+    cert, key = make_certificate(folder, "etcd", issuer=issuer)
+    own_cert, own_key = make_certificate(folder, "larry", issuer=issuer)
+    ca = issuer.path
     flags = (
         "--cert-file",
         str(cert),
@@ -104,12 +69,14 @@ def test_a_node_authenticates_to_etcd_with_a_certificate(cluster: Cluster, tmp_p
         stranger.stop()
         larry.stop()
         (other := tmp_path / "other").mkdir()
-        for path, untrusted in zip((own_cert, own_key), certificate(other, "larry"), strict=True):
+        for path, untrusted in zip(
+            (own_cert, own_key), make_certificate(other, "larry"), strict=True
+        ):
             path.write_bytes(untrusted.read_bytes())
         own = ("--etcd-cert", own_cert, "--etcd-cert-key", own_key)
         larry = cluster.start("larry", *known, *own, lot=False)
         until(lambda: "no_quorum" in warnings(larry), "etcd refuses the certificate")
-        certificate(folder, "larry")
+        make_certificate(folder, "larry", issuer=issuer)
         until(lambda: larry.ctl("enter", "KA2", 1).status == 0, "the renewed one is used")
     finally:
         member.send(signal.SIGKILL)

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import importlib.util
-import sys
 from typing import Final
 
+from parkingd.adapters.system.extras import install_command
 from parkingd.errors import ConfigError
 
 PACKAGES: Final = ("h11", "prometheus_client")
@@ -18,5 +18,5 @@ def require_extra(flag: str = "--ops") -> None:
         are = "is" if len(missing) == 1 else "are"
         raise ConfigError(
             f"{flag} needs {' and '.join(missing)}, which {are} not installed",
-            f"install the extra: {sys.executable} -m pip install 'parkingd[ops]'",
+            f"install the extra: {install_command('ops')}",
         )

@@ -47,7 +47,7 @@ class ServiceManager:
         self._has_warned = False
         self._socket: socket.socket | None = None
         if address is not None:
-            self._socket = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM | socket.SOCK_CLOEXEC)
+            self._socket = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
             self._socket.setblocking(False)
 
     @classmethod

@@ -7,11 +7,11 @@ person would have written.
 from __future__ import annotations
 
 import importlib.util
-import sys
 from collections.abc import Iterator, Sequence
 from datetime import date, datetime, time
 from typing import IO, Final
 
+from parkingd.adapters.system.extras import install_command
 from parkingd.cli.lists.column_names import Columns
 from parkingd.cli.lists.records import BadRow, Record
 from parkingd.cli.lists.separated import TITLE_LINES_MAX
@@ -34,8 +34,7 @@ class Workbook:
         if importlib.util.find_spec("python_calamine") is None:
             raise UsageError(
                 "a spreadsheet needs python-calamine, which is not installed",
-                f"save the list as CSV, or install the extra: {sys.executable} -m pip install"
-                " 'parkingd[xlsx]'",
+                f"save the list as CSV, or install the extra: {install_command('xlsx')}",
             )
         from python_calamine import CalamineError, CalamineWorkbook
 

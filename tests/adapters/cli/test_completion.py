@@ -5,7 +5,6 @@ from __future__ import annotations
 import os
 import pty
 import select
-import shutil
 import signal
 import subprocess
 import time
@@ -20,6 +19,7 @@ from parkingd.cli.commands.completion import script_for
 from parkingd.cli.ctl import main
 from parkingd.cli.grammar.arguments import SHELLS
 from parkingd.cli.grammar.commands import COMMANDS
+from tests.programs import program_or_skip
 
 WAIT_S = 20.0
 
@@ -42,13 +42,6 @@ TYPED = {
     "parkingd --config cars-of-to": "cars-of-today.csv",
 }
 """Each typed line, and what its last word completes to."""
-
-
-def shell_or_skip(name: str) -> str:
-    found = shutil.which(name)
-    if found is None:
-        pytest.skip(f"{name} is not installed here")
-    return found
 
 
 @pytest.fixture
@@ -78,7 +71,7 @@ def run_shell(argv: list[str], home: Path) -> list[str]:
 
 
 def test_bash_completes_what_is_typed(home: Path) -> None:
-    bash = shell_or_skip("bash")
+    bash = program_or_skip("bash")
     program = """
         eval "$(cat script.bash)"
         while IFS= read -r line; do
@@ -95,7 +88,7 @@ def test_bash_completes_what_is_typed(home: Path) -> None:
 
 
 def test_fish_completes_what_is_typed(home: Path) -> None:
-    fish = shell_or_skip("fish")
+    fish = program_or_skip("fish")
     asked = "; ".join(
         f"echo (complete -C '{line}' | string replace -r '\\t.*' '')" for line in TYPED
     )
@@ -106,7 +99,7 @@ def test_fish_completes_what_is_typed(home: Path) -> None:
 @pytest.fixture
 def zsh(home: Path) -> Iterator[int]:
     """The terminal of an interactive zsh that has evaluated the script."""
-    program = shell_or_skip("zsh")
+    program = program_or_skip("zsh")
     pid, terminal = pty.fork()
     if pid == 0:
         os.chdir(home)

@@ -38,6 +38,7 @@ from parkingd.protocol.facts import (
 )
 from parkingd.protocol.wire.messages import Run
 from tests.polling import until
+from tests.programs import program_or_skip
 
 WALL_MS = 1_790_000_000_000
 PATIENCE_S = 20.0
@@ -195,7 +196,7 @@ def full_by_file_system(path: Path) -> Iterator[tuple[Path, Callable[[], None]]]
     mount = path / "small"
     mount.mkdir()
     made = subprocess.run(
-        ["mount", "-t", "tmpfs", "-o", "size=2m", "tmpfs", str(mount)],
+        [program_or_skip("mount"), "-t", "tmpfs", "-o", "size=2m", "tmpfs", str(mount)],
         capture_output=True,
         check=False,
     )
@@ -669,9 +670,9 @@ def test_a_newer_format_is_refused_and_left_alone(tmp_path: Path) -> None:
     path = tmp_path / "n"
     started(path)
     with closing(sqlite3.connect(path / "parkingd.db")) as other:
-        other.execute("PRAGMA user_version = 3")
+        other.execute("PRAGMA user_version = 4")
     content = (path / "parkingd.db").read_bytes()
-    with pytest.raises(ConfigError, match=r"newer parkingd \(format 3\)"):
+    with pytest.raises(ConfigError, match=r"newer parkingd \(format 4\)"):
         Node(path)
     assert (path / "parkingd.db").read_bytes() == content
 

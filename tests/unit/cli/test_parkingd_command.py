@@ -17,6 +17,7 @@ import pytest
 
 import parkingd
 from parkingd.adapters.secrets.credential_files import CredentialFiles
+from parkingd.adapters.system.extras import install_command
 from parkingd.cli.parkingd import CRASH_FILE, config_as_toml, main
 from parkingd.cli.text.logs import LIMIT_KEYS_MAX, RateLimit, configure_logging
 from parkingd.config import Config, load_config
@@ -185,7 +186,7 @@ def test_check_config_says_what_to_install_for_the_ops_port(
     assert main(check) == 2
     said = capsys.readouterr().err
     assert said.startswith(f"parkingd: --ops needs {package}, which is not installed; ")
-    assert said.endswith("-m pip install 'parkingd[ops]'\n")
+    assert said.endswith(f"{install_command('ops')}\n")
 
 
 def test_check_config_warns_on_standard_error(

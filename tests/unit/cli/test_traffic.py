@@ -19,7 +19,7 @@ from parkingd.cli.commands.traffic import DAY, HOUR, counted
 def zone(request: pytest.FixtureRequest) -> Iterator[None]:
     """In Berlin the clocks change on 29 March and on 25 October 2026."""
     before = os.environ.get("TZ")
-    os.environ["TZ"] = getattr(request, "param", "Europe/Berlin")
+    os.environ["TZ"] = getattr(request, "param", "CET-1CEST,M3.5.0,M10.5.0/3")
     time.tzset()
     yield
     if before is None:
@@ -111,10 +111,10 @@ def test_a_report_by_gate_has_only_gates_with_traffic() -> None:
 @pytest.mark.parametrize(
     ("zone", "begins"),
     [
-        ("Asia/Kolkata", ["2026-04-04T19:30+00:00", "2026-04-04T20:30+00:00"]),
-        ("Asia/Kathmandu", ["2026-04-04T19:15+00:00", "2026-04-04T20:15+00:00"]),
+        ("IST-5:30", ["2026-04-04T19:30+00:00", "2026-04-04T20:30+00:00"]),
+        ("<+0545>-5:45", ["2026-04-04T19:15+00:00", "2026-04-04T20:15+00:00"]),
         # The clocks go back by half an hour, from 2:00 to 1:30, at 15:00 in UTC.
-        ("Australia/Lord_Howe", ["2026-04-04T20:30+00:00"]),
+        ("<+1030>-10:30<+11>-11,M10.1.0,M4.1.0", ["2026-04-04T20:30+00:00"]),
     ],
     indirect=["zone"],
 )

@@ -13,6 +13,8 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from tests.programs import program_or_skip
+
 ROOT = Path(__file__).parents[3]
 GATE, SEARCH, SETUP = (ROOT / ".ci" / name for name in ("run", "search", "setup.sh"))
 TEST_FILES = {path.relative_to(ROOT) for path in (ROOT / "tests").rglob("test_*.py")}
@@ -75,6 +77,7 @@ def test_every_path_that_a_script_names_exists(script: Path) -> None:
 
 
 def test_the_search_lists_exactly_its_parts_and_refuses_others() -> None:
+    program_or_skip("bash")
     listed = subprocess.run([SEARCH], capture_output=True, text=True, check=True).stdout
     parts = re.findall(r"^  (\w+) ", listed, re.MULTILINE)
     assert parts == re.findall(r"^part_(\w+)\(\)", code_of(SEARCH), re.MULTILINE)

@@ -24,8 +24,10 @@ from parkingd.cli.text.flag_parser import as_text
 from parkingd.config import load_config
 from parkingd.config.options import OPTIONS, OTHER_VARIABLES
 from parkingd.protocol.wire.messages import WIRE_VERSION
+from tests.certificates import make_certificate
 from tests.docs.pages import MADE
 from tests.docs.shell import calls, typed
+from tests.programs import program_or_skip
 
 ROOT = Path(__file__).parents[3]
 README = ROOT / "README.md"
@@ -116,9 +118,9 @@ SCRIPTS = [(page, body) for page in MANUAL for body in blocks(page, "bash")]
 
 @pytest.mark.parametrize(("page", "script"), SCRIPTS, ids=lambda what: getattr(what, "name", ""))
 def test_a_documented_shell_script_parses(page: Path, script: str) -> None:
-    subprocess.run(["bash", "-n"], input=script, text=True, check=True)
     for arguments in calls(script, "parkingd-ctl"):
         assert parsing.parse(arguments)[0] in COMMANDS
+    subprocess.run([program_or_skip("bash"), "-n"], input=script, text=True, check=True)
 
 
 @pytest.mark.parametrize("arguments", called("parkingd"), ids=" ".join)
@@ -133,11 +135,9 @@ def test_a_documented_daemon_command_is_valid(
         if flag in arguments:
             Path(arguments[arguments.index(flag) + 1]).write_text(text)
     if "--api-cert" in arguments:
-        certificate, key = (
-            arguments[arguments.index(flag) + 1] for flag in ("--api-cert", "--api-cert-key")
-        )
-        make = f"openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=a -out {certificate}"
-        subprocess.run([*make.split(), "-keyout", key], check=True, capture_output=True)
+        made = make_certificate(tmp_path, "made")
+        for flag, path in zip(("--api-cert", "--api-cert-key"), made, strict=True):
+            path.rename(arguments[arguments.index(flag) + 1])
     assert main([*arguments, "--check-config"]) == 0
 
 

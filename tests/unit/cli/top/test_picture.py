@@ -37,7 +37,7 @@ def test_the_picture_is_the_same_on_every_machine(
     monkeypatch.setenv("COLUMNS", "66")
     monkeypatch.setenv("LC_ALL", "C")
     monkeypatch.setenv("NO_COLOR", "1")
-    monkeypatch.setenv("TZ", "Asia/Tokyo")
+    monkeypatch.setenv("TZ", "JST-9")
     made = tmp_path / "top.svg"
     assert main(["top", "--demo", "--svg", str(made)]) == 0
     assert made.read_bytes() == PICTURE.read_bytes()
