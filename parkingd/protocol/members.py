@@ -79,6 +79,8 @@ class Member:
     """The member's wall clock minus our monotonic clock, as `sample_clock` estimates it."""
     level: int = FIRST_LEVEL
     """The feature level of its software: see `core.lot.levels`."""
+    process: int = 0
+    """See `Hello.process`."""
     is_clock_wrong: bool = False
     """The member does not trust its own wall clock."""
     state: MemberState = ALIVE
@@ -148,6 +150,11 @@ class Member:
         if address != self.address:
             self.reach = Reach(now.mono_ms)
         self.address, self.pub_port = address, pub_port
+
+    @property
+    def has_ended(self) -> bool:
+        """Whether the process is known to have ended, and is not merely silent."""
+        return self.state is LEFT or (self.state is not ALIVE and self.refused_ms is not None)
 
     def renew(self, replica: ReplicaId) -> None:
         """Switch to the new replica id that the same process has taken."""
@@ -230,6 +237,8 @@ class Members:
         if member is None or member.incarnation != sender.incarnation or member.state is LEFT:
             return None
         if member.replica != sender.replica:
+            if isinstance(sender.link, Route) and sender.link.host != member.address.host:
+                return None  # It may be a clone with the same incarnation: a hello will show.
             member.renew(sender.replica)
         member.last_heard_ms = now.mono_ms
         return member

@@ -64,6 +64,8 @@ from parkingd.protocol.wire.messages import (
     EnterAsk,
     FreezeReport,
     Goodbye,
+    Handover,
+    HandoverAck,
     Heartbeat,
     Hello,
     Message,
@@ -88,6 +90,9 @@ from parkingd.protocol.wiring import wire
 HOUSEKEEPING_MS: Final = 1_000
 """The interval of garbage collection, log trimming and expiry. Each is cheap when idle."""
 
+PROCESS_MAX: Final = 2**48
+"""The greatest `Hello.process`."""
+
 
 class Node:
     """One node of a cluster."""
@@ -110,6 +115,7 @@ class Node:
             settings, replica, stored.incarnation, Random(seed), stored.journal_seq
         )
         shared.advertised, shared.configured = advertised, configured
+        shared.process = 1 + (seed + now.mono_ms) % PROCESS_MAX
         self._now = now
         for warning in stored.warnings:
             shared.warn(warning)
@@ -131,6 +137,7 @@ class Node:
         self._consensus = parts.consensus
         self._reports, self._warning_monitor = parts.reports, parts.warning_monitor
         self._intake, self._waits = parts.intake, parts.waits
+        self._handovers = parts.handovers
         self._late_requests = LateRequests()
         self._schedule = Schedule(parts, now)
         self._next_housekeeping_ms = now.mono_ms + HOUSEKEEPING_MS
@@ -227,11 +234,8 @@ class Node:
         self._begin(now)
         if not isinstance(message, Heartbeat):
             self._schedule.wake()
-            if isinstance(message, Hello):
-                self._peering.receive_hello(sender, message, now)
-                return
-            if isinstance(message, Refused):
-                self._peering.receive_refused(sender, message, now)
+            if isinstance(message, Hello | Refused | Handover | HandoverAck):
+                self._from_any_node(sender, message, now)
                 return
         shared = self._shared
         member = shared.members.hear(sender, now)
@@ -297,6 +301,20 @@ class Node:
             case _:
                 assert_never(message)
 
+    def _from_any_node(
+        self, sender: Sender, message: Hello | Refused | Handover | HandoverAck, now: Now
+    ) -> None:
+        """Handle a message whose sender need not be a member."""
+        match message:
+            case Hello():
+                self._peering.receive_hello(sender, message, now)
+            case Refused():
+                self._peering.receive_refused(sender, message, now)
+            case Handover():
+                self._handovers.receive(sender, message, now)
+            case HandoverAck():
+                self._handovers.receive_ack(message)
+
     def _heartbeat(self, member: Member, replica: ReplicaId, beat: Heartbeat, now: Now) -> None:
         if beat.beat <= member.beat or replica != member.replica:
             return  # Stale or duplicate.
@@ -326,7 +344,9 @@ class Node:
         known = self._shared.members.get(sender.name)
         self._shared.counters["from_strangers"] += 1
         self._failure_detector.heard_unknown_node(sender, now)
-        if known is not None:
+        host = sender.link.host if isinstance(sender.link, Route) else None
+        is_elsewhere = known is not None and host not in (None, known.address.host)
+        if known is not None and not is_elsewhere:
             is_earlier = sender.incarnation <= known.incarnation
             if sender.replica == known.replica and is_earlier:
                 return
@@ -335,8 +355,8 @@ class Node:
         if known is None:
             return
         name_conflicts = self._peering.name_conflicts
-        is_renewed = sender.incarnation == known.incarnation
-        if isinstance(message, Pull) and sender.replica != known.replica and not is_renewed:
+        is_other = is_elsewhere or sender.replica != known.replica
+        if isinstance(message, Pull) and is_other and sender.incarnation != known.incarnation:
             if name_conflicts.is_held(known, now):
                 name_conflicts.refuse(sender, known, now)
             return
@@ -519,6 +539,7 @@ class Node:
             self._founding.wait_for_handshake(now)
         if not self._snapshots.is_joining:
             self._founding.tick(now, is_receiving=self._snapshots.is_receiving)
+            self._handovers.tick(self._peering.name_conflicts.defeat)
         if self._snapshots.receiving is not None or self._snapshots.server.serving:
             self._snapshots.tick(now)
         self._replication.tick(now)
@@ -586,6 +607,7 @@ class Node:
                     clock.expiry_time_ms(now), clock.cluster_time_ms(now)
                 )
                 self._exit_marks.tick(now)
+            self._snapshots.recover(now)
             self._decommissioning.tick(now)
             self._own_level.tick(now)
             self._own_goodbye.tick(now)

@@ -73,6 +73,10 @@ class NodeContext:
         member name -> monotonic milliseconds of the last refusal."""
         self.levels_as_of_ms = 0
         """The cluster time at which `levels` reads the lot metadata. `OwnLevel` advances it."""
+        self.is_yielding = False
+        """Another process holds this node's name, so it records nothing: see `name_conflicts`."""
+        self.process = 0
+        """See `Hello.process`."""
         self._nonce = 0
 
     @property

@@ -10,6 +10,7 @@ from parkingd.protocol.consensus.rounds import Consensus
 from parkingd.protocol.gates.claims import Claims
 from parkingd.protocol.gates.serving import Gates
 from parkingd.protocol.lifecycle.founding import Founding
+from parkingd.protocol.lifecycle.handover import Handovers
 from parkingd.protocol.lifecycle.heartbeat_sender import HeartbeatSender
 from parkingd.protocol.lifecycle.leaving import Leaving
 from parkingd.protocol.lifecycle.merging import LotMerge
@@ -41,6 +42,7 @@ class Parts:
     founding: Founding
     lot_merge: LotMerge
     own_id: OwnId
+    handovers: Handovers
     failure_detector: FailureDetector
     claims: Claims
     gates: Gates

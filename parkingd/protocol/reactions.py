@@ -36,6 +36,8 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
     def on_hello(self, sender: Sender, hello: Hello, now: Now) -> None:
         """See `PeeringListener`."""
         self._parts.own_id.on_context(sender.name, from_wire(hello.context), hello.last_announced)
+        if hello.answer or hello.dials_out_only:  # Such a node gets no hello to reply to.
+            self._parts.own_id.on_admitted(sender.name, is_id_shared=hello.is_id_shared)
         if not self._parts.shared.is_strong:
             self._parts.lot_merge.on_hello(sender, hello, now)
         self._parts.founding.on_hello(sender, hello, now)
@@ -56,6 +58,10 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
                 parts.peering.send_hello(member.address, now)  # The member may join our lot now.
         elif member.lot == lot:
             parts.replication.pull_soon(member)
+
+    def awaits_reply(self, name: str) -> bool:
+        """See `PeeringListener`."""
+        return self._parts.own_id.awaits(name)
 
     def on_own_id_refused(self, reason: str) -> None:
         """See `PeeringListener`."""
@@ -149,9 +155,7 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
         parts = self._parts
         if not parts.snapshots.is_receiving:
             parts.replication.note_divergence(member)
-            parts.roots.repair(
-                lambda good, then: parts.snapshots.request(good, then, repair=True), now
-            )
+            parts.roots.repair(parts.snapshots.request, now)
 
     # --- the own replica id --------------------------------------------------------------
 
@@ -190,6 +194,7 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
                 parts.replication.pull_soon(again)
         else:
             parts.shared.journal.joined(member, now)
+            parts.snapshots.recover(now)
             parts.claims.on_snapshot_joined()
             parts.restamping.corrected.check_all()
             parts.lot_merge.reconcile(now)

@@ -86,12 +86,13 @@ class Readiness:
         parts = self._parts
         alone = self.is_discovered and not parts.shared.members.alive()
         ready = self._has_caught_up() or (alone and parts.shared.lot is not None)
-        return ready and not parts.leaving.is_leaving and not parts.snapshots.is_joining
+        is_ending = parts.leaving.is_leaving or parts.shared.is_yielding
+        return ready and not is_ending and not parts.snapshots.is_joining
 
     def may_mint(self, now: Now) -> bool:
         """Whether this node may mint events."""
         parts = self._parts
-        if parts.snapshots.is_joining or not parts.own_id.is_sure:
+        if parts.snapshots.is_joining or not parts.own_id.is_sure or parts.shared.is_yielding:
             return False
         return parts.founding.may_mint(now) or (self._is_exchange_overdue and parts.shared.has_lot)
 

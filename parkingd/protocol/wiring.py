@@ -12,6 +12,7 @@ from parkingd.protocol.consensus.rounds import Consensus
 from parkingd.protocol.gates.claims import Claims
 from parkingd.protocol.gates.serving import Gates
 from parkingd.protocol.lifecycle.founding import Founding
+from parkingd.protocol.lifecycle.handover import Handovers
 from parkingd.protocol.lifecycle.heartbeat_sender import HeartbeatSender
 from parkingd.protocol.lifecycle.leaving import Leaving
 from parkingd.protocol.lifecycle.merging import LotMerge
@@ -50,6 +51,7 @@ def wire(shared: NodeContext, now: Now) -> tuple[Parts, Reactions, Readiness]:
     parts.founding = Founding(shared)
     parts.lot_merge = LotMerge(shared, readiness.may_mint_unprompted)
     parts.own_id = OwnId(shared)
+    parts.handovers = Handovers(shared, readiness.may_mint_unprompted)
     parts.failure_detector = FailureDetector(shared, now)
     parts.claims = Claims(shared, parts.failure_detector)
     parts.gates = Gates(shared, parts.failure_detector, parts.claims, readiness.may_claim)
@@ -59,7 +61,7 @@ def wire(shared: NodeContext, now: Now) -> tuple[Parts, Reactions, Readiness]:
     parts.decommissioning = Decommissioning(shared, readiness.may_mint_unprompted)
     parts.exit_marks = ExitMarks(shared, readiness.may_mint_unprompted)
     parts.restamping = Restamping(shared, readiness.may_mint_unprompted)
-    parts.snapshots = Snapshots(shared, reactions)
+    parts.snapshots = Snapshots(shared, reactions, readiness.may_mint)
     parts.pausing = Pausing(shared, parts.failure_detector, parts.gates, parts.replication)
     parts.own_level = OwnLevel(shared, readiness.may_mint_unprompted, now)
     parts.own_goodbye = OwnGoodbye(shared, readiness.may_mint_unprompted)

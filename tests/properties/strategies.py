@@ -261,7 +261,15 @@ messages: dict[type, st.SearchStrategy[msg.Message]] = {
         st.booleans(),
     ),
     msg.Unreachable: st.builds(msg.Unreachable, texts, st.tuples(ports), st.booleans()),
-    msg.Refused: st.builds(msg.Refused, names, texts, contexts),
+    msg.Refused: st.builds(msg.Refused, names, texts, contexts, st.none() | st.booleans()),
+    msg.Handover: st.builds(
+        msg.Handover,
+        nonces,
+        requests,
+        st.binary(max_size=40),
+        st.lists(st.binary(min_size=1, max_size=20), max_size=3).map(tuple),
+    ),
+    msg.HandoverAck: st.builds(msg.HandoverAck, nonces),
     msg.Heartbeat: st.builds(
         lambda *fields: msg.Heartbeat(*fields[:-1], *fields[-1]),
         numbers,

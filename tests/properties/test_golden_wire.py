@@ -50,6 +50,8 @@ MESSAGES: tuple[msg.Message, ...] = (
     msg.Heartbeat(
         4_000, 300, WALL_MS, 2, False, (msg.Suspicion("hoek", WALL_MS, 1, True),), ((1, 4), (3, 9))
     ),
+    msg.Handover(16, LOT, b"records", (b"small",)),
+    msg.HandoverAck(16),
     msg.Goodbye(300),
     msg.Delta(RUNS),
     msg.Pull(12, LOT, CONTEXT, None, ROOT),
@@ -140,6 +142,10 @@ LATER: dict[str, msg.Message] = {
     "message/Pull/shares": msg.Pull(9, LOT, CONTEXT, None, None, msg.Shares(True, (("hoek", 33),))),
     "message/PullReply/shares": msg.PullReply(
         9, LOT, (), False, False, CONTEXT, None, None, msg.Shares(False)
+    ),
+    "message/Refused/heard": msg.Refused(msg.REFUSED_NAME_TAKEN, "10.0.0.1:7744", CONTEXT, True),
+    "message/Hello/process": MESSAGES[0]._replace(
+        level=3, process=77, uptime_ms=5_000, is_welcomed=True, is_id_shared=True
     ),
 }
 """Messages with a field that was added later, which those of `MESSAGES` lack."""

@@ -183,9 +183,14 @@ class LotMetadata:
         return True
 
     def _recompute_released(self) -> None:
-        superseded = {r for r, join in self.names.items() if self._newest[join.name][1] != r}
+        superseded = set(filter(self.is_superseded, self.names))
         forgotten = {replica for replica, is_forgotten in self._forgotten.items() if is_forgotten}
         self.released = frozenset(superseded | forgotten | self.seals.keys())
+
+    def is_superseded(self, replica: ReplicaId) -> bool:
+        """Whether a newer replica has joined under the name of this one."""
+        join = self.names.get(replica)
+        return join is not None and self._newest[join.name][1] != replica
 
     def is_forgotten(self, replica: ReplicaId) -> bool:
         """Whether `members forget` has removed this replica from the roster."""

@@ -412,16 +412,19 @@ class LotState:
 
     def drop_damaged(
         self, records: Iterable[Record], context: CausalContext, sent: Mapping[Dot, Record]
-    ) -> None:
+    ) -> list[Record]:
         """First step of a repair, which trusts the sender about every dot in ``context``.
 
         Drops those of these local records that the sender lacks or holds with other contents, and
-        those that no node ever minted. A repair replaces the first two steps of the join.
+        those that no node ever minted. Returns the former. A repair replaces the first two steps of
+        the join.
         """
+        dropped: list[Record] = []
         for record in records:
             dot = dot_of(record)
             if context.contains(*dot):
                 is_intact = sent.get(dot) == record
+                dropped += () if is_intact else (record,)
             else:
                 is_intact = self.context.contains(*dot)
             if is_intact:
@@ -432,6 +435,7 @@ class LotState:
                 self.plate_list.drop(dot)
             else:
                 self.stays.discard(record)
+        return dropped
 
     def restore(self, records: Iterable[Record], closed: Set[Dot]) -> None:
         """Second step of a repair: insert the sender's records that are missing here, except those

@@ -124,11 +124,11 @@ class WarningKind(Enum):
         "The member has stayed up for the time that the text names.")
     NAME_CONFLICT = (_WARNING,
         "a second node uses the name {name} (replica {replica})",
-        "Give one of the two another `--name`, unless the node has just lost its disk.",
+        "The later of the two stops by itself. Give it another `--name` and an empty `--data-dir`.",
         "One of the two nodes has stopped.")
     NAME_TAKEN = (_CRITICAL,
         "another node already has the name {name}: this node serves no gates",
-        "Stop the other node, or give this one another `--name`.",
+        "Stop the other node, or give this one another `--name` and an empty `--data-dir`.",
         "The other node has stopped.")
     CLOCK_SKEW = (_WARNING,
         "clock {name} {offset_s:+d} s",
@@ -140,15 +140,13 @@ class WarningKind(Enum):
         "Lower the MTU on both machines.",
         "The snapshot continues, or its sender stops.")
     REPLICAS_DIFFER = (_CRITICAL,
-        "this node and {name} have applied the same events, but their replicas differ: the "
-        "damaged replica is being repaired from the majority",
+        "this node and {name} have applied the same events, but their replicas differ: one "
+        "of them is being repaired",
         "The repair is automatic. Check the disk and the memory of both machines.",
         "The replicas are equal, or the other node stops.")
-    REPAIR_IMPOSSIBLE = (_CRITICAL,
-        "replicas that have applied the same events differ, and no majority shows which is "
-        "damaged: restore one of them from a backup",
-        "`parkingd-ctl digest` shows which nodes differ. [Restore](howto-backup.md) the wrong one.",
-        "The replicas are equal, or the differing nodes stop.")
+    RECORDS_RECOVERED = (_INFO,
+        "records that only {name} had were recorded again: {count}",
+        "A disk was cloned, rolled back or damaged. `parkingd-ctl log` shows the records.")
     TOMBSTONES_RETAINED = (_WARNING,
         "exits older than a month are kept until they reach {names}; `parkingd-ctl members forget "
         "NAME` removes a lost member",
@@ -246,9 +244,6 @@ class WarningKind(Enum):
 
 
 SEVERITIES: Final = {kind.code: kind.severity for kind in WarningKind}
-
-DIVERGENCE: Final = (WarningKind.REPLICAS_DIFFER, WarningKind.REPAIR_IMPOSSIBLE)
-"""A node shows at most one of these."""
 
 _IDENTIFIERS: Final = ("gate", "gates", "name", "names")
 """The placeholders in which a number identifies something, and is not a measurement."""

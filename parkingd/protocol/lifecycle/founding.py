@@ -98,7 +98,8 @@ class Founding:
     def _mint_join(self, now: Now) -> None:
         shared, settings = self._shared, self._shared.settings
         replica = shared.replica
-        if replica.own_seq == 0 and not (replica.is_id_old or replica.is_id_given_up):
+        is_barred = replica.is_id_old or replica.is_id_given_up or shared.is_yielding
+        if replica.own_seq == 0 and not is_barred:
             join = Join(settings.name, settings.ephemeral, LEVEL)
             replica.mint(join, shared.event_time_ms(now))
 

@@ -9,6 +9,9 @@ while it runs, and keeps all stored data.
 A member may know of later events that it does not hold, while they are in transit to another node.
 So each hello also carries the last event that its receiver has announced to its sender.
 
+Only a hello reply confirms the id, because a member replies to one process of a name at a time. If
+the member last knew the id on another machine that may still run, the node takes a new id too.
+
 A disk that names no member may have been copied before members joined. Its node first waits for the
 nodes that discovery finds, for at most `amnesia_check_ms`. If none of them objects, the node keeps
 its id; otherwise a lane that works alone would get a new id at every start.
@@ -26,6 +29,8 @@ from parkingd.protocol.node_context import NodeContext
 
 HELD_ELSEWHERE = "members hold events of this replica that are missing from its disk"
 UNCONFIRMED = "not every member confirmed that it holds no later event of this replica"
+MOVED = "this replica was last seen on another machine, which may still be running"
+SUPERSEDED = "another node with this name has joined since, so no member waits for this replica"
 
 
 class OwnId:
@@ -35,6 +40,8 @@ class OwnId:
         self._shared = shared
         self._given_up: str | None = None
         """Why the id was abandoned. It is replaced as soon as all its events are on disk."""
+        self._superseded_ms: int | None = None
+        """Since when a later join has had this name, while no conflict was known."""
         metadata = shared.replica.state.metadata
         others = {
             join.name
@@ -69,8 +76,17 @@ class OwnId:
                     Level.WARNING, "own_events_unknown", member=member, held=held, own=own
                 )
             self.give_up(HELD_ELSEWHERE)
+
+    def awaits(self, member: str) -> bool:
+        """Whether this member has yet to confirm the id."""
+        return member in self._unconfirmed and self._given_up is None
+
+    def on_admitted(self, member: str, *, is_id_shared: bool) -> None:
+        """Handle a hello reply from this member, after `on_context`."""
+        if is_id_shared and self.awaits(member):
+            self.give_up(MOVED)
         self._unconfirmed.discard(member)
-        shared.replica.is_id_old = bool(self._unconfirmed)
+        self._shared.replica.is_id_old = bool(self._unconfirmed)
 
     def on_discovery_done(self) -> None:
         """Record that every discovered node has responded or has had time to."""
@@ -90,6 +106,10 @@ class OwnId:
         ``has_waited`` is true when every reachable member has had time to respond.
         """
         shared = self._shared
+        if shared.is_yielding:
+            return False
+        if shared.replica.state.metadata.is_superseded(shared.replica_id):
+            self._replace_superseded(now)
         if self._unconfirmed and has_waited:
             self.give_up(UNCONFIRMED)
         if self._given_up is None or not shared.replica.is_settled or shared.lot is None:
@@ -106,6 +126,13 @@ class OwnId:
             before=replica_hex(before),
             replica=replica_hex(shared.replica_id),
         )
-        self._given_up = None
+        self._given_up = self._superseded_ms = None
         self._unconfirmed.clear()
         return True
+
+    def _replace_superseded(self, now: Now) -> None:
+        """Join again, once the other node with this name is gone."""
+        if self._shared.has_name_conflict or self._superseded_ms is None:
+            self._superseded_ms = now.mono_ms
+        elif now.mono_ms - self._superseded_ms >= self._shared.settings.name_taken_ms:
+            self.give_up(SUPERSEDED)

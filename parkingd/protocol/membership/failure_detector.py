@@ -174,7 +174,7 @@ class FailureDetector:
         self._unknown_nodes.admitted(member)
         member.alive_since_ms = now.mono_ms
         if known is not None and known is not member:
-            is_other = known.replica != member.replica
+            is_other = known.replica != member.replica or known.incarnation > member.incarnation
             member.replaced = known.replaced | ({known.incarnation} if is_other else set())
         self._is_due = True
         was_up = known is not None and known.state in (ALIVE, SUSPECT)

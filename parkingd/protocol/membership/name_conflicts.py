@@ -1,32 +1,32 @@
-"""Name conflicts: which of two nodes keeps a name, which serves no gates, and the warnings.
+"""Name conflicts: which of two running processes keeps a name, as with a cloned disk.
 
-A name belongs to the live node that holds it (docs/protocol-membership.md#names):
+A name belongs to the live process that holds it (docs/protocol-membership.md#names). A member
+refuses every other process with that name, whatever its replica id and incarnation. A refusal
+carries the holder's address, so the two processes connect even if discovery does not show one to
+the other. The one with the lower process number then decides by seniority: a process that a member
+has admitted outranks one that none has, and then the longer uptime wins.
 
-    newcomer     a starting node whose name is taken. It founds no lot and serves no gates. It
-                 retries for a while, because the holder may be dead, and then exits
-    both run     the conflict appears when a partition heals. The newer node serves no gates. Nor
-                 does a node that a member of its own lot rejects, because that member knows the
-                 other node by this name and would not receive the rejected node's claims
-
-A refusal carries the holder's address, and the rejected node sends a hello there. So the two nodes
-connect even if discovery never shows one to the other. Every node that knows of both shows a
-warning for as long as both run.
+A process *yields* while the other process refuses it, or any node does before a member has admitted
+it. It then records nothing and serves no gates. It retries for a while, because the holder may be
+dead, and then exits: see `lifecycle.handover`. An admitted process that only members refuse serves
+no gates either, because they would not receive its claims.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Final
+from typing import Final, NamedTuple
 
+from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.ids import Now, ReplicaId, replica_hex
 from parkingd.protocol.api.node_warnings import WarningKind
-from parkingd.protocol.effects import Level, Stop
-from parkingd.protocol.facts import Candidate
+from parkingd.protocol.effects import Level
 from parkingd.protocol.members import ALIVE, GONE, SUSPECT, Member
-from parkingd.protocol.node_context import NodeContext
+from parkingd.protocol.node_context import NodeContext, from_wire
 from parkingd.protocol.wire.messages import (
     REFUSED_NAME_TAKEN,
     Address,
+    Hello,
     Refused,
     Route,
     Sender,
@@ -36,20 +36,45 @@ from parkingd.protocol.wire.messages import (
 CONFLICT_EXPIRY_MS: Final = 15_000
 """A conflict or a refusal expires after this long. Conflicting nodes send a hello every 5 s."""
 
+IN_FLIGHT_MS: Final = 500
+"""A heartbeat that arrives within this time of a refusal may be from a holder that has died."""
+
+
+class Defeat(NamedTuple):
+    """The refusal that makes this node exit."""
+
+    refuser: Address
+    where: str
+    """The address of the holder."""
+    held: CausalContext | None
+    """The events that the refuser has; None if its version takes no handover."""
+
 
 class NameConflicts:
     """The name conflicts that one node knows of."""
 
-    def __init__(self, shared: NodeContext, propose: Callable[[Candidate, Now], None]) -> None:
-        """``propose`` adds an address to the candidates."""
+    def __init__(
+        self, shared: NodeContext, dial: Callable[[Address, str, Now], None], now: Now
+    ) -> None:
+        """``dial`` schedules a hello to an address that the named node has reported."""
         self._shared = shared
-        self._propose = propose
-        self._refused_ms: int | None = None
-        """When the newcomer was first refused."""
+        self._dial = dial
+        self._started_ms = now.mono_ms
+        self._yielding_since_ms = 0
+        self._refusers: dict[Address, tuple[str, int]] = {}
+        """The nodes to which this node yields: their names, and when they last refused it."""
+        self._rivals_ms: dict[tuple[str, int], tuple[int, int]] = {}
+        """Name and incarnation of the processes that were refused here: the first and last time."""
         self._seen_ms: dict[tuple[str, ReplicaId], int] = {}
-        """The nodes that were rejected here for a duplicate name, and when that last happened."""
+        """The nodes that are known to run beside the holder of their name, and as of when."""
         self.is_welcomed = False
         """A member has accepted a hello from this node, so it is no longer a newcomer."""
+        self.defeat: Defeat | None = None
+        """Set when this node has yielded for so long that it must exit."""
+
+    def uptime_ms(self, now: Now) -> int:
+        """How long this process has been running."""
+        return now.mono_ms - self._started_ms
 
     # --- the names of other nodes --------------------------------------------------------
 
@@ -62,66 +87,107 @@ class NameConflicts:
             return not is_silent and holder.refused_ms is None
         return holder.state is ALIVE
 
-    def refuse(self, sender: Sender, holder: Member | None, now: Now) -> None:
-        """Reject the sender, because ``holder`` (None: this node) already has its name."""
+    def refuse(self, sender: Sender, holder: Member, now: Now) -> None:
+        """Reject the sender, because ``holder`` already has its name."""
+        key = sender.name, sender.incarnation
+        first_ms, _ = self._rivals_ms.get(key, (now.mono_ms, 0))
+        self._rivals_ms[key] = first_ms, now.mono_ms
+        is_heard = holder.beat_ms > first_ms + IN_FLIGHT_MS
+        if is_heard or sender.replica != holder.replica:  # Otherwise the node may have moved.
+            self._see(sender, now)
+        self._send_refusal(sender, str(holder.address), is_holder_heard=is_heard)
+
+    def _send_refusal(self, sender: Sender, where: str, *, is_holder_heard: bool) -> None:
         shared = self._shared
-        here = shared.advertised or shared.settings.name
-        where = str(holder.address) if holder is not None else here
-        self._seen_ms[sender.name, sender.replica] = now.mono_ms
-        self._warn()
         shared.counters["refused_name_taken"] += 1
         if isinstance(sender.link, Route):
-            shared.outbox.send(sender.link, Refused(REFUSED_NAME_TAKEN, where))
+            refusal = Refused(REFUSED_NAME_TAKEN, where, shared.context_wire(), is_holder_heard)
+            shared.outbox.send(sender.link, refusal)
 
     def admitted(self, sender: Sender, *, is_answer: bool) -> None:
         """Record that the sender keeps its name. A hello reply also shows that it accepts this
         node's name; the sender of a plain hello may still reject it."""
+        shared = self._shared
         if is_answer:
             self.is_welcomed = True
-            self._shared.name_refusals.pop(sender.name, None)
+            shared.name_refusals.pop(sender.name, None)
+            self._keep_refusers(lambda name, _: name == shared.settings.name)
+        self._rivals_ms.pop((sender.name, sender.incarnation), None)
         if self._seen_ms.pop((sender.name, sender.replica), None) is not None:
             self._warn()
 
     # --- the name of this node -----------------------------------------------------------
 
-    def on_conflicting_hello(self, sender: Sender, now: Now) -> bool:
-        """Handle a hello from another node with this node's name. Returns True if that node is the
-        older one, in which case this node serves no gates."""
+    def on_rival_hello(self, sender: Sender, hello: Hello, address: Address, now: Now) -> bool:
+        """Handle a hello from another process with this node's name. Returns True if the hello
+        needs a reply. Only a reply proves that its sender still runs, so each dials the other."""
         shared = self._shared
-        is_older = (sender.incarnation, sender.replica) < (shared.incarnation, shared.replica_id)
-        if is_older and self.is_welcomed:
-            self._step_down(sender, now)
-        return is_older and self.is_welcomed
+        is_judge = not hello.process or shared.process < hello.process
+        has_won = is_judge and self._outranks(sender, hello, now)
+        if isinstance(sender.link, Route):
+            self._dial(address, sender.name, now)
+            if has_won:
+                here = shared.advertised or shared.settings.name
+                self._send_refusal(sender, here, is_holder_heard=True)
+            return not has_won
+        self._see(sender, now)
+        if is_judge and not has_won:
+            held = from_wire(hello.context) if hello.process else None
+            self._yield(sender, Defeat(address, str(address), held), now, is_final=True)
+        else:  # A judge that replies has lost.
+            shared.name_refusals.pop(sender.name, None)
+            self._keep_refusers(lambda name, _: name != sender.name)
+        return False
 
-    def refused(self, sender: Sender, where: str, now: Now) -> None:
-        """Handle a refusal: this node's name is taken by the node that listens at ``where``."""
+    def _outranks(self, sender: Sender, hello: Hello, now: Now) -> bool:
+        if not hello.process:
+            return self._is_older(sender)
+        return (self.is_welcomed, self.uptime_ms(now)) >= (hello.is_welcomed, hello.uptime_ms)
+
+    def _is_older(self, sender: Sender) -> bool:
+        """The seniority by which versions up to 0.2.0 decide."""
         shared = self._shared
-        has_name_conflict = sender.name == shared.settings.name
-        own = (shared.incarnation, shared.replica_id)
-        if has_name_conflict and (sender.incarnation, sender.replica) > own:
-            return  # The sender is the newer node, and will find that out itself.
-        if not self.is_welcomed:
-            self._retry_or_exit(sender, where, now)
+        return (shared.incarnation, shared.replica_id) < (sender.incarnation, sender.replica)
+
+    def refused(self, sender: Sender, link: Address, refusal: Refused, now: Now) -> None:
+        """Handle a refusal: this node's name is taken."""
+        shared = self._shared
+        is_rival, is_released = sender.name == shared.settings.name, refusal.is_holder_heard is None
+        if is_rival:
+            self._see(sender, now)
+            if is_released and self._is_older(sender):
+                return  # Such a version refuses every node with its name.
+        if is_rival or not self.is_welcomed:
+            held = None if is_released else from_wire(refusal.held)
+            defeat = Defeat(link, str(link) if is_rival else refusal.detail, held)
+            self._yield(sender, defeat, now, is_final=refusal.is_holder_heard is not False)
             return
         member = shared.members.get(sender.name)
-        is_in_own_lot = member is not None and member.replica == sender.replica
-        is_in_own_lot = is_in_own_lot and member is not None and member.lot == shared.lot
-        if has_name_conflict or is_in_own_lot:
+        if member is not None and member.replica == sender.replica and member.lot == shared.lot:
             self._step_down(sender, now)
-        host, port = host_and_port(where)
-        if host and port and not has_name_conflict:
-            self._propose(Candidate(Address(host, port), f"from {sender.name}"), now)
+        host, port = host_and_port(refusal.detail)
+        if host and port:
+            self._dial(Address(host, port), sender.name, now)
 
-    def _retry_or_exit(self, sender: Sender, where: str, now: Now) -> None:
+    def _yield(self, sender: Sender, defeat: Defeat, now: Now, *, is_final: bool) -> None:
+        """``is_final``: the holder is known to be running."""
         shared = self._shared
+        if not self._refusers:
+            self._yielding_since_ms = now.mono_ms
+        self._refusers[defeat.refuser] = sender.name, now.mono_ms
+        shared.is_yielding = True
+        is_due = now.mono_ms - self._yielding_since_ms >= shared.settings.name_taken_ms
+        if is_final and is_due and (self.defeat is None or self.defeat.held is None):
+            self.defeat = defeat
+        if self.is_welcomed or is_due:
+            self._step_down(sender, now)
         shared.name_refusals[sender.name] = now.mono_ms
-        if self._refused_ms is None:
-            self._refused_ms = now.mono_ms
-        elif now.mono_ms - self._refused_ms >= shared.settings.name_taken_ms:
-            shared.outbox.end = Stop(
-                f"the name {shared.settings.name} is taken by the node at {where}",
-                "start this node with another --name, or stop that one first",
-            )
+
+    def _keep_refusers(self, is_kept: Callable[[str, int], bool]) -> None:
+        self._refusers = {at: it for at, it in self._refusers.items() if is_kept(*it)}
+        self._shared.is_yielding = bool(self._refusers)
+        if self.defeat is not None and self.defeat.refuser not in self._refusers:
+            self.defeat = None
 
     def _step_down(self, sender: Sender, now: Now) -> None:
         shared = self._shared
@@ -132,22 +198,33 @@ class NameConflicts:
         shared.name_refusals[sender.name] = now.mono_ms
         self._warn()
 
+    def _see(self, sender: Sender, now: Now) -> None:
+        self._seen_ms[sender.name, sender.replica] = now.mono_ms
+        self._warn()
+
     # --- time ----------------------------------------------------------------------------
 
     def tick(self, now: Now) -> None:
-        """Drop the conflicts and refusals that have expired, and refusals by members that are
-        gone."""
+        """Retry the nodes that refuse this one. Drop the conflicts and refusals that have
+        expired, and refusals by members that are gone."""
         shared = self._shared
-        if not (shared.name_refusals or self._seen_ms):
+        if not (shared.name_refusals or self._seen_ms or self._rivals_ms or self._refusers):
             return
+        silent_ms = now.mono_ms - shared.settings.name_taken_ms
+        for address, (name, at_ms) in self._refusers.items():
+            self._dial(address, name, now)
+            if at_ms <= silent_ms:
+                shared.name_refusals.pop(name, None)
+        self._keep_refusers(lambda _, at_ms: at_ms > silent_ms)
+        expired_ms = now.mono_ms - CONFLICT_EXPIRY_MS
         for name, at_ms in list(shared.name_refusals.items()):
             member = shared.members.get(name)
-            is_gone = member is not None and member.state in GONE
-            if is_gone or now.mono_ms - at_ms >= CONFLICT_EXPIRY_MS:
+            if at_ms <= expired_ms or (member is not None and member.state in GONE):
                 del shared.name_refusals[name]
-        for key, at_ms in list(self._seen_ms.items()):
-            if now.mono_ms - at_ms >= CONFLICT_EXPIRY_MS:
-                del self._seen_ms[key]
+            elif member is not None:
+                self._dial(member.address, name, now)
+        self._seen_ms = {key: at for key, at in self._seen_ms.items() if at > expired_ms}
+        self._rivals_ms = {key: at for key, at in self._rivals_ms.items() if at[-1] > expired_ms}
         self._warn()
 
     def _warn(self) -> None:

@@ -2,8 +2,8 @@
 
 Every candidate address gets hellos until a node responds (`candidates`). The reply makes that node
 a member, and so does an incoming hello. Both are checked in the same way: for this node's own echo,
-a duplicate replica id, a name that a live node holds (`name_conflicts`), a stale incarnation, and
-another lot.
+a name that a live process holds (`name_conflicts`), a duplicate replica id, a stale incarnation,
+and another lot.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ from __future__ import annotations
 from typing import Final, Protocol
 
 from parkingd.core.lot.levels import LEVEL
-from parkingd.core.time.ids import Now, replica_hex
+from parkingd.core.time.ids import Now, ReplicaId, replica_hex
 from parkingd.protocol.effects import (
     Disconnect,
     Level,
@@ -58,6 +58,9 @@ class PeeringListener(Protocol):
     def on_member_joined(self, member: Member, now: Now) -> None:
         """This member is new, has returned, or has changed its lot."""
 
+    def awaits_reply(self, name: str) -> bool:
+        """Whether this node needs a hello reply from this member."""
+
     def on_own_id_refused(self, reason: str) -> None:
         """This node's replica id can no longer be used."""
 
@@ -70,8 +73,10 @@ class Peering:
         self._listener = listener
         self.book = AddressBook(shared)
         self.table = Candidates(shared, self.book, self.send_hello)
-        self.name_conflicts = NameConflicts(shared, self.table.propose)
         self.reachability = Reachability(shared, self.send_hello)
+        self.name_conflicts = NameConflicts(shared, self.table.on_gossip, now)
+        self._shared_ids: set[ReplicaId] = set()
+        """See `Hello.is_id_shared`."""
         self.first_contact = FirstContact(shared, self.book, self.table)
         self._warnings = SearchWarnings(shared, self.book, self.table, self.first_contact)
         self._next_gossip_ms = now.mono_ms + GOSSIP_INTERVAL_MS
@@ -143,6 +148,9 @@ class Peering:
             known.last_announced if known is not None else None,
             "" if advertise is None else advertise.host,
             shared.settings.dials_out_only,
+            shared.process,
+            self.name_conflicts.uptime_ms(now),
+            self.name_conflicts.is_welcomed,
         )
 
     # --- hellos --------------------------------------------------------------------------
@@ -150,44 +158,54 @@ class Peering:
     def receive_hello(self, sender: Sender, hello: Hello, now: Now) -> None:
         """Handle a hello or a hello reply."""
         shared = self._shared
-        if self._is_self(sender):
-            self._on_own_echo(sender, hello, now)
+        if sender.link is None:
+            shared.counters["refused_hello_on_pub"] += 1
+            return
+        address = _address_of(sender.link, hello)
+        if sender.name == shared.settings.name:
+            self._on_own_name(sender, hello, address, now)
             return
         if sender.replica == shared.replica_id:
             self._on_duplicate_replica(sender, hello, now)
             return
-        if sender.link is None:
-            shared.counters["refused_hello_on_pub"] += 1
-            return
         holder = shared.members.get(sender.name)
-        address = _address_of(sender.link, hello)
-        has_name_conflict = sender.name == shared.settings.name
         if (
-            has_name_conflict
-            and self.name_conflicts.on_conflicting_hello(sender, now)
-            and isinstance(sender.link, Route)
-        ):
-            self.send_hello(address, now)
-        taken = has_name_conflict or (
             holder is not None
-            and holder.replica != sender.replica
-            and holder.incarnation != sender.incarnation  # Equal: only its replica id is new.
+            and not _is_same_process(holder, sender, hello)
             and self.name_conflicts.is_held(holder, now)
             and holder.address != address  # No other node can listen there while the holder lives.
-        )
-        if taken:
+        ):
             self.name_conflicts.refuse(sender, holder, now)
             return
-        if holder is not None and self._is_stale(sender, address, holder, now):
+        if holder is not None and self._is_stale(sender, hello, address, holder, now):
             shared.counters["stale_incarnation"] += 1
+            if isinstance(sender.link, Route) and not self.name_conflicts.is_held(holder, now):
+                self.send_hello(address, now)  # A reply will prove that the sender still runs.
             return
+        self._note_shared_id(sender, hello, address, holder)
         self._listener.on_hello(sender, hello, now)
         if isinstance(sender.link, Route):
             self._answer(sender, sender.link, hello, now)
+            is_unsure = not self.name_conflicts.is_welcomed or sender.name in shared.name_refusals
+            if is_unsure or self._listener.awaits_reply(sender.name):
+                self.send_hello(address, now)  # Only a reply shows that the sender admits us.
         self._admit(sender, hello, now)
         self._warnings.tick(now)
 
-    def _is_stale(self, sender: Sender, address: Address, holder: Member, now: Now) -> bool:
+    def _note_shared_id(
+        self, sender: Sender, hello: Hello, address: Address, holder: Member | None
+    ) -> None:
+        """Detect a replica id that appears on another machine while its last process may still run
+        behind a partition."""
+        if holder is not None and (holder.has_ended or _is_same_process(holder, sender, hello)):
+            return
+        last = self.book.entry_of(sender.name)
+        if last is not None and last.replica == sender.replica and last.host != address.host:
+            self._shared_ids.add(sender.replica)
+
+    def _is_stale(
+        self, sender: Sender, hello: Hello, address: Address, holder: Member, now: Now
+    ) -> bool:
         """Whether a hello is stale: its incarnation has left, or a later one is known."""
         if holder.replica != sender.replica:
             # A new disk may start with a lower incarnation. In that case the holder's heartbeats
@@ -195,26 +213,29 @@ class Peering:
             is_there = holder.state is ALIVE and holder.address == address
             is_lower = sender.incarnation < holder.incarnation
             return is_lower and is_there and self._has_heartbeats(holder, now)
-        if holder.state is LEFT:
-            return sender.incarnation <= holder.incarnation
-        return sender.incarnation < holder.incarnation
+        if sender.incarnation < holder.incarnation:
+            # The later incarnation may have been a clone's.
+            return isinstance(sender.link, Route) or self.name_conflicts.is_held(holder, now)
+        return holder.state is LEFT and _is_same_process(holder, sender, hello)
 
     def _answer(self, sender: Sender, route: Route, hello: Hello, now: Now) -> None:
         to = _address_of(route, hello)
         answer = self._hello(now, answer=True, to=to, name=sender.name)
+        answer = answer._replace(is_id_shared=sender.replica in self._shared_ids)
         self._shared.outbox.send(route, answer)
 
-    def _is_self(self, sender: Sender) -> bool:
-        """Whether this process sent the message, under its current replica id or an earlier one."""
-        shared = self._shared
-        is_same = (sender.name, sender.incarnation) == (shared.settings.name, shared.incarnation)
-        return is_same and sender.replica in shared.replica.used_ids
-
-    def _on_own_echo(self, sender: Sender, hello: Hello, now: Now) -> None:
-        if isinstance(sender.link, Address):
-            self.table.mark(sender.link, STATE_SELF, "this node")
-            self.book.remove(sender.link)
-        elif isinstance(sender.link, Route):
+    def _on_own_name(self, sender: Sender, hello: Hello, address: Address, now: Now) -> None:
+        """Handle this node's own hello, or that of another process with its name."""
+        if hello.process != self._shared.process:
+            needs_answer = self.name_conflicts.on_rival_hello(sender, hello, address, now)
+            if isinstance(sender.link, Address):
+                self.table.mark(address, REFUSED_NAME_TAKEN, "that node has the same name")
+        else:
+            needs_answer = True
+            if isinstance(sender.link, Address):
+                self.table.mark(address, STATE_SELF, "this node")
+                self.book.remove(address)
+        if needs_answer and isinstance(sender.link, Route):
             self._answer(sender, sender.link, hello, now)
 
     def _on_duplicate_replica(self, sender: Sender, hello: Hello, now: Now) -> None:
@@ -240,13 +261,13 @@ class Peering:
             return
         self.table.mark(sender.link, refused.reason, refused.detail)
         if refused.reason == REFUSED_NAME_TAKEN:
-            self.name_conflicts.refused(sender, refused.detail, now)
+            self.name_conflicts.refused(sender, sender.link, refused, now)
 
     def _admit(self, sender: Sender, hello: Hello, now: Now) -> None:
         shared = self._shared
         assert sender.link is not None
         known = shared.members.get(sender.name)
-        same = known is not None and known.incarnation == sender.incarnation
+        same = known is not None and _is_same_process(known, sender, hello)
         is_renewed = known is not None and same and known.replica != sender.replica
         if known is not None and is_renewed:
             known.renew(sender.replica)
@@ -287,6 +308,7 @@ class Peering:
                 advertised=Address(hello.host, hello.port) if hello.host else None,
                 dials_out_only=hello.dials_out_only,
                 reach=Reach(now.mono_ms),
+                process=hello.process,
             )
             if known is not None:  # The same machine, the same clock: see `Member.sample_clock`.
                 member.clock_offset_ms = known.clock_offset_ms
@@ -326,6 +348,11 @@ class Peering:
         answered, because that hello could not list them."""
         others = (m.alive_since_ms for m in self._shared.members.alive() if m is not member)
         self.table.resend_hello(member.address, max(others, default=0), now)
+
+
+def _is_same_process(member: Member, sender: Sender, hello: Hello) -> bool:
+    """Whether this member has sent the hello, under whichever replica id."""
+    return (member.incarnation, member.process) == (sender.incarnation, hello.process)
 
 
 def _address_of(link: Address | Route, hello: Hello) -> Address:

@@ -102,8 +102,6 @@ class Replica:
     def __init__(self, settings: NodeSettings, stored: StoredState) -> None:
         self.settings = settings
         self.id: ReplicaId = stored.replica
-        self.used_ids = {self.id}
-        """Every replica id that this process has had."""
         self.is_lot_on_disk = False
         """The disk has events of the lot, whichever replica id this node has now."""
         self.state = LotState(settings.ambiguous_ms)
@@ -205,7 +203,6 @@ class Replica:
         """Mint under a new id from now on. All stored data and all events are kept."""
         assert self.is_settled
         self.id = replica
-        self.used_ids.add(replica)
         self.is_lot_on_disk |= self.durable_seq > 0
         self.own_seq = self.durable_seq = 0
         self.is_id_old = False

@@ -24,7 +24,7 @@ from parkingd.core.lot.levels import FIRST_LEVEL
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.ids import Now, ReplicaId
 from parkingd.errors import WireError
-from parkingd.protocol.api.node_warnings import DIVERGENCE, WarningKind
+from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.effects import Level
 from parkingd.protocol.limits import EVENT_BYTES_MAX, ORIGINS_MAX, RUN_BYTES_MAX
 from parkingd.protocol.members import Member
@@ -422,7 +422,7 @@ class Replication:
         if reply.root == own:
             had_differed = self._differing.pop(member.name, None) is not None
             if had_differed and self._shared.none_alive(self._differing)(now):
-                self._shared.clear_warnings(*DIVERGENCE)
+                self._shared.clear_warnings(WarningKind.REPLICAS_DIFFER)
             return
         since_ms = self._differing.setdefault(member.name, now.mono_ms)
         if now.mono_ms - since_ms >= DIFFERING_MS:
@@ -530,7 +530,7 @@ class Replication:
     def note_divergence(self, member: Member) -> None:
         """Report a member with the same context but another root: one of the states is corrupt."""
         self._shared.counters["divergences"] += 1
-        if self._shared.warnings.keys().isdisjoint(DIVERGENCE):
+        if WarningKind.REPLICAS_DIFFER not in self._shared.warnings:
             is_over = self._shared.none_alive([member.name])
             self._shared.warn(WarningKind.REPLICAS_DIFFER.of(name=member.name), is_over)
         self._shared.outbox.notice(Level.ERROR, "replicas_differ", member=member.name)

@@ -4,14 +4,18 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import dataclass, field
+from typing import Final
 
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.ids import Now
-from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Digest, DigestGroup
 from parkingd.protocol.members import LEFT, Member, MemberState
 from parkingd.protocol.node_context import NodeContext, from_wire
+from parkingd.protocol.replication.snapshots import Repair
 from parkingd.protocol.wire.messages import RootAnswer, RootQuery, Sender
+
+LEVEL_OF_TIES: Final = 3
+"""Members of a lower level repair nothing without a majority."""
 
 
 @dataclass(slots=True)
@@ -41,9 +45,9 @@ class Roots:
         """Run `digest`: reply with the nodes grouped by root, when all respond or time runs out."""
         self._start(lambda done: self._reply(handle, done), now)
 
-    def repair(self, take: Callable[[Member, Now], None], now: Now) -> None:
+    def repair(self, take: Callable[[Member, Now, Repair], None], now: Now) -> None:
         """Query all members for their roots. If most nodes with this node's context have another
-        root, call ``take`` with a member of that majority."""
+        root, or another root wins a tie, call ``take`` with a member that has it."""
         if not self.rounds:
             self._start(lambda done: self._vote(done, take, now), now)
 
@@ -94,20 +98,22 @@ class Roots:
         items = tuple(DigestGroup(root, tuple(sorted(names))) for root, names in groups.items())
         shared.replies.answer(handle, Digest(items, unreachable), is_read=True)
 
-    def _vote(self, done: Round, take: Callable[[Member, Now], None], now: Now) -> None:
+    def _vote(self, done: Round, take: Callable[[Member, Now, Repair], None], now: Now) -> None:
         shared = self._shared
         state = shared.replica.state
         votes: dict[bytes, list[str]] = {state.root(): [shared.settings.name]}
         for name, (root, context) in sorted(done.answers.items()):
             if context == state.context:
                 votes.setdefault(root, []).append(name)
-        majority = max(votes.items(), key=lambda vote: (len(vote[1]), vote[0]))
-        rivals = [names for root, names in votes.items() if root != majority[0]]
-        if any(len(names) == len(majority[1]) for names in rivals):
-            shared.clear_warnings(WarningKind.REPLICAS_DIFFER)
-            others = [name for root in votes if root != state.root() for name in votes[root]]
-            shared.warn(WarningKind.REPAIR_IMPOSSIBLE.of(), shared.none_alive(others))
-            return
-        member = shared.members.get(majority[1][0])
-        if member is not None and majority[0] != state.root():
-            take(member, now)
+
+        def rank(root: bytes) -> tuple[int, bool, bytes]:
+            members = filter(None, map(shared.members.get, votes[root]))
+            return len(votes[root]), any(it.level < LEVEL_OF_TIES for it in members), root
+
+        best = max(votes, key=rank)
+        is_tie = any(len(votes[root]) == len(votes[best]) for root in votes if root != best)
+        if is_tie and sum(map(len, votes.values())) <= len(shared.peers_in_lot()):
+            return  # A member that did not vote may decide the next round.
+        member = shared.members.get(votes[best][0])
+        if member is not None and best != state.root():
+            take(member, now, Repair.TIED if is_tie else Repair.OUTVOTED)

@@ -11,20 +11,22 @@ the replica. Streaming into a replica that is not empty could resurrect removed 
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
+from enum import Enum
 from typing import Final, Protocol
 
-from parkingd.core.events.kinds import Event
+from parkingd.core.events.kinds import Claim, Event, Setting
 from parkingd.core.events.records import ORIGIN, SEQ, Record
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.ids import Dot, Now
 from parkingd.errors import WireError
-from parkingd.protocol.api.node_warnings import DIVERGENCE, WarningKind
+from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.effects import Level
 from parkingd.protocol.limits import CHUNK_RECORDS_MAX
 from parkingd.protocol.members import ALIVE, GONE, Member
 from parkingd.protocol.node_context import NodeContext, from_wire
+from parkingd.protocol.replication.recovery import displaced, exits_first, record_again
 from parkingd.protocol.replication.snapshot_serving import SnapshotServer
 from parkingd.protocol.wire.codec import (
     unpack_metadata_chunk_untrusted,
@@ -49,6 +51,13 @@ busy disk at the sender is mistaken for a network fault. Double: an operator who
 `status` before the warning appears."""
 
 
+class Repair(Enum):
+    """Why a node replaces its records with those of a member."""
+
+    OUTVOTED = "outvoted"
+    TIED = "tied"
+
+
 @dataclass(slots=True)
 class Receiving:
     """A snapshot that this node has requested and is receiving."""
@@ -56,7 +65,7 @@ class Receiving:
     member: str
     nonce: int
     deadline_ms: int
-    repair: bool
+    repair: Repair | None
     streams: bool = False
     header: SnapshotHeader | None = None
     metadata: list[Event] = field(default_factory=list)
@@ -82,7 +91,13 @@ class SnapshotListener(Protocol):
 class Snapshots:
     """Receives one snapshot at a time, and holds the `server` that sends them."""
 
-    def __init__(self, shared: NodeContext, listener: SnapshotListener) -> None:
+    def __init__(
+        self, shared: NodeContext, listener: SnapshotListener, may_mint: Callable[[Now], bool]
+    ) -> None:
+        self._may_mint = may_mint
+        self._displaced: list[Record] = []
+        self._unshared: list[Event] = []
+        """The records that a repair has dropped, and the lot metadata that its sender lacks."""
         self._shared = shared
         self._listener = listener
         self.receiving: Receiving | None = None
@@ -102,12 +117,14 @@ class Snapshots:
 
     # --- receiving -----------------------------------------------------------------------
 
-    def request(self, member: Member, now: Now, *, repair: bool = False) -> None:
+    def request(self, member: Member, now: Now, repair: Repair | None = None) -> None:
         """Request a snapshot from this member, unless a transfer is already in progress."""
         shared = self._shared
         replica = shared.replica
         if self.receiving is not None or shared.lot is None or replica.is_id_given_up:
             return
+        if repair and not self._may_mint(now):
+            return  # What the repair drops must be recorded again in the same transaction.
         if replica.own_seq and replica.durable_seq == 0:
             return  # The join event must be on disk before another node may see it.
         nonce = shared.next_nonce()
@@ -120,7 +137,7 @@ class Snapshots:
         # already has records, that event may have been trimmed from all logs long ago.
         join_seq = min(1, replica.durable_seq) if replica.is_empty else 0
         shared.outbox.send(member.link, SnapshotRequest(nonce, shared.lot, join_seq))
-        shared.outbox.notice(Level.INFO, "snapshot_asked", member=member.name, repair=repair)
+        shared.outbox.notice(Level.INFO, "snapshot_asked", member=member.name, repair=bool(repair))
 
     def receive_header(self, sender: Sender, header: SnapshotHeader, now: Now) -> None:
         """Validate the header, and start to stream if the replica is empty."""
@@ -237,6 +254,15 @@ class Snapshots:
         elif receiving.records != trailer.records:
             raise WireError("malformed", "the snapshot has the wrong number of records")
         state.join_context(context, header.early, header.hybrid_high, metadata)
+        if receiving.repair:
+            theirs = {(event.origin, event.seq, event.time) for event in metadata}
+            self._unshared += [
+                event
+                for event in state.metadata.events.values()
+                if isinstance(event.body, Setting | Claim)
+                and context.contains(event.origin, event.seq)
+                and (event.origin, event.seq, event.time) not in theirs
+            ]
         if receiving.streams and state.root() != trailer.root:
             raise WireError("malformed", "the snapshot does not match its root")
         self._shared.replica.raise_floors(context)
@@ -259,8 +285,8 @@ class Snapshots:
     def _repaired(
         self, receiving: Receiving, header: SnapshotHeader, context: CausalContext
     ) -> Iterator[None]:
-        """Repair a corrupt state whose context is intact: replace the local records that the
-        sender's context covers with the sender's records."""
+        """Repair a state that differs although its context is equal: replace the local records
+        that the sender's context covers with the sender's records. `recover` follows."""
         replica = self._shared.replica
         sent: dict[Dot, Record] = {}
         for payload in receiving.chunks:
@@ -272,13 +298,23 @@ class Snapshots:
         own = replica.state.cut()
         for start in range(0, len(own), CHUNK_RECORDS_MAX):
             part = own[start : start + CHUNK_RECORDS_MAX]
-            replica.state.drop_damaged(part, context, sent)
+            dropped = replica.state.drop_damaged(part, context, sent)
+            self._displaced += displaced(
+                dropped, sent, is_outvoted=receiving.repair is Repair.OUTVOTED
+            )
             yield
         closed = replica.closed_outside(context)
         sound = list(sent.values())
         for start in range(0, len(sound), CHUNK_RECORDS_MAX):
             replica.state.restore(sound[start : start + CHUNK_RECORDS_MAX], closed)
             yield
+
+    def recover(self, now: Now) -> None:
+        """Record again what only this node had before a repair."""
+        if (self._displaced or self._unshared) and self._may_mint(now):
+            records, name = exits_first(self._displaced), self._shared.settings.name
+            record_again(self._shared, records, self._unshared, name, now)
+            self._displaced, self._unshared = [], []
 
     @staticmethod
     def _checked(receiving: Receiving, announced: int) -> Iterator[None]:
@@ -299,7 +335,7 @@ class Snapshots:
         shared.replica.release_commits()
         self._listener.on_join_paused(False)
         shared.counters["snapshots_joined"] += 1
-        shared.clear_warnings(*DIVERGENCE)
+        shared.clear_warnings(WarningKind.REPLICAS_DIFFER)
         shared.outbox.notice(
             Level.INFO, "snapshot_joined", member=receiving.member, records=receiving.records
         )

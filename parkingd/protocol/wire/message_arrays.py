@@ -70,8 +70,12 @@ LAYOUTS: Final[dict[int, Layout[messages.Message]]] = {
         peers=array(parts.address, HELLO_PEERS_MAX, lambda peer: (peer.host, peer.port)),
         level=integer(1, LEVEL_MAX), away=array(parts.whereabouts, HELLO_PEERS_MAX),
         last_announced=optional(checked(parts.last_dot)), host=TEXT, dials_out_only=BOOLEAN,
+        process=INCARNATION, uptime_ms=WALL_MS, is_welcomed=BOOLEAN, is_id_shared=BOOLEAN,
     ),
-    2: layout(messages.Refused, 2, reason=CODE, detail=PROSE, held=CONTEXT),
+    2: layout(
+        messages.Refused, 2,
+        reason=CODE, detail=PROSE, held=CONTEXT, is_holder_heard=optional(BOOLEAN),
+    ),
     3: cast("Layout[messages.Message]", HEARTBEAT),
     4: layout(messages.Goodbye, 1, final_seq=SEQ),
     KIND_DELTA: layout(messages.Delta, 1, runs=RUNS),
@@ -123,6 +127,12 @@ LAYOUTS: Final[dict[int, Layout[messages.Message]]] = {
         group=GROUP,
     ),
     20: layout(messages.Unreachable, 3, host=TEXT, ports=array(parts.port, 2), is_lasting=BOOLEAN),
+    21: layout(
+        messages.Handover, 4,
+        nonce=NONCE, lot=LOT, records=checked(parts.chunk, lambda packed: (packed,)),
+        events=checked(parts.packed_events),
+    ),
+    22: layout(messages.HandoverAck, 1, nonce=NONCE),
 }  # fmt: skip
 
 KIND_OF: Final = {it.cls: kind for kind, it in LAYOUTS.items()}
@@ -131,7 +141,9 @@ LARGE_KINDS: Final = frozenset(
     KIND_OF[cls]
     for cls in (
         messages.SnapshotChunk,
+        messages.Handover,
         messages.Hello,
+        messages.Refused,
         messages.Pull,
         messages.PullReply,
         messages.SnapshotHeader,

@@ -131,6 +131,14 @@ class Hello(NamedTuple):
     the source address of the connection, as versions up to 0.2.0 always do."""
     dials_out_only: bool = False
     """The sender is configured as a node that cannot be dialled, so that is no fault."""
+    process: int = 0
+    """A random number that identifies the sender's process, because a clone may have the same
+    replica id and incarnation. Versions up to 0.2.0 omit this field and the next three."""
+    uptime_ms: int = 0
+    is_welcomed: bool = False
+    """A member has admitted the sender."""
+    is_id_shared: bool = False
+    """A process that may still be running on another machine has used the receiver's replica id."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -141,7 +149,28 @@ class Refused:
     detail: str
     held: ContextWire = ()
     """If the replica was forgotten: its events that are on the sender's disk, or all its events if
-    the replica is sealed."""
+    the replica is sealed. If the name is taken: the sender's context."""
+    is_holder_heard: bool | None = None
+    """The holder of the name has been heard since the first refusal. None: a version up to 0.2.0,
+    or another reason."""
+
+
+class Handover(NamedTuple):
+    """Records of a node that has lost its name, for the node that refused it."""
+
+    nonce: int
+    lot: bytes
+    records: bytes
+    """Packed as in a snapshot chunk."""
+    events: tuple[bytes, ...]
+    """Settings and removals from the list of known plates, each with its dot in front."""
+
+
+@dataclass(frozen=True, slots=True)
+class HandoverAck:
+    """The sender's disk has the content of this handover."""
+
+    nonce: int
 
 
 def forgotten_refusal(replica: ReplicaId, held: ContextWire) -> Refused:
@@ -415,6 +444,8 @@ class EnterAnswer:
 Message: TypeAlias = (
     Hello
     | Refused
+    | Handover
+    | HandoverAck
     | Heartbeat
     | Goodbye
     | Unreachable

@@ -22,7 +22,7 @@ PUBLISHED = """
     engine_lost few_descriptors gate_held_open gates_contested gates_unowned
     isolated lot_mismatch lots_merged member_flapping member_outdated name_conflict name_taken
     new_replica_id no_peer_found no_quorum one_way_link overbooked peer_rejected plate_conflict
-    repair_impossible replicas_differ setting_dropped slow_disk snapshot_stalled spaces_reserved
+    records_recovered replicas_differ setting_dropped slow_disk snapshot_stalled spaces_reserved
     storage_failed tombstones_retained unknown_admission_mode unknown_events
 """
 

@@ -119,6 +119,7 @@ def test_an_address_with_a_new_holder_gets_a_hello_when_a_member_gossips_it() ->
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     for box in (b, c):
+        a.receive(box.sender(None), Goodbye(box.node.own_seq))
         box.stop()
     b.address, c.address = c.address, b.address
     stage.holds = (Hello,)
@@ -148,6 +149,7 @@ def test_an_address_with_a_new_holder_gets_a_hello_when_that_node_sends_a_reques
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     for box in (b, c):
+        a.receive(box.sender(None), Goodbye(box.node.own_seq))
         box.stop()
     b.address, c.address = c.address, b.address
     c.start(knows=["a"])

@@ -14,10 +14,8 @@ from tests.unit.scripted import Box, Stage
 from tests.unit.watching import (
     beats,
     claims,
-    gate_states,
     gates_are_settled,
     member,
-    owners,
     serves,
     state,
     states,
@@ -303,35 +301,20 @@ def conflicting_nodes(
     return b, newer, [a, c]
 
 
-def test_the_newer_of_two_nodes_with_one_name_gives_up_its_gates_and_warns() -> None:
+@pytest.mark.parametrize("discovered", [True, False])
+def test_the_newer_of_two_nodes_with_one_name_gives_up_its_gates_and_exits(discovered) -> None:
+    """The other nodes have admitted the newer node. If discovery does not connect the two, the
+    members' refusal does."""
     stage = Stage()
-    _, newer, others = conflicting_nodes(stage)
+    older, newer, others = conflicting_nodes(stage, discovered=discovered)
     wait_until(stage, lambda: newer.has_logged("namesake"))
     assert not serves(newer)
     assert warns(newer, WarningKind.NAME_CONFLICT, name="b")
-    stage.pass_ms(4_000)
-    assert not serves(newer)
-    assert beats(newer)[-1].gates is None
-    for box in others:
-        assert gate_states(box) == {"served"}
-        assert "b" not in owners(box).values()
-
-
-def test_a_node_rejected_by_its_own_lot_gives_up_its_gates_and_contacts_the_names_holder() -> None:
-    """The other nodes have admitted the newer node, and discovery never connected the two."""
-    stage = Stage()
-    older, newer, others = conflicting_nodes(stage, discovered=False)
-    wait_until(stage, lambda: newer.has_logged("namesake"))
-    assert older.has_logged("namesake")
-    assert warns(older, WarningKind.NAME_TAKEN)
-    claimed = older.node.counters["gates_claimed"] + newer.node.counters["gates_claimed"]
-    for _ in range(8):
-        stage.pass_ms(4_000)
-        assert not serves(older)
-        assert not serves(newer)
-        assert all(warns(box, WarningKind.NAME_CONFLICT, name="b") for box in others)
-    assert claimed == older.node.counters["gates_claimed"] + newer.node.counters["gates_claimed"]
-    assert gates_are_settled(others)
+    assert warns(newer, WarningKind.NAME_TAKEN)
+    wait_until(stage, lambda: newer.end is not None)
+    stage.pass_ms(10_000)
+    assert serves(older)
+    assert gates_are_settled([older, *others])
 
 
 def test_a_request_under_a_taken_name_is_rejected_even_without_a_hello() -> None:

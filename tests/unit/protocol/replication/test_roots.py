@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from parkingd.core.events.records import CAUSE, GATE, PLATE, TIME, Stay
+from parkingd.core.events.records import CAUSE, GATE, ORIGIN, PLATE, SEQ, TIME, Stay
 from parkingd.protocol.api.commands import ReadDigest, Remove, Track
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Change, Digest, Entry
@@ -106,7 +106,9 @@ def damage(box: Box, how: str) -> None:
             stays.discard(stay)
             return
         case "ghost of a car that left":
-            stays.add_stay((1, box.replica, stay[TIME], "KG1", 1, None, None))
+            (mark,) = stays.marks_of("KG1")
+            stays.discard(mark)
+            stays.add_stay((mark[SEQ] - 1, mark[ORIGIN], mark[TIME] - 1, "KG1", 1, None, None))
             return
         case "another plate":
             changed = (*stay[:PLATE], "KX1", *stay[GATE:])
@@ -120,7 +122,7 @@ def damage(box: Box, how: str) -> None:
 
 def is_alarmed(box: Box) -> bool:
     """Whether this node's status reports diverged replicas."""
-    return warns(box, WarningKind.REPLICAS_DIFFER) or warns(box, WarningKind.REPAIR_IMPOSSIBLE)
+    return warns(box, WarningKind.REPLICAS_DIFFER)
 
 
 def damaged_one_of_three(how: str) -> tuple[Stage, Box, Box, Box]:
@@ -129,6 +131,8 @@ def damaged_one_of_three(how: str) -> tuple[Stage, Box, Box, Box]:
     a.track("KA1", b"r" * 16)
     b.track("KB1")
     c.track("KC1")
+    c.track("KG1")
+    c.exit("KG1")
     stage.pass_ms(3_000)
     damage(b, how)
     assert b.node.state.root() != a.node.state.root()
@@ -206,22 +210,19 @@ def test_the_warning_is_also_cleared_on_the_nodes_that_detected_the_divergence()
     assert not any(is_alarmed(box) for box in (a, b, c))
 
 
-def test_two_diverged_nodes_repair_nothing_and_warn_the_operator() -> None:
+@pytest.mark.parametrize("how", ["lost stay", "another plate", "another time"])
+@pytest.mark.parametrize("damaged", ["a", "b"])
+def test_two_diverged_nodes_converge_and_keep_the_acknowledged_car(how: str, damaged: str) -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
-    a.track("KA1")
+    a.track("KA1", b"r" * 16)
     stage.pass_ms(3_000)
-    damage(b, "lost stay")
-    stage.pass_ms(30_000)
-    for box in (a, b):
-        assert warns(box, WarningKind.REPAIR_IMPOSSIBLE)
-        assert not warns(box, WarningKind.REPLICAS_DIFFER)
-        assert not box.has_sent(SnapshotRequest)
-    assert a.shown("KA1")
-    assert not b.shown("KA1")
-    b.kill()
-    stage.pass_ms(5_000)
-    assert not warns(a, WarningKind.REPAIR_IMPOSSIBLE)
+    damage(stage.boxes[damaged], how)
+    stage.pass_ms(20_000)
+    assert a.node.state.root() == b.node.state.root()
+    assert len(a.shown("KA1")) == 1
+    assert not is_alarmed(a)
+    assert not is_alarmed(b)
 
 
 def test_a_node_that_holds_more_events_has_no_vote() -> None:

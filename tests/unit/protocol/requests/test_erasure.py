@@ -129,9 +129,7 @@ def test_an_erased_stay_that_arrives_before_its_register_is_not_reported_as_corr
     assert a.node.state.context == b.node.state.context
     assert len(roots(a, b)) == 2
     assert not warns(a, WarningKind.REPLICAS_DIFFER)
-    assert not warns(a, WarningKind.REPAIR_IMPOSSIBLE)
     assert not warns(b, WarningKind.REPLICAS_DIFFER)
-    assert not warns(b, WarningKind.REPAIR_IMPOSSIBLE)
     c.start(knows=["a"])
     stage.pass_ms(6_000)
     assert len(roots(a, b, c)) == 1

@@ -1,0 +1,149 @@
+"""The handover of a node that has lost its name: it exits once another node has its records.
+
+A clone that starts behind a partition acknowledges cars like any node. When it meets the others it
+is not admitted (`membership.name_conflicts`), so it cannot replicate. It sends its records to the
+node that refused it instead, one `Handover` at a time. That node records the missing ones again
+(`replication.recovery`), and acknowledges each message when its disk has them.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from typing import Final
+
+from parkingd.core.events.kinds import ACCESS_NONE, Event, Listing, Setting
+from parkingd.core.events.records import LISTED_FIELDS, ORIGIN, Record, dot_of
+from parkingd.core.lot.levels import is_level_key
+from parkingd.core.lot.registers import HELD_KEYS, is_recount_key
+from parkingd.core.time.causal import CausalContext
+from parkingd.core.time.ids import Now, ReplicaId
+from parkingd.errors import WireError
+from parkingd.protocol.effects import Stop
+from parkingd.protocol.membership.name_conflicts import Defeat
+from parkingd.protocol.node_context import NodeContext
+from parkingd.protocol.replication.recovery import exits_first, record_again
+from parkingd.protocol.wire.codec import (
+    pack_metadata,
+    pack_records,
+    unpack_event_untrusted,
+    unpack_metadata_untrusted,
+    unpack_records_untrusted,
+)
+from parkingd.protocol.wire.messages import Handover, HandoverAck, Route, Sender
+
+ITEMS_MAX: Final = 200
+"""The records or events in one message. With the longest plates and reasons they fit a frame."""
+
+
+class Handovers:
+    """Sends this node's handover, and receives those of other nodes."""
+
+    def __init__(self, shared: NodeContext, may_mint: Callable[[Now], bool]) -> None:
+        self._shared = shared
+        self._may_mint = may_mint
+        self._start_id, self._start_seq = shared.replica_id, shared.replica.own_seq
+        self._defeat: Defeat | None = None
+        self._unsent: list[Handover] = []
+        """The messages that are not acknowledged yet; the last is in flight."""
+        self._received: tuple[Sender, int, int] | None = None
+        """The sender and nonce of the last message received, and the token of its batch."""
+
+    # --- the node that exits -------------------------------------------------------------
+
+    def tick(self, defeat: Defeat | None) -> None:
+        """Send the next message, again if necessary, or exit. ``defeat`` is None unless this node
+        has finally lost its name."""
+        if defeat is not None and defeat is not self._defeat:
+            self._unsent = list(self._messages(defeat))[::-1]
+        self._defeat = defeat
+        self._proceed()
+
+    def receive_ack(self, ack: HandoverAck) -> None:
+        """Continue with the next message."""
+        if self._unsent and self._unsent[-1].nonce == ack.nonce:
+            self._unsent.pop()
+            self._proceed()
+
+    def _proceed(self) -> None:
+        shared, defeat = self._shared, self._defeat
+        if defeat is None:
+            return
+        if not self._unsent:
+            shared.outbox.end = Stop(
+                f"the name {shared.settings.name} is taken by the node at {defeat.where}",
+                "give this machine another --name and an empty --data-dir, with the same cookie; "
+                "or stop that node first",
+            )
+        elif defeat.held is not None:
+            shared.outbox.send(defeat.refuser, self._unsent[-1])
+
+    def _messages(self, defeat: Defeat) -> Iterator[Handover]:
+        """Everything that this node has recorded and that may exist on no other disk."""
+        shared = self._shared
+        replica, state = shared.replica, shared.replica.state
+        if shared.lot is None:
+            return
+        names = state.metadata.names
+        own = {origin for origin, join in names.items() if join.name == shared.settings.name}
+        held = defeat.held or CausalContext(replica.log.floors())
+        rows = [row for origin, row in state.roster.durable.items() if origin not in own]
+        safe = {origin: max([row.get(origin, 0) for row in rows], default=0) for origin in own}
+        # A disk without members keeps its replica id unconfirmed, and so does its copy.
+        is_lone = len(own) == len(names) and defeat.held is not None
+
+        def is_new(origin: ReplicaId, seq: int) -> bool:
+            """Whether the refuser lacks this dot, or may have another event under it."""
+            is_recent = origin == self._start_id and seq > self._start_seq
+            return seq > safe.get(origin, seq) and (is_recent or not held.contains(origin, seq))
+
+        def is_due(record: Record) -> bool:
+            # A plate that the refuser has taken off its list leaves no mark there.
+            is_doubted = is_lone and record[ORIGIN] in own and len(record) != LISTED_FIELDS
+            return is_doubted or is_new(*dot_of(record))
+
+        records = exits_first(filter(is_due, state.cut()))
+        events = [it for it in self._events(own, held) if is_new(it.origin, it.seq)]
+        for start in range(0, len(records), ITEMS_MAX):
+            packed = pack_records(records[start : start + ITEMS_MAX])
+            yield Handover(shared.next_nonce(), shared.lot, packed, ())
+        for start in range(0, len(events), ITEMS_MAX):
+            metadata = pack_metadata(events[start : start + ITEMS_MAX])
+            yield Handover(shared.next_nonce(), shared.lot, pack_records(()), metadata)
+
+    def _events(self, own: set[ReplicaId], held: CausalContext) -> Iterator[Event]:
+        """The changes by an operator that leave no record: settings, and unlisted plates."""
+        replica = self._shared.replica
+        for event in replica.state.metadata.events.values():
+            key = event.body.key if isinstance(event.body, Setting) else None
+            if key and not (is_level_key(key) or is_recount_key(key) or key in HELD_KEYS):
+                yield event
+        for origin in sorted(own):
+            first = max(replica.log.floor(origin), held.upto(origin)) + 1
+            for run in replica.runs_of(origin, first, replica.state.context.highest(origin)):
+                for seq, packed in enumerate(run.events, run.first):
+                    event = unpack_event_untrusted(origin, seq, packed)
+                    if isinstance(event.body, Listing) and event.body.access == ACCESS_NONE:
+                        yield event
+
+    # --- the node that stays -------------------------------------------------------------
+
+    def receive(self, sender: Sender, handover: Handover, now: Now) -> None:
+        """Record what is missing here. The sender retries until it has an acknowledgement."""
+        shared = self._shared
+        if not isinstance(sender.link, Route) or shared.is_strong or not self._may_mint(now):
+            return
+        if self._received is None or self._received[:2] != (sender, handover.nonce):
+            try:
+                records = unpack_records_untrusted(handover.records)
+                events = unpack_metadata_untrusted(handover.events)
+            except WireError as error:
+                shared.counters[f"refused_{error.reason}"] += 1
+                return
+            known = shared.replica.state.metadata.events.values()
+            is_of_lot = handover.lot == shared.lot  # The settings of another lot do not apply.
+            events = [it for it in events if is_of_lot and it not in known]
+            source = f"a second {sender.name} at {sender.link.host}"
+            record_again(shared, records, events, source, now)
+            self._received = (sender, handover.nonce, shared.replica.covering_token)
+        if shared.replica.durable_token >= self._received[-1]:
+            shared.outbox.send(sender.link, HandoverAck(handover.nonce))

@@ -1,0 +1,177 @@
+"""Recovery of records that replication cannot deliver: they are recorded again as new events.
+
+Replication identifies an event by its dot. That fails for the records of a node that may not join
+(`lifecycle.handover`), and when two machines have used one replica id, so that a repair replaces
+one history with the other (`snapshots`). Such records are compared by content instead. A record
+that is missing here is minted again with its time and its request id, so a car counts once even if
+its first record arrives later, and an exit that followed it still ends it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from hashlib import blake2b
+
+from parkingd.core.cars.stays import is_corrected
+from parkingd.core.events.kinds import (
+    ACCESS_NONE,
+    FLAG_REDATED,
+    FLAG_REREAD,
+    Body,
+    Claim,
+    Enter,
+    Event,
+    Exit,
+    Listing,
+    Removal,
+    Setting,
+)
+from parkingd.core.events.records import (
+    CAUSE,
+    LISTED_FIELDS,
+    MARK_FIELDS,
+    PLATE,
+    STAY_FIELDS,
+    TIME,
+    UNREAD_FIELDS,
+    Listed,
+    Mark,
+    Record,
+    Stay,
+    dot_of,
+    is_of_removal,
+    marked_at,
+    stay_cause,
+)
+from parkingd.core.state.lot_state import LotState
+from parkingd.core.time.hybrid import from_ms, latest_of
+from parkingd.core.time.ids import REQUEST_ID_BYTES, Dot, HybridTime, Now
+from parkingd.protocol.api.node_warnings import WarningKind
+from parkingd.protocol.effects import Level
+from parkingd.protocol.node_context import NodeContext
+from parkingd.protocol.replication.exit_marks import exits_known_since_ms
+
+
+def exits_first(records: Iterable[Record]) -> list[Record]:
+    """The order for `record_again`: a stay that one of the marks hides is then skipped."""
+    return sorted(records, key=lambda record: len(record) != MARK_FIELDS)
+
+
+def record_again(
+    shared: NodeContext, records: Iterable[Record], events: Iterable[Event], source: str, now: Now
+) -> None:
+    """Mint the records that are missing here, and the events that are not outdated here. The node
+    must be allowed to mint. ``source`` names the node that had them, for the journal."""
+    replica, state = shared.replica, shared.replica.state
+    now_ms, count = shared.event_time_ms(now), 0
+    known_since = from_ms(exits_known_since_ms(shared, now))
+    for record in records:
+        body, time = _event_of(state, record)
+        if body is None or (time < known_since and state.context.contains(*dot_of(record))):
+            continue  # The mark that ended so old a stay may have been collected.
+        if time > latest_of(now_ms):
+            replica.mint(body, now_ms)
+        else:
+            replica.mint_at(body, time)
+        count += 1
+    for event in events:
+        if (body := _body_of(state, event)) is not None:
+            replica.mint_at(body, event.time + 1)
+            count += 1
+    if count:
+        notice = shared.warn(WarningKind.RECORDS_RECOVERED.of(count=count, name=source))
+        shared.outbox.notice(Level.WARNING, "records_recovered", reason=notice.text)
+
+
+def displaced(
+    dropped: Iterable[Record], sent: Mapping[Dot, Record], *, is_outvoted: bool
+) -> list[Record]:
+    """Of the records that a repair has dropped, those that may be acknowledged events.
+
+    A record that resembles the sender's record with the same dot is a damaged copy of it. Without
+    a majority it is not known which of two plates is the damaged one, so both stay as cars.
+    """
+    kept: list[Record] = []
+    for record in dropped:
+        other = sent.get(dot_of(record))
+        if len(record) != STAY_FIELDS or other is None or len(other) != STAY_FIELDS:
+            kept.append(record)
+        elif record[PLATE] == other[PLATE]:
+            continue
+        elif record[TIME] != other[TIME] or record[CAUSE] != other[CAUSE]:
+            kept.append(record)
+        elif not is_outvoted:
+            seq, origin, time, plate, gate, _, extra = record
+            cause = blake2b(repr(record).encode(), digest_size=REQUEST_ID_BYTES).digest()
+            kept.append((seq, origin, time, plate, gate, cause, extra))
+    return kept
+
+
+def _event_of(state: LotState, record: Record) -> tuple[Body | None, HybridTime]:
+    """The event that recreates this record, and its time. None: the record is not missing."""
+    if len(record) == STAY_FIELDS:
+        return _entry(state, record), record[TIME]
+    if len(record) == LISTED_FIELDS:
+        return _listing(state, record), record[TIME]
+    if len(record) == UNREAD_FIELDS:
+        return None, 0
+    return _exit(state, record), marked_at(record)
+
+
+def _entry(state: LotState, stay: Stay) -> Enter | None:
+    _, _, time, plate, gate, own_cause, extra = stay
+    stays, is_dot_used = state.stays, state.context.contains(*dot_of(stay))
+    if stays.latest_mark_time(plate) >= time:
+        return None
+    if is_dot_used and any(other[TIME] >= time for other in stays.stays_of(plate)):
+        return None  # This stay, or one that has replaced it.
+    cause = stay_cause(stay)
+    raw, since, flags, *later = extra or (None, None, 0)
+    flags &= ~(FLAG_REDATED | FLAG_REREAD)
+    entry = Enter(plate, gate, cause, (), raw, since, flags, tuple(later))
+    same_car = stays.stays_of_cause(cause)
+    if own_cause is None and is_dot_used:  # The dot may be the cause of another car.
+        return None if any(it[TIME] == time for it in same_car) else entry._replace(cause=None)
+    is_correction = bool(same_car) and is_corrected(stay)
+    is_known = stays.request_effect(cause) is not None and not is_correction
+    return None if is_known or stays.is_settled(cause) else entry
+
+
+def _exit(state: LotState, mark: Mark) -> Exit | Removal | None:
+    _, _, time, plate, gate, request, causes, matched, since = mark
+    stays = state.stays
+    # A cause that is a dot may belong to another car here.
+    causes = tuple(
+        cause
+        for cause in causes
+        if all(it[CAUSE] is not None or it[PLATE] == plate for it in stays.stays_of_cause(cause))
+    )
+    covers = tuple(dot_of(stay) for stay in stays.stays_of(plate) if stay_cause(stay) in causes)
+    if is_of_removal(mark):
+        return Removal(plate, None, covers, causes) if covers else None
+    if not covers and stays.latest_mark_time(plate) >= min(time, state.clock.last):
+        return None
+    return Exit(plate, gate, request, covers, causes, matched, since)
+
+
+def _listing(state: LotState, entry: Listed) -> Listing | None:
+    _, _, time, plate, access, until, group, reason = entry
+    listed = state.plate_list.of(plate)
+    if listed and listed[0][TIME] >= time:
+        return None
+    return Listing(plate, access, tuple(map(dot_of, listed)), until, group, reason)
+
+
+def _body_of(state: LotState, event: Event) -> Body | None:
+    """The body that repeats an event which leaves no record; None if a later one outdates it."""
+    match event.body:
+        case Setting() as body if state.metadata.latest_time(body) <= event.time:
+            return body
+        case Claim(gate=gate) as body if state.metadata.claim_event(gate) == event:
+            return body
+        case Listing(plate=plate, access=access) as body if access == ACCESS_NONE:
+            earlier = (it for it in state.plate_list.of(plate) if it[TIME] < event.time)
+            covers = tuple(map(dot_of, earlier))
+            return body._replace(covers=covers) if covers else None
+        case _:
+            return None

@@ -1,0 +1,251 @@
+"""Cloned disks: the running machine keeps its place, and no acknowledged record is lost."""
+
+from __future__ import annotations
+
+import random
+from dataclasses import replace
+
+import pytest
+
+from parkingd.core.events.records import PLATE
+from parkingd.protocol.api.commands import (
+    Correct,
+    ListPlate,
+    ListRow,
+    Remove,
+    SetSpaces,
+    Track,
+    UnlistPlate,
+)
+from parkingd.protocol.api.node_warnings import WarningKind
+from parkingd.protocol.api.outcomes import Change, Entry
+from parkingd.protocol.facts import Candidate
+from parkingd.protocol.lifecycle.handover import ITEMS_MAX
+from parkingd.protocol.wire.messages import HandoverAck
+from tests.sim.disk import FakeDisk
+from tests.unit.scripted import Box, Stage
+from tests.unit.watching import gates_are_settled, member, serves, wait_until, warns
+
+HOUR_MS = 3_600_000
+
+
+def clone_of(box: Box, *, noticed: bool = False) -> Box:
+    """A second machine with a copy of this machine's disk and configuration, not yet started."""
+    clone = box.stage.box("clone", box.replica)
+    clone.settings = box.settings
+    clone.disk = FakeDisk(random.Random(7))
+    clone.disk.restore(box.disk.snapshot(), noticed=noticed)
+    return clone
+
+
+def track(box: Box, *plates: str) -> None:
+    for plate in plates:
+        box.track(plate, plate.encode().ljust(16))
+
+
+def inside(box: Box) -> list[str]:
+    return sorted(stay[PLATE] for stay in box.node.state.stays.all_visible())
+
+
+def has_exited(box: Box) -> bool:
+    return box.end is not None and "is taken" in (box.end.error or "")
+
+
+def recoveries(box: Box) -> list[str]:
+    details = (dict(line.detail) for line in box.lines("notice"))
+    return [str(it["text"]) for it in details if it["code"] == WarningKind.RECORDS_RECOVERED.code]
+
+
+@pytest.mark.parametrize("names", ["a", "ab", "abc"])
+@pytest.mark.parametrize("incarnation", ["lower", "equal", "higher"])
+@pytest.mark.parametrize("copy", ["current", "outdated", "noticed"])
+def test_a_running_node_keeps_its_place_against_its_clone(names, incarnation, copy) -> None:
+    stage = Stage()
+    boxes = stage.found(*names)
+    a = boxes[0]
+    track(a, "BASE1")
+    clone = clone_of(a, noticed=copy == "noticed")
+    a.start(knows=names[1:])
+    stage.pass_ms(3_000)
+    if copy == "outdated":
+        a.exit("BASE1")
+    gates, replica = serves(a), a.replica
+    clone.skew_ms = {"lower": -HOUR_MS, "equal": -3_000, "higher": 0}[incarnation]
+    clone.start(knows=names)
+    assert (clone.incarnation == a.incarnation) == (incarnation == "equal")
+    for other in boxes:
+        other.observe(Candidate(clone.address, "mdns", "a"))
+    handle = clone.submit(Track("COPY1", 1, None))
+    while clone.runs:
+        assert gates <= serves(a)
+        assert stage.mono_ms < 1_015_000
+        stage.pass_ms(100)
+        assert not clone.node.is_ready()
+    assert has_exited(clone)
+    assert not isinstance(clone.answer(handle), Entry)
+    track(a, "LAST1")
+    assert a.replica == replica
+    for box in boxes:
+        assert inside(box) == ["BASE1", "LAST1"][copy == "outdated" :]
+        assert not recoveries(box)
+
+
+@pytest.mark.parametrize("names", ["a", "ab", "abc"])
+@pytest.mark.parametrize("restarts", ["neither", "original", "clone"])
+def test_a_clone_that_ran_behind_a_partition_hands_its_records_over(names, restarts) -> None:
+    stage = Stage()
+    boxes = stage.found(*names)
+    a = boxes[0]
+    track(a, "STAYS1", "LEFT1", "LEFT2", "TOWED1", "MISREAD1")
+    clone = clone_of(a)
+    stage.partition("clone")
+    clone.start(knows=names)
+    stage.pass_ms(5_000)
+    track(a, "FIRST1", "FIRST2")
+    a.exit("LEFT1")
+    track(clone, "COPY1", "COPY2")
+    clone.track("COPY3")
+    clone.exit("LEFT2")
+    clone.exit("COPY2")
+    clone.ask(Remove("TOWED1", None, None), Change)
+    clone.ask(Correct("MISREAD1", "RIGHT1", None), Change)
+    stage.pass_ms(3_000)
+    if restarts != "neither":
+        (a if restarts == "original" else clone).start(knows=names)
+        stage.pass_ms(3_000)
+    stage.heal()
+    wait_until(stage, lambda: not (a.runs and clone.runs))
+    # Without members, nothing shows which of the two is the original.
+    winner, loser = (clone, a) if (names, restarts) == ("a", "original") else (a, clone)
+    assert has_exited(loser)
+    stage.pass_ms(2_000)
+    survivors = [winner, *boxes[1:]]
+    for box in survivors:
+        assert inside(box) == ["COPY1", "COPY3", "FIRST1", "FIRST2", "RIGHT1", "STAYS1"]
+    assert any(map(recoveries, survivors))
+    assert gates_are_settled(survivors)
+
+
+def test_a_handover_includes_settings_and_the_list_and_waits_for_the_disk() -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b", spaces=999)
+    a.ask(ListPlate(ListRow(1, "OLD1")), Change)
+    clone = clone_of(a)
+    stage.partition("clone")
+    clone.start()
+    stage.pass_ms(3_000)
+    clone.ask(ListPlate(ListRow(1, "NEW1")), Change)
+    clone.ask(UnlistPlate("OLD1"), Change)
+    clone.ask(SetSpaces(777, None), Change)
+    track(clone, *(f"COPY{number}" for number in range(ITEMS_MAX + 1)))
+    b.commits = False
+    stage.heal()
+    stage.pass_ms(12_000)
+    assert clone.runs
+    assert not b.has_sent(HandoverAck)
+    b.commits = True
+    b.persist()
+    wait_until(stage, lambda: has_exited(clone))
+    state = a.node.state
+    assert (state.inside, state.metadata.spaces) == (ITEMS_MAX + 1, 777)
+    assert set(state.plate_list.texts) == {"NEW1"}
+
+
+@pytest.mark.parametrize("names", ["ab", "abc"])
+@pytest.mark.parametrize("skew_ms", [-HOUR_MS, 0])
+def test_a_partitioned_node_gets_its_place_back_from_its_clone(names, skew_ms) -> None:
+    stage = Stage()
+    a, *others = stage.found(*names)
+    clone, replica = clone_of(a), a.replica
+    stage.partition("a")
+    stage.pass_ms(3_000)
+    clone.skew_ms = skew_ms
+    clone.start(knows=names[1:])
+    stage.pass_ms(4_000)
+    assert clone.replica != replica
+    track(a, "FIRST1")
+    track(clone, "COPY1")
+    stage.heal()
+    wait_until(stage, lambda: has_exited(clone))
+    stage.pass_ms(10_000)
+    assert serves(a)
+    assert gates_are_settled([a, *others])
+    for box in (a, *others):
+        assert inside(box) == ["COPY1", "FIRST1"]
+        assert a.replica not in box.node.state.metadata.released
+
+
+@pytest.mark.parametrize("names", ["a", "ab", "abc"])
+@pytest.mark.parametrize("delay_ms", [1, 300])
+def test_of_two_copies_that_boot_at_once_exactly_one_stays(names, delay_ms) -> None:
+    stage = Stage()
+    a, *others = stage.found(*names)
+    clone = clone_of(a)
+    a.stop()
+    stage.pass_ms(3_000)
+    stage.partition_one_way(a, *others[1:])  # Each is the first at another member.
+    stage.partition_one_way(clone, *others[:1])
+    a.start(knows=[*names, "clone"])
+    stage.pass_ms(delay_ms)
+    clone.skew_ms = -delay_ms
+    clone.start(knows=names)
+    assert clone.incarnation == a.incarnation
+    stage.pass_ms(100)
+    stage.heal()
+    stage.pass_ms(15_000)
+    (winner,) = (box for box in (a, clone) if not has_exited(box))
+    track(winner, "LAST1")
+    assert all(inside(box) == ["LAST1"] for box in others)
+    assert gates_are_settled([winner, *others])
+
+
+@pytest.mark.parametrize("ending", ["kill", "stop"])
+@pytest.mark.parametrize("skew_ms", [-HOUR_MS, 0])
+def test_a_disk_that_moves_to_another_machine_at_once_keeps_the_name(ending, skew_ms) -> None:
+    stage = Stage()
+    a, b, c = stage.found("a", "b", "c")
+    getattr(a, ending)()
+    moved = clone_of(a)
+    moved.skew_ms = skew_ms
+    moved.start()
+    wait_until(stage, lambda: member(b, "a").address == moved.address, 2_600)
+    stage.pass_ms(8_000)
+    assert serves(moved)
+    assert gates_are_settled([moved, b, c])
+    assert not warns(b, WarningKind.NAME_CONFLICT)
+
+
+@pytest.mark.parametrize("names", ["ab", "abc"])
+def test_a_repair_keeps_both_histories_of_one_replica_id(names) -> None:
+    """The clone has the address of its original, so the members take it for a restart."""
+    stage = Stage()
+    a, *others = stage.found(*names, gates=1)
+    last = others.pop()
+    track(last, "LEFT1")
+    clone = clone_of(last)
+    stage.partition(last.name)
+    last.pause()
+    address, last.address = last.address, replace(last.address, host="10.9.9.9")
+    clone.address = address
+    clone.start(knows=["a"])
+    stage.pass_ms(1_000)
+    track(clone, "COPY1", "COPY2")
+    clone.ask(SetSpaces(55, None), Change)
+    assert clone.replica == last.replica
+    stage.pass_ms(1_000)
+    clone.stop()
+    clone.address, last.address = last.address, address
+    last.wake(sockets_first=False)
+    stage.pass_ms(5_000)
+    track(last, "FIRST1", "FIRST2")
+    last.exit("LEFT1")
+    last.ask(SetSpaces(66, None), Change)
+    stage.heal()
+    stage.pass_ms(30_000)
+    boxes = [a, *others, last]
+    for box in boxes:
+        assert inside(box) == ["COPY1", "COPY2", "FIRST1", "FIRST2"]
+        assert box.node.state.metadata.spaces == 66
+        assert box.node.state.root() == a.node.state.root()
+        assert not warns(box, WarningKind.REPLICAS_DIFFER)
+    assert any(map(recoveries, boxes))
