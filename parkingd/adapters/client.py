@@ -21,7 +21,7 @@ import socket
 import sys
 import time
 from collections.abc import Callable, Container, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 from pathlib import Path
 from stat import S_ISSOCK
 from typing import Any, Final, NamedTuple
@@ -229,15 +229,15 @@ class ControlClient:
         timeout_s = self._timeout_s if timeout_s is None else timeout_s
         until_s = time.monotonic() + timeout_s + GRACE_S
         id_ = self.send(verb, args, timeout_s, first_ms)
-        with _no_collection():
+        page = self.page(id_, until_s)  # A long poll waits here, and must not hold up collection.
+        with _no_collection() if take_items is None else nullcontext():
             items: list[Document] = []
-            while True:
-                page = self.page(id_, until_s)
-                if isinstance(page, Trouble):
-                    return page
+            while not isinstance(page, Trouble):
                 (take_items or items.extend)(items_of(page))
                 if page.last:
                     return document_of(page, items)
+                page = self.page(id_, until_s)
+        return page
 
 
 @contextmanager

@@ -53,7 +53,8 @@ class EventStream:
         self._ask = ask
         self._args = args
         self._journal = ""
-        self._first: Page | None = None
+        self._text = b""
+        """The blocks of the latest page, which take far less memory than its events."""
         if last_id:
             if re.fullmatch(EVENT_ID_PATTERN, last_id) is None:
                 raise UsageError("Last-Event-ID is not a valid event id", "leave it out")
@@ -70,21 +71,25 @@ class EventStream:
             page = await self._page(0)
         if isinstance(page, Trouble):
             return page
-        self._first = page
+        self._take(page)
         return None
 
     async def blocks(self) -> AsyncGenerator[bytes, None]:
         """The body of the stream. Ends at the first error from the node."""
-        page: Page | Trouble | None = self._first
         yield RETRY
-        while isinstance(page, Page):
+        while self._text:
+            yield self._text
+            self._take(await self._page(WAIT_S))
+
+    def _take(self, page: Page | Trouble) -> None:
+        self._text = b""
+        if isinstance(page, Page):
             # A client that starts at 0 has missed nothing: older events have merely expired.
             events = [missed_event(page)] if page.missed and page.after else []
             blocks = [_block(page.journal, each) for each in (*events, *page.events)]
             blocks.append(f"id: {page.journal}-{page.next_after}\n\n")
-            yield "".join(blocks).encode()
+            self._text = "".join(blocks).encode()
             self._args["after"] = page.next_after
-            page = await self._page(WAIT_S)
 
     async def _page(self, wait_s: int) -> Page | Trouble:
         found = await self._ask(self._args | {"wait": wait_s, "limit": PAGE_LINES})

@@ -53,7 +53,8 @@ IDLE_S: Final = 90.0
 """The keep-alive timeout. Prometheus scrapes once a minute."""
 
 SLOW_UPLOAD_S: Final = 2.0
-"""After this time, a body that is still incomplete gives way to a new request in a full share."""
+"""An upload for which the server has waited this long gives way to a new request in a full share.
+The time in which the upload waits for the server does not count."""
 
 HALF_CLOSED_S: Final = 0.2
 """How long the response has after the client's FIN, before the server checks on the client."""
@@ -173,6 +174,7 @@ class HttpServer:
     def _client_ended(self, client: Client, task: asyncio.Task[None]) -> None:
         client.channel.socket.close()
         client.move(None)
+        del client.task  # A cancelled task refers to its frames, and so to its buffers.
         self._tasks.discard(task)
         if not task.cancelled() and isinstance(error := task.exception(), Exception):
             fail_request(self._flag, error)  # A part of the response may have been sent.
@@ -281,10 +283,12 @@ class HttpServer:
         body, size = bytearray(), 0
         take = route.take_body or body.extend
         decoder = Decoder(request.headers.get("content-encoding", ""))
-        client.expendable_from_s = asyncio.get_running_loop().time() + SLOW_UPLOAD_S
+        clock = asyncio.get_running_loop().time
+        client.expendable_from_s = clock() + SLOW_UPLOAD_S
         try:
             async with aclosing(_decoded(current, decoder)) as pieces:
                 async for piece in pieces:
+                    left_s, client.expendable_from_s = client.expendable_from_s - clock(), math.inf
                     if size and route.take_body is not None:
                         await self._take_turn()
                     elif size:
@@ -293,6 +297,7 @@ class HttpServer:
                     if size > route.body_bytes_max:
                         raise _too_large(route)
                     take(piece)
+                    client.expendable_from_s = clock() + left_s
         finally:
             client.expendable_from_s = math.inf
         return bytes(body)

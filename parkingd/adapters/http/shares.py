@@ -75,6 +75,15 @@ class Share:
         ).close()
 
 
+class OpenShare(Share):
+    """A share that refuses no request, but closes another connection for it."""
+
+    def admit(self, client: Client, unidentified: Share) -> bool:
+        """Give the client a place."""
+        self.force(client)
+        return True
+
+
 @dataclass(eq=False, slots=True)
 class Client:
     """One connection, as the shares see it."""

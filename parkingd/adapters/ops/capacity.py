@@ -8,11 +8,13 @@ from typing import Final
 
 from parkingd.adapters.http.messages import READ_METHODS, Request, Response, allow, options, refusal
 from parkingd.adapters.http.server import Route
-from parkingd.adapters.http.shares import Share
+from parkingd.adapters.http.shares import OpenShare, Share
 
 PROBES: Final = ("/livez", "/readyz")
-CONNECTIONS_MAX: Final = 64
-"""Of each share."""
+PROBES_MAX: Final = 128
+"""A probe is never refused, because Kubernetes would restart the node."""
+
+READERS_MAX: Final = 64
 
 PROBES_PER_S: Final = 500
 PAGES_PER_S: Final = 100
@@ -23,8 +25,8 @@ class Router:
     """Routes the requests of one ops port."""
 
     def __init__(self, answer: Callable[[Request], Awaitable[Response]]) -> None:
-        self._probes = Route(Share("probes", CONNECTIONS_MAX, PROBES_PER_S), answer)
-        self._pages = Route(Share("readers", CONNECTIONS_MAX, PAGES_PER_S), answer)
+        self._probes = Route(OpenShare("probes", PROBES_MAX, PROBES_PER_S), answer)
+        self._pages = Route(Share("readers", READERS_MAX, PAGES_PER_S), answer)
 
     def route(self, request: Request) -> Route | Response:
         """See `HttpServer`."""

@@ -16,7 +16,9 @@ from hypothesis import strategies as st
 from parkingd.adapters.http import channel, exchange
 from parkingd.adapters.http import server as http
 from parkingd.adapters.http.exchange import HEAD_BYTES_MAX
+from parkingd.adapters.http.messages import Request, Response
 from parkingd.adapters.http.server import UNIDENTIFIED_MAX, HttpServer
+from parkingd.adapters.ops import capacity
 from parkingd.adapters.ops.capacity import Router
 from parkingd.errors import ConfigError
 from parkingd.protocol.wire.messages import Address
@@ -299,6 +301,27 @@ def test_a_flood_of_connections_does_not_starve_a_probe(
     assert server.get("/livez").text == "/livez\n"
     for client in flood:
         client.socket.close()
+
+
+def test_a_probe_is_served_while_all_places_for_probes_are_busy(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr(capacity, "PROBES_MAX", 1)
+    has_begun = threading.Event()
+
+    async def hang(request: Request) -> Response:
+        if request.query:
+            has_begun.set()
+            await asyncio.Event().wait()
+        return await answer(request)
+
+    server = Running(lambda ended: HttpServer(ANY_PORT, Router(hang).route, ended))
+    with server.connect() as busy:
+        busy.ask("/livez?hang")
+        assert has_begun.wait(10)
+        assert server.get("/livez").status == 200
+        assert busy.is_closed()
+    server.stop()
 
 
 def test_connection_resets_do_not_affect_other_clients(server: Running) -> None:
