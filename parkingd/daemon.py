@@ -60,7 +60,7 @@ from parkingd.config import Config
 from parkingd.core.time.ids import Now
 from parkingd.credentials import api_tls, api_tokens, etcd_credentials
 from parkingd.ending import Shutdown
-from parkingd.errors import ConfigError, StorageError, WireError
+from parkingd.errors import ConfigError, WireError
 from parkingd.execution import MANAGER_HANDLE, OWN_HANDLE, EffectExecutor, Show
 from parkingd.protocol.api.commands import Command, Leave, ReadStatus, Track
 from parkingd.protocol.api.node_warnings import WarningKind
@@ -176,7 +176,7 @@ class Daemon:
             stored = self._open_store(cleanup)
             keys = await deriving
             self._open_transport(keys, cleanup)
-            self._make_node(stored)
+            stored = self._store.load(stored, self._make_node)
             # The dicts of the state live as long as the daemon. The garbage collector would
             # traverse them in every full collection: 0.2 s at 600,000 cars.
             gc.freeze()
@@ -338,25 +338,20 @@ class Daemon:
             certificate_expiries_s=self._files.expiries_s,
         )
 
-    def _make_node(self, stored: StoredState) -> None:
+    def _make_node(self, stored: StoredState) -> StoredState:
+        """Create the node from this state, and return the state."""
         config = self._config
         self._incarnation = stored.incarnation
-        settings = node_settings(config, self._port, self._pub_port)
-        try:
-            self._node = Node(
-                settings,
-                stored,
-                now=read_now(),
-                seed=secrets.randbits(63),
-                advertised=self._advertised,
-                configured=configured_lot_keys(config),
-            )
-            check_stored_admission(config, self._node.admission)
-        except WireError as error:
-            raise StorageError(
-                f"what is stored in {self._store.place} is corrupt: {error}",
-                "move the file aside and restart: the other nodes have its data",
-            ) from error
+        self._node = Node(
+            node_settings(config, self._port, self._pub_port),
+            stored,
+            now=read_now(),
+            seed=secrets.randbits(63),
+            advertised=self._advertised,
+            configured=configured_lot_keys(config),
+        )
+        check_stored_admission(config, self._node.admission)
+        return stored
 
     def _announce_start(self, keys: KeyPair) -> None:
         own, cookie = self._endpoint(keys), self._cookie

@@ -151,6 +151,12 @@ class Persist(NamedTuple):
     """Upserts by key: the causal context, the highest hybrid time, the lot metadata and others."""
     level: int = 0
     """From this batch on, only software of this level reads the data correctly; 0: no change."""
+    is_whole_state: bool = False
+    """The batch wipes, and holds the whole state and every meta value: the answer to
+    `facts.StorageDamaged`."""
+    needs_scrub: bool = False
+    """No row holds an erased plate after this batch: the store removes their traces from its files.
+    ``floors`` then has every floor."""
     own_seq: int = 0
     """The highest local seq that this batch makes durable; echoed in `facts.Persisted`."""
     token: int = 0
@@ -168,6 +174,8 @@ class StoredState:
     """Nothing was stored: a new data directory."""
     is_id_old: bool = False
     """An earlier start used this replica id, on this machine or on the source of a copied disk."""
+    is_verified: bool = True
+    """The values match their checksums. False if a version without checksums wrote them."""
     runs: tuple[Run, ...] = ()
     """By origin, then seq; runs may be split anywhere but do not overlap."""
     records: tuple[tuple[ReplicaId, int, bytes], ...] = ()

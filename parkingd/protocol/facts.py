@@ -30,6 +30,21 @@ class StorageRecovered:
 
 
 @dataclass(frozen=True, slots=True)
+class StorageDamaged:
+    """The database is damaged. Nothing commits until a batch holds the whole state."""
+
+    reason: str
+
+
+@dataclass(frozen=True, slots=True)
+class StorageRebuilt:
+    """A new database has replaced the damaged one, which is now at ``file``."""
+
+    reason: str
+    file: str
+
+
+@dataclass(frozen=True, slots=True)
 class StorageSlow:
     """Commits have become slow, or have become fast again."""
 
@@ -164,6 +179,8 @@ Fact: TypeAlias = (
     Persisted
     | StorageFailed
     | StorageRecovered
+    | StorageDamaged
+    | StorageRebuilt
     | StorageSlow
     | ConnectionFailed
     | Candidate

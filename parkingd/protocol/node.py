@@ -47,7 +47,9 @@ from parkingd.protocol.facts import (
     MachineWarnings,
     OwnAddressChanged,
     Persisted,
+    StorageDamaged,
     StorageFailed,
+    StorageRebuilt,
     StorageRecovered,
     StorageSlow,
 )
@@ -139,6 +141,7 @@ class Node:
         self._intake, self._waits = parts.intake, parts.waits
         self._handovers = parts.handovers
         self._late_requests = LateRequests()
+        self._damage_repair = parts.damage_repair
         self._schedule = Schedule(parts, now)
         self._next_housekeeping_ms = now.mono_ms + HOUSEKEEPING_MS
         self._announced_lot = self._lot_shown()
@@ -277,7 +280,8 @@ class Node:
             case Want():
                 self._replication.receive_want(sender, message)
             case SnapshotRequest():
-                self._snapshots.server.receive_request(sender, message, now)
+                if self._damage_repair.permits(sender, message):
+                    self._snapshots.server.receive_request(sender, message, now)
             case SnapshotHeader():
                 self._snapshots.receive_header(sender, message, now)
             case SnapshotChunk():
@@ -287,6 +291,7 @@ class Node:
             case SnapshotTrailer():
                 self._snapshots.receive_trailer(sender, message, now)
             case SnapshotAbort():
+                self._damage_repair.on_abort(sender, message)
                 self._snapshots.receive_abort(sender, message, now)
             case RootQuery():
                 self._roots.receive_query(sender, message)
@@ -429,7 +434,7 @@ class Node:
 
     # --- observe -------------------------------------------------------------------------
 
-    def observe(self, fact: Fact, now: Now) -> None:
+    def observe(self, fact: Fact, now: Now) -> None:  # noqa: C901 - one arm per kind
         """Handle a report from storage, discovery, the transport or etcd."""
         self._begin(now)
         self._schedule.wake()
@@ -439,6 +444,8 @@ class Node:
                 self._on_persisted(token, own_seq, now)
             case StorageFailed() | StorageRecovered() | StorageSlow():
                 self._observe_disk(fact, now)
+            case StorageDamaged() | StorageRebuilt():
+                self._damage_repair.observe(fact)
             case MachineWarnings(kinds=kinds, warnings=warnings):
                 shared.replace_warnings(kinds, warnings)
             case ConnectionFailed():
@@ -542,6 +549,7 @@ class Node:
             self._handovers.tick(self._peering.name_conflicts.defeat)
         if self._snapshots.receiving is not None or self._snapshots.server.serving:
             self._snapshots.tick(now)
+        self._damage_repair.tick(now)
         self._replication.tick(now)
         self._readiness.tick(now)
         if shared.replica.pending:

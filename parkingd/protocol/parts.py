@@ -21,6 +21,7 @@ from parkingd.protocol.lifecycle.pausing import Pausing
 from parkingd.protocol.membership.failure_detector import FailureDetector
 from parkingd.protocol.membership.peering import Peering
 from parkingd.protocol.node_context import NodeContext
+from parkingd.protocol.replication.damage_repair import DamageRepair
 from parkingd.protocol.replication.decommissioning import Decommissioning
 from parkingd.protocol.replication.exit_marks import ExitMarks
 from parkingd.protocol.replication.replication import Replication
@@ -49,6 +50,7 @@ class Parts:
     peering: Peering
     replication: Replication
     snapshots: Snapshots
+    damage_repair: DamageRepair
     decommissioning: Decommissioning
     exit_marks: ExitMarks
     restamping: Restamping

@@ -186,6 +186,7 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
     def on_snapshot_ended(self, member: Member | None, now: Now) -> None:
         """See `SnapshotListener`."""
         parts = self._parts
+        parts.damage_repair.on_snapshot_ended(member)
         behind_of, self._behind_of = self._behind_of, None
         if member is None:
             # Without a snapshot gates may have no owner, so pull at once to request another.

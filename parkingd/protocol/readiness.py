@@ -56,6 +56,8 @@ class Readiness:
         shared = parts.shared
         if not shared.has_lot or parts.snapshots.is_receiving or shared.replica.pending:
             return False
+        if parts.damage_repair.is_repair_possible:
+            return False
         is_joined = shared.replica.is_join_known or self._is_exchange_overdue
         if shared.peers_in_lot() and not (parts.replication.full_exchanges and is_joined):
             return False

@@ -27,6 +27,7 @@ from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.parts import Parts
 from parkingd.protocol.reactions import Reactions
 from parkingd.protocol.readiness import Readiness
+from parkingd.protocol.replication.damage_repair import DamageRepair
 from parkingd.protocol.replication.decommissioning import Decommissioning
 from parkingd.protocol.replication.exit_marks import ExitMarks
 from parkingd.protocol.replication.replication import Replication
@@ -62,6 +63,7 @@ def wire(shared: NodeContext, now: Now) -> tuple[Parts, Reactions, Readiness]:
     parts.exit_marks = ExitMarks(shared, readiness.may_mint_unprompted)
     parts.restamping = Restamping(shared, readiness.may_mint_unprompted)
     parts.snapshots = Snapshots(shared, reactions, readiness.may_mint)
+    parts.damage_repair = DamageRepair(shared, parts.snapshots)
     parts.pausing = Pausing(shared, parts.failure_detector, parts.gates, parts.replication)
     parts.own_level = OwnLevel(shared, readiness.may_mint_unprompted, now)
     parts.own_goodbye = OwnGoodbye(shared, readiness.may_mint_unprompted)

@@ -18,6 +18,7 @@ EXAMPLES: Final[dict[str, Value]] = {
     "date": "2027-03-01 12:00 UTC",
     "deaths": 3,
     "events": "events",
+    "file": "/var/lib/parkingd/parkingd.db.corrupt-1",
     "gate": 2,
     "gates": (2,),
     "gates_word": "gate",

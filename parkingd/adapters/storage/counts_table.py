@@ -19,6 +19,7 @@ import sqlite3
 from typing import Final, NamedTuple, TypeAlias
 
 from parkingd.adapters.documents.car_events import DENIED, ENTRIES, EXITS, QUARTER_MS
+from parkingd.adapters.storage.damage import decoding
 
 KEPT_LONGER_MS: Final = 400 * 24 * 3_600 * 1_000
 """Counts outlive the lines of the journal by this, so that a month can be compared with that of the
@@ -165,8 +166,30 @@ def counted_seq(connection: sqlite3.Connection) -> int:
 
 
 def _progress(connection: sqlite3.Connection) -> _Progress:
-    found = connection.execute("SELECT value FROM meta WHERE key = ?", (META_COUNTED,)).fetchone()
-    return _Progress() if found is None else _Progress(*json.loads(found[0]))
+    with decoding("the position of the counts"):
+        sql = "SELECT value FROM meta WHERE key = ?"
+        found = connection.execute(sql, (META_COUNTED,)).fetchone()
+        return _Progress() if found is None else _progress_of(found[0])
+
+
+def _progress_of(value: bytes) -> _Progress:
+    """Raises ValueError."""
+    match json.loads(value):
+        case [int(seq), int() | None as since_ms]:
+            return _Progress(seq, since_ms)
+        case _:
+            raise ValueError(META_COUNTED)
+
+
+def restore_progress(connection: sqlite3.Connection, value: bytes | None) -> None:
+    """Set `META_COUNTED` in a rebuilt database. If it was lost, the quarters that the journal
+    covers are counted again."""
+    try:
+        _put_progress(connection, _progress_of(value or b""))
+    except ValueError:
+        first = f"SELECT at_ms / {QUARTER_MS} FROM journal ORDER BY seq LIMIT 1"
+        for table in ("gate_count", "lot_count"):
+            connection.execute(f"DELETE FROM {table} WHERE quarter >= ({first})")
 
 
 def _since_ms(connection: sqlite3.Connection) -> int | None:

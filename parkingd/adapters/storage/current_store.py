@@ -13,12 +13,12 @@ import asyncio
 import contextlib
 import logging
 from collections.abc import Callable
-from pathlib import Path
-from typing import Final
+from typing import Final, TypeVar
 
 from parkingd.adapters.storage.data_dir import DataDir
 from parkingd.adapters.storage.store import EphemeralStore, SqliteStore
 from parkingd.adapters.system.clock import wall_ms
+from parkingd.errors import LocalError
 from parkingd.protocol.effects import Persist, StoredState
 from parkingd.protocol.facts import Fact
 from parkingd.protocol.replica.saved_values import META_AGREED, META_CONTEXT, META_HYBRID
@@ -32,6 +32,8 @@ more is lost if the origin loses its disk while the other nodes lose power."""
 
 _PER_EVENT_META: Final = frozenset((META_CONTEXT, META_HYBRID, META_AGREED))
 """The values that change with every event."""
+
+_T = TypeVar("_T")
 
 _log = logging.getLogger("parkingd")
 
@@ -68,23 +70,31 @@ class CurrentStore:
         self.flush()
         return self._store
 
-    @property
-    def place(self) -> Path | str:
-        """Where the data is stored, for display."""
-        return self._data_dir.database if self._data_dir is not None else "memory"
-
-    def open(self) -> StoredState:
+    def open(self, damage: str | None = None) -> StoredState:
         """Open the store and return what is stored. Raises StorageError or ConfigError: see
         `SqliteStore.open`."""
         if self._data_dir is None:
             self._store, stored = EphemeralStore.open(wall_ms=wall_ms(), on_fact=self._reported)
         else:
             self._store, stored = SqliteStore.open(
-                self._data_dir, wall_ms=wall_ms(), on_fact=self._reported
+                self._data_dir, wall_ms=wall_ms(), on_fact=self._reported, damage=damage
             )
         for warning in stored.warnings:
             _log.warning("storage", extra={"values": {"warning": warning.text}})
         return stored
+
+    def load(self, stored: StoredState, decode: Callable[[StoredState], _T]) -> _T:
+        """Return the result of ``decode`` for the state that `open` has returned. An exception from
+        it is damage: the database is then rebuilt, and decoded once more."""
+        try:
+            return decode(stored)
+        except (LocalError, MemoryError):
+            raise
+        except Exception as error:
+            if stored.fresh or not self.close():
+                raise
+            damage = f"a stored value cannot be decoded: {type(error).__name__}"
+        return decode(self.open(damage))
 
     def submit(self, batch: Persist) -> None:
         """Queue a batch. Its commit is reported as a fact."""

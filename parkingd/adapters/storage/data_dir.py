@@ -1,7 +1,7 @@
 """The data directory of one node: which node it belongs to, its replica id, and its lock.
 
     lock          locked with flock while a daemon runs; holds the process id of that daemon
-    identity      JSON: format, replica, name, cluster, created. Replaced as a whole, never edited
+    identity      JSON: format, replica, name, cluster, created, checksum. Never edited in place
     incarnation   the number of the latest start, in decimal; it stays when the database is lost
     parkingd.db   the database (see `database`); beside it, names that begin with ``parkingd.db.``
 
@@ -37,6 +37,7 @@ import struct
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Final
+from zlib import crc32
 
 from parkingd.core.time.ids import REPLICA_MAX, ReplicaId, make_replica_id, replica_hex
 from parkingd.errors import ConfigError, StorageError
@@ -129,6 +130,11 @@ def sibling_names(path: Path) -> list[str]:
     return sorted(name for name in names if name is not None)
 
 
+def _checksum(fields: object) -> int:
+    """The checksum of an identity file. Older versions write none, and ignore it."""
+    return crc32(json.dumps(fields, sort_keys=True).encode())
+
+
 def _parse_identity(content: bytes) -> Identity | None:
     """Parse an identity file; None if it is invalid. A corrupt file therefore costs only the
     replica id."""
@@ -137,6 +143,8 @@ def _parse_identity(content: bytes) -> Identity | None:
     except (ValueError, RecursionError):
         return None
     match value:
+        case {"checksum": checksum, **rest} if checksum != _checksum(rest):
+            return None
         case {"format": int(version)} if version > IDENTITY_FORMAT:
             raise ConfigError(
                 f"the data directory was written by a newer parkingd (identity format {version})",
@@ -241,16 +249,14 @@ class DataDir:
         StorageError."""
         replica = new_replica_id(wall_ms) if replica is None else replica
         identity = Identity(replica, self.name, self.cluster, wall_ms)
-        text = json.dumps(
-            {
-                "format": IDENTITY_FORMAT,
-                "replica": replica_hex(identity.replica),
-                "name": identity.name,
-                "cluster": identity.cluster,
-                "created": identity.created_ms,
-            }
-        )
-        self._write("identity", text + "\n")
+        fields = {
+            "format": IDENTITY_FORMAT,
+            "replica": replica_hex(identity.replica),
+            "name": identity.name,
+            "cluster": identity.cluster,
+            "created": identity.created_ms,
+        }
+        self._write("identity", json.dumps({**fields, "checksum": _checksum(fields)}) + "\n")
         self.identity = identity
         return identity
 

@@ -15,9 +15,7 @@ an I/O error would be a signal instead of an error.
     store    key, value                     the store's own: replica, fingerprint, incarnation...
 
 All but the journal are WITHOUT ROWID: there is no second index that could disagree with the first.
-Loading reads all rows and so visits every page, which detects structural corruption. The rows of
-the journal are read too, though none is kept in memory, because a later write to a corrupt page
-would fail.
+Loading checks the structure of the file (see `integrity`) and the values (see `checksums`).
 
 Only the journal grows with time rather than with the size of the lot. Its index on time finds the
 expired lines: they are a prefix of the journal, except for lines that arrived late.
@@ -28,25 +26,49 @@ with *one* statement: see `statements`.
 
 from __future__ import annotations
 
+import contextlib
 import os
 import sqlite3
 import time
+from bisect import bisect_left
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from itertools import repeat
+from itertools import groupby, repeat
+from operator import itemgetter
 from pathlib import Path
-from typing import Final, NamedTuple, TypeVar, cast
+from typing import Final, NamedTuple, TypeVar
 
-from parkingd.adapters.storage.columns import SIGN, pack_events, signed, unpack_events
+from parkingd.adapters.storage.checksums import (
+    KEYS,
+    META_CHECKSUMS,
+    STORE_CHECKSUM,
+    Checksums,
+    Row,
+    crc_of_meta,
+    crc_of_owner,
+)
+from parkingd.adapters.storage.columns import (
+    SIGN,
+    pack_events,
+    signed,
+    unpack_run,
+    unsigned,
+)
 from parkingd.adapters.storage.counts_table import (
-    META_COUNTED,
     Counts,
     count_lines,
     read_counts,
 )
-from parkingd.adapters.storage.database_format import OVERWRITES, create_or_migrate, require_level
+from parkingd.adapters.storage.damage import decoding
+from parkingd.adapters.storage.database_format import create_or_migrate, require_level
+from parkingd.adapters.storage.integrity import (
+    check_in_steps,
+    check_structure,
+    read_meta,
+    read_own,
+    stored_checksums,
+)
 from parkingd.adapters.storage.journal_table import (
-    META_JOURNAL_SEQ,
     LineQuery,
     LineSlice,
     erase_lines,
@@ -56,9 +78,9 @@ from parkingd.adapters.storage.journal_table import (
     move_lines,
     read_lines,
 )
-from parkingd.adapters.storage.statements import Value, insert_columns, insert_rows, row_capacity
+from parkingd.adapters.storage.statements import Value, insert_rows, row_capacity
 from parkingd.core.time.ids import ReplicaId
-from parkingd.errors import ConfigError
+from parkingd.errors import StorageError
 from parkingd.protocol.effects import Occurrence, Persist
 from parkingd.protocol.wire.messages import Run
 
@@ -89,14 +111,6 @@ WAL_BYTES_KEPT: Final = 16 * 1024 * 1024
 LOCK_WAIT_S: Final = 1.0
 """Another program, such as a database browser, may hold the file for a moment while we open it."""
 
-CORRUPTION_CODES: Final = frozenset(
-    (sqlite3.SQLITE_CORRUPT, sqlite3.SQLITE_NOTADB, sqlite3.SQLITE_FORMAT, sqlite3.SQLITE_ERROR)
-)
-"""Primary result codes that mean that the file is corrupt or is not a parkingd database.
-SQLITE_ERROR is a missing table or column. Disk full, busy, I/O error and permission denied are not
-included: they are transient or need an operator.
-"""
-
 _Item = TypeVar("_Item")
 
 
@@ -113,12 +127,6 @@ class Contents(NamedTuple):
     """The store's own values; empty in a database that was never started."""
 
 
-def is_corruption(error: sqlite3.Error) -> bool:
-    """Whether an error while opening or loading means that the file itself is broken."""
-    code: int = getattr(error, "sqlite_errorcode", sqlite3.SQLITE_CORRUPT)
-    return code & 0xFF in CORRUPTION_CODES
-
-
 def _inode(status: os.stat_result) -> tuple[int, int]:
     return status.st_dev, status.st_ino
 
@@ -126,11 +134,16 @@ def _inode(status: os.stat_result) -> tuple[int, int]:
 class Database:
     """An open database file. Used by one thread at a time; every method raises sqlite3.Error."""
 
-    def __init__(self, connection: sqlite3.Connection, path: Path, inode: tuple[int, int]) -> None:
-        """``inode``: device and number of the file that was opened."""
-        self._connection = connection
+    def __init__(self, connection: sqlite3.Connection, path: Path, descriptor: int) -> None:
+        self.connection = connection
+        self.path = path
+        self.descriptor = descriptor
+        """The open file. It is closed last: closing any descriptor releases SQLite's locks."""
+        self.own: dict[str, str] = {}
+        """The values that the store keeps for itself, as they were last written."""
+        self._checksums = Checksums(connection)
         self._path = os.fspath(path)
-        self._inode = inode
+        self._inode = _inode(os.fstat(descriptor))
         variables = connection.getlimit(sqlite3.SQLITE_LIMIT_VARIABLE_NUMBER)
         self._rows_max = 1 << (min(4 * ROWS_WAITING_MAX, variables - 1) // 4).bit_length() - 1
         self._lines_max = min(LINES_WAITING_MAX, self._rows_max // 4)
@@ -142,8 +155,7 @@ class Database:
         self._meta: dict[str, bytes] = {}
         self._lines: list[Occurrence] = []
         self._is_buffered = False
-        self.has_erased = False
-        """Recent commits have erased data that must not remain in the file: see `scrub`."""
+        self._is_own_changed = False
         self.overdue_ms: int | None = None
         """Journal lines from before this wall time remain to be deleted."""
 
@@ -151,18 +163,16 @@ class Database:
     def open(cls, path: Path) -> Database:
         """Open a file, creating it with its tables (mode 0600) when it is missing or empty.
 
-        Raises sqlite3.Error (see `is_corruption`), OSError, and ConfigError for a newer format.
+        Raises sqlite3.Error (see `damage.is_damage`), OSError, and ConfigError for a newer format.
         """
         # SQLite would create it readable for all; its WAL takes over this mode too.
         descriptor = os.open(path, os.O_RDWR | os.O_CREAT, 0o600)
-        try:
-            inode = _inode(os.fstat(descriptor))
-        finally:
-            os.close(descriptor)
-        connection = sqlite3.connect(
-            path, timeout=LOCK_WAIT_S, isolation_level=None, check_same_thread=False
-        )
-        try:
+        with contextlib.ExitStack() as on_error, decoding("the schema"):
+            on_error.callback(os.close, descriptor)
+            connection = sqlite3.connect(
+                path, timeout=LOCK_WAIT_S, isolation_level=None, check_same_thread=False
+            )
+            on_error.callback(connection.close)
             connection.execute("PRAGMA mmap_size = 0")
             connection.execute(f"PRAGMA cache_size = -{CACHE_KIB}")
             connection.execute("PRAGMA locking_mode = EXCLUSIVE")
@@ -173,49 +183,51 @@ class Database:
             connection.execute("PRAGMA fullfsync = ON")
             connection.execute(f"PRAGMA journal_size_limit = {WAL_BYTES_KEPT}")
             create_or_migrate(connection, path)
-        except (sqlite3.Error, ConfigError):
-            connection.close()
-            raise
-        return cls(connection, path, inode)
-
-    def own(self) -> dict[str, str]:
-        """The values that the store keeps for itself."""
-        own: dict[str, str] = dict(self._connection.execute("SELECT key, value FROM store"))
-        if not all(isinstance(value, str) for value in own.values()):
-            raise sqlite3.DatabaseError("a store metadata value is malformed")
-        return own
+            on_error.pop_all()
+        return cls(connection, path, descriptor)
 
     def replace_own(self, values: dict[str, str]) -> None:
-        """Replace all of the store's own values, in a transaction of its own."""
+        """Replace all of the store's own values, in a transaction of its own. The checksums are
+        valid from then on."""
         self.begin()
-        self._connection.execute("DELETE FROM store")
-        self._upsert("store", list(values.items()))
+        self.connection.execute("DELETE FROM store")
+        self.own = {}
+        self.put_own({**values, STORE_CHECKSUM: crc_of_owner(values)})
         self.commit()
 
     def put_own(self, values: dict[str, str]) -> None:
         """Replace some of the store's own values, in the open transaction."""
-        self._upsert("store", list(values.items()))
+        self.put_rows("store", list(values.items()))
+        self.own |= values
+        self._is_own_changed = True
 
     def load(self) -> Contents:
-        """Read every row, which detects structural corruption anywhere in the file."""
-        rows = self._connection.execute
-        records = rows("SELECT origin, seq, packed FROM record WHERE origin >= 0").fetchall()
-        records.extend(
-            (origin + 2 * SIGN, seq, packed)
-            for origin, seq, packed in rows("SELECT * FROM record WHERE origin < 0")
-        )
-        meta = dict(rows("SELECT key, value FROM meta"))
-        for own in (META_JOURNAL_SEQ, META_COUNTED):
-            meta.pop(own, None)
-        return Contents(
-            runs=tuple(self._load_runs()),
-            records=tuple(records),
-            requests=tuple(rows("SELECT id, packed FROM request")),
-            meta=meta,
-            pending=tuple(rows("SELECT n, packed FROM pending")),
-            journal_seq=greatest_seq(self._connection),
-            own=self.own(),
-        )
+        """Check the file and read every row."""
+        check_structure(self.connection)
+        own, rows, checksums = read_own(self.connection), self.connection.execute, self._checksums
+        meta, checksums.meta, packed = read_meta(self.connection)
+        with decoding("a row"):
+            records = rows("SELECT * FROM record").fetchall()
+            requests = tuple(rows("SELECT * FROM request"))
+            pending = tuple(rows("SELECT * FROM pending"))
+            for table, found in (("record", records), ("request", requests), ("pending", pending)):
+                checksums.add(table, found)
+            negative = bisect_left(records, 0, key=itemgetter(0))
+            records += [(unsigned(origin), *rest) for origin, *rest in records[:negative]]
+            del records[:negative]
+            runs = tuple(self._load_runs())
+            if STORE_CHECKSUM in own:
+                stored_checksums(packed).require(checksums.stored)
+            elif own:  # An older version wrote last. It may have left deleted rows in free pages.
+                rows("PRAGMA application_id = 0")
+            checksums.commit()
+            return Contents(
+                runs, tuple(records), requests, meta, pending, greatest_seq(self.connection), own
+            )
+
+    def check_in_steps(self) -> Iterator[None]:
+        """See `integrity.check_in_steps`."""
+        return check_in_steps(self.connection, self._checksums)
 
     def _load_runs(self) -> Iterator[Run]:
         """The runs of the log, sorted by origin (as an unsigned number) and seq. Small neighbouring
@@ -223,12 +235,11 @@ class Database:
         origin, first = -1, 0
         events: list[bytes] = []
         for condition, shift in (("origin >= 0", 0), ("origin < 0", 2 * SIGN)):
-            for row_origin, row_first, row_last, packed in self._connection.execute(
+            for row_origin, row_first, row_last, packed in self.connection.execute(
                 f"SELECT * FROM run WHERE {condition} ORDER BY origin, first"
             ):
-                more = unpack_events(packed)
-                if len(more) != row_last - row_first + 1:
-                    raise sqlite3.DatabaseError("a run does not match its event count")
+                self._checksums.add("run", [(row_origin, row_first, row_last, packed)])
+                more = unpack_run(row_first, row_last, packed)
                 adjoins = row_origin + shift == origin and row_first == first + len(events)
                 if not adjoins or len(events) + len(more) > LOADED_RUN_EVENTS_MAX:
                     if events:
@@ -241,29 +252,24 @@ class Database:
     @property
     def in_transaction(self) -> bool:
         """Whether `begin` was called and neither `commit` nor `roll_back` since."""
-        return self._connection.in_transaction
+        return self.connection.in_transaction
 
     def begin(self) -> None:
         """Open a transaction."""
-        self._connection.execute("BEGIN IMMEDIATE")
+        self.connection.execute("BEGIN IMMEDIATE")
 
     def apply(self, batch: Persist) -> None:
         """Add a batch to the open transaction, in the order of its fields."""
         if batch.wipe:
             self._clear_buffers(keep_meta=True)
             for table in ("run", "record", "request"):
-                self._connection.execute(f"DELETE FROM {table}")
-        require_level(self._connection, batch.level)
+                self.connection.execute(f"DELETE FROM {table}")
+                self._checksums.clear(table)
+        require_level(self.connection, batch.level)
         for run in batch.runs:
             self._runs[signed(run.origin), run.first] = (run.last, pack_events(run.events))
         if batch.floors:
-            self._write_runs()
-            # Runs do not overlap: a run that ends at or below the floor begins there too, so that
-            # the key finds it without looking at the rest of the log.
-            self._connection.executemany(
-                "DELETE FROM run WHERE origin = ?1 AND first <= ?2 AND last <= ?2",
-                [(signed(origin), seq) for origin, seq in batch.floors],
-            )
+            self._trim(batch.floors, is_exact=batch.needs_scrub)
         if batch.rewritten:
             self._rewrite(batch.rewritten)
         for origin, seq, packed in batch.records:
@@ -289,7 +295,12 @@ class Database:
         """End the open transaction: everything applied is on the disk when this returns."""
         if self._is_buffered:
             self._flush()
-        self._connection.execute("COMMIT")
+        if self._checksums.has_changed or self._is_own_changed:
+            self._meta[META_CHECKSUMS] = self._checksums.stored.pack()
+        self.put_rows("meta", list(self._meta.items()))
+        self._clear_buffers(keep_meta=False)
+        self.connection.execute("COMMIT")
+        self._checksums.commit()
 
     def _flush(self) -> None:
         if self._runs:
@@ -301,18 +312,18 @@ class Database:
         if self._lines:
             self._write_lines(len(self._lines))
         if self._pending_done:
-            self._delete("pending WHERE n", [], self._pending_done)
-        self._upsert("meta", list(self._meta.items()))
-        self._clear_buffers(keep_meta=False)
+            self._delete("pending", self._pending_done)
+        for key, value in self._meta.items():
+            self._checksums.meta[key] = crc_of_meta(key, value)
 
     def test_write(self) -> None:
         """Write something and wait until it is on the disk, in a transaction of its own."""
         self.begin()
-        self._upsert("store", [("tested", str(time.time_ns()))])
-        self._connection.execute("COMMIT")
+        self.put_rows("store", [("tested", str(time.time_ns()))])
+        self.connection.execute("COMMIT")
 
     def require_in_place(self) -> None:
-        """Raise sqlite3.OperationalError if the open file is no longer the one at its path: it was
+        """Raise StorageError if the open file is no longer the one at its path: it was
         removed or moved away, and a commit to it is gone when it is closed. Takes 1 to 2 us."""
         try:
             is_in_place = _inode(os.stat(self._path)) == self._inode
@@ -323,23 +334,23 @@ class Database:
                 return
             what = f"the database {self._path} was replaced by another file"
         todo = "put it back, or save the cars with `parkingd-ctl export` and start the node again"
-        raise sqlite3.OperationalError(f"{what}: {todo}")
+        raise StorageError(f"{what}: {todo}")
 
     def roll_back(self) -> None:
         """Discard everything that was applied since `begin`."""
         self._clear_buffers(keep_meta=False)
-        if self._connection.in_transaction:
-            self._connection.execute("ROLLBACK")
+        self._checksums.roll_back()
+        if self.connection.in_transaction:
+            self.connection.execute("ROLLBACK")
 
     def _apply_lines(self, batch: Persist) -> None:
         self._lines += batch.journal
         if batch.journal_moved:
             self._write_lines(len(self._lines))
-            move_lines(self._connection, batch.journal_moved)
+            move_lines(self.connection, batch.journal_moved)
         if batch.journal_erased:
             self._write_lines(len(self._lines))
-            erase_lines(self._connection, batch.journal_erased)
-            self.has_erased = True
+            erase_lines(self.connection, batch.journal_erased)
         if batch.journal_before is not None:
             self.expire_lines(batch.journal_before)
 
@@ -347,41 +358,36 @@ class Database:
         """Delete a bounded number of the journal lines from before this wall time, in the open
         transaction. `overdue_ms` is set if such lines remain."""
         self._write_lines(len(self._lines))
-        is_more = expire_lines(self._connection, before_ms)
+        is_more = expire_lines(self.connection, before_ms)
         self.overdue_ms = before_ms if is_more else None
 
     def read_lines(self, query: LineQuery) -> LineSlice:
         """Lines of the journal that are on the disk."""
-        return read_lines(self._connection, query)
+        return read_lines(self.connection, query)
 
     def count_lines(self) -> bool:
         """Count lines of the journal that have not been counted, in a transaction of its own. True
         if there are more."""
         self.begin()
-        is_more = count_lines(self._connection)
+        is_more = count_lines(self.connection)
         self.commit()
         return is_more
 
     def read_counts(self, since_ms: int) -> Counts:
         """The counts since this wall time."""
-        return read_counts(self._connection, since_ms)
+        return read_counts(self.connection, since_ms)
 
-    def scrub(self) -> None:
-        """Remove every trace of erased data from the file and its WAL.
-
-        SQLite overwrites deleted rows with zeros. A file of an older version may still contain
-        deleted rows, so it is vacuumed once.
-        """
-        self.has_erased = False
-        (mark,) = self._connection.execute("PRAGMA application_id").fetchone()
-        if mark != OVERWRITES:
-            self._connection.execute("VACUUM")
-            self._connection.execute(f"PRAGMA application_id = {OVERWRITES}")
-        self._connection.execute("PRAGMA wal_checkpoint(TRUNCATE)").fetchall()
+    def checkpoint(self) -> None:
+        """Move the WAL into the database file, and truncate it."""
+        self.connection.execute("PRAGMA wal_checkpoint(TRUNCATE)").fetchall()
 
     def close(self) -> None:
-        """Close the file; uncommitted changes are lost. The WAL is checkpointed and removed."""
-        self._connection.close()
+        """Close the file; uncommitted changes are lost. The WAL is checkpointed and removed. The
+        method is idempotent."""
+        self.connection.close()
+        if self.descriptor >= 0:
+            os.close(self.descriptor)
+            self.descriptor = -1
 
     def copy_to(self, path: Path, between_steps: Callable[[], None]) -> None:
         """Copy the committed state into a new single file that claims no replica id.
@@ -395,7 +401,7 @@ class Database:
 
         target = sqlite3.connect(path, isolation_level=None)
         try:
-            self._connection.backup(target, pages=BACKUP_PAGES, progress=progress, sleep=0.01)
+            self.connection.backup(target, pages=BACKUP_PAGES, progress=progress, sleep=0.01)
             target.execute("PRAGMA journal_mode = DELETE")
             # Without it the copy never matches the identity file that it is restored beside.
             target.execute("DELETE FROM store WHERE key = 'fingerprint'")
@@ -408,67 +414,95 @@ class Database:
         if not keep_meta:
             self._meta.clear()
             self._lines.clear()
-            self._is_buffered = False
+            self._is_buffered = self._is_own_changed = False
 
     def _rewrite(self, events: Iterable[tuple[ReplicaId, int, bytes]]) -> None:
         """Replace the bytes of events in the log."""
         self._write_runs()
         for origin, seq, event in events:
             key = signed(origin)
-            found = self._connection.execute(
-                "SELECT first, last, events FROM run WHERE origin = ?1 AND first <= ?2"
-                " ORDER BY first DESC LIMIT 1",
-                (key, seq),
-            ).fetchone()
-            if found is not None and seq <= found[1]:
-                first, last, packed = found
-                run = unpack_events(packed)
+            first, run = self._run_with(key, seq)
+            if run:
                 run[seq - first] = event
-                self._upsert("run", [(key, first, last, pack_events(tuple(run)))])
-        self.has_erased = True
+                self.put_rows("run", [(key, first, first + len(run) - 1, pack_events(tuple(run)))])
+
+    def _trim(self, floors: Iterable[tuple[ReplicaId, int]], *, is_exact: bool) -> None:
+        """Delete the runs that end at or below their floor. ``is_exact``: also cut a run that
+        continues above it, because the node cannot erase plates from events that it has dropped."""
+        self._write_runs()
+        for origin, floor in floors:
+            key = signed(origin)
+            # Runs do not overlap: a run that ends at or below the floor begins there too, so that
+            # the key finds it without looking at the rest of the log.
+            self._delete_where("run", "origin = ? AND first <= ? AND last <= ?", key, floor, floor)
+            first, run = self._run_with(key, floor) if is_exact else (0, [])
+            if run:
+                rest = tuple(run[floor + 1 - first :])
+                self._delete("run", [first], key)
+                self.put_rows("run", [(key, floor + 1, floor + len(rest), pack_events(rest))])
+
+    def _run_with(self, key: int, seq: int) -> tuple[int, list[bytes]]:
+        """The first seq and the events of the stored run that holds this event; none if no run
+        does."""
+        sql = "SELECT * FROM run WHERE origin = ? AND first <= ? ORDER BY first DESC LIMIT 1"
+        with decoding("a run"):
+            for _, first, last, packed in self.connection.execute(sql, (key, seq)).fetchall():
+                if seq <= last:
+                    return first, unpack_run(first, last, packed)
+        return 0, []
 
     def _write_runs(self) -> None:
-        self._upsert("run", [(*key, *value) for key, value in self._runs.items()])
+        self.put_rows("run", [(*key, *value) for key, value in self._runs.items()])
         self._runs.clear()
 
     def _write_records(self) -> None:
         for replica, records in self._records.items():
-            origin = signed(replica)
+            origin, items = signed(replica), records.items()
             if None in records.values():
-                dropped = [seq for seq, packed in records.items() if packed is None]
-                self._delete("record WHERE origin = ? AND seq", [origin], dropped)
-                for seq in dropped:
-                    del records[seq]
-            kept = cast("list[bytes]", list(records.values()))
-            rows = self._slices(list(records)), self._slices(kept)
-            for seqs, packed in zip(*rows, strict=True):
-                columns = seqs, map(bytearray, packed)
-                insert_columns(self._connection, "record", len(seqs), columns, "?, *", [origin])
+                self._delete("record", [seq for seq, packed in items if packed is None], origin)
+            self.put_rows(
+                "record", [(origin, seq, bytearray(p)) for seq, p in items if p is not None]
+            )
         self._records.clear()
 
     def _write_requests(self) -> None:
         requests = [(bytearray(key), packed) for key, packed in self._requests.items()]
-        self._upsert("request", [(key, bytearray(p)) for key, p in requests if p is not None])
-        self._delete("request WHERE id", [], [key for key, packed in requests if packed is None])
+        self.put_rows("request", [(key, bytearray(p)) for key, p in requests if p is not None])
+        self._delete("request", [key for key, packed in requests if packed is None])
         self._requests.clear()
 
     def _write_lines(self, count: int) -> None:
         """Write the first ``count`` buffered journal lines."""
         for part in self._slices(self._lines[:count], self._lines_max):
-            insert_lines(self._connection, part)
+            insert_lines(self.connection, part)
         del self._lines[:count]
 
-    def _upsert(self, table: str, rows: Sequence[tuple[Value, ...]]) -> None:
-        """Insert or replace rows, all of the width of the table."""
+    def put_rows(self, table: str, rows: Sequence[Row]) -> None:
+        """Insert or replace rows, all of the width of the table, in the open transaction."""
         for part in self._slices(rows):
-            insert_rows(self._connection, table, part)
+            if table not in KEYS:
+                insert_rows(self.connection, table, part)
+                continue
+            try:
+                insert_rows(self.connection, table, part, "ABORT")
+            except sqlite3.IntegrityError:  # Rare: the replaced rows must leave the checksum.
+                last = len(KEYS[table]) - 1
+                for prefix, group in groupby(part, itemgetter(slice(last))):
+                    self._delete(table, [row[last] for row in group], *prefix)
+                insert_rows(self.connection, table, part)
+            self._checksums.add(table, part)
 
-    def _delete(self, where: str, fixed: list[Value], keys: Sequence[Value]) -> None:
-        """Delete the rows of these keys; ``where`` ends in the column that they are in."""
+    def _delete(self, table: str, keys: Sequence[Value], *prefix: Value) -> None:
+        """Delete the rows whose primary key is ``prefix`` followed by one of ``keys``."""
+        columns = " = ? AND ".join(KEYS[table])
         for part in self._slices(keys):
             room = row_capacity(len(part))
-            values = [*fixed, *part, *repeat(part[-1], room - len(part))]
-            self._connection.execute(f"DELETE FROM {where} IN ({','.join('?' * room)})", values)
+            values = [*prefix, *part, *repeat(part[-1], room - len(part))]
+            self._delete_where(table, f"{columns} IN ({','.join('?' * room)})", *values)
+
+    def _delete_where(self, table: str, where: str, *values: Value) -> None:
+        self._checksums.subtract(table, where, values)
+        self.connection.execute(f"DELETE FROM {table} WHERE {where}", values)
 
     def _slices(
         self, items: Sequence[_Item], items_max: int | None = None

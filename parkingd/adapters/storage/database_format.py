@@ -25,6 +25,9 @@ SHARED_FORMAT: Final = 2
 """The format of a new file, which versions 0.1.0 and 0.2.0 open. A file of format 1, which has no
 journal, is migrated to it."""
 
+FORMAT_MAX: Final = 127
+"""A larger number is damage of the header, and not a later format."""
+
 OVERWRITES: Final = 0x706B6431
 """The ``application_id`` of a file in which every deleted row was overwritten. A file of version
 0.1.0 has none."""
@@ -51,6 +54,8 @@ def create_or_migrate(connection: sqlite3.Connection, path: Path) -> None:
     """Create the tables in an empty file, or migrate an older format, in one transaction. Raises
     ConfigError for a newer format."""
     (version,) = connection.execute("PRAGMA user_version").fetchone()
+    if not 0 <= version <= FORMAT_MAX:
+        raise sqlite3.DatabaseError("the format number is malformed")
     if version > FORMAT:
         raise ConfigError(
             f"the database {path} was written by a newer parkingd (format {version})",

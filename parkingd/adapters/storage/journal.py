@@ -243,7 +243,9 @@ class JournalReader:
             return  # The request was answered meanwhile, or a newer read was started.
         if isinstance(found, StorageError):
             self._drop(reader)
-            failure = Failure(ErrorCode.STORAGE_FAILED, str(found), "see the log of this node")
+            failure = Failure(
+                ErrorCode.STORAGE_FAILED, str(found), found.hint or "see the log of this node"
+            )
             reader.sink.reply(reader.handle, failure)
             return
         oldest = self._first if found.oldest is None else found.oldest

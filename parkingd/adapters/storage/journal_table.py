@@ -11,6 +11,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from functools import lru_cache
 from operator import itemgetter
+from types import NoneType
 from typing import Final, TypeAlias
 
 from parkingd.adapters.storage.columns import SIGN, signed
@@ -21,6 +22,7 @@ from parkingd.adapters.storage.counts_table import (
     expire_counts,
     subtract_lines,
 )
+from parkingd.adapters.storage.damage import decoding
 from parkingd.adapters.storage.statements import Value, insert_columns, insert_rows
 from parkingd.core.events.erased import erased_among
 from parkingd.core.plates.normalization import may_be_same_car
@@ -56,6 +58,11 @@ JOURNAL_SCHEMA: Final = (
 
 _NON_ASCII: Final = "*[^\x01-\x7f]*"
 """Matches a non-ASCII letter. Only a plate with one can have several keys."""
+
+_OPTIONAL_TYPES: Final = (str, int, str, int, int, str, bytes)
+"""The types of the columns between ``type`` and ``detail``."""
+_TIME_MS_MAX: Final = 253_402_300_800_000
+"""The year 10000, which cannot be displayed."""
 
 LineRow: TypeAlias = tuple[Value, ...]
 
@@ -141,26 +148,51 @@ def read_lines(connection: sqlite3.Connection, query: LineQuery) -> LineSlice:
         was = _detail_text((("was", wanted.plate),))[1:-1]
         parameters += (wanted.plate, was, _NON_ASCII, wanted.plate)
     sql = f"SELECT * FROM journal WHERE {' AND '.join(where)} ORDER BY seq LIMIT ?"
-    lines = tuple(map(_line, connection.execute(sql, [*parameters, query.limit])))
+    with decoding("a line of the journal"):
+        lines = tuple(map(_line, connection.execute(sql, [*parameters, query.limit])))
     upto = lines[-1].seq if len(lines) == query.limit else last
     return LineSlice(lines, upto, oldest)
 
 
 def _line(row: tuple[object, ...]) -> Occurrence:
     """Raises sqlite3.DatabaseError for a malformed row."""
-    *plain, detail = row
-    try:
-        found = json.loads(str(detail))
-        rest = tuple(
-            (name, tuple(value) if isinstance(value, list) else value)
-            for name, value in found.items()
-        )
-    except (ValueError, AttributeError) as error:
-        raise sqlite3.DatabaseError("a line of the journal is malformed") from error
-    line = Occurrence._make((*plain, rest))
+    if not is_line(row):
+        raise sqlite3.DatabaseError("a line of the journal is malformed")
+    line = Occurrence._make((*row[:-1], _detail_of(row[-1])))
     if line.replica is not None and line.replica < 0:
         line = line._replace(replica=line.replica + 2 * SIGN)
     return line
+
+
+def is_line(row: tuple[object, ...]) -> bool:
+    """Whether this is a well-formed row of the journal."""
+    match row:
+        case (int(), int(at_ms), str(type_), *optional, str(detail)):
+            return (
+                0 <= at_ms < _TIME_MS_MAX
+                and type_.isidentifier()
+                and _has_optional_types(tuple(map(type, optional)))
+                and _detail_of(detail) is not None
+            )
+        case _:
+            return False
+
+
+@lru_cache(maxsize=256)
+def _has_optional_types(types: tuple[type, ...]) -> bool:
+    return len(types) == len(_OPTIONAL_TYPES) and all(
+        each in (wanted, NoneType) for each, wanted in zip(types, _OPTIONAL_TYPES, strict=True)
+    )
+
+
+@lru_cache(maxsize=256)
+def _detail_of(text: str) -> Detail | None:
+    """The inverse of `_detail_text`; None if the text is malformed."""
+    try:
+        found = json.loads(text).items()
+    except (ValueError, AttributeError):
+        return None
+    return tuple((name, tuple(each) if isinstance(each, list) else each) for name, each in found)
 
 
 def move_lines(connection: sqlite3.Connection, moved: Iterable[MovedLines]) -> None:
@@ -209,22 +241,25 @@ def expire_lines(connection: sqlite3.Connection, before_ms: int) -> bool:
         (before_ms, counted_seq(connection), LINES_EXPIRED_MAX),
     ).rowcount
     if forgotten:
-        top = max(top, used_seq(connection))
-        value = top.to_bytes(8, "big")
-        connection.execute("INSERT OR REPLACE INTO meta VALUES (?, ?)", (META_JOURNAL_SEQ, value))
+        put_used_seq(connection, max(top, used_seq(connection)))
     return has_uncounted or forgotten == LINES_EXPIRED_MAX
+
+
+def put_used_seq(connection: sqlite3.Connection, seq: int) -> None:
+    """Set `used_seq`, in the open transaction."""
+    value = seq.to_bytes(8, "big")
+    connection.execute("INSERT OR REPLACE INTO meta VALUES (?, ?)", (META_JOURNAL_SEQ, value))
 
 
 def used_seq(connection: sqlite3.Connection) -> int:
     """The greatest line number at the last deletion; 0 if there was none."""
     sql = "SELECT value FROM meta WHERE key = ?"
-    found = connection.execute(sql, (META_JOURNAL_SEQ,)).fetchone()
-    return 0 if found is None else int.from_bytes(found[0], "big")
+    with decoding("the position of the journal"):
+        found = connection.execute(sql, (META_JOURNAL_SEQ,)).fetchone()
+        return 0 if found is None else int.from_bytes(found[0], "big")
 
 
 def greatest_seq(connection: sqlite3.Connection) -> int:
-    """The greatest number ever used. Visits every page of the table, to detect corruption."""
-    # The length of a column that is in no index makes SQLite read the table, and not an index.
-    sql = "SELECT max(seq), sum(length(detail)) FROM journal"
-    kept, _ = connection.execute(sql).fetchone()
+    """The greatest number ever used."""
+    (kept,) = connection.execute("SELECT max(seq) FROM journal").fetchone()
     return max(kept or 0, used_seq(connection))

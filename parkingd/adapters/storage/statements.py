@@ -32,8 +32,9 @@ def insert_columns(
     columns: Sequence[Iterable[Value]],
     shape: str = "*",
     constants: Sequence[Value] = (),
+    on_conflict: str = "REPLACE",
 ) -> None:
-    """Insert or replace ``count`` rows. Raises sqlite3.Error.
+    """Insert ``count`` rows. Raises sqlite3.Error.
 
     The ``constants``, which are equal in all rows, are bound once. ``shape`` then lists the values
     of a row: ``?`` for each of those, and ``column1``, ``column2`` and so on for the ``columns``.
@@ -42,27 +43,32 @@ def insert_columns(
     values: list[Value] = [*constants, *[0] * (width * room), count]
     for index, column in enumerate(columns, first):
         values[index : first + width * count : width] = column
-    connection.execute(_columns_sql(table, shape, width, room), values)
+    connection.execute(_columns_sql(table, shape, width, room, on_conflict), values)
 
 
 @lru_cache(maxsize=128)
-def _columns_sql(table: str, shape: str, width: int, room: int) -> str:
-    return f"INSERT OR REPLACE INTO {table} SELECT {shape} FROM ({_rows(width, room)}) LIMIT ?"
+def _columns_sql(table: str, shape: str, width: int, room: int, on_conflict: str) -> str:
+    rows = _rows(width, room)
+    return f"INSERT OR {on_conflict} INTO {table} SELECT {shape} FROM ({rows}) LIMIT ?"
 
 
 def insert_rows(
-    connection: sqlite3.Connection, table: str, rows: Sequence[tuple[Value, ...]]
+    connection: sqlite3.Connection,
+    table: str,
+    rows: Sequence[tuple[Value, ...]],
+    on_conflict: str = "REPLACE",
 ) -> None:
-    """Insert or replace rows, all of the width of the table. Raises sqlite3.Error."""
+    """Insert rows, all of the width of the table. Raises sqlite3.Error."""
     if len(rows) > 2:
-        insert_columns(connection, table, len(rows), list(zip(*rows, strict=True)))
+        columns = list(zip(*rows, strict=True))
+        insert_columns(connection, table, len(rows), columns, on_conflict=on_conflict)
     else:  # The commit of a single car.
-        connection.execute(_rows_sql(table, len(rows[0]), len(rows)), sum(rows, ()))
+        connection.execute(_rows_sql(table, len(rows[0]), len(rows), on_conflict), sum(rows, ()))
 
 
 @lru_cache(maxsize=16)
-def _rows_sql(table: str, width: int, count: int) -> str:
-    return f"INSERT OR REPLACE INTO {table} {_rows(width, count)}"
+def _rows_sql(table: str, width: int, count: int, on_conflict: str) -> str:
+    return f"INSERT OR {on_conflict} INTO {table} {_rows(width, count)}"
 
 
 def _rows(width: int, count: int) -> str:

@@ -12,6 +12,10 @@ SQLite, its batches stay at the head of the queue, and the same batches are retr
 until they are committed or the store is closed. A commit into a file that was removed counts as
 failed; a retry is safe because batches are idempotent.
 
+Damage, whether a commit, a read, a backup or the periodic check finds it, is reported to the node.
+Nothing commits until the node has answered with its whole state. A new database then replaces the
+damaged one (see `rebuild`).
+
 `SqliteStore.watch`, which the event loop calls, detects a disk that hangs and reports it as a
 failed commit. The disk counts as recovered only after a commit within `QUICK_S`. Otherwise a disk
 that stalls for some seconds on every write would make the node release and reclaim its gates each
@@ -20,7 +24,6 @@ time.
 
 from __future__ import annotations
 
-import os
 import sqlite3
 import threading
 import time
@@ -32,23 +35,29 @@ from queue import Empty, SimpleQueue
 from typing import Final, TypeAlias, assert_never
 
 from parkingd.adapters.request_errors import fail_request
+from parkingd.adapters.storage.backup import Backups, OnBackup, damaged
 from parkingd.adapters.storage.counts_table import Counts
+from parkingd.adapters.storage.damage import PROGRAMMING_ERRORS, is_damage
 from parkingd.adapters.storage.data_dir import (
     DataDir,
-    fsync_directory,
     new_journal_name,
     new_replica_id,
 )
 from parkingd.adapters.storage.database import Database
+from parkingd.adapters.storage.files import replace_damaged
 from parkingd.adapters.storage.journal_table import LineQuery, LineSlice
+from parkingd.adapters.storage.maintenance import Maintenance
 from parkingd.adapters.storage.pace import HANG_S, DiskLatency
-from parkingd.adapters.storage.succession import open_latest, renew
+from parkingd.adapters.storage.rebuild import build_from_memory
+from parkingd.adapters.storage.succession import open_latest, renew, unusable
 from parkingd.errors import StorageError
 from parkingd.protocol.effects import Persist, StoredState
 from parkingd.protocol.facts import (
     Fact,
     Persisted,
+    StorageDamaged,
     StorageFailed,
+    StorageRebuilt,
     StorageRecovered,
     StorageSlow,
 )
@@ -64,17 +73,7 @@ RETRY_S: Final = 1.0
 QUICK_S: Final = 1.0
 """A disk that hung has recovered when a commit takes no longer than this."""
 
-_PROGRAMMING_ERRORS: Final = (
-    sqlite3.ProgrammingError,
-    sqlite3.InterfaceError,
-    sqlite3.IntegrityError,
-    sqlite3.DataError,
-    sqlite3.NotSupportedError,
-)
-"""Programming errors, as opposed to disk errors: the operation must not be retried."""
-
 OnFact: TypeAlias = Callable[[Fact], None]
-OnBackup: TypeAlias = Callable[[StorageError | None], None]
 OnCounts: TypeAlias = Callable[[Counts | StorageError], None]
 OnLines: TypeAlias = Callable[[LineSlice | StorageError], None]
 
@@ -104,11 +103,15 @@ class _Expire:
     before_ms: int
 
 
-class _Scrub:
-    """Plates were erased: remove every trace of them from the file."""
+@dataclass(frozen=True, slots=True)
+class _Damage:
+    """The copy of a backup has shown that this database is damaged."""
+
+    database: Database
+    reason: str
 
 
-_Job: TypeAlias = _Backup | _Read | _Count | _Expire | _Scrub
+_Job: TypeAlias = _Backup | _Read | _Count | _Expire | _Damage
 """Work that the writer thread does between two commits."""
 
 
@@ -128,6 +131,10 @@ class SqliteStore:
         self._applied = 0
         self._jobs: deque[_Job] = deque()
         self._ended = False
+        self._maintenance = Maintenance()
+        self._backups = Backups(lambda source, reason: self._queue.put(_Damage(source, reason)))
+        self._damage: str | None = None
+        """What is wrong with the database, until it is replaced."""
         # Both threads use the following fields, and hold the lock while they report.
         self._reporting = threading.Lock()
         self._failing = False
@@ -137,9 +144,9 @@ class SqliteStore:
 
     @classmethod
     def open(
-        cls, data_dir: DataDir, *, wall_ms: int, on_fact: OnFact
+        cls, data_dir: DataDir, *, wall_ms: int, on_fact: OnFact, damage: str | None = None
     ) -> tuple[SqliteStore, StoredState]:
-        """Load what is stored and commit a new incarnation.
+        """Load what is stored and commit a new incarnation: see `succession.open_latest`.
 
         ``on_fact`` is called from the writer thread, not before this returns: `Persisted` with
         the newest token after each commit, `StorageFailed` once when commits begin to fail,
@@ -148,7 +155,7 @@ class SqliteStore:
         Raises StorageError when the disk cannot be used, ConfigError when the database is of a
         newer format or belongs to another node.
         """
-        database, state = open_latest(data_dir, wall_ms=wall_ms)
+        database, state = open_latest(data_dir, wall_ms=wall_ms, damage=damage)
         store = cls(database, data_dir, on_fact)
         store._thread.start()
         return store, state
@@ -182,7 +189,7 @@ class SqliteStore:
     def backup(self, path: Path, on_done: OnBackup) -> None:
         """Copy the database, with all that was submitted before, to a new file of mode 0600.
 
-        Commits go on meanwhile. ``on_done`` is called from the writer thread, with None or the
+        Commits go on meanwhile. ``on_done`` is called from another thread, with None or the
         error. A database that is restored from the copy takes a new replica id.
         """
         self._queue.put(_Backup(path, on_done))
@@ -214,16 +221,23 @@ class SqliteStore:
         """The writer thread."""
         try:
             while not self._ended:
-                self._take(wait=not self._jobs or self._database.in_transaction)
+                self._take(wait=not self._jobs or self._is_mid_write)
                 self._commit_taken()
-                if self._jobs and not self._database.in_transaction:
+                if self._jobs and not self._is_mid_write:
                     self._run_job(self._jobs.popleft())
                     # A backup that filled the disk has ended: retry the commits that failed.
                     self._commit_taken()
-                if self._failing and not (self._ended or self._database.in_transaction):
+                if self._ended or self._is_mid_write:
+                    continue
+                if self._failing:
                     self._test_disk()
+                else:
+                    self._maintain()
             self._database.roll_back()
+            if self._damage is None:
+                self._maintenance.finish(self._database)
         finally:
+            self._backups.wait()
             self._database.close()
             for job in self._jobs:
                 if isinstance(job, _Backup):
@@ -235,7 +249,7 @@ class SqliteStore:
             if not wait and self._queue.empty():
                 return
             try:
-                item = self._queue.get(wait, RETRY_S if self._failing else None)
+                item = self._queue.get(wait, self._wait_s() if wait else None)
             except Empty:
                 return
             wait = False
@@ -247,6 +261,24 @@ class SqliteStore:
                     return
                 case _:
                     self._jobs.append(item)
+
+    @property
+    def _is_mid_write(self) -> bool:
+        """Whether jobs must wait for the rest of a transaction, or for the node's whole state."""
+        return self._database.in_transaction or self._damage is not None
+
+    def _wait_s(self) -> float:
+        """How long the thread may wait for the queue."""
+        return RETRY_S if self._failing or self._is_mid_write else self._maintenance.wait_s
+
+    def _maintain(self) -> None:
+        if self._maintenance.wait_s == 0:
+            self._latency.begin()
+            try:
+                self._maintenance.step(self._database)
+            except sqlite3.Error as error:
+                self._on_error(error)
+            self._latency.end()
 
     def _commit_taken(self) -> None:
         """Commit the dequeued batches, and retry until that succeeds or the store is closed.
@@ -264,6 +296,10 @@ class SqliteStore:
     def _try_commit(self) -> bool:
         """Apply the dequeued batches and commit them, except for an open-ended tail. False on a
         disk error."""
+        if self._damage is not None and not self._try_rebuild():
+            return False
+        if self._damage is not None:
+            return True  # The batches wait for the node's whole state.
         self._latency.begin()
         try:
             while self._applied < len(self._taken):
@@ -273,24 +309,78 @@ class SqliteStore:
                     continue
                 if not self._database.in_transaction:
                     self._database.begin()
-                if batch.replica is not None:
-                    renew(self._database, self._data_dir, batch.replica)
-                self._database.apply(batch)
+                self._apply(self._database, batch)
                 self._applied += 1
             if self._is_complete():
                 self._commit()
-        except _PROGRAMMING_ERRORS:
+        except PROGRAMMING_ERRORS:
             raise
         except (sqlite3.Error, StorageError) as error:
-            self._applied = 0
-            self._database.roll_back()
-            with self._reporting:
-                if not self._failing:
-                    self._failing = True
-                    self._on_fact(StorageFailed(str(error)))
+            if self._on_error(error):
+                return True
+            self._report_failure(error)
             return False
         finally:
             self._latency.end()
+        return True
+
+    def _apply(self, database: Database, batch: Persist) -> None:
+        if batch.replica is not None:
+            renew(database, self._data_dir, batch.replica)
+        database.apply(batch)
+
+    def _report_failure(self, error: Exception) -> None:
+        with self._reporting:
+            if not self._failing:
+                self._failing = True
+                self._on_fact(StorageFailed(str(error)))
+
+    def _on_error(self, error: Exception) -> bool:
+        """Roll back after an error of the database. True if it is damage, which is reported."""
+        self._applied = 0
+        self._database.roll_back()
+        if is_damage(error):
+            self._report_damage(str(error))
+        return is_damage(error)
+
+    def _report_damage(self, reason: str) -> None:
+        if self._damage is None:
+            self._damage = reason
+            self._on_fact(StorageDamaged(reason))
+
+    def _try_rebuild(self) -> bool:
+        """Replace the damaged database if the node's whole state has arrived. False on a disk
+        error. Raises StorageError if the new file cannot be put in place: a new start does that."""
+        count = next((at for at, each in enumerate(self._taken, 1) if each.is_whole_state), 0)
+        if not count:
+            return True
+
+        def write(database: Database) -> None:
+            for batch in self._taken[:count]:
+                self._apply(database, batch)
+
+        path = self._database.path
+        self._latency.begin()
+        try:
+            aside = build_from_memory(self._database, write)
+        except PROGRAMMING_ERRORS:
+            raise
+        except (sqlite3.Error, OSError, StorageError) as error:
+            self._report_failure(StorageError(f"the damaged database cannot be rebuilt: {error}"))
+            return False
+        finally:
+            self._latency.end()
+        try:
+            self._database.close()
+            replace_damaged(path, aside)
+            self._database = Database.open(path)
+            self._database.own = self._database.load().own
+        except (sqlite3.Error, OSError) as error:
+            raise unusable(path, error) from error
+        self._on_fact(StorageRebuilt(self._damage or "", str(aside)))
+        self._damage, self._applied = None, count
+        self._maintenance.restart()
+        self._report_persisted()
         return True
 
     def _is_complete(self) -> bool:
@@ -300,12 +390,19 @@ class SqliteStore:
     def _commit(self) -> None:
         self._database.commit()
         self._database.require_in_place()  # Afterwards: the file may have gone at any moment.
+        self._report_commit()
+        self._report_persisted()
+
+    def _report_persisted(self) -> None:
+        """The applied batches are on the disk."""
+        for batch in self._taken[: self._applied]:
+            if batch.journal_erased or batch.needs_scrub:
+                self._maintenance.request_scrub(is_new_erasure=bool(batch.journal_erased))
         newest = self._taken[self._applied - 1]
         del self._taken[: self._applied]
         self._committed += self._applied
         self._applied = 0
-        self._report_commit()
-        self._schedule_cleanup()
+        self._schedule_expiry()
         # Last: the event loop wakes up now, and needs the GIL.
         self._on_fact(Persisted(newest.token, newest.own_seq))
 
@@ -324,21 +421,19 @@ class SqliteStore:
         try:
             self._database.test_write()
             self._database.require_in_place()
-        except _PROGRAMMING_ERRORS:
+        except PROGRAMMING_ERRORS:
             raise
-        except sqlite3.Error:
-            self._database.roll_back()
+        except (sqlite3.Error, StorageError) as error:
+            self._on_error(error)
         else:
             self._report_commit()
         finally:
             self._latency.end()
 
-    def _schedule_cleanup(self) -> None:
+    def _schedule_expiry(self) -> None:
         overdue_ms, self._database.overdue_ms = self._database.overdue_ms, None
         if overdue_ms is not None:
             self._jobs.append(_Expire(overdue_ms))
-        if self._database.has_erased and not any(isinstance(job, _Scrub) for job in self._jobs):
-            self._jobs.append(_Scrub())
 
     def _run_job(self, job: _Job) -> None:
         self._latency.begin()
@@ -351,8 +446,9 @@ class SqliteStore:
                 self._count(job)
             case _Expire(before_ms=before_ms):
                 self._expire(before_ms)
-            case _Scrub():
-                self._scrub()
+            case _Damage(database=database, reason=reason):
+                if database is self._database:
+                    self._report_damage(reason)
             case _:
                 assert_never(job)
         self._latency.end()
@@ -361,6 +457,7 @@ class SqliteStore:
         try:
             return self._database.read_lines(query)
         except Exception as error:  # noqa: BLE001 - see `request_errors`
+            self._on_error(error)
             return _failed_query("read the journal", error)
 
     def _count(self, job: _Count) -> None:
@@ -372,7 +469,7 @@ class SqliteStore:
                 return
             found = self._database.read_counts(job.since_ms)
         except Exception as error:  # noqa: BLE001 - see `request_errors`
-            self._database.roll_back()
+            self._on_error(error)
             found = _failed_query("count the cars", error)
         job.on_done(found)
 
@@ -383,29 +480,18 @@ class SqliteStore:
             self._database.begin()
             self._database.expire_lines(before_ms)
             self._database.commit()
-        except _PROGRAMMING_ERRORS:
+        except PROGRAMMING_ERRORS:
             raise
-        except sqlite3.Error:
-            self._database.roll_back()
+        except sqlite3.Error as error:
+            self._on_error(error)
         else:
-            self._schedule_cleanup()
-
-    def _scrub(self) -> None:
-        """After a disk error, the next erasure causes a retry."""
-        try:
-            self._database.scrub()
-        except _PROGRAMMING_ERRORS:
-            raise
-        except sqlite3.Error:
-            self._database.roll_back()
+            self._schedule_expiry()
 
     def _back_up(self, backup: _Backup) -> None:
-        try:
-            _copy(self._database, backup.path, self._between_steps)
-        except StorageError as error:
-            backup.on_done(error)
+        if self._damage is None:
+            self._backups.make(self._database, backup.path, self._between_steps, backup.on_done)
         else:
-            backup.on_done(None)
+            backup.on_done(damaged(self._damage))
 
     def _between_steps(self) -> None:
         """Commit queued batches during a backup. A disk error or a stop aborts the backup."""
@@ -415,6 +501,8 @@ class SqliteStore:
                 "the disk of this node is failing or full: no backup was made",
                 hint="free some space there, or ask another node",
             )
+        if self._damage is not None:
+            raise damaged(self._damage)
         if self._ended:
             raise StorageError("the daemon stopped before the backup was made")
         self._latency.begin()
@@ -422,7 +510,10 @@ class SqliteStore:
 
 def _failed_query(what: str, error: Exception) -> StorageError:
     """The error for a client whose query of the database has raised this exception."""
-    if isinstance(error, sqlite3.Error) and not isinstance(error, _PROGRAMMING_ERRORS):
+    if is_damage(error):
+        hint = "the node rebuilds its database now; try again in a moment"
+        return StorageError(f"cannot {what}: the database is damaged ({error})", hint)
+    if isinstance(error, sqlite3.Error) and not isinstance(error, PROGRAMMING_ERRORS):
         return StorageError(f"cannot {what}: {error}")
     failure = fail_request("database", error)
     return StorageError(failure.reason, failure.hint)
@@ -480,25 +571,3 @@ class EphemeralStore:
 def _latency_class(commit_ms: int) -> int:
     """0: quick, 1: slow, 2: a reader should not wait for it."""
     return 0 if commit_ms == 0 else 1 if commit_ms < STALL_MS else 2
-
-
-def _copy(database: Database, path: Path, between_steps: Callable[[], None]) -> None:
-    """Write a backup under a temporary name, and rename it when it is complete."""
-    partial = path.with_name(path.name + ".partial")
-    try:
-        if path.exists():
-            raise StorageError(f"{path} exists", hint="give the name of a new file")
-        partial.unlink(missing_ok=True)  # A daemon that was killed during a backup has left it.
-        os.close(os.open(partial, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600))
-        try:
-            database.copy_to(partial, between_steps)
-            os.rename(partial, path)
-            fsync_directory(path.parent)
-        finally:
-            partial.unlink(missing_ok=True)
-    except (sqlite3.Error, OSError) as error:
-        why = error.strerror if isinstance(error, OSError) else error
-        raise StorageError(
-            f"cannot write the backup {path}: {why}",
-            hint="give a file in a folder that the daemon can write to",
-        ) from error

@@ -164,6 +164,22 @@ class WarningKind(Enum):
         "slow disk: a commit takes {commit_ms} ms, entries wait as long",
         "Replace the disk or the memory card.",
         "Commits are fast again.")
+    DATABASE_DAMAGED = (_WARNING,
+        "the database was damaged ({reason}) and has been rebuilt: check the disk. The damaged "
+        "file is {file}",
+        "Check the disk or the memory card, and replace it if this happens again.",
+        "The node restarts.")
+    AWAITING_REPAIR = (_CRITICAL,
+        "a part of this node's record was unreadable, so cars may be missing until it is repaired "
+        "from {names}",
+        "Start one of those nodes. If none will return, run `parkingd-ctl members forget joe` for "
+        "each.",
+        "The record is repaired, or those members are forgotten.")
+    RECORD_INCOMPLETE = (_WARNING,
+        "a part of the record was unreadable, and no other node is known to have it: compare "
+        "`parkingd-ctl vehicles` and `settings` with the car park, or restore a backup",
+        "Record the missing cars with `track` or `import`, or [restore a backup](howto-backup.md).",
+        "Another node repairs the record, or this node restarts.")
     NEW_REPLICA_ID = (_INFO,
         "new replica id: {reason}",
         "This is normal after a data directory was copied, restored or replaced.")

@@ -42,7 +42,7 @@ from parkingd.protocol.limits import (
     REQUEST_MEMORY_MS,
     RUN_BYTES_MAX,
 )
-from parkingd.protocol.replica.event_log import EventLog
+from parkingd.protocol.replica.event_log import BLOCK_EVENTS, EventLog
 from parkingd.protocol.replica.log_erasure import LogErasure
 from parkingd.protocol.replica.saved_values import (
     BATCH_STARTING_KEYS,
@@ -51,6 +51,7 @@ from parkingd.protocol.replica.saved_values import (
     META_EARLY,
     META_FLOORS,
     META_HYBRID,
+    META_INCOMPLETE,
     META_JOIN_KNOWN,
     META_LATE_EXITS,
     META_LOT,
@@ -147,6 +148,8 @@ class Replica:
         self._is_renewed = False
         """The new replica id is not saved yet."""
         self._wipe = False
+        self.must_save_all = False
+        """The database is damaged: the next complete batch holds the whole state."""
         self._has_joined = False
         self._level_saved = FIRST_LEVEL
         self._early_saved: dict[Dot, None] | None = None
@@ -165,6 +168,8 @@ class Replica:
         load_meta(stored.meta, state, self.log)
         for run in stored.runs:
             for offset, packed in enumerate(run.events):
+                if not stored.is_verified:
+                    unpack_event_untrusted(run.origin, run.first + offset, packed)
                 self.log.add(run.origin, run.first + offset, packed)
         records = unpack_rows_untrusted([packed for _, _, packed in stored.records])
         state.add_records(records, save=False)
@@ -441,7 +446,12 @@ class Replica:
         """The root that belongs to `shown_context`. None while the state has events that are not
         shown, or may differ from an intact replica with the same events."""
         is_shown = self.durable_seq == self.own_seq and self.state.is_root_comparable()
-        return self.state.root() if is_shown else None
+        return self.state.root() if is_shown and not self.is_incomplete else None
+
+    @property
+    def is_incomplete(self) -> bool:
+        """Whether the state may lack records that its context covers: see `salvage`."""
+        return bool(self.saved_values[META_INCOMPLETE])
 
     def own_runs(self, first: int, last: int) -> list[Run]:
         """Own durable events as runs that fit a frame each."""
@@ -604,6 +614,7 @@ class Replica:
             or self._floors
             or self._pending_done
             or self._wipe
+            or (self.must_save_all and not self._open_ended)
             or self._is_renewed
             or self._has_joined
             or self.is_join_known != self._join_known_saved
@@ -628,6 +639,9 @@ class Replica:
         ``lines``: the lines of the journal about these changes. ``moved``, ``erased``,
         ``forget_before``: see `Persist`.
         """
+        is_whole_state = self.must_save_all and not self._open_ended
+        if is_whole_state:
+            self._mark_all_unsaved()
         unsaved = self.state.stays.unsaved
         records = unsaved.records
         self._token += 1
@@ -652,6 +666,7 @@ class Replica:
             pending_done=tuple(self._pending_done),
             meta=() if self._open_ended else self._meta(),
             level=level if level > self._level_saved else 0,
+            is_whole_state=is_whole_state,
             own_seq=self.own_seq,
             token=self._token,
         )
@@ -664,6 +679,22 @@ class Replica:
             self._in_flight.append((self._token, dict(self.state.context.vector)))
             self.state.metadata.changed = False
         return batch
+
+    def _mark_all_unsaved(self) -> None:
+        state, unsaved = self.state, self.state.stays.unsaved
+        self.must_save_all, self._wipe = False, True
+        unsaved.records, unsaved.dropped = state.records(), {}
+        unsaved.requests, unsaved.expired = list(state.stays.requests.items()), []
+        self._runs, self._rewritten, self._floors = [], [], self.log.floors()
+        for origin, seq, packed in self.log.entries():
+            if seq % BLOCK_EVENTS == 0:
+                self._runs.append((origin, seq, []))
+            self._save(origin, seq, (packed,))
+        state.metadata.changed = True
+        self._early_saved = self._lot_saved = None
+        self._level_saved = FIRST_LEVEL
+        self._join_known_saved, self._head_saved = False, EMPTY
+        self._values_in_last_batch = dict.fromkeys(OPAQUE_KEYS, b"")
 
     def _meta(self) -> tuple[tuple[str, bytes], ...]:
         state = self.state

@@ -56,6 +56,14 @@ class Repair(Enum):
 
     OUTVOTED = "outvoted"
     TIED = "tied"
+    DAMAGED = "damaged"
+    """Rows of the database were lost or changed: see `damage_repair`."""
+    BOTH_DAMAGED = "both_damaged"
+    """The sender may lack records too, so none is dropped here."""
+
+
+_BY_VOTE: Final = (Repair.OUTVOTED, Repair.TIED)
+"""The repairs that may drop acknowledged events, which are then recorded again."""
 
 
 @dataclass(slots=True)
@@ -123,7 +131,7 @@ class Snapshots:
         replica = shared.replica
         if self.receiving is not None or shared.lot is None or replica.is_id_given_up:
             return
-        if repair and not self._may_mint(now):
+        if repair in _BY_VOTE and not self._may_mint(now):
             return  # What the repair drops must be recorded again in the same transaction.
         if replica.own_seq and replica.durable_seq == 0:
             return  # The join event must be on disk before another node may see it.
@@ -254,7 +262,7 @@ class Snapshots:
         elif receiving.records != trailer.records:
             raise WireError("malformed", "the snapshot has the wrong number of records")
         state.join_context(context, header.early, header.hybrid_high, metadata)
-        if receiving.repair:
+        if receiving.repair in _BY_VOTE:
             theirs = {(event.origin, event.seq, event.time) for event in metadata}
             self._unshared += [
                 event
@@ -296,12 +304,14 @@ class Snapshots:
                 sent.update(((record[ORIGIN], record[SEQ]), record) for record in records)
             yield
         own = replica.state.cut()
+        if receiving.repair is Repair.BOTH_DAMAGED:
+            sent.update(((record[ORIGIN], record[SEQ]), record) for record in own)
         for start in range(0, len(own), CHUNK_RECORDS_MAX):
             part = own[start : start + CHUNK_RECORDS_MAX]
             dropped = replica.state.drop_damaged(part, context, sent)
-            self._displaced += displaced(
-                dropped, sent, is_outvoted=receiving.repair is Repair.OUTVOTED
-            )
+            if receiving.repair in _BY_VOTE:
+                is_outvoted = receiving.repair is Repair.OUTVOTED
+                self._displaced += displaced(dropped, sent, is_outvoted=is_outvoted)
             yield
         closed = replica.closed_outside(context)
         sound = list(sent.values())

@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 
+from parkingd.adapters.storage import maintenance
 from parkingd.adapters.storage.data_dir import DataDir
 from parkingd.adapters.storage.database_format import OVERWRITES
 from parkingd.adapters.storage.journal_table import LineQuery, LineSlice
@@ -17,6 +18,7 @@ from parkingd.errors import StorageError
 from parkingd.protocol.api.commands import Correct, ForgetPlate, LineFilter
 from parkingd.protocol.api.outcomes import Change
 from parkingd.protocol.effects import StoredState
+from tests.polling import until
 from tests.unit.scripted import WALL_MS, Box, Stage
 
 PATIENCE_S = 20.0
@@ -31,6 +33,11 @@ def open_store(path: Path) -> tuple[SqliteStore, StoredState, DataDir]:
 
 def content(path: Path) -> bytes:
     return b"".join(each.read_bytes() for each in path.rglob("*.db*"))
+
+
+@pytest.fixture(autouse=True)
+def quick_scrub(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(maintenance, "SCRUB_DELAY_S", 0.05)
 
 
 @pytest.fixture
@@ -73,12 +80,9 @@ def test_nothing_of_the_plate_is_left_in_the_file(tmp_path: Path, box: Box, is_o
     for batch in box.batches[done:]:
         store.submit(batch)
     answers: queue.SimpleQueue[LineSlice | StorageError] = queue.SimpleQueue()
-    for _ in range(
-        2
-    ):  # The second reply follows any work that the store has scheduled in the meantime.
-        store.read_journal(ALL, answers.put)
-        found = answers.get(timeout=PATIENCE_S)
-    assert b"KA31" not in content(tmp_path), "while it runs: the WAL too"
+    store.read_journal(ALL, answers.put)
+    found = answers.get(timeout=PATIENCE_S)
+    until(lambda: b"KA31" not in content(tmp_path))  # While it runs: the WAL too.
     assert isinstance(found, LineSlice)
     assert [line.type for line in found.lines] == [line.type for line in box.journal]
     assert store.close(PATIENCE_S)

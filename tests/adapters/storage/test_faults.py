@@ -359,9 +359,8 @@ def test_a_corrupt_database_is_set_aside_and_a_new_replica_starts_empty(
     assert state.records == ()
     assert state.replica != node.state.replica
     assert state.incarnation > node.state.incarnation
-    (warning,) = state.warnings
-    assert warning.kind.code == "new_replica_id"
-    assert "damaged" in warning.text
+    warning, notice = state.warnings
+    assert (warning.kind.code, notice.kind.code) == ("database_damaged", "new_replica_id")
     assert "parkingd.db.corrupt-1" in warning.text
     assert (path / "parkingd.db.corrupt-1").stat().st_size > 0
     again = started(path)

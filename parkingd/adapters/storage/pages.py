@@ -1,0 +1,193 @@
+"""Reads the b-tree pages of a database without SQLite (https://www.sqlite.org/fileformat.html).
+
+SQLite reads nothing from a file whose first page is damaged, and nothing below a damaged inner
+page. `readable_rows` therefore visits the pages in file order and decodes each cell by itself. It
+needs no schema: the caller recognises a table by the types of its columns.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import struct
+from collections.abc import Callable, Iterator
+from pathlib import Path
+from typing import Final, TypeAlias
+
+from parkingd.adapters.storage.checksums import Row
+from parkingd.adapters.storage.wal_file import PAGE_BYTES, committed_frames, read_at, wal_of
+
+INDEX_INNER: Final = 2
+TABLE_INNER: Final = 5
+INDEX_LEAF: Final = 10
+TABLE_LEAF: Final = 13
+"""The first byte of a b-tree page. A table WITHOUT ROWID is an index, with rows in inner pages."""
+
+_HEADER_BYTES: Final = {INDEX_INNER: 12, TABLE_INNER: 12, INDEX_LEAF: 8, TABLE_LEAF: 8}
+_INTEGER_BYTES: Final = (0, 1, 2, 3, 4, 6, 8)
+_LOCAL_MIN: Final = (PAGE_BYTES - 12) * 32 // 255 - 23
+_INDEX_LOCAL_MAX: Final = (PAGE_BYTES - 12) * 64 // 255 - 23
+_TABLE_LOCAL_MAX: Final = PAGE_BYTES - 35
+_COLUMNS_MAX: Final = 11
+_PAYLOAD_BYTES_MAX: Final = 64 << 20
+
+ReadPage: TypeAlias = Callable[[int], bytes]
+
+
+def readable_rows(path: Path) -> Iterator[Row]:
+    """Every row that can be decoded in this database and its WAL. In a table with a rowid, that is
+    the first column. Raises OSError if a file cannot be opened."""
+    with contextlib.ExitStack() as files:
+        file = files.enter_context(path.open("rb", buffering=0))
+        places = {n + 1: (file, n * PAGE_BYTES) for n in range(-(-file.seek(0, 2) // PAGE_BYTES))}
+        if wal_of(path).exists():
+            wal = files.enter_context(wal_of(path).open("rb", buffering=0))
+            places |= {frame.page: (wal, frame.offset) for frame in committed_frames(wal)}
+
+        def read(number: int) -> bytes:
+            return read_at(*places[number], PAGE_BYTES) if number in places else bytes(PAGE_BYTES)
+
+        for number in sorted(places.keys() - _free_pages(read) - {1}):
+            yield from _rows_of_page(read(number), read)
+
+
+def unused_spans(page: bytes) -> list[tuple[int, int]]:
+    """(start, end) of the free space in a b-tree page other than the first. Empty for any other
+    page, and for one whose header contradicts its cells."""
+    cells = _cell_offsets(page)
+    if cells is None:
+        return []
+    block, _, content = struct.unpack_from(">HHH", page, 1)
+    if content > min(cells, default=PAGE_BYTES):
+        return []
+    spans = [(_HEADER_BYTES[page[0]] + 2 * len(cells), content)]
+    while block:
+        if not spans[-1][1] <= block <= PAGE_BYTES - 4:
+            return []
+        following, size = struct.unpack_from(">HH", page, block)
+        if size < 4 or block + size > PAGE_BYTES:
+            return []
+        spans.append((block + 4, block + size))
+        block = following
+    return spans
+
+
+def _cell_offsets(page: bytes) -> tuple[int, ...] | None:
+    """Where the cells of a b-tree page begin; None unless the page has a plausible header."""
+    if page[0] not in _HEADER_BYTES:
+        return None
+    header, (count, content) = _HEADER_BYTES[page[0]], struct.unpack_from(">HH", page, 3)
+    if not header + 2 * count <= content <= PAGE_BYTES:
+        return None
+    cells = struct.unpack_from(f">{count}H", page, header)
+    return cells if not cells or content <= min(cells) <= max(cells) < PAGE_BYTES else None
+
+
+def _free_pages(read: ReadPage) -> set[int]:
+    """The pages of the freelist. In a file of version 0.1.0 they still hold deleted rows."""
+    free: set[int] = set()
+    (trunk,) = struct.unpack_from(">I", read(1), 32)
+    while trunk and trunk not in free:
+        page = read(trunk)
+        following, count = struct.unpack_from(">II", page)
+        if page[0] or count > PAGE_BYTES // 4 - 2:
+            break
+        free.update((trunk, *struct.unpack_from(f">{count}I", page, 8)))
+        trunk = following
+    return free
+
+
+def _rows_of_page(page: bytes, read: ReadPage) -> Iterator[Row]:
+    cells = _cell_offsets(page)
+    if cells is None:
+        if page[0] or not any(page[:8]):  # Otherwise it is an overflow page or the freelist.
+            yield from _search_cells(page, read)
+    elif page[0] != TABLE_INNER:
+        skipped = 4 if page[0] == INDEX_INNER else 0
+        for offset in cells:
+            if found := _cell(page, offset + skipped, read, has_rowid=page[0] == TABLE_LEAF):
+                yield found[0]
+
+
+def _search_cells(page: bytes, read: ReadPage) -> Iterator[Row]:
+    """The cells of a page whose header is lost: try each offset."""
+    offset, end = 0, len(page.rstrip(b"\0"))
+    while offset < end:
+        found = _cell(page, offset, read, has_rowid=False) or _cell(
+            page, offset, read, has_rowid=True
+        )
+        if found is None:
+            offset += 1
+        else:
+            row, offset = found
+            yield row
+
+
+def _cell(page: bytes, offset: int, read: ReadPage, *, has_rowid: bool) -> tuple[Row, int] | None:
+    """The row at this offset, and the end of its cell; None if no well-formed row begins there."""
+    try:
+        size, offset = _varint(page, offset)
+        rowid, offset = _varint(page, offset) if has_rowid else (0, offset)
+        types, start = _column_types(page, offset)
+        if size > _PAYLOAD_BYTES_MAX or start + sum(map(_size_of, types)) != size:
+            return None
+        local = _local_bytes(size, _TABLE_LOCAL_MAX if has_rowid else _INDEX_LOCAL_MAX)
+        payload, end = bytearray(page[offset : offset + local]), offset + local
+        link = page[end : end + 4]
+        while len(payload) < size and any(link):
+            overflow = read(int.from_bytes(link, "big"))
+            link = overflow[:4]
+            payload += overflow[4:]
+        if len(payload) < size:
+            return None
+        row = tuple(_values(bytes(payload), start, types))
+    except (IndexError, ValueError):
+        return None
+    return ((rowid, *row[1:]) if has_rowid else row), end
+
+
+def _local_bytes(size: int, local_max: int) -> int:
+    """How many bytes of a payload are on its page; the rest is in overflow pages."""
+    if size <= local_max:
+        return size
+    local = _LOCAL_MIN + (size - _LOCAL_MIN) % (PAGE_BYTES - 4)
+    return local if local <= local_max else _LOCAL_MIN
+
+
+def _column_types(page: bytes, start: int) -> tuple[list[int], int]:
+    """The serial types of a record, and the size of its header."""
+    size, offset = _varint(page, start)
+    types: list[int] = []
+    while offset < start + size and len(types) < _COLUMNS_MAX:
+        type_, offset = _varint(page, offset)
+        types.append(type_)
+    if offset != start + size or len(types) < 2:
+        raise ValueError("not a record")
+    return types, size
+
+
+def _size_of(type_: int) -> int:
+    """Raises IndexError for a float or a reserved type: no table has those."""
+    if type_ >= 12:
+        return (type_ - 12) // 2
+    return 0 if type_ in (8, 9) else _INTEGER_BYTES[type_]
+
+
+def _values(payload: bytes, offset: int, types: list[int]) -> Iterator[object]:
+    for type_ in types:
+        value = payload[offset : (offset := offset + _size_of(type_))]
+        if type_ >= 12:
+            yield value.decode() if type_ & 1 else value
+        elif type_ >= 8:
+            yield type_ - 8
+        else:
+            yield int.from_bytes(value, "big", signed=True) if type_ else None
+
+
+def _varint(page: bytes, offset: int) -> tuple[int, int]:
+    """A variable-length integer of up to eight bytes, and the offset after it."""
+    value = 0
+    for at in range(offset, offset + 8):
+        value = value << 7 | page[at] & 0x7F
+        if page[at] < 0x80:
+            return value, at + 1
+    raise ValueError("too large for a size or a line number")

@@ -1,0 +1,148 @@
+"""Recovery from a damaged database.
+
+While the node runs, its memory is intact, and it saves its whole state again. After a start, the
+state may be incomplete (see `replica.salvage`). The node then serves lanes and sends its events as
+usual, and requests a repair from a *donor*: a member that had the record before the damage. Until
+the repair it serves snapshots only to empty nodes, because any other receiver would drop the
+records that are missing here.
+
+If every donor is incomplete too, the node with the greatest name adds the records of all others to
+its own, and then repairs them.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+from parkingd.core.time.ids import Now
+from parkingd.protocol.api.node_warnings import WarningKind
+from parkingd.protocol.effects import Level
+from parkingd.protocol.facts import StorageDamaged, StorageRebuilt
+from parkingd.protocol.members import Member
+from parkingd.protocol.node_context import NodeContext, from_wire
+from parkingd.protocol.replica.saved_values import META_INCOMPLETE
+from parkingd.protocol.replication.snapshots import Receiving, Repair, Snapshots
+from parkingd.protocol.wire.messages import Sender, SnapshotAbort, SnapshotRequest
+
+INCOMPLETE: Final = "its record is incomplete"
+"""The reason with which an incomplete node refuses a snapshot. Other nodes compare this text."""
+
+RETRY_MS: Final = 500
+
+
+class DamageRepair:
+    """Restores this node's database and state after damage."""
+
+    def __init__(self, shared: NodeContext, snapshots: Snapshots) -> None:
+        self._shared = shared
+        self._snapshots = snapshots
+        self._repair: Receiving | None = None
+        self._due_ms = 0
+        self._tries = 0
+        self._copies: set[str] = set()
+        """Members that have taken their record from this incomplete one."""
+        self._incomplete: set[str] = set()
+        """Members that have refused a repair, because they are incomplete too."""
+        self._refused: set[str] = set()
+        self._added: set[str] = set()
+        """Incomplete members whose records this node has added to its own."""
+        metadata = shared.replica.state.metadata
+        self._knows_members = metadata.founding() is not None
+        """Otherwise the list of members was lost too, and any node may be a donor."""
+        self._names = {join.name for join in metadata.names.values()} - {shared.settings.name}
+        if shared.replica.is_incomplete and not self._donors():
+            shared.warn(WarningKind.RECORD_INCOMPLETE.of())
+            if self._knows_members:
+                shared.replica.saved_values[META_INCOMPLETE] = b""
+
+    def observe(self, fact: StorageDamaged | StorageRebuilt) -> None:
+        """Handle damage that the store has found while the node runs."""
+        shared = self._shared
+        if isinstance(fact, StorageDamaged):
+            shared.replica.must_save_all = True
+            shared.outbox.notice(Level.ERROR, "database_damaged", reason=fact.reason)
+        else:
+            shared.warn(WarningKind.DATABASE_DAMAGED.of(reason=fact.reason, file=fact.file))
+            shared.outbox.notice(Level.WARNING, "database_rebuilt", file=fact.file)
+
+    @property
+    def is_repair_possible(self) -> bool:
+        """Whether the state is incomplete, and a member that may repair it is reachable."""
+        return self._shared.replica.is_incomplete and any(
+            member.name not in self._incomplete for member in self._reachable()
+        )
+
+    def _donors(self) -> set[str]:
+        """The names of the members that may have what is missing here."""
+        shared = self._shared
+        if not self._knows_members:
+            return {member.name for member in shared.members.all()} - self._copies
+        metadata = shared.replica.state.metadata
+        active = {j.name for each, j in metadata.names.items() if each not in metadata.released}
+        return active & self._names - self._copies
+
+    def _reachable(self) -> list[Member]:
+        names = self._donors() - self._added
+        return [member for member in self._shared.peers_in_lot() if member.name in names]
+
+    def tick(self, now: Now) -> None:
+        """Request a repair from the next reachable donor, if the state is incomplete."""
+        shared = self._shared
+        if not shared.replica.is_incomplete or self._snapshots.is_receiving:
+            return
+        donors = self._donors()
+        if donors <= self._added and (donors or self._knows_members):
+            self._finish()
+            shared.warn(WarningKind.RECORD_INCOMPLETE.of())
+            return
+        if donors:
+            shared.warn(WarningKind.AWAITING_REPAIR.of(names=", ".join(sorted(donors))))
+        if now.mono_ms >= self._due_ms and (members := self._reachable()):
+            self._due_ms, self._tries = now.mono_ms + RETRY_MS, self._tries + 1
+            member = members[self._tries % len(members)]
+            is_collector = self._collector() == shared.settings.name
+            self._snapshots.request(
+                member, now, Repair.BOTH_DAMAGED if is_collector else Repair.DAMAGED
+            )
+            self._repair = self._snapshots.receiving
+
+    def _collector(self) -> str | None:
+        """The node that collects the records, if every donor is incomplete."""
+        donors = self._donors()
+        return max(donors | {self._shared.settings.name}) if donors <= self._incomplete else None
+
+    def permits(self, sender: Sender, request: SnapshotRequest) -> bool:
+        """Whether this node may serve this request. Otherwise the request is refused here."""
+        if not self._shared.replica.is_incomplete:
+            return True
+        if request.join_seq:
+            self._copies.add(sender.name)
+            return True
+        # A first refusal tells the collector that this node is incomplete.
+        if sender.name == self._collector() and sender.name in self._refused:
+            return True
+        self._refused.add(sender.name)
+        if sender.link is not None:
+            self._shared.outbox.send(sender.link, SnapshotAbort(request.nonce, INCOMPLETE))
+        return False
+
+    def on_abort(self, sender: Sender, abort: SnapshotAbort) -> None:
+        """Note a member that is incomplete too."""
+        if abort.reason == INCOMPLETE:
+            self._incomplete.add(sender.name)
+
+    def on_snapshot_ended(self, member: Member | None) -> None:
+        """A snapshot from this member was joined; None: it was aborted."""
+        repair, self._repair = self._repair, None
+        founding = self._shared.replica.state.metadata.founding_dot()
+        if member is None or repair is None or repair.header is None or founding is None:
+            return
+        if repair.repair is Repair.BOTH_DAMAGED:
+            self._added.add(member.name)
+        elif repair.header.records or from_wire(repair.header.context).contains(*founding):
+            self._finish()  # Otherwise the donor has lost its disk, and is still empty.
+            self._shared.outbox.notice(Level.INFO, "record_repaired", member=member.name)
+
+    def _finish(self) -> None:
+        self._shared.replica.saved_values[META_INCOMPLETE] = b""
+        self._shared.clear_warnings(WarningKind.AWAITING_REPAIR, WarningKind.RECORD_INCOMPLETE)
