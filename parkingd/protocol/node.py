@@ -140,6 +140,7 @@ class Node:
         self._reports, self._warning_monitor = parts.reports, parts.warning_monitor
         self._intake, self._waits = parts.intake, parts.waits
         self._handovers = parts.handovers
+        self._future_exits = parts.future_exits
         self._late_requests = LateRequests()
         self._damage_repair = parts.damage_repair
         self._schedule = Schedule(parts, now)
@@ -607,6 +608,7 @@ class Node:
     def _housekeep(self, now: Now) -> None:
         if not self._snapshots.is_joining:
             self._restamping.tick(now)
+            self._future_exits.tick(now)
             self._shared.replica.erase_in_log()
             if not self._shared.clock_offsets.has_jumped(now):
                 # Nothing may expire while events still have wrong times.

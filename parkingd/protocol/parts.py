@@ -5,6 +5,7 @@ from __future__ import annotations
 from parkingd.protocol.admission.entering import Entering
 from parkingd.protocol.admission.fair_shares import FairShares
 from parkingd.protocol.admission.local import LocalAdmission
+from parkingd.protocol.clock.repair.future_exits import FutureExits
 from parkingd.protocol.clock.repair.restamping import Restamping
 from parkingd.protocol.consensus.rounds import Consensus
 from parkingd.protocol.gates.claims import Claims
@@ -54,6 +55,7 @@ class Parts:
     decommissioning: Decommissioning
     exit_marks: ExitMarks
     restamping: Restamping
+    future_exits: FutureExits
     roots: Roots
     pausing: Pausing
     own_goodbye: OwnGoodbye

@@ -7,6 +7,7 @@ from parkingd.protocol.admission.entering import Entering
 from parkingd.protocol.admission.local import LocalAdmission
 from parkingd.protocol.admission.modes import AdmissionMode
 from parkingd.protocol.admission.strong import StrongAdmission
+from parkingd.protocol.clock.repair.future_exits import FutureExits
 from parkingd.protocol.clock.repair.restamping import Restamping
 from parkingd.protocol.consensus.rounds import Consensus
 from parkingd.protocol.gates.claims import Claims
@@ -64,6 +65,9 @@ def wire(shared: NodeContext, now: Now) -> tuple[Parts, Reactions, Readiness]:
     parts.restamping = Restamping(shared, readiness.may_mint_unprompted)
     parts.snapshots = Snapshots(shared, reactions, readiness.may_mint)
     parts.damage_repair = DamageRepair(shared, parts.snapshots)
+    parts.future_exits = FutureExits(
+        shared, lambda now: readiness.may_mint_unprompted(now) and not readiness.may_lack_events()
+    )
     parts.pausing = Pausing(shared, parts.failure_detector, parts.gates, parts.replication)
     parts.own_level = OwnLevel(shared, readiness.may_mint_unprompted, now)
     parts.own_goodbye = OwnGoodbye(shared, readiness.may_mint_unprompted)

@@ -514,3 +514,26 @@ def test_nothing_is_restamped_if_a_clock_is_within_tolerance_before_and_after_a_
     c.skew_ms = -3_000
     stage.pass_ms(10_000)
     assert a.shown("KB1") == {entry}
+
+
+@pytest.mark.parametrize("entered", ["before", "after", "never"])
+def test_any_node_restamps_a_future_exit_that_hides_the_next_visit(entered: str) -> None:
+    """The exit's node has rebooted. An unmatched exit may be that of the hidden entry."""
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=1)
+    stage.partition("b")
+    b.skew_ms = TEN_YEARS_MS
+    b.start()
+    stage.pass_ms(6_000)
+    if entered == "before":
+        b.track("KA1")
+    b.exit("KA1")
+    others = {b.track("KA1")} if entered == "after" else set()
+    b.stop()
+    stage.pass_ms(10_000)
+    came = a.track("KA1")
+    b.skew_ms = 0
+    b.start(knows=["a"])
+    heal_and_sync(stage)
+    stage.pass_ms(5_000)
+    assert a.shown("KA1") == b.shown("KA1") == (set() if entered == "never" else {came, *others})

@@ -1,0 +1,98 @@
+"""Clock repair by any node: an exit with a future time that hides a later visit of its car.
+
+The node that stamped the exit restamps it (see `restamping`), and so does a node that knows the
+exit when the car returns (`Replica.mint`). Neither happens if the first node has lost its disk, and
+the second one had not received the exit. The car would then be hidden until the exit's time.
+
+The true time of such an exit is unknown. But an exit that matched a stay has had its entry, so an
+entry that it did not know belongs to another visit. The exit is restamped to just before that
+entry, which gives the same time on every node. An unmatched exit keeps its time, because the entry
+may be its own. The exception is a car that is inside anyway, with a stay after that exit: both
+stays are then shown, as a conflict.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Final
+
+from parkingd.core.cars.mark_collection import marks_of_origin
+from parkingd.core.cars.restamping import restamped_exit
+from parkingd.core.cars.stay_table import find_by_dot
+from parkingd.core.events.kinds import MATCHED_NONE
+from parkingd.core.events.records import (
+    CAUSES,
+    MATCHED,
+    PLATE,
+    SEQ,
+    SINCE,
+    Mark,
+    dot_of,
+    stay_cause,
+    time_of,
+)
+from parkingd.core.time.hybrid import from_ms, latest_of
+from parkingd.core.time.ids import Dot, HybridTime, Now, ReplicaId
+from parkingd.protocol.node_context import NodeContext
+
+WAIT_MS: Final = 5_000
+"""How long the exit's own node has to restamp it, once all members agree on the time. Half: a guess
+may replace the true time. Double: the car is hidden for longer."""
+
+SLICE_MAX: Final = 1_000
+"""The most marks that one call examines for the first time, which takes a few milliseconds."""
+
+
+class FutureExits:
+    """Finds and restamps the future exits that hide a stay."""
+
+    def __init__(self, shared: NodeContext, may_repair: Callable[[Now], bool]) -> None:
+        """``may_repair``: whether this node may mint, and has the events of all members."""
+        self._shared = shared
+        self._may_repair = may_repair
+        self._examined: dict[ReplicaId, int] = {}
+        """By origin: the seq up to which the marks have been examined."""
+        self._future: dict[Dot, str] = {}
+        """The exits with a future time, each with its plate."""
+        self._hiding_since_ms: dict[Dot, int] = {}
+
+    def tick(self, now: Now) -> None:
+        """Call this once a second."""
+        shared = self._shared
+        latest = latest_of(shared.event_time_ms(now))
+        if shared.is_strong or not shared.clock.is_agreed:
+            self._hiding_since_ms = {}
+            return
+        self._examine(latest)
+        before, self._hiding_since_ms = self._hiding_since_ms, {}
+        if not self._future or shared.clock.warnings(now) or not self._may_repair(now):
+            return
+        for dot, plate in list(self._future.items()):
+            mark = find_by_dot(shared.replica.state.stays.marks_of(plate), dot)
+            if mark is None or time_of(mark) <= latest:
+                del self._future[dot]
+            elif (came := self._next_visit(mark, latest)) is not None:
+                since_ms = self._hiding_since_ms[dot] = before.get(dot, now.mono_ms)
+                if now.mono_ms - since_ms >= WAIT_MS:
+                    shared.replica.mint_at(restamped_exit(mark), came - 1)
+
+    def _examine(self, latest: HybridTime) -> None:
+        state, left = self._shared.replica.state, SLICE_MAX
+        for origin in state.stays.mark_order:
+            after, upto = self._examined.get(origin, 0), state.context.upto(origin)
+            for mark in marks_of_origin(state.stays, origin, after, upto, left):
+                left -= 1
+                self._examined[origin] = mark[SEQ]
+                if time_of(mark) > latest:
+                    self._future[dot_of(mark)] = mark[PLATE]
+
+    def _next_visit(self, mark: Mark, latest: HybridTime) -> HybridTime | None:
+        """The time of the latest entry that the mark hides although it is of another visit."""
+        stays = self._shared.replica.state.stays
+        if mark[MATCHED] == MATCHED_NONE and not stays.visible(mark[PLATE]):
+            return None
+        began = from_ms(mark[SINCE] or 0)
+        earliest = began if began <= latest else 0
+        known = stays.stays_of(mark[PLATE])
+        times = (time_of(stay) for stay in known if stay_cause(stay) not in mark[CAUSES])
+        return max((time for time in times if earliest < time <= latest), default=None)
