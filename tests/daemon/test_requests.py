@@ -290,18 +290,18 @@ def test_a_resumed_node_does_not_repeat_an_exit_after_the_car_has_come_back(
     gary.read("track", "BACK1", 1)
     diane.wait_for("inside=1")
     args = {"plate": "BACK1", "gate": 1, "request": b"\1" * 16}
-    until_ms = boot_ms() + 1_500 if tells_until else None
+    until_ms, first_ms = (boot_ms() + 1_500, boot_ms()) if tells_until else (None, None)
     with zmq.Context() as context, context.socket(zmq.DEALER) as lane:
         lane.connect(f"ipc://{gary.control}")
         lane.send(encode_request(Request(1, "lot", {}, 5_000)))
         assert decode_reply(lane.recv()).kind == "Lot"
         gary.process.send_signal(signal.SIGSTOP)
-        lane.send(encode_request(Request(2, "exit", args, 1_500, until_ms)))
+        lane.send(encode_request(Request(2, "exit", args, 1_500, until_ms, first_ms)))
         diane.until_status(lambda status: status["members"]["dead"] == 1, "dead member")
         diane.read("exit", "BACK1", 1, "--request-id", "01" * 16)
         diane.read("track", "BACK1", 1)
         gary.process.send_signal(signal.SIGCONT)
-        assert decode_reply(lane.recv()).body["code"] == "timed_out"
+        assert decode_reply(lane.recv()).kind == ("Exit" if tells_until else "Error")
     agree([gary, diane])
     assert diane.plates() == ["BACK1"]
 

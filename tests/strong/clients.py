@@ -6,14 +6,20 @@ barrier has to.
 
 from __future__ import annotations
 
+import json
 import threading
 import time
 from collections.abc import Callable, Sequence
+from contextlib import closing
+from http.client import HTTPConnection, HTTPException
 from typing import Any, NamedTuple
+from urllib.parse import urlencode
 from uuid import uuid4
 
 from parkingd.adapters.client import ControlClient, Trouble
+from parkingd.protocol.api.commands import VERBS
 from tests.daemon.harness import Daemon
+from tests.daemon.test_api import TOKENS, address
 
 ANSWER_S = 5.0
 GIVE_UP_S = 60.0
@@ -27,12 +33,53 @@ class Result(NamedTuple):
     took_s: float
 
 
+Ask = Callable[[Daemon, str, dict[str, Any], float], dict[str, Any] | None]
+"""One attempt with a timeout in seconds. Returns the response; None for an error or a timeout."""
+
+
+def by_socket(
+    daemon: Daemon, verb: str, args: dict[str, Any], answer_s: float
+) -> dict[str, Any] | None:
+    """Ask through the control socket."""
+    client = ControlClient.connect(daemon.control, 0.2)
+    if isinstance(client, Trouble):
+        return None
+    with closing(client):
+        answer = client.call(verb, args, answer_s)
+    return None if isinstance(answer, Trouble) else answer
+
+
+def by_http(
+    daemon: Daemon, verb: str, args: dict[str, Any], answer_s: float
+) -> dict[str, Any] | None:
+    """Ask through the HTTP API, and close the connection after the timeout."""
+    if not daemon.is_running:
+        return None
+    fields = dict(args)
+    headers = {"Authorization": f"Bearer {TOKENS['operator']}"}
+    if "request" in fields:
+        headers["Idempotency-Key"] = fields.pop("request").hex()
+    with closing(HTTPConnection(*address(daemon), timeout=answer_s)) as connection:
+        try:
+            if VERBS[verb].changes:
+                connection.request("POST", f"/v1/{verb}", json.dumps(fields), headers)
+            else:
+                connection.request("GET", f"/v1/{verb}?{urlencode(fields)}", headers=headers)
+            response = connection.getresponse()
+            body = response.read()
+        except (OSError, HTTPException):
+            return None
+    assert response.status == 200 or response.status > 500, body
+    return json.loads(body) if response.status == 200 else None
+
+
 def persist(
     daemons: Sequence[Daemon],
     first: int,
     verb: str,
     args: dict[str, Any],
     answer_s: float = ANSWER_S,
+    ask: Ask = by_socket,
 ) -> dict[str, Any]:
     """Retry until there is a response, starting at the daemon ``first``."""
     if verb in ("enter", "exit"):
@@ -40,15 +87,9 @@ def persist(
     started_s = time.monotonic()
     for count in range(10_000):
         daemon = daemons[(first + count) % len(daemons)]
-        client = ControlClient.connect(daemon.control, 0.2)
-        if isinstance(client, ControlClient):
-            try:
-                answer = client.call(verb, args, answer_s)
-            finally:
-                client.close()
-            is_decided = not isinstance(answer, Trouble) and answer.get("reason") not in UNDECIDED
-            if is_decided:
-                return answer
+        answer = ask(daemon, verb, args, answer_s)
+        if answer is not None and answer.get("reason") not in UNDECIDED:
+            return answer
         assert time.monotonic() - started_s < GIVE_UP_S, f"no answer to {verb} {args}"
         time.sleep(0.05)
     raise AssertionError("unreachable")

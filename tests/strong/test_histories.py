@@ -14,8 +14,9 @@ from uuid import uuid4
 import pytest
 
 from tests.daemon.harness import Cluster, Daemon, with_clock_ahead
+from tests.daemon.test_api import tokens
 from tests.net.lab import frozen, last
-from tests.strong.clients import persist
+from tests.strong.clients import Ask, by_http, by_socket, persist
 from tests.strong.etcd import EtcdCluster
 from tests.strong.far_away import far_away
 from tests.strong.linear import Operation, first_wrong
@@ -68,7 +69,9 @@ def disk_lost(cluster: Cluster, daemons: list[Daemon], etcd: EtcdCluster) -> Non
     )
 
 
-def history_of(daemons: list[Daemon], seed: int, until: threading.Event) -> list[Operation]:
+def history_of(
+    daemons: list[Daemon], seed: int, until: threading.Event, ask: Ask, answer_s: float
+) -> list[Operation]:
     """Run eight clients until the event is set, and return their history."""
     history: list[Operation] = []
     failures: list[BaseException] = []
@@ -83,7 +86,7 @@ def history_of(daemons: list[Daemon], seed: int, until: threading.Event) -> list
                 args["gate"] = rng.randrange(1, 5)
             asked = time.monotonic_ns()
             try:
-                answer = persist(daemons, rng.randrange(3), verb, args, ANSWER_S)
+                answer = persist(daemons, rng.randrange(3), verb, args, answer_s, ask)
                 history.append(operation_of(verb, plate, answer, asked))
             except BaseException as error:  # noqa: BLE001 - the test has to hear of it
                 failures.append(error)
@@ -114,6 +117,23 @@ def operation_of(verb: str, plate: str, answer: dict[str, object], asked: int) -
 def test_responses_are_linearizable(cluster: Cluster, three: EtcdCluster, fault: Trouble) -> None:
     daemons = start_all(cluster, three)
     check_history(daemons, lambda: fault(cluster, daemons, three))
+
+
+@pytest.mark.parametrize(("answer_s", "pause_s"), [(ANSWER_S, 3.0), (0.4, 0.9)])
+def test_http_responses_are_linearizable_while_daemons_freeze(cluster, one, answer_s, pause_s):
+    """Each daemon in turn is paused beyond the timeout, and then finds the abandoned requests."""
+    flags = ("--admission", "strong", *one.flags, "--api", 0, "--api-tokens", tokens(cluster))
+    daemons = [cluster.start(name, *flags) for name in NAMES]
+    for daemon in daemons:
+        daemon.wait_for("members=3", "synced")
+
+    def freeze_each() -> None:
+        for daemon in daemons * 2:
+            with frozen(daemon):
+                last(pause_s)
+            last(1)
+
+    check_history(daemons, freeze_each, by_http, answer_s)
 
 
 def test_responses_are_linearizable_while_clocks_are_an_hour_apart(cluster, one):
@@ -150,7 +170,12 @@ def test_a_node_60_ms_from_etcd_is_not_starved_by_two_busy_nodes(cluster, one):
         assert far.plates() == near[0].plates()
 
 
-def check_history(daemons: list[Daemon], fault: Callable[[], None]) -> None:
+def check_history(
+    daemons: list[Daemon],
+    fault: Callable[[], None],
+    ask: Ask = by_socket,
+    answer_s: float = ANSWER_S,
+) -> None:
     """Run the clients before, during and after this fault, and check their history."""
     for words in (("spaces", SPACES), ("reread-seconds", 0), ("policy", "strict")):
         daemons[0].read("set", *words)
@@ -166,7 +191,7 @@ def check_history(daemons: list[Daemon], fault: Callable[[], None]) -> None:
 
     thread = threading.Thread(target=disturb)
     thread.start()
-    history = history_of(daemons, NAMES.index("gary"), is_over)
+    history = history_of(daemons, NAMES.index("gary"), is_over, ask, answer_s)
     thread.join()
     assert len(history) > 50
     assert {operation.answer for operation in history} >= {"admitted", "full", "exact", True, False}
