@@ -3,8 +3,8 @@
 A car is inside only if a barrier opened for it. The node's decision carries a fencing token, which
 the driver presents to the barrier after a random delay. The barrier rejects a stale token, and the
 driver retries the request with the highest token that the barrier has seen, as documented. A driver
-gives up after no reply or too many rejections. The entry may or may not be on record then, and the
-attendant may record an exit.
+gives up after no reply or too many rejections. The entry may be on record by then, and the
+attendant may record an exit. No entry may be recorded later.
 """
 
 from __future__ import annotations
@@ -72,7 +72,7 @@ class Arrival:
     def _give_up(self, reason: str) -> None:
         """The car drives away. If its plate may be on record, the attendant may record an exit."""
         workload, car = self._workload, self._car
-        self._event.is_given_up = True
+        workload.driven_off_ms[self._event.request] = workload.cluster.time_ms
         workload.denials[reason] = workload.denials.get(reason, 0) + 1
         if workload.is_over or not (reason == "already_inside" or workload.rng.random() < 0.3):
             workload.schedule_next(car, workload.enter)

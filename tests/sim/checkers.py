@@ -77,6 +77,8 @@ class Checkers:
         self.rolled_back: set[int] = set()
         """Machines whose disk was rolled back and that have not started since."""
         self._views: dict[int, View] = {}
+        self.minted_ms: dict[tuple[ReplicaId, int], int] = {}
+        """The dot of each entry and exit -> when it was minted."""
         self.checked = 0
         self.owners = OwnershipChecker(cluster)
         self.deaths = DeathChecker(cluster)
@@ -243,6 +245,7 @@ class Checkers:
             case Enter() | Exit():
                 self._cluster.boot_clocks.recorded(machine, event)
                 self.admissions.minted(machine, event)
+                self.minted_ms[event.origin, event.seq] = self._cluster.time_ms
             case Correction():
                 self._cluster.boot_clocks.recorded(machine, event)
             case _:

@@ -15,8 +15,9 @@ from dataclasses import replace
 from functools import partial
 from typing import Any, assert_never
 
+from parkingd.adapters.client import RELAY_WATCH_S
 from parkingd.adapters.storage.pace import HANG_S
-from parkingd.protocol.api.commands import Command, RecordExit, Track
+from parkingd.protocol.api.commands import Command, Track
 from parkingd.protocol.effects import (
     Disconnect,
     Effects,
@@ -45,6 +46,7 @@ from tests.sim.checkers import Checkers
 from tests.sim.clock import MachineClock
 from tests.sim.digest import Digest
 from tests.sim.disk import FakeDisk
+from tests.sim.entrances import SentRequest
 from tests.sim.machine import Machine
 from tests.sim.network import INBOX_MAX, PUB_PORT, ROUTER_PORT, Network
 from tests.sim.options import TURNS_MS, Options, Streams
@@ -318,54 +320,53 @@ class Cluster:
         wait_ms: int,
         answer: Callable[[Machine, Reply], None],
         first_ms: int | None = None,
+        *,
+        is_http: bool = False,
     ) -> int:
         """Submit a client request and return its handle. ``answer`` is called with each reply.
         ``first_ms`` is the time of the client's first attempt; None means now.
         """
         self._handles += 1
-        handle = self._handles
+        handle, now_ms = self._handles, self.time_ms
         self._waiting[handle] = (machine, answer)
-        if isinstance(command, Track | RecordExit):
-            asked_ms = machine.clock.mono_ms(self.time_ms if first_ms is None else first_ms)
-            command = replace(command, asked_ms=asked_ms)
-        self._submit_request(
-            machine, machine.process, handle, command, wait_ms, self.time_ms + wait_ms
-        )
+        first_ms = now_ms if first_ms is None else first_ms
+        request = SentRequest(handle, command, first_ms, now_ms, now_ms + wait_ms, is_http)
+        if is_http:
+            noticed_ms = request.until_ms + int(RELAY_WATCH_S * 1_000)
+            self.at(noticed_ms, self._abandon, machine, machine.process, handle)
+        self._submit_request(machine, machine.process, request)
         return handle
 
-    def _submit_request(
-        self,
-        machine: Machine,
-        process: int,
-        handle: int,
-        command: Command,
-        wait_ms: int,
-        until_ms: int,
-    ) -> None:
+    def _submit_request(self, machine: Machine, process: int, request: SentRequest) -> None:
         node = machine.node
         if node is None or machine.process != process:
             return
         if machine.paused:
-            ask = partial(
-                self._submit_request, machine, process, handle, command, wait_ms, until_ms
-            )
-            machine.inbox.append(ask)
+            machine.inbox.append(partial(self._submit_request, machine, process, request))
             return
-        if self.time_ms >= until_ms:
-            if not self.options.late_requests:
-                return  # The control socket drops requests that have timed out.
-            until_ms = self.time_ms + wait_ms  # The timeout starts when the request is read.
-        now = machine.clock.now(self.time_ms)
+        command, deadline_ms, arrived_ms = request.as_read(machine, self.time_ms)
         if self.trace is not None:
-            self.trace_line(machine, "submit", f"#{handle} {command}")
-        deadline_ms = machine.clock.mono_ms(until_ms)
-        if self.options.track_batch_ms and isinstance(command, Track):
+            late = " (late)" if self.time_ms >= request.until_ms else ""
+            self.trace_line(machine, "submit", f"#{request.handle}{late} {command}")
+        if self.options.track_batch_ms and isinstance(command, Track) and arrived_ms is None:
             if not machine.tracks:
                 self.at(self.time_ms + self.options.track_batch_ms, self._submit_tracks, machine)
-            machine.tracks.append((handle, command, deadline_ms))
+            machine.tracks.append((request.handle, command, deadline_ms))
             return
         self._submit_tracks(machine, settle=False)
-        node.submit(handle, command, deadline_ms, now)
+        now = machine.clock.now(self.time_ms)
+        node.submit(request.handle, command, deadline_ms, now, arrived_ms)
+        self._settle(machine)
+
+    def _abandon(self, machine: Machine, process: int, handle: int) -> None:
+        """The daemon notices that an HTTP client has closed its connection."""
+        if machine.node is None or machine.process != process or handle not in self._waiting:
+            return
+        if machine.paused:
+            machine.inbox.append(partial(self._abandon, machine, process, handle))
+            return
+        self._submit_tracks(machine, settle=False)
+        machine.node.abandon({handle}, machine.clock.now(self.time_ms))
         self._settle(machine)
 
     def _submit_tracks(self, machine: Machine, settle: bool = True) -> None:

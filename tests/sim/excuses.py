@@ -27,6 +27,8 @@ class Excuse(Enum):
     UNCORRECTED_CLOCK = "A machine that recorded with a wrong clock must run until the clock is"
     REPORTED_TIME = "the daemon must keep running too"
     LOST_RESTAMP = "its disk must survive until another node has the repaired times"
+    READ_APART = "Two readings of one car are a conflict if neither node knew of the other reading"
+    UNUSED_ADMISSION = "A car that was admitted but did not drive in stays recorded"
 
     # P5
 

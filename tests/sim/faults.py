@@ -36,6 +36,7 @@ from parkingd.protocol.replication.exit_marks import ExitMarks
 from parkingd.protocol.replication.replication import Replication
 from parkingd.protocol.replication.snapshots import Snapshots
 from parkingd.protocol.requests.changes import imports, recording
+from parkingd.protocol.requests.late_requests import LateRequests
 from tests.sim.disk import FakeDisk
 
 Plant: TypeAlias = Callable[[], Iterator[None]]
@@ -485,6 +486,18 @@ def minting_before_the_rollback_check() -> Iterator[None]:
 def retries_stamped_with_the_current_time() -> Iterator[None]:
     """A much retried exit gets the current time and ends the stay of a car that has returned."""
     with replaced(recording, "LATE_MS", 3_600_000):
+        yield
+
+
+@plant_in("late-requests")
+def late_requests_performed_as_new() -> Iterator[None]:
+    """A resumed node admits a car whose driver has given up."""
+
+    def deadline_ms(_: LateRequests, *request: Any) -> int:
+        *_, until_ms, _, now = request
+        return until_ms if until_ms > now.mono_ms else now.mono_ms + 5_000
+
+    with replaced(LateRequests, "deadline_ms", deadline_ms):
         yield
 
 

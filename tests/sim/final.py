@@ -18,7 +18,8 @@ from tests.sim.admissions import Acknowledged
 from tests.sim.checkers import Checkers, is_joining
 from tests.sim.clock import EPOCH_MS
 from tests.sim.excuses import Excuse
-from tests.sim.history import Violation
+from tests.sim.history import STAY_KINDS, Violation
+from tests.sim.options import GAP_MS
 from tests.sim.trace import dot_text, short
 
 ENTRY_TIME_TOLERANCE_MS: Final = 60_000
@@ -143,6 +144,8 @@ class FinalChecker:
 
     def check_final(self) -> None:
         """Raise a `Violation` for the first broken promise."""
+        for car in self.workload.cars:
+            self._check_no_late_admission(car)
         for machine in self.cluster.machines:
             node = machine.node
             assert node is not None
@@ -205,13 +208,16 @@ class FinalChecker:
 
     def _check_car(self, name: str, node: Node, car: Car) -> None:
         """The car's last gate event, if certainly on record, decides whether it is inside."""
-        if not car.events:
+        events = [event for event in car.events if event.happened or self._admissions(event)]
+        if not events:
+            if node.state.stays.visible(car.plate):
+                raise Violation("P3", f"{name} shows {car.plate}, which never came", car.plate)
             return
-        last = car.events[-1]
-        if self.cluster.options.late_requests and any(e.is_given_up for e in car.events[:-1]):
-            return  # A resumed node may have admitted the car after its driver had left.
+        last = events[-1]
         if not last.happened:
-            return  # No barrier opened for the request, so a record may or may not exist.
+            is_shown = bool(node.state.stays.visible(car.plate))
+            self.checkers.excuses.grant(Excuse.UNUSED_ADMISSION, is_needed=is_shown)
+            return
         dots = self._surviving(last)
         if not dots:
             return
@@ -221,21 +227,37 @@ class FinalChecker:
             if causes:
                 raise Violation("P3", f"{name} shows {car.plate}, which has left", car.plate)
             return
-        if last.request not in causes and last.again not in causes:
-            # A barrier stayed shut for an admitted car, and the car was read again soon after.
-            was_held_up = len(car.events) > 1 and not car.events[-2].happened
-            shown = {(stay[ORIGIN], stay[SEQ]) for stay in node.state.stays.visible(car.plate)}
-            if was_held_up and shown.intersection(dots):
-                return
+        # A car that is read again within `reread-seconds` keeps the stay that the reply has named.
+        named = [dot for dot in dots if isinstance(self.history.events[dot].body, STAY_KINDS)]
+        if {last.request, last.again, *map(self._cause, named)}.isdisjoint(causes):
             raise Violation("P3", f"{name} does not show {car.plate}, which is inside", car.plate)
         if self.cluster.options.boot_errors_ms:
             self._check_entry_time(name, node, car.plate, last)
-        before = car.events[-2] if len(car.events) > 1 else None
+        before = events[-2] if len(events) > 1 else None
         clean = before is None or (
             before.recorded and before.happened and bool(self._surviving(before))
         )
-        if clean and len(causes) != 1:
+        origins = {stay[ORIGIN] for stay in node.state.stays.visible(car.plate)}
+        if len(origins) > 1 and set(causes) == {last.request, last.again}:
+            self.checkers.excuses.grant(Excuse.READ_APART, is_needed=clean)
+        elif clean and len(causes) != 1:
             raise Violation("P3", f"{name} shows {car.plate} {len(causes)} times", car.plate)
+
+    def _admissions(self, event: GateEvent) -> list[Dot]:
+        """The entries that were first recorded for this request."""
+        stays = self.history.by_cause.get(event.request, ())
+        dots = [(stay.origin, stay.seq) for stay in stays]
+        return [dot for dot in dots if not self._is_replacement(dot)]
+
+    def _check_no_late_admission(self, car: Car) -> None:
+        """No record of a car begins after its driver has given up."""
+        for event in car.events:
+            left_ms = self.workload.driven_off_ms.get(event.request)
+            for dot in self._admissions(event) if left_ms is not None else ():
+                late_ms = self.checkers.minted_ms.get(dot, 0) - left_ms
+                if late_ms > GAP_MS:
+                    text = f"{car.plate} is admitted {late_ms} ms after its driver gave up"
+                    raise Violation("P3", text, car.plate)
 
     def _check_entry_time(self, name: str, node: Node, plate: str, last: GateEvent) -> None:
         """All clocks are correct by now, so the recorded entry time must be correct too."""
@@ -258,9 +280,11 @@ class FinalChecker:
         """The request that first recorded this stay."""
         body = self.history.events[dot].body
         assert isinstance(body, Enter | Correction)
-        if isinstance(body, Enter) and body.flags & (FLAG_REDATED | FLAG_REREAD):
-            return self._cause(body.covers[0])
-        return body.cause or b""
+        return self._cause(body.covers[0]) if self._is_replacement(dot) else body.cause or b""
+
+    def _is_replacement(self, dot: Dot) -> bool:
+        body = self.history.events[dot].body
+        return isinstance(body, Enter) and bool(body.flags & (FLAG_REDATED | FLAG_REREAD))
 
     # --- P4 -----------------------------------------------------------------------------------
 

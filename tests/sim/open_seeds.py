@@ -22,21 +22,6 @@ class OpenSeed(NamedTuple):
 
 
 OPEN_SEEDS: Final[tuple[OpenSeed, ...]] = (
-    # The next two need a paused node that performs a request whose client has given up. The control
-    # socket drops such a request, but the HTTP API does not.
-    OpenSeed(
-        914009,
-        ("late-requests", "disks", "addresses", "readings"),
-        "ae23202",
-        "P3: two readings of one car are recorded on the two sides of a partition",
-    ),
-    OpenSeed(
-        914159,
-        ("late-requests", "disks", "addresses", "readings"),
-        "ae23202",
-        "P3: after a stale retry, the next entry of the car counts as a second reading",
-    ),
-    OpenSeed(880000141, (), "ae23202", "P3: n0 does not show CAR3, which is inside"),
     OpenSeed(
         880005034,
         ("readings", "new-ids", "misreadings"),

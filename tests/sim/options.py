@@ -24,8 +24,8 @@ RUSH_CARS = 25
 RUSH_SPACES = 15
 """The number of spaces in a calm cluster, where admissions can be counted exactly."""
 
-GAP_MS = 10_000
-"""A car needs at least this long between two of its gate events."""
+GAP_MS = 2_000
+"""A car needs at least this long between two of its gate events, as P3 assumes."""
 
 
 class Streams:
@@ -153,8 +153,7 @@ class Options:
     read_again: float = 0.0
     """Share of the recorded entries and exits that the same camera reads a second time."""
     late_requests: bool = False
-    """A resumed process executes the requests in its socket even if their clients have timed out.
-    """
+    """Pauses are long, clients retry often, and half of them use HTTP."""
     turns: bool = False
     """A node gets several inputs before its effects are executed, as in one turn of an event loop.
     """

@@ -70,8 +70,6 @@ class GateEvent:
     acknowledged: list[Acknowledged] = field(default_factory=list)
     again: bytes | None = None
     """The request id of a second reading. A node restarted between the readings may record it."""
-    is_given_up: bool = False
-    """The car requested entry and no attempt returned a record. A record may still appear later."""
 
 
 @dataclass(slots=True)
@@ -109,6 +107,7 @@ class ClientCall:
         self.on_done = on_done
         self.home = home
         self.first_ms = workload.cluster.time_ms
+        self.is_http = workload.cluster.options.late_requests and workload.rng.random() < 0.5
         self.attempts = 0
         self.done = False
         self.acknowledged: list[Acknowledged] = []
@@ -134,7 +133,9 @@ class ClientCall:
         number = self.attempts
         cluster.at(cluster.time_ms + wait_ms + 1, self._time_out, number)
         if machine is not None:
-            cluster.submit(machine, self.command, wait_ms, self.answered, self.first_ms)
+            cluster.submit(
+                machine, self.command, wait_ms, self.answered, self.first_ms, is_http=self.is_http
+            )
 
     def answered(self, machine: Machine, reply: Reply) -> None:
         """Handle a reply. The dots that it names count as acknowledged even if it is late."""
@@ -207,6 +208,8 @@ class Workload:
         self.twins = [Car(f"TWIN{number}") for number in range(cluster.options.twins)]
         self.messy = [f"MESSY{number}" for number in range(cluster.options.messy)]
         self.imported: list[Imported] = []
+        self.driven_off_ms: dict[bytes, int] = {}
+        """The id of an `enter` whose driver has given up -> when that was."""
         self.barriers = Barriers(cluster)
         self.misreadings = Misreadings(self)
         self.lists = Lists(self)
@@ -319,18 +322,19 @@ class Workload:
 
         def done(call: ClientCall) -> None:
             event.acknowledged = call.acknowledged
-            self._read_again(call, event)
-            self.schedule_next(car, following)
+            last_read_ms = self.cluster.time_ms + self._read_again(call, event)
+            self.cluster.at(last_read_ms, self.schedule_next, car, following)
 
         return done
 
-    def _read_again(self, call: ClientCall, event: GateEvent) -> None:
-        """Sometimes submit a second reading of the car at the same node, and ignore the reply."""
+    def _read_again(self, call: ClientCall, event: GateEvent) -> int:
+        """Sometimes submit a second reading of the car at the same node, and ignore the reply.
+        Returns how long the car stays at the camera."""
         command, machine, cluster = call.command, call.by, self.cluster
         if machine is None or not isinstance(command, Track | RecordExit):
-            return
+            return 0
         if not cluster.options.read_again or self.rng.random() >= cluster.options.read_again:
-            return
+            return 0
         again = replace(command, request=self._request())
         event.again = again.request
 
@@ -338,7 +342,9 @@ class Workload:
             if machine.node is not None:
                 cluster.submit(machine, again, 1_000, lambda *_: None)
 
-        cluster.at(cluster.time_ms + self.rng.randrange(10, 3_000), read)
+        delay_ms = self.rng.randrange(10, 3_000)
+        cluster.at(cluster.time_ms + delay_ms, read)
+        return delay_ms
 
     def schedule_next(self, car: Car, following: Callable[[Car], None]) -> None:
         """Schedule the car's next gate event."""

@@ -19,9 +19,11 @@ from tests.sim.options import Options, Streams
 PASSED: Final[frozenset[str]] = frozenset(
     {
         "addresses",
+        "batches",
         "clocks",
         "crowds",
         "disks",
+        "late-requests",
         "listings",
         "lists",
         "misreadings",
@@ -31,9 +33,7 @@ PASSED: Final[frozenset[str]] = frozenset(
         "turns",
     }
 )
-"""The worlds that any seed may draw. The others run only when named. `late-requests` executes
-requests that the real control socket drops.
-"""
+"""The worlds that any seed may draw. The others run only when named."""
 
 ALONE: Final = "shares"
 """A world that cannot be combined with others, because their faults would admit uncounted cars. It
@@ -141,7 +141,7 @@ def copies(options: Options, rng: random.Random) -> Options:
 
 @world
 def late_requests(options: Options, rng: random.Random) -> Options:
-    """a resumed process executes the expired requests in its socket"""
+    """a resumed process finds requests whose clients have given up, by socket and by HTTP"""
     return replace(
         options,
         late_requests=True,

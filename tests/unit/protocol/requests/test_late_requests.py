@@ -160,3 +160,16 @@ def test_an_old_forwarded_request_admits_a_car_only_if_its_client_still_waits(
     stage.pass_ms(100)
     assert bool(a.shown("KA1")) != has_left
     assert isinstance(b.answer(handle), Decision) != has_left
+
+
+def test_a_late_entry_that_was_also_reported_elsewhere_is_no_conflict() -> None:
+    stage, a, b = found()
+    a.pause()
+    asked_ms = stage.mono_ms
+    stage.pass_ms(2_000)
+    came = b.track("KA1", b"n" * 16)
+    stage.pass_ms(20_000)
+    a.is_paused = False
+    a.submit(Track("KA1", 1, REQUEST, asked_ms=asked_ms), wait_ms=0)
+    stage.pass_ms(5_000)
+    assert a.shown("KA1") == b.shown("KA1") == {came}
