@@ -53,11 +53,11 @@ from parkingd.protocol.facts import (
     StorageRecovered,
     StorageSlow,
 )
+from parkingd.protocol.late_requests import IsLate, LateRequests
 from parkingd.protocol.members import LEFT, Member
 from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.outbox import NOTHING
 from parkingd.protocol.replica.replica import Replica
-from parkingd.protocol.requests.late_requests import IsLate, LateRequests
 from parkingd.protocol.schedule import Schedule
 from parkingd.protocol.settings import NodeSettings
 from parkingd.protocol.wire.messages import (

@@ -24,6 +24,7 @@ from parkingd.protocol.admission.local import LocalAdmission
 from parkingd.protocol.clock.repair.restamping import Restamping
 from parkingd.protocol.gates.serving import Gates
 from parkingd.protocol.journal import Journal
+from parkingd.protocol.late_requests import LateRequests
 from parkingd.protocol.lifecycle.merging import LotMerge
 from parkingd.protocol.lifecycle.own_id import OwnId
 from parkingd.protocol.membership.address_book import AddressBook
@@ -36,7 +37,6 @@ from parkingd.protocol.replication.exit_marks import ExitMarks
 from parkingd.protocol.replication.replication import Replication
 from parkingd.protocol.replication.snapshots import Snapshots
 from parkingd.protocol.requests.changes import imports, recording
-from parkingd.protocol.requests.late_requests import LateRequests
 from tests.sim.disk import FakeDisk
 
 Plant: TypeAlias = Callable[[], Iterator[None]]

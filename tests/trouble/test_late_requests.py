@@ -1,4 +1,4 @@
-"""HTTP clients and cameras of a paused daemon: see `protocol.requests.late_requests`."""
+"""HTTP clients and cameras of a paused daemon: see `protocol.late_requests`."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from parkingd.protocol.requests.late_requests import UNATTENDED_MS
+from parkingd.protocol.late_requests import UNATTENDED_MS
 from tests.daemon.harness import Cluster, Daemon
 from tests.daemon.test_api import TIMEOUT_S, TOKENS, address, tokens
 from tests.net.lab import frozen, last

@@ -44,12 +44,12 @@ from parkingd.protocol.car_events.plate_keys import key_of, names_a_car, text_fo
 from parkingd.protocol.consensus.requests import Request
 from parkingd.protocol.consensus.rounds import Consensus, drafted_entries
 from parkingd.protocol.gates.serving import Gates
+from parkingd.protocol.late_requests import IsLate
 from parkingd.protocol.limits import GATES_MAX
 from parkingd.protocol.members import GONE
 from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.outbox import draining, storage_failure
 from parkingd.protocol.requests.changes.recounting import Recounting
-from parkingd.protocol.requests.late_requests import IsLate
 from parkingd.protocol.settings import ADMISSION_MODES
 from parkingd.protocol.wire.messages import EnterAnswer, EnterAsk, Sender
 

@@ -17,7 +17,15 @@ from parkingd.core.events.kinds import (
     Exit,
     Removal,
 )
-from parkingd.core.events.records import CAUSE, Stay, dot_of, is_of_removal, stay_cause, time_of
+from parkingd.core.events.records import (
+    CAUSE,
+    Mark,
+    Stay,
+    dot_of,
+    is_of_removal,
+    stay_cause,
+    time_of,
+)
 from parkingd.core.plates.normalization import UNREAD_WORDS, normalise_plate
 from parkingd.core.time import hybrid
 from parkingd.core.time.ids import HYBRID_MAX, Dot, HybridTime
@@ -39,6 +47,12 @@ def backdated_time(
     return hybrid.from_ms(reported_ms + is_exit) - is_exit
 
 
+def is_before(record: Stay | Mark, at: HybridTime | None, latest: HybridTime) -> bool:
+    """Whether the record precedes an event at this time; None: now. A time after ``latest`` came
+    from a wrong clock and says nothing, so such a record counts as earlier."""
+    return at is None or not at < time_of(record) <= latest
+
+
 def mint_entry(
     replica: Replica,
     plate: str,
@@ -50,15 +64,17 @@ def mint_entry(
     at: HybridTime | None = None,
     since_ms: int | None = None,
     flags: int = 0,
+    latest: HybridTime = HYBRID_MAX,
 ) -> Event:
     """Record that this car came in. The event closes the earlier stays of the plate that are known
     here. ``text``: the plate as it was given; ``at``: when the car came, if that was earlier;
-    ``since_ms``: the time to display instead of the time of the event."""
+    ``since_ms``: the time to display instead of the time of the event; ``latest``: see
+    `is_before`."""
     stays = replica.state.stays
     known = stays.stays_of(plate)
     requests: tuple[bytes, ...] = ()
     if known:  # Rare: the car is already inside.
-        known = tuple([s for s in known if at is None or time_of(s) <= at])
+        known = tuple([s for s in known if is_before(s, at, latest)])
         requests = tuple([each for each in requests_of(stays, known) if each != request])
     raw = text if text != plate else None
     body = Enter(plate, gate, request, open_dots(known), raw, since_ms, flags)
@@ -137,21 +153,21 @@ def mint_exit(
     at: HybridTime | None = None,
     since_ms: int | None = None,
     misread: Stay | None = None,
+    latest: HybridTime = HYBRID_MAX,
 ) -> tuple[Event, Exit]:
-    """Record that this car left, which ends every earlier stay. ``text`` and ``at`` are as for an
-    entry; ``since_ms``: when the car came, if that was reported together with the exit.
+    """Record that this car left, which ends every earlier stay. ``text``, ``at`` and ``latest`` are
+    as for an entry; ``since_ms``: when the car came, if that was reported together with the exit.
     ``misread``: a stay that was recorded as an entry but was really this exit."""
-    until = HYBRID_MAX if at is None else at
     stays = replica.state.stays
     visible = [stay for stay in stays.visible(plate) if stay is not misread]
-    inside = [stay for stay in visible if time_of(stay) <= until]
-    known = tuple(stay for stay in stays.stays_of(plate) if time_of(stay) <= until)
-    marks = [m for m in stays.marks_of(plate) if not is_of_removal(m) and time_of(m) <= until]
+    inside = [stay for stay in visible if is_before(stay, at, latest)]
+    known = tuple(stay for stay in stays.stays_of(plate) if is_before(stay, at, latest))
+    marks = [m for m in stays.marks_of(plate) if not is_of_removal(m) and is_before(m, at, latest)]
     causes = dict.fromkeys(stays.causes_of(known))
     for _, _, _, _, _, _, known_causes, _, _ in sorted(marks, key=time_of, reverse=True):
         causes.update(dict.fromkeys(known_causes))
     for other in other_keys(stays, plate):
-        twins = (stay for stay in stays.visible(other) if time_of(stay) <= until)
+        twins = (stay for stay in stays.visible(other) if is_before(stay, at, latest))
         causes.update(dict.fromkeys(map(stay_cause, twins)))
     matched = min(len(inside), MATCHED_CONFLICT)
     if inside:

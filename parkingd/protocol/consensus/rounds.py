@@ -17,7 +17,7 @@ that existed when it sent the transaction. A *round* is one such transaction.
 7. Requests are idempotent by their id, so a request may take part in several rounds.
 8. Agreed events are applied in log order only, whichever node delivers them (`Replica`).
 9. A request past its deadline takes part in no further round. Nor does a late one, unless it is a
-   reading (see `requests.late_requests`).
+   reading (see `late_requests`).
 10. A node that is farther from etcd than the others could starve. After repeated conflicts it
    requests the next turn (a *wish*), and a node that reads a new wish yields to it.
 11. If etcd reports an earlier head than this node held, or a different log, it has lost committed
@@ -39,11 +39,11 @@ from parkingd.protocol.api.outcomes import CANCELLED, ErrorCode, Failure, Majori
 from parkingd.protocol.consensus.requests import Action, Decided, Request, needs_own_run, subjects
 from parkingd.protocol.effects import Consult, Level
 from parkingd.protocol.facts import Consulted, ConsultFailed, LogRun
+from parkingd.protocol.late_requests import IsLate, late_deadline_ms
 from parkingd.protocol.lifecycle.founding import Founding
 from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.replica.replica import head_after
 from parkingd.protocol.replication.replication import Replication
-from parkingd.protocol.requests.late_requests import IsLate, late_deadline_ms
 from parkingd.protocol.wire.codec import pack_event
 from parkingd.protocol.wire.messages import Delta, Run
 

@@ -45,6 +45,7 @@ from parkingd.protocol.api.outcomes import (
 from parkingd.protocol.api.outcomes import ErrorCode as Code
 from parkingd.protocol.consensus.requests import Request
 from parkingd.protocol.consensus.rounds import Consensus
+from parkingd.protocol.late_requests import IsLate, late_deadline_ms
 from parkingd.protocol.lifecycle.leaving import Leaving
 from parkingd.protocol.lifecycle.own_level import are_levels_awaited
 from parkingd.protocol.node_context import NodeContext
@@ -60,7 +61,6 @@ from parkingd.protocol.requests.changes.recording import Recording
 from parkingd.protocol.requests.changes.recounting import Recounting
 from parkingd.protocol.requests.changes.rereads import Rereads
 from parkingd.protocol.requests.changes.track_batch import track_batch
-from parkingd.protocol.requests.late_requests import IsLate, late_deadline_ms
 from parkingd.protocol.requests.queries.repairs import Repairs
 from parkingd.protocol.requests.queries.reports import Reports
 

@@ -76,6 +76,7 @@ from parkingd.protocol.api.outcomes import (
 )
 from parkingd.protocol.car_events.entries import (
     backdated_time,
+    is_before,
     mint_entry,
     mint_exit,
     open_dots,
@@ -168,6 +169,7 @@ class Recording:
             since_ms = stay_since_ms(latest)
             return Entry(plate, command.gate, dot, since_ms, (WARNING_READ_AGAIN,))
         physical_ms = self._shared.event_time_ms(now)
+        plausible = self._latest_plausible(command, now)
         event = mint_entry(
             replica,
             plate,
@@ -176,12 +178,13 @@ class Recording:
             command.request,
             physical_ms=physical_ms,
             at=at,
+            latest=plausible,
         )
         self._note_time_source(command, event, physical_ms, at)
         warnings: tuple[str, ...] = (WARNING_MISSED_EXIT,) if inside else unread
         if at is not None and replica.state.stays.latest_mark_time(plate) >= at:
             warnings = (WARNING_LEFT_LATER,)
-        elif at is not None and any(time_of(stay) > at for stay in inside):
+        elif not all(is_before(stay, at, plausible) for stay in inside):
             # The car has entered again since then, and the later stay takes precedence.
             causes = () if command.request is None else (command.request,)
             replica.mint(Removal(plate, None, ((event.origin, event.seq),), causes), physical_ms)
@@ -222,6 +225,7 @@ class Recording:
             command.request,
             physical_ms=physical_ms,
             at=at,
+            latest=self._latest_plausible(command, now),
         )
         self._note_time_source(command, event, physical_ms, at)
         warnings = [*unread] if self._is_gate(command.gate) else [*unread, WARNING_UNKNOWN_GATE]
@@ -252,8 +256,8 @@ class Recording:
         latest = max(earlier, key=time_of, default=None)
         is_read_again = self._rereads.is_duplicate(latest, command.gate, read, came=False)
         self._note_reading(command, plate, now)
-        is_inside = any(time_of(stay) <= until for stay in stays.visible(plate))
-        if is_inside:
+        plausible = self._latest_plausible(command, now)
+        if any(is_before(stay, at, plausible) for stay in stays.visible(plate)):
             return None
         reread_ms = self._shared.replica.state.metadata.reread_ms
         if latest is not None and is_read_again:
@@ -468,8 +472,11 @@ class Recording:
         physical_ms = self._shared.event_time_ms(now)
         if time_ms is None:
             late_ms = backdating_ms(self._shared, command, now)
-            if not late_ms or self._has_future_timestamp(plate, physical_ms):
+            if not late_ms:
                 return None
+            left = self._shared.replica.state.stays.latest_mark_time(plate)
+            if not is_exit and left > self._latest_plausible(command, now):
+                return None  # That mark would hide the entry. `Replica.mint` restamps it first.
             time_ms = physical_ms - late_ms
         if time_ms > physical_ms + AHEAD_MS_MAX:
             return Failure(
@@ -477,13 +484,12 @@ class Recording:
             )
         return backdated_time(time_ms, physical_ms, is_exit=is_exit)
 
-    def _has_future_timestamp(self, plate: str, physical_ms: int) -> bool:
-        """Whether a wrong clock has given a stay or exit of this car a future timestamp. A delayed
-        request cannot be ordered against such an event."""
-        stays = self._shared.replica.state.stays
-        latest = max(map(time_of, stays.stays_of(plate)), default=0)
-        latest = max(latest, stays.latest_mark_time(plate))
-        return hybrid.physical_ms(latest) > physical_ms + self._shared.settings.clock_spread_ms_max
+    def _latest_plausible(self, command: Track | RecordExit, now: Now) -> HybridTime:
+        """The latest time of a record against which this reading is ordered: see `is_before`."""
+        if command.time_ms is not None or command.asked_ms is None:
+            return HYBRID_MAX
+        shared = self._shared
+        return hybrid.from_ms(shared.event_time_ms(now) + shared.settings.clock_spread_ms_max)
 
     def _note_time_source(
         self, command: Track | RecordExit, event: Event, physical_ms: int, at: HybridTime | None

@@ -15,7 +15,7 @@ from parkingd.protocol.api.commands import (
     Track,
 )
 from parkingd.protocol.api.outcomes import CANCELLED, TOO_LATE, Decision, Entry, Exit, Lot
-from parkingd.protocol.requests.late_requests import UNATTENDED_MS
+from parkingd.protocol.late_requests import UNATTENDED_MS
 from parkingd.protocol.wire.messages import Delta, EnterAsk, PullReply
 from tests.unit.scripted import Box, Stage
 
@@ -173,3 +173,23 @@ def test_a_late_entry_that_was_also_reported_elsewhere_is_no_conflict() -> None:
     a.submit(Track("KA1", 1, REQUEST, asked_ms=asked_ms), wait_ms=0)
     stage.pass_ms(5_000)
     assert a.shown("KA1") == b.shown("KA1") == {came}
+
+
+def test_a_late_exit_ends_a_stay_with_a_future_time_but_not_the_next_stay() -> None:
+    stage, a, b = found()
+    stage.partition("b")
+    b.skew_ms = 3_600_000
+    b.start()
+    stage.pass_ms(6_000)
+    b.track("KA1")
+    b.stop()
+    b.skew_ms = 0
+    stage.heal()
+    b.start(knows=["a"])
+    stage.pass_ms(10_000)
+    left_ms = stage.mono_ms
+    stage.pass_ms(60_000)
+    left = a.ask(RecordExit("KA1", 1, REQUEST, asked_ms=left_ms), Exit, wait_ms=0)
+    came = a.ask(Track("KA1", 1, b"n" * 16, asked_ms=left_ms + 30_000), Entry, wait_ms=0)
+    assert left.matched == "exact"
+    assert a.shown("KA1") == b.shown("KA1") == {came.dot}

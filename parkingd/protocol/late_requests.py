@@ -9,7 +9,7 @@ disconnected. A request is *late* if
    `UNATTENDED_MS` for this process. An open connection proves nothing, because a proxy may hold it.
 
 A late `track` or `exit` reports something that has happened. It is recorded as of its arrival (see
-`recording`), so it undoes no later event. Every other late request has no further effect: its
+`Recording`), so it undoes no later event. Every other late request has no further effect: its
 client may have got another response elsewhere, or a person may have decided otherwise since.
 """
 
