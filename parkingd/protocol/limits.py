@@ -67,6 +67,8 @@ CAUSES_MAX: Final = 16
 """Causes that one exit closes: the causes of the stays that it lists, then the causes of older
 exits, the newest first."""
 
+HOPS_MAX: Final = 8
+"""The links that one forwarded `enter` may cross."""
 SUSPICIONS_MAX: Final = 200
 BEATS_EVERY_MAX: Final = 12
 """In a large cluster a node publishes at least one in this many heartbeats, which is one in 3 s."""

@@ -92,6 +92,7 @@ class Member:
     rtt_ms: float | None = None
     root: bytes | None = None
     leaving: bool = False
+    is_disk_failing: bool = False
     final_seq: int | None = None
     refutation: int = 0
     """The highest refutation number sent by this member, or by a member that suspects it."""

@@ -29,6 +29,7 @@ from parkingd.protocol.api.commands import (
     ReadCandidates,
     ReadMembers,
     ReadStatus,
+    RecordExit,
     Track,
     WaitFor,
 )
@@ -61,6 +62,8 @@ from parkingd.protocol.replica.replica import Replica
 from parkingd.protocol.schedule import Schedule
 from parkingd.protocol.settings import NodeSettings
 from parkingd.protocol.wire.messages import (
+    DelegatedAnswer,
+    DelegatedRequest,
     Delta,
     EnterAnswer,
     EnterAsk,
@@ -141,6 +144,7 @@ class Node:
         self._intake, self._waits = parts.intake, parts.waits
         self._handovers = parts.handovers
         self._future_exits = parts.future_exits
+        self._delegation = parts.delegation
         self._late_requests = LateRequests()
         self._damage_repair = parts.damage_repair
         self._schedule = Schedule(parts, now)
@@ -304,6 +308,11 @@ class Node:
                 self._entering.receive_ask(sender, message, now)
             case EnterAnswer():
                 self._entering.receive_answer(message, now)
+            case DelegatedRequest():
+                if (accepted := self._delegation.accept(sender, message, now)) is not None:
+                    self.submit(*accepted, now)
+            case DelegatedAnswer():
+                self._delegation.receive_answer(sender, message, now)
             case _:
                 assert_never(message)
 
@@ -325,7 +334,7 @@ class Node:
         if beat.beat <= member.beat or replica != member.replica:
             return  # Stale or duplicate.
         member.beat, member.head, member.leaving = beat.beat, beat.head, beat.leaving
-        member.gates = beat.gates
+        member.gates, member.is_disk_failing = beat.gates, beat.is_disk_failing
         member.sample_clock(beat.wall_ms, now)
         member.is_clock_wrong = beat.is_clock_wrong
         if self._failure_detector.heartbeat(member, beat, now):
@@ -395,6 +404,8 @@ class Node:
             self._shared.outbox.reply(handle, TOO_LATE)
             return
         deadline_ms = until_ms
+        if isinstance(command, AskToEnter | RecordExit):
+            self._delegation.watch(((handle, command, deadline_ms),))
         match command:
             case AskToEnter():
                 self._entering.on_request(handle, command, deadline_ms, now)
@@ -415,6 +426,7 @@ class Node:
     def submit_tracks(self, requests: Sequence[tuple[int, Track, int]], now: Now) -> None:
         """`submit` for a batch of (handle, request, deadline), which amortises most of the work."""
         self._begin(now)
+        self._delegation.watch(requests)
         self._intake.on_tracks(requests, now)
         if self._intake.waiting or self._entering.waiting or self._shared.is_strong:
             self._schedule.wake()
@@ -431,6 +443,7 @@ class Node:
         self._schedule.wake()
         self._intake.on_late(is_late, now)
         self._entering.on_late(is_late)
+        self._delegation.on_late(is_late, now)
         self._consensus.on_late(is_late, now)
 
     # --- observe -------------------------------------------------------------------------
@@ -499,7 +512,7 @@ class Node:
         shared = self._shared
         match fact:
             case StorageFailed(reason=reason):
-                shared.replica.failing = True
+                shared.replica.failing = self._failure_detector.beat_wanted = True
                 shared.warn(WarningKind.STORAGE_FAILED.of(reason=reason))
                 shared.outbox.notice(Level.ERROR, "storage_failed", reason=reason)
                 shared.replies.fail()
@@ -561,6 +574,7 @@ class Node:
         self._consensus.tick(now)
         if self._entering.waiting:
             self._entering.retry_pending(now)
+        self._delegation.tick(now)
         if self._leaving.is_leaving:
             self._leaving.tick(now)
         self._heartbeat_sender.tick(now)
@@ -634,6 +648,7 @@ class Node:
         self._now = now
         if gap_ms > self.settings.pause_guard_ms:
             self._pausing.on_pause(gap_ms, now)
+            self._delegation.on_pause(now)
             self._on_late(self._late_requests.after_pause(gap_ms, now), now)
 
     def is_joined(self) -> bool:
@@ -685,6 +700,10 @@ class Node:
             self._waits.check(self._now)
         if self._shared.is_strong:
             self._shared.outbox.consult = self._consensus.start_round(self._now)
+        if self._shared.outbox.replies:
+            self._delegation.screen_replies(self._now)
+            if self._delegation.delegated:
+                self._schedule.invalidate_deadline()
         return self._shared.outbox.take(self._take_batch())
 
     def _take_batch(self) -> Persist | None:

@@ -16,11 +16,11 @@ from parkingd.protocol.clock.source.lower_bound import TimeLowerBound
 from parkingd.protocol.clock.source.offsets import ClockOffsets
 from parkingd.protocol.effects import Level
 from parkingd.protocol.journal import Journal
-from parkingd.protocol.members import Member, Members
+from parkingd.protocol.members import ALIVE, Member, Members
 from parkingd.protocol.outbox import Outbox, Replies
 from parkingd.protocol.replica.replica import Replica
 from parkingd.protocol.settings import ADMISSION_MODES, STRONG, NodeSettings
-from parkingd.protocol.wire.messages import ContextWire
+from parkingd.protocol.wire.messages import ContextWire, Sender
 
 STALL_MS = 1_000
 """Reads stop waiting for the disk when a commit takes this long."""
@@ -228,6 +228,17 @@ class NodeContext:
         """The live members of this node's lot, by name. State is replicated with them."""
         lot = self.replica.lot
         return [m for m in self.members.alive() if lot is not None and m.lot == lot]
+
+    def is_linked(self, member: Member) -> bool:
+        """Whether this node and the member hear each other, as far as heartbeats show."""
+        is_heard = (self.settings.name, self.incarnation) not in member.suspicions
+        return is_heard and member.state is ALIVE
+
+    def transit_ms(self, sender: Sender, wall_ms: int | None, now: Now) -> int:
+        """How much longer than usual a message was in transit; 0 if that is unknown. ``wall_ms`` is
+        the time of sending, by the sender's clock."""
+        member = self.members.get(sender.name)
+        return 0 if member is None or wall_ms is None else max(0, member.age_ms(wall_ms, now))
 
     def context_wire(self) -> ContextWire:
         """The causal context that this node announces."""

@@ -31,6 +31,7 @@ from parkingd.protocol.replication.snapshots import Snapshots
 from parkingd.protocol.requests.changes.open_spaces import OpenSpaces
 from parkingd.protocol.requests.changes.recounting import Recounting
 from parkingd.protocol.requests.changes.rereads import Rereads
+from parkingd.protocol.requests.delegation import Delegation
 from parkingd.protocol.requests.intake import Intake
 from parkingd.protocol.requests.queries.reports import Reports
 from parkingd.protocol.requests.queries.waits import Waits
@@ -69,6 +70,7 @@ class Parts:
     reports: Reports
     warning_monitor: WarningMonitor
     intake: Intake
+    delegation: Delegation
     open_spaces: OpenSpaces
     recounting: Recounting
     rereads: Rereads

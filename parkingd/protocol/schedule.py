@@ -41,6 +41,7 @@ class Schedule:
             parts.waits.next_deadline,
             parts.founding.next_deadline,
             parts.intake.next_deadline,
+            parts.delegation.next_deadline,
             self._mint_deadline,
             parts.own_id.next_deadline,
             parts.consensus.next_deadline,
@@ -90,6 +91,7 @@ class Schedule:
             parts.entering.waiting
             or parts.intake.waiting
             or parts.intake.pages
+            or parts.delegation.delegated
             or parts.waits.waiting
             or parts.roots.rounds
             or snapshots.receiving is not None

@@ -127,6 +127,10 @@ class NodeSettings:
     forward_retry_ms: int = 1_000
     """An `enter` forwarded to a gate's owner and not answered for this long is forwarded again,
     with the same request id. Half: a slow disk is asked twice. Double: a lost request waits 2 s."""
+    takeover_ms: int = 2_400
+    """A node whose clients have waited this long for the owner of a gate claims the gate. It must
+    exceed ``dead_after_ms``, and leave ``owner_ack_ms`` and a commit within the 3 s of P13. Half:
+    one lost message moves a gate. Double: the car's request times out first."""
     owner_ack_ms: int = 250
     """Near a full lot an owner waits for the counts of the other owners before it admits one more
     car. An owner that has not answered for this long is left out. Half: a busy owner is left out,

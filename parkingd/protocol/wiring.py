@@ -37,6 +37,7 @@ from parkingd.protocol.replication.snapshots import Snapshots
 from parkingd.protocol.requests.changes.open_spaces import OpenSpaces
 from parkingd.protocol.requests.changes.recounting import Recounting
 from parkingd.protocol.requests.changes.rereads import Rereads
+from parkingd.protocol.requests.delegation import Delegation
 from parkingd.protocol.requests.intake import Intake
 from parkingd.protocol.requests.queries.gate_rows import GateRows
 from parkingd.protocol.requests.queries.reports import Reports
@@ -120,5 +121,6 @@ def wire(shared: NodeContext, now: Now) -> tuple[Parts, Reactions, Readiness]:
         may_mint=readiness.may_mint,
         may_know_requests=readiness.may_know_requests,
     )
+    parts.delegation = Delegation(shared, now)
     parts.waits = Waits(shared, gate_rows, readiness.is_synced, readiness.is_ready)
     return parts, reactions, readiness

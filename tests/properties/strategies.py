@@ -234,6 +234,7 @@ runs = st.lists(st.builds(msg.Run, replicas, st.integers(1, 2**40), event_lists)
     tuple
 )
 
+fences = st.none() | st.builds(FencingToken, below(EPOCH_SEEN_MAX), below(SCORE_MAX), names)
 shares = st.none() | st.builds(
     msg.Shares, st.booleans(), st.lists(st.tuples(names, numbers), max_size=3).map(tuple)
 )
@@ -271,7 +272,7 @@ messages: dict[type, st.SearchStrategy[msg.Message]] = {
     ),
     msg.HandoverAck: st.builds(msg.HandoverAck, nonces),
     msg.Heartbeat: st.builds(
-        lambda *fields: msg.Heartbeat(*fields[:-1], *fields[-1]),
+        lambda *fields: msg.Heartbeat(*fields[:-2], *fields[-2], fields[-1]),
         numbers,
         numbers,
         walls,
@@ -283,10 +284,11 @@ messages: dict[type, st.SearchStrategy[msg.Message]] = {
         st.none() | st.lists(st.tuples(upwards(GATES_MAX), numbers), max_size=4).map(tuple),
         st.lists(st.tuples(upwards(GATES_MAX), names), max_size=3).map(tuple),
         st.booleans(),
-        st.just((1, ()))
+        st.just((1, (), 0))
         | st.tuples(
             st.integers(2, BEATS_EVERY_MAX), st.lists(names, max_size=3).map(tuple), numbers
         ),
+        st.booleans(),
     ),
     msg.EnterAsk: st.builds(
         msg.EnterAsk,
@@ -297,8 +299,39 @@ messages: dict[type, st.SearchStrategy[msg.Message]] = {
         numbers,
         names | st.just(""),
         st.integers(0, 86_400_000),
-        st.none() | st.builds(FencingToken, below(EPOCH_SEEN_MAX), below(SCORE_MAX), names),
+        fences,
         optional_walls,
+        st.lists(names, max_size=3).map(tuple),
+    ),
+    msg.DelegatedRequest: st.builds(
+        msg.DelegatedRequest,
+        nonces,
+        st.sampled_from(("track", "exit", "enter")),
+        st.text(max_size=64),
+        upwards(2**31 - 1),
+        ids16,
+        st.integers(0, 86_400_000),
+        walls,
+        walls,
+        optional_walls,
+        fences,
+    ),
+    msg.DelegatedAnswer: st.builds(
+        msg.DelegatedAnswer,
+        nonces,
+        names,
+        texts,
+        below(2**31 - 1),
+        st.lists(texts, max_size=2).map(tuple),
+        st.none() | st.tuples(replicas, numbers),
+        optional_walls,
+        names,
+        texts,
+        texts,
+        st.none() | numbers,
+        st.none() | names,
+        st.none() | numbers,
+        fences,
     ),
     msg.EnterAnswer: st.builds(
         msg.EnterAnswer,

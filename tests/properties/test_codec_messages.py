@@ -121,11 +121,13 @@ def test_every_truncated_frame_is_refused(message: msg.Message) -> None:
 
 
 LATER: dict[type, tuple[object, ...]] = {
-    msg.Heartbeat: ([], False, 1, [], 0),
+    msg.Heartbeat: ([], False, 1, [], 0, False),
     msg.Refused: ([],),
     msg.Hello: (1, [], None, "", False),
     msg.SnapshotHeader: (0,),
-    msg.EnterAsk: (None,),
+    msg.EnterAsk: (None, []),
+    msg.DelegatedRequest: (0, None, None),
+    msg.DelegatedAnswer: ("", 0, [], None, None, "", "", "", None, None, None, None, ""),
     msg.EnterAnswer: ("",),
     msg.Pull: (None,),
     msg.PullReply: (None,),

@@ -69,6 +69,26 @@ MESSAGES: tuple[msg.Message, ...] = (
     msg.FreezeReport(CONTEXT[0], (REPLICA, OTHER), (REPLICA + 1,)),
     msg.EnterAsk(15, "mü-kr 1", 3, CAUSE, 4, "hoek", 4_900, FencingToken(6, OTHER, "gary")),
     msg.EnterAnswer(15, "denied", "full", 4, "hoek", WALL_MS, -1, "", "", ("repeated",)),
+    msg.DelegatedRequest(
+        16, "exit", "mü-kr 1", 3, CAUSE, 4_900, WALL_MS, 20, WALL_MS, FencingToken(6, OTHER, "gary")
+    ),
+    msg.DelegatedAnswer(
+        16,
+        "enter",
+        "MÜKR1",
+        3,
+        ("repeated",),
+        (OTHER, 5),
+        WALL_MS,
+        "ok",
+        "admitted",
+        "",
+        6,
+        "gary",
+        -1,
+        FencingToken(6, OTHER, "gary"),
+        "season",
+    ),
 )
 
 BODIES: tuple[ev.Body, ...] = (
@@ -138,6 +158,10 @@ LATER: dict[str, msg.Message] = {
         (),
         level=2,
         last_announced=(OTHER, 12),
+    ),
+    "message/Heartbeat/disk": msg.Heartbeat(4_001, 300, WALL_MS, is_disk_failing=True),
+    "message/EnterAsk/via": msg.EnterAsk(
+        15, "AB12", 3, CAUSE, 4, "hoek", 4_900, None, WALL_MS, ("larry", "gary")
     ),
     "message/Pull/shares": msg.Pull(9, LOT, CONTEXT, None, None, msg.Shares(True, (("hoek", 33),))),
     "message/PullReply/shares": msg.PullReply(

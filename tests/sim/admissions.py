@@ -18,7 +18,14 @@ from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import Dot
 from parkingd.protocol.api.outcomes import Decision
 from parkingd.protocol.effects import Send
-from parkingd.protocol.wire.messages import Address, EnterAnswer, EnterAsk, Route
+from parkingd.protocol.wire.messages import (
+    Address,
+    DelegatedAnswer,
+    DelegatedRequest,
+    EnterAnswer,
+    EnterAsk,
+    Route,
+)
 from tests.sim.boot_clocks import OFF_MS
 from tests.sim.clock import EPOCH_MS
 from tests.sim.history import Violation
@@ -46,10 +53,14 @@ class AdmissionChecker:
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
-        self._forwarded: dict[tuple[int, int, int], EnterAsk] = {}
-        """(machine, process, nonce) -> the entry request that it forwarded to another node."""
+        self._forwarded: dict[tuple[int, int, int], EnterAsk | DelegatedRequest] = {}
+        """(machine, process, nonce) -> the request that it forwarded to another node."""
         self._answered: set[tuple[int, int, bytes]] = set()
         """(machine, process, request) for which another node has replied *admitted*."""
+        self._relayed: set[tuple[int, int, bytes]] = set()
+        """(machine, process, request) that it has relayed for another node."""
+        self._delegated: dict[tuple[int, int, Dot], Acknowledged] = {}
+        """(machine, process, dot) of a reading that a member has acknowledged in its place."""
         self.acknowledged_entries: dict[bytes, list[Acknowledged]] = {}
         """By request: its acknowledged records."""
         self._inside: set[str] = set()
@@ -57,18 +68,31 @@ class AdmissionChecker:
         """The overbooking that arose before every node knew the rule `share`."""
 
     def sent(self, machine: Machine, effect: Send) -> None:
-        """Check a request forwarded to a gate owner, or the owner's reply."""
-        message = effect.message
-        if isinstance(message, EnterAsk):
-            self._forwarded[machine.index, machine.process, message.nonce] = message
-        elif isinstance(message, EnterAnswer):
-            index, process = self._asker(effect.to, message.nonce)
-            ask = self._forwarded[index, process, message.nonce]
-            if message.answer == ADMITTED:
+        """Check a request that is forwarded or delegated, or the reply to it."""
+        message, own = effect.message, (machine.index, machine.process)
+        if isinstance(message, EnterAsk | DelegatedRequest):
+            self._forwarded[(*own, message.nonce)] = message
+            if isinstance(message, EnterAsk) and len(message.via) > 1:
+                self._relayed.add((*own, message.request))
+        if not isinstance(message, EnterAnswer | DelegatedAnswer):
+            return
+        asker = self._asker(effect.to, message.nonce)
+        ask = self._forwarded[(*asker, message.nonce)]
+        if isinstance(message, DelegatedAnswer) and message.dot is not None:
+            self._cluster.checkers.acknowledge(machine, message.dot)
+            self._delegated[(*asker, message.dot)] = self.acknowledgement(machine, message.dot)
+        elif message.reason == "ok":
+            if (*own, ask.request) not in self._answered:
                 self._acknowledge(machine, ask.request)
-                self._answered.add((index, process, ask.request))
-            elif message.reason == "already_inside":
-                self._check_denied(machine, ask.request, ask.plate)
+            self._answered.add((*asker, ask.request))
+        elif message.reason == "already_inside" and (*own, ask.request) not in self._relayed:
+            self._check_denied(machine, ask.request, ask.plate)
+
+    def acknowledgement(self, machine: Machine, dot: Dot) -> Acknowledged:
+        """The disk that must keep a reading which this machine has confirmed: its own, or that of
+        the member to which it has delegated the request."""
+        own = Acknowledged(dot, machine.index, machine.disk_generation, self._cluster.time_ms)
+        return self._delegated.get((machine.index, machine.process, dot), own)
 
     def _asker(self, to: Address | Route, nonce: int) -> tuple[int, int]:
         """(machine, process) that has sent the request which is answered on this link."""

@@ -36,6 +36,7 @@ from parkingd.protocol.effects import (
 from parkingd.protocol.wire import codec, messages
 from tests.rows import LOG_DOT, ROW_DOT
 from tests.sim.admissions import Acknowledged, AdmissionChecker
+from tests.sim.commit_times import CommitTimes
 from tests.sim.deaths import DeathChecker
 from tests.sim.excuses import Excuses
 from tests.sim.history import History, Violation
@@ -80,6 +81,7 @@ class Checkers:
         self.minted_ms: dict[tuple[ReplicaId, int], int] = {}
         """The dot of each entry and exit -> when it was minted."""
         self.checked = 0
+        self.commits = CommitTimes(cluster)
         self.owners = OwnershipChecker(cluster)
         self.deaths = DeathChecker(cluster)
         self.admissions = AdmissionChecker(cluster)
@@ -97,6 +99,7 @@ class Checkers:
     def before_effects(self, machine: Machine, effects: Effects) -> None:
         """Add newly minted events to the history, and check all output of the node."""
         persist, outgoing, replies, notices, occurrences, _, _ = effects
+        self.owners.noticed(notices)
         for batch in persist:
             if batch.wipe:
                 self._reset_view(machine)
@@ -294,11 +297,12 @@ class Checkers:
         match outcome:
             case outcomes.Entry() | outcomes.Exit():
                 dots = (outcome.dot,)
-                self._acknowledge(machine, outcome.dot)
+                if self.admissions.acknowledgement(machine, outcome.dot).machine == machine.index:
+                    self.acknowledge(machine, outcome.dot)
             case outcomes.Change():
                 dots = outcome.created
                 for dot in dots:
-                    self._acknowledge(machine, dot)
+                    self.acknowledge(machine, dot)
             case outcomes.Decision():
                 self.admissions.replied(machine, outcome)
             case outcomes.Vehicle() | outcomes.VehicleList():
@@ -317,7 +321,7 @@ class Checkers:
                     "context", f"{machine.name} replies with unknown {dot_text((origin, seq))}"
                 )
 
-    def _acknowledge(self, machine: Machine, dot: Dot) -> None:
+    def acknowledge(self, machine: Machine, dot: Dot) -> None:
         """Record an acknowledged dot. A retry gets the dot of the first reply, even from a node
         that holds only the restamped version of that exit. The disk must then keep the restamped
         event.

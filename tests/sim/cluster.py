@@ -526,6 +526,8 @@ class Cluster:
         if not machine.committing:
             machine.committing, machine.committing_since_ms = True, self.time_ms
         delay_ms = wait_ms + 1 + int(self._rng.expovariate(1 / machine.commit_ms))
+        if not wait_ms:
+            self.checkers.commits.note(delay_ms)
         self.at(self.time_ms + delay_ms, self._commit, machine, machine.process)
 
     def _commit(self, machine: Machine, process: int) -> None:

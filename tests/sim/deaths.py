@@ -16,14 +16,13 @@ from typing import TYPE_CHECKING, Final
 from parkingd.protocol.effects import Notice
 from parkingd.protocol.members import MemberState
 from parkingd.protocol.wire.messages import Heartbeat, Sender
+from tests.sim.excuses import Excuse
 from tests.sim.history import Violation
+from tests.sim.owners import HEAVY_LOSS
 
 if TYPE_CHECKING:
     from tests.sim.cluster import Cluster
     from tests.sim.machine import Machine
-
-LOSS_MAX: Final = 0.05
-"""At a higher loss rate, eight consecutive heartbeats may well be lost."""
 
 MARGIN_MS: Final = 1_000
 DRIFT: Final = 1.002
@@ -43,6 +42,8 @@ class DeathChecker:
         """
         self._to_refute: dict[int, int] = {}
         """By machine: the same for earlier turns. Its heartbeats must exceed this number."""
+        self._thinned_ms: dict[int, int] = {}
+        """By machine: when it last sent a heartbeat under thinning."""
         self.declared = 0
 
     def noticed(self, machine: Machine, notices: tuple[Notice, ...]) -> None:
@@ -55,8 +56,6 @@ class DeathChecker:
     def _check_death(self, by: Machine, name: str) -> None:
         cluster = self._cluster
         assert by.node is not None
-        if cluster.options.loss > LOSS_MAX:
-            return
         member = by.node._shared.members.get(name)
         assert member is not None
         if member.state is not MemberState.DEAD:
@@ -73,11 +72,17 @@ class DeathChecker:
         if accused is None or not self._is_awake(accused, over_ms):
             return
         heard_ms = cluster.network.up_ms(accused.index, by.index)
-        if member.pause_ms:  # It thins its heartbeats, and answers only roll calls that reach it.
-            heard_ms = min(heard_ms, cluster.network.up_ms(by.index, accused.index))
         witnesses = [m for m in cluster.machines if m is not by and m is not accused]
         hearing = [m.name for m in witnesses if self._hears(m, accused, by, over_ms)]
-        if heard_ms >= over_ms or (witnesses and 2 * len(hearing) > len(witnesses)):
+        is_vouched_for = 2 * len(hearing) > len(witnesses)
+        if heard_ms < over_ms and not is_vouched_for:
+            return
+        # A node that thins its heartbeats answers only the roll calls that reach it.
+        is_thinning = cluster.time_ms - self._thinned_ms.get(accused.index, NEVER_MS) < over_ms
+        is_uncalled = is_thinning and cluster.network.up_ms(by.index, accused.index) < over_ms
+        excuse = Excuse.THINNED_HEARTBEATS if is_uncalled and not is_vouched_for else None
+        is_lossy = cluster.options.loss > HEAVY_LOSS
+        with cluster.checkers.excuses.under(Excuse.HEAVY_LOSS if is_lossy else excuse):
             raise Violation(
                 "liveness",
                 f"{by.name} declares the running node {name} dead; the link has been up for"
@@ -129,6 +134,8 @@ class DeathChecker:
 
     def beat(self, machine: Machine, beat: Heartbeat) -> None:
         """Check a heartbeat that the node publishes."""
+        if beat.every > 1:
+            self._thinned_ms[machine.index] = self._cluster.time_ms
         read = self._to_refute.get(machine.index)
         if read is not None and beat.refutation <= read:
             raise Violation(

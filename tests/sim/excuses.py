@@ -31,8 +31,20 @@ class Excuse(Enum):
     UNUSED_ADMISSION = "A car that was admitted but did not drive in stays recorded"
 
     # P5
+    HEAVY_LOSS = "A network that loses more than one message in twenty can move gates needlessly"
+    LOSS = "Every lost message can add a retry to that time"
+    UNANSWERED_CAR = "a node takes a gate over if its owner has not answered a car for 2.4 s"
+    UNDISCOVERED = "A node that knows no address of the owner may claim its gates"
+    ONE_WAY_LINK = "A gate can lack an owner while a link works in one direction only"
+    LATE_SUSPICION = "a node that is cut off may need up to 3 s more"
+    THINNED_HEARTBEATS = "a node that its members cannot hear may take them for dead"
 
     # P7
+    RULE_UNKNOWN = "Every node must have received the rule"
+
+    # P13 and P14
+    NOT_SERVING = "A node is healthy if it may serve gates"
+    SLOW_COMMIT = "The time assumes commits of at most 0.15 s"
 
     # Others
     MERGE_RESTART = "at least one node of the larger lot must keep running until the merge is over"

@@ -21,11 +21,4 @@ class OpenSeed(NamedTuple):
     failure: str
 
 
-OPEN_SEEDS: Final[tuple[OpenSeed, ...]] = (
-    OpenSeed(
-        880005034,
-        ("readings", "new-ids", "misreadings"),
-        "ae23202",
-        "liveness: n3 declares the running node n2 dead",
-    ),
-)
+OPEN_SEEDS: Final[tuple[OpenSeed, ...]] = ()

@@ -3,9 +3,9 @@
 Every claim is checked when it is minted. A node's gates are checked again only when it learns of a
 claim or must stop serving. The invariants:
 
-  - P5: in a view that all its members share and that has been stable for the detection time, every
-  gate has one owner. A moving gate may have none, for the duration of a message and two commits. A
-  node that leaves such a view hands over all its gates.
+  - P5: among connected nodes every gate has one owner, from `DETECTION_MS`, four message delays and
+  four commits after the last fault or connection. A gate that moves may have none for those delays
+  and commits. A node that leaves a calm view hands over all its gates.
   - P5: no node claims a gate from a live owner that serves it and that all nodes can hear.
   - P6: no fencing token belongs to two incarnations, and a node shows the greatest claim in its
   context, so the token that it shows never decreases.
@@ -21,9 +21,12 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from parkingd.core.events.kinds import Claim, Event
 from parkingd.core.lot.gates import PHASE_RELEASED, FencingToken, fence_of
 from parkingd.core.time.ids import HybridTime, ReplicaId
+from parkingd.protocol.effects import Notice
 from parkingd.protocol.members import MemberState
 from parkingd.protocol.membership.unknown_nodes import was_heard
+from tests.sim.commit_times import SLOW_COMMIT_MS
 from tests.sim.discovery import DiscoveryChecker
+from tests.sim.excuses import Excuse
 from tests.sim.history import Violation
 from tests.sim.options import TURNS_MS
 from tests.sim.views import SharedView, Views
@@ -35,6 +38,15 @@ if TYPE_CHECKING:
 
 CHECK_MS: Final = 250
 """How often views are compared."""
+
+DETECTION_MS: Final = 2_300
+"""The time of P5 without delays: 2 s of silence, and the heartbeat that confirms a suspicion."""
+
+RETRIES_MS: Final = 6_000
+"""What lost messages may add to that time: three rounds of anti-entropy."""
+
+HEAVY_LOSS: Final = 0.05
+"""At a higher loss rate, eight consecutive heartbeats may well be lost."""
 
 NONE: Final = frozenset[int]()
 
@@ -98,12 +110,15 @@ class OwnershipChecker:
         """Since when each view has been shared and stable."""
         self._misowned: dict[tuple[SharedView, int], tuple[int, int]] = {}
         """(view, gate) -> its number of owners, if that is not one, and since when."""
+        self._taken_over: set[object] = set()
+        """The gates that the node whose effects are being checked has taken over for a car."""
         options = cluster.options
         self._slack_ms = 400 + 4 * (options.delay_ms + 3 * options.delay_mean_ms)
         self._slack_ms += 8 * max(options.commit_ms, options.slow_disk_ms)
         if options.loss or options.reorder or options.duplication:
             self._slack_ms += 3_000
         self._stable_ms = 3_000 + self._slack_ms
+        """After this long without faults, nodes have exchanged all claims and addresses."""
         self.claims = 0
         self.moves = 0
         self.checked = 0
@@ -114,6 +129,11 @@ class OwnershipChecker:
         return self._claimants.get((gate, fence))
 
     # --- claims --------------------------------------------------------------------------------
+
+    def noticed(self, notices: tuple[Notice, ...]) -> None:
+        """Note the log entries of the effects whose claims are checked next."""
+        taken = (it for it in notices if it.event == "gate_taken_over")
+        self._taken_over = {dict(notice.values)["gate"] for notice in taken}
 
     def minted(self, machine: Machine, event: Event, claim: Claim) -> None:
         """Check a newly minted claim."""
@@ -212,8 +232,6 @@ class OwnershipChecker:
         """Check that the gate is not taken from an owner that all nodes can hear. An owner is
         exempt if it does not yet know of a greater claim that was recovered from a disk.
         """
-        if self._cluster.options.loss > 0.05:
-            return
         for index in self._owners(claim.gate):
             owner = self._cluster.machines[index]
             serves_ms = self._cluster.time_ms - self._since_ms[index, claim.gate]
@@ -221,19 +239,31 @@ class OwnershipChecker:
                 continue
             if owner.node is None or machine.node is None or owner.node.lot != machine.node.lot:
                 continue
-            if self._discovery.may_miss(machine, owner):
-                continue
             serving = owner.node.state.metadata.claim(claim.gate)
             assert serving is not None
             if before is not None and fence_of(before) > fence_of(serving):
                 continue
-            if self._is_quiet(machine):
+            if not self._is_quiet(machine):
+                continue
+            with self._cluster.checkers.excuses.under(self._why_taken(machine, owner, claim.gate)):
                 raise Violation(
                     "P5",
                     f"{machine.name} takes gate {claim.gate} from {owner.name}, which has served it"
                     f" for {serves_ms} ms and can be heard",
                     _gate_text(claim),
                 )
+
+    def _why_taken(self, machine: Machine, owner: Machine, gate: int) -> Excuse | None:
+        """The limit of P5, if any, under which the machine may take a gate from a live owner."""
+        cluster = self._cluster
+        if cluster.options.loss > HEAVY_LOSS:
+            return Excuse.HEAVY_LOSS
+        if self._discovery.may_miss(machine, owner):
+            return Excuse.UNDISCOVERED
+        is_slow = cluster.checkers.commits.longest_ms(cluster.time_ms - 3_000) > SLOW_COMMIT_MS
+        if gate in self._taken_over and (cluster.options.loss or is_slow):
+            return Excuse.UNANSWERED_CAR
+        return None
 
     def _is_quiet(self, newcomer: Machine) -> bool:
         """Whether all nodes but the newcomer, and all links, have been free of faults for long."""
@@ -364,34 +394,55 @@ class OwnershipChecker:
         }
         misowned: dict[tuple[SharedView, int], tuple[int, int]] = {}
         for view, since_ms in self._stable_since.items():
-            if cluster.time_ms - since_ms < self._stable_ms:
-                continue
+            if cluster.time_ms - since_ms >= self._stable_ms:
+                self._discovery.record_view(view.members)
             self.checked += 1
-            self._discovery.record_view(view.members)
             for gate in range(1, view.gates + 1):
                 owners = [index for index in self._owners(gate) if index in view.members]
-                if len(owners) == 1:
-                    continue
-                if owners or not (self._is_owner_heard(view, gate) or self._is_witness_deaf(view)):
-                    misowned[view, gate] = self._check_misowned(view, gate, owners)
+                if len(owners) != 1:
+                    count, from_ms = self._misowned.get((view, gate), (1, 0))
+                    from_ms = from_ms if count == len(owners) else cluster.time_ms
+                    misowned[view, gate] = len(owners), from_ms
+                    self._check_misowned(view, gate, owners, since_ms, from_ms)
         self._misowned = misowned
         self._discovery.check()
         cluster.at(cluster.time_ms + CHECK_MS, self._check_views)
 
-    def _check_misowned(self, view: SharedView, gate: int, owners: list[int]) -> tuple[int, int]:
-        time_ms = self._cluster.time_ms
-        count, since_ms = self._misowned.get((view, gate), (len(owners), time_ms))
-        if count != len(owners):
-            since_ms = time_ms
-        if time_ms - since_ms > self._slack_ms:
-            names = [self._cluster.machines[index].name for index in owners]
+    def _check_misowned(
+        self, view: SharedView, gate: int, owners: list[int], stable_ms: int, from_ms: int
+    ) -> None:
+        """Judge a gate that has not had exactly one owner since ``from_ms``, in a view whose last
+        fault was at ``stable_ms``."""
+        cluster, options = self._cluster, self._cluster.options
+        delay_ms = options.delay_ms + 5 * options.delay_mean_ms + max(TURNS_MS) * options.turns
+        commit_ms = cluster.checkers.commits.longest_ms(from_ms - DETECTION_MS)
+        due_ms = max(stable_ms + DETECTION_MS, from_ms) + 4 * delay_ms + 4 * commit_ms
+        if cluster.time_ms <= due_ms:
+            return
+        excuse = None
+        if not owners and (self._is_owner_heard(view, gate) or self._is_witness_deaf(view)):
+            excuse = Excuse.ONE_WAY_LINK
+        elif cluster.time_ms <= due_ms + self._thinning_ms(view):
+            excuse = Excuse.LATE_SUSPICION
+        elif options.loss and cluster.time_ms <= due_ms + self._thinning_ms(view) + RETRIES_MS:
+            excuse = Excuse.LOSS
+        names = [cluster.machines[index].name for index in owners]
+        with cluster.checkers.excuses.under(excuse):
             raise Violation(
                 "P5",
-                f"gate {gate} is served by {names or 'no node'} for {time_ms - since_ms} ms in a"
-                f" view that {sorted(name for name, _ in view.incarnations)} share",
+                f"gate {gate} is served by {names or 'no node'} for {cluster.time_ms - from_ms} ms,"
+                f" {cluster.time_ms - stable_ms} ms after the last fault among"
+                f" {sorted(name for name, _ in view.incarnations)}",
                 f"gate={gate}",
             )
-        return len(owners), since_ms
+
+    def _thinning_ms(self, view: SharedView) -> int:
+        """The longest interval between the heartbeats that a node outside the view has sent to one
+        inside it; 0 without thinning."""
+        nodes = (self._cluster.machines[index].node for index in view.members)
+        peers = (peer for node in nodes if node is not None for peer in node.members)
+        outside = (it for it in peers if (it.name, it.incarnation) not in view.incarnations)
+        return max((peer.pause_ms for peer in outside), default=0)
 
     def _is_owner_heard(self, view: SharedView, gate: int) -> bool:
         """Whether the owner is outside this view, because its replies to hellos are lost, but has
@@ -437,7 +488,7 @@ class OwnershipChecker:
         """
         node = machine.node
         options = self._cluster.options
-        if node is None or options.loss:
+        if node is None:
             return
         shared = self._views.shared()
         for view, since_ms in self._stable_since.items():
@@ -452,12 +503,10 @@ class OwnershipChecker:
             for gate in range(1, view.gates + 1):
                 if self._is_handed_to(machine, gate):
                     continue
-                if not any(index in others for index in self._owners(gate)):
-                    raise Violation(
-                        "P5",
-                        f"{machine.name} leaves gate {gate} without an owner",
-                        f"gate={gate}",
-                    )
+                with self._cluster.checkers.excuses.under(Excuse.LOSS if options.loss else None):
+                    if not any(index in others for index in self._owners(gate)):
+                        what = f"{machine.name} leaves gate {gate} without an owner"
+                        raise Violation("P5", what, f"gate={gate}")
 
     def _is_handed_to(self, machine: Machine, gate: int) -> bool:
         """Whether another node has just released this gate to the machine, unaware that it was

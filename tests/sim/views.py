@@ -1,8 +1,10 @@
 """Finds the membership views that all their members share, and since when each has been stable.
 
 A node's view consists of itself and its live peers in the same lot, each with its incarnation, and
-the gates of that lot. A view is shared when all its members have that same view. Views are compared
-four times a second but rarely change, so the shared views are recomputed only after a change.
+the gates of that lot. A peer that has really died, frozen or been cut off is left out at once, so
+the time of failure detection is judged too. A view is shared when all its members have that same
+view. Views are compared four times a second but rarely change, so the shared views are recomputed
+only after a change.
 """
 
 from __future__ import annotations
@@ -43,14 +45,15 @@ class Views:
 
     def shared(self) -> list[SharedView]:
         """The views that all their members currently share."""
-        own = [_own_view(machine) for machine in self._cluster.machines]
+        own = [_own_view(self._cluster, machine) for machine in self._cluster.machines]
         if own != self._own:
             self._own = own
             self._shared = _shared_of(own)
         return self._shared
 
     def stable_since_ms(self, view: SharedView) -> int:
-        """When the last member resumed or the last link came up; now, if a fault is active."""
+        """When the last member resumed, the last link came up, or a node outside the view was last
+        heard; now, if a fault is active."""
         cluster = self._cluster
         network, machines = cluster.network, cluster.machines
         since_ms = network.linked_since_ms(view.members)
@@ -60,16 +63,26 @@ class Views:
             machine = machines[index]
             if machine.is_degraded(cluster.time_ms):
                 return cluster.time_ms
-            if machine.awake_ms > since_ms:
-                since_ms = machine.awake_ms
+            assert machine.node is not None
+            since_ms = max(since_ms, machine.awake_ms)
+            now_ms = machine.clock.mono_ms(cluster.time_ms)
+            for peer in machine.node.members:
+                if peer.lot == view.lot and (peer.name, peer.incarnation) not in view.incarnations:
+                    since_ms = max(since_ms, cluster.time_ms - (now_ms - peer.last_heard_ms))
         return since_ms
 
 
-def _own_view(machine: Machine) -> LocalView:
+def _own_view(cluster: Cluster, machine: Machine) -> LocalView:
     node = machine.node
     if node is None or machine.paused or node.lot is None:
         return None
-    peers = [(peer.name, peer.incarnation) for peer in node._shared.peers_in_lot()]
+    heard = {
+        (other.name, other.incarnation)
+        for other in cluster.machines
+        if other.is_up and not cluster.network.is_cut(other.index, machine.index)
+    }
+    known = ((peer.name, peer.incarnation) for peer in node._shared.peers_in_lot())
+    peers = [peer for peer in known if peer in heard]
     return (machine.name, machine.incarnation), peers, node.lot, node.state.metadata.gates
 
 

@@ -141,10 +141,8 @@ class ClientCall:
         """Handle a reply. The dots that it names count as acknowledged even if it is late."""
         outcome = reply.outcome
         if isinstance(outcome, outcomes.Entry | outcomes.Exit):
-            time_ms = self.workload.cluster.time_ms
-            self.acknowledged.append(
-                Acknowledged(outcome.dot, machine.index, machine.disk_generation, time_ms)
-            )
+            admissions = self.workload.cluster.checkers.admissions
+            self.acknowledged.append(admissions.acknowledgement(machine, outcome.dot))
         if isinstance(outcome, outcomes.Decision) and outcome.request is not None:
             acknowledged_entries = self.workload.cluster.checkers.acknowledged_entries
             self.acknowledged.extend(acknowledged_entries.get(outcome.request, ()))

@@ -1,10 +1,9 @@
 """Admission (`enter`): the owner of a gate enforces anti-passback and capacity for each car.
 
-A node that receives a request for another node's gate forwards it to the owner, with the request id
-and the remaining time. If the recipient is not the owner, it responds `not_owner` and names the
-owner that it knows. The forwarding node retries with the same id when the gate changes owner, after
-`not_owner`, and after a timeout. At the deadline the client gets `no_owner` and the id for its own
-retry. The request id is an idempotency key, so no retry can admit a car twice.
+A node that receives a request for another node's gate forwards it (`forwarding`), and the owner
+screens it (`incoming_asks`). The forwarding node retries with the same id when the gate changes
+owner, after `not_owner`, and after a timeout. At the deadline the client gets `no_owner` and the id
+for its own retry. The request id is an idempotency key, so no retry can admit a car twice.
 
 A barrier may have seen a greater fencing token than any node knows, because the only disk with that
 claim was lost. The barrier then rejects the token of the response. The client retries with the
@@ -18,7 +17,6 @@ claim, never an older one. See docs/protocol-admission.md#admission.
 
 from __future__ import annotations
 
-from bisect import insort
 from collections.abc import Callable, Mapping
 from dataclasses import replace
 from functools import partial
@@ -31,7 +29,9 @@ from parkingd.core.events.records import REASON
 from parkingd.core.lot.gates import FencingToken, fence_of
 from parkingd.core.lot.registers import CLOSED, OPEN
 from parkingd.core.plates.normalization import unreadable_key
-from parkingd.core.time.ids import REQUEST_ID_BYTES, Now, ReplicaId
+from parkingd.core.time.ids import REQUEST_ID_BYTES, Now
+from parkingd.protocol.admission.forwarding import OWNER_POLL_MS, RETRY_MS, Forwarding
+from parkingd.protocol.admission.incoming_asks import LATE_MS, IncomingAsks
 from parkingd.protocol.admission.misread_exits import already_inside_hint, is_inside, settle_exit
 from parkingd.protocol.admission.modes import AdmissionMode, Verdict
 from parkingd.protocol.admission.pending import PendingEnter
@@ -40,13 +40,12 @@ from parkingd.protocol.api.denials import WARNING_MISREAD_EXIT, WARNING_UNKNOWN_
 from parkingd.protocol.api.outcomes import CANCELLED, Decision, ErrorCode, Failure, Outcome
 from parkingd.protocol.car_events.entries import mint_entry
 from parkingd.protocol.car_events.idempotency import WARNING_REPEATED, repeated
-from parkingd.protocol.car_events.plate_keys import key_of, names_a_car, text_for
+from parkingd.protocol.car_events.plate_keys import key_of, names_a_car
 from parkingd.protocol.consensus.requests import Request
 from parkingd.protocol.consensus.rounds import Consensus, drafted_entries
 from parkingd.protocol.gates.serving import Gates
 from parkingd.protocol.late_requests import IsLate
 from parkingd.protocol.limits import GATES_MAX
-from parkingd.protocol.members import GONE
 from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.outbox import draining, storage_failure
 from parkingd.protocol.requests.changes.recounting import Recounting
@@ -66,20 +65,11 @@ READ_FROM_STATE: Final = (
 )
 """Denials that depend on the replica's state. They are returned once that state is on disk."""
 
+UNDECIDED: Final = (NOT_OWNER, ErrorCode.STORAGE_FAILED, Denial.DRAINING)
+"""The reasons of a node that does not serve the gate, or is about to lose it."""
+
 CARS_MAX: Final = 4_096
 """Maximum number of pending requests at one node. Further requests are refused at once."""
-RETRY_MS: Final = 20
-"""Retry delay after a `not_owner` response, and while the admission mode is undecided: a few round
-trips."""
-NONCES_MAX: Final = 64
-"""Size of the duplicate-detection window per member. Older nonces count as duplicates, because the
-network reorders fewer requests than this."""
-LATE_MS: Final = 250
-"""Tolerance for the age of a forwarded request. If halved, a request that overtook a change of the
-sender's clock needs a retry. If doubled, a car may be admitted longer after its client gave up."""
-OWNER_POLL_MS: Final = 200
-"""Polling interval for a request at a gate without an owner. A new claim to the gate triggers a
-retry at once; polling covers every other change."""
 
 
 class Entering:
@@ -104,10 +94,8 @@ class Entering:
         self._recounting = recounting
         self.waiting: dict[PendingEnter, None] = {}
         """The pending requests, in order of arrival; read only."""
-        self._forwarded: dict[int, PendingEnter] = {}
-        """Nonce of a request that this node has forwarded -> the car that awaits the response."""
-        self._nonces: dict[str, tuple[tuple[ReplicaId, int], list[int]]] = {}
-        """Member name -> its process, and the nonces of its latest requests, ascending."""
+        self._forwarding = Forwarding(shared, gates)
+        self._incoming = IncomingAsks(shared)
         self.should_retry = False
         """The state has changed in a way that may decide a pending request."""
 
@@ -128,87 +116,31 @@ class Entering:
         self._consider(car, now)
 
     def receive_ask(self, sender: Sender, ask: EnterAsk, now: Now) -> None:
-        """Handle a request that another node has forwarded, because it considers this node the
-        owner of the gate."""
-        if sender.link is None or len(self.waiting) >= CARS_MAX:
+        """Handle a request that another node has forwarded to this one as owner or as relay."""
+        if len(self.waiting) >= CARS_MAX:
             self._shared.counters["enter_asks_dropped"] += 1
-            return
-        if self._is_duplicate(sender, ask.nonce):
-            self._shared.counters["enter_asks_repeated"] += 1
-            return
-        age_ms = self._age_ms(sender, ask, now)
-        if age_ms > ask.remaining_ms + LATE_MS:  # The car may have entered elsewhere since.
-            self._shared.counters["enter_asks_late"] += 1
-            return
-        deadline_ms = now.mono_ms + ask.remaining_ms
-        known_claim = (ask.epoch, ask.owner)
-        car = PendingEnter(
-            ask.plate,
-            ask.gate,
-            ask.request,
-            deadline_ms,
-            None,
-            sender.link,
-            ask.nonce,
-            known_claim,
-            ask.seen,
-            now.mono_ms - age_ms,
-        )
-        self._consider(car, now)
+        elif (car := self._incoming.accept(sender, ask, now)) is not None:
+            self._consider(car, now)
 
     def on_late(self, is_late: IsLate) -> None:
         """Cancel the pending requests of this node's clients that are late."""
         for car in list(self.waiting):
             if car.handle is not None and is_late(car.handle, car.command, car.deadline_ms):
                 del self.waiting[car]
-                if car.forward_nonce is not None:
-                    self._forwarded.pop(car.forward_nonce, None)
                 self._respond(car, CANCELLED)
-
-    def _is_duplicate(self, sender: Sender, nonce: int) -> bool:
-        """Whether this message is a duplicate. Denials are not remembered, so a delayed duplicate
-        of a request that was denied as `already_inside` would admit the car after it has left."""
-        process = sender.replica, sender.incarnation
-        known, nonces = self._nonces.get(sender.name, (process, []))
-        if known != process:
-            nonces = []
-        self._nonces[sender.name] = process, nonces
-        if nonce in nonces or (len(nonces) == NONCES_MAX and nonce < nonces[0]):
-            return True
-        insort(nonces, nonce)
-        del nonces[:-NONCES_MAX]
-        return False
-
-    def _age_ms(self, sender: Sender, ask: EnterAsk, now: Now) -> int:
-        """How much longer than usual the request was in transit; 0 if that is unknown."""
-        member = self._shared.members.get(sender.name)
-        if member is None or ask.wall_ms is None:
-            return 0
-        return max(0, member.age_ms(ask.wall_ms, now))
-
-    def _may_be_abandoned(self, car: PendingEnter, now: Now) -> bool:
-        """Whether the client of a forwarded request may have disconnected since: this node was
-        paused, or a retry of the forwarding node is due. That node repeats the request at once if
-        its client still waits."""
-        if car.sent_ms is None:
-            return False
-        resumed_ms = self._shared.resumed_ms
-        was_paused = resumed_ms is not None and car.sent_ms < resumed_ms - LATE_MS
-        retry_ms = car.sent_ms + self._shared.settings.forward_retry_ms
-        return was_paused or now.mono_ms > retry_ms + LATE_MS
 
     def receive_answer(self, answer: EnterAnswer, now: Now) -> None:
         """Handle the response to a forwarded request: a decision, a failure or `not_owner`.
         Duplicate responses are ignored."""
-        car = self._forwarded.pop(answer.nonce, None)
+        car = self._forwarding.on_answer(answer)
         if car is None or car not in self.waiting:
-            self._shared.counters["enter_answers_unasked"] += 1
             return
-        car.forward_nonce = None
-        if answer.answer == NOT_OWNER or (answer.answer == DENIED and self._is_recorded(car)):
+        is_stale = answer.answer == DENIED and self._is_recorded(car)
+        if answer.reason in UNDECIDED or is_stale:
             self._shared.counters["enter_not_owner"] += 1
-            car.forward_fence, car.next_ms = None, now.mono_ms + RETRY_MS
-            return  # Retry then, or as soon as the state changes.
+            self._forwarding.retry_soon(car, now)  # Or as soon as the state changes.
+            return
+        self._forwarding.on_decided(car.gate)
         del self.waiting[car]
         if answer.answer == FAILED:
             # The owner wrote the message, so "this node" in it is not the client's node.
@@ -241,10 +173,9 @@ class Entering:
 
     def _consider(self, car: PendingEnter, now: Now) -> None:
         """Respond to the request, or forward it to the owner and keep it pending."""
+        is_ours = self._gates.served_under(car.gate) is not None
+        car.next_ms = now.mono_ms + (RETRY_MS if is_ours else OWNER_POLL_MS)
         if not self._settle(car, now):
-            if car.forward_nonce is None:
-                is_ours = self._gates.served_under(car.gate) is not None
-                car.next_ms = now.mono_ms + (RETRY_MS if is_ours else OWNER_POLL_MS)
             self.waiting[car] = None
 
     def _settle(self, car: PendingEnter, now: Now) -> bool:
@@ -261,7 +192,8 @@ class Entering:
             return self._deny(car, Denial.UNKNOWN_GATE, now)
         is_served = self._is_served(car, now)
         is_fenced_out = self._is_fenced_out(car) or self._is_fence_awaited(car, now)
-        if (is_served or not is_fenced_out) and self._replay_if_repeated(car):
+        may_replay = is_served or not (is_fenced_out or (car.via and shared.replica.failing))
+        if may_replay and self._replay_if_repeated(car):
             return True
         return self._settle_new(car, now, is_served=is_served)
 
@@ -271,24 +203,33 @@ class Entering:
         if now.mono_ms > car.deadline_ms + LATE_MS:
             # The process stalled. The car may have entered at another gate since then.
             return self._expire(car, Denial.NO_OWNER, now)
-        if self._may_be_abandoned(car, now):
+        if self._incoming.may_be_abandoned(car, now):
             self._send_answer(car, NOT_OWNER, NOT_OWNER)
             return True
         if self._gates.is_leaving and not shared.peers_in_lot():
             return self._deny(car, Denial.DRAINING, now)
         if is_served:
+            self._forwarding.on_decided(car.gate)
             return self._decide(car, now)
         if shared.replica.failing and self._gates.is_own(car.gate):
             self._respond(car, storage_failure(recorded=False))
             return True
         if car.handle is None:
-            self._send_answer(car, NOT_OWNER, NOT_OWNER)
+            self._pass_on(car, now)
             return True
-        self._forward(car, now)
-        if self._mode is None and not car.attempts:
-            is_late = now.mono_ms >= car.deadline_ms
-            if is_late or not shared.peers_in_lot():
-                return self._deny_in_unknown_mode(car, now)
+        return self._await_owner(car, now)
+
+    def _await_owner(self, car: PendingEnter, now: Now) -> bool:
+        """The part of `_settle` for a client's request at a gate that this node does not serve."""
+        shared = self._shared
+        is_due = now.mono_ms >= car.deadline_ms
+        if not is_due:
+            self._forwarding.send(car, now)
+        if self._forwarding.await_owner(car, now):
+            self._forwarding.cancel(car)
+            return self._decide(car, now)
+        if self._mode is None and not car.attempts and (is_due or not shared.peers_in_lot()):
+            return self._deny_in_unknown_mode(car, now)
         return self._expire(car, Denial.NO_OWNER, now)
 
     def _resolve_plate(self, car: PendingEnter) -> bool:
@@ -389,11 +330,9 @@ class Entering:
             self._respond(car, failure)
         elif car.handle is None:
             self._raise_fence(car, now)
-            self._send_answer(
-                car, NOT_OWNER, NOT_OWNER
-            )  # The other node has the client, and decides.
+            self._pass_on(car, now)  # The node that has the client decides.
         elif self._shared.has_lot and self._is_gate(car.gate) and not self._raise_fence(car, now):
-            self._forward(car, now)
+            self._forwarding.send(car, now)
             return self._expire(car, Denial.NO_OWNER, now)
         else:
             decide, refuse = partial(self._decide_agreed, car), partial(self._respond, car)
@@ -517,48 +456,15 @@ class Entering:
             self._respond(car, decision)
         return True
 
-    def _forward(self, car: PendingEnter, now: Now) -> None:
-        """Forward the request to the gate's owner, unless it is in flight under the same claim."""
-        shared = self._shared
-        claim = shared.replica.state.metadata.claim(car.gate)
-        owner = self._gates.owner_of(car.gate, now)
-        if claim is None or owner is None:
-            return
-        member = shared.members.get(owner)
-        fence = fence_of(claim)
-        if member is None or member.state in GONE:
-            return
-        if car.forward_fence == fence and now.mono_ms < car.next_ms:
-            return
-        if car.forward_nonce is not None:
-            self._forwarded.pop(car.forward_nonce, None)
-        car.attempts += 1
-        car.forward_nonce, car.forward_fence = shared.next_nonce(), fence
-        car.next_ms = now.mono_ms + shared.settings.forward_retry_ms
-        self._forwarded[car.forward_nonce] = car
-        remaining_ms = max(0, car.deadline_ms - now.mono_ms)
-        shared.counters["enters_passed_on"] += 1
-        shared.outbox.send(
-            member.link,
-            EnterAsk(
-                car.forward_nonce,
-                text_for(member.level, car.plate, car.key),
-                car.gate,
-                car.request,
-                claim.epoch,
-                owner,
-                remaining_ms,
-                car.seen,
-                now.wall_ms,
-            ),
-        )
+    def _pass_on(self, car: PendingEnter, now: Now) -> None:
+        """Relay another node's request that this node may not decide, or respond `not_owner`."""
+        if not self._forwarding.relay(car, now):
+            self._send_answer(car, NOT_OWNER, NOT_OWNER)
 
     def _expire(self, car: PendingEnter, reason: Denial, now: Now) -> bool:
         """Deny the request if its deadline has passed. Returns False if it stays pending."""
         if now.mono_ms < car.deadline_ms:
             return False
-        if car.forward_nonce is not None:
-            self._forwarded.pop(car.forward_nonce, None)
         hint = "repeat it with the same request id: it may have been admitted"
         return self._deny(car, reason, now, hint)
 
@@ -566,6 +472,7 @@ class Entering:
 
     def _respond(self, car: PendingEnter, outcome: Outcome) -> None:
         assert isinstance(outcome, Decision | Failure), outcome
+        self._forwarding.cancel(car)
         if isinstance(outcome, Decision) and outcome.decision == ADMITTED:
             outcome = self._with_latest_fence(car, outcome)
         is_inside = isinstance(outcome, Decision) and outcome.reason == Denial.ALREADY_INSIDE

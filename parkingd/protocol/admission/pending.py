@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from parkingd.core.events.records import GROUP, Listed
 from parkingd.core.lot.gates import FencingToken
@@ -31,6 +31,8 @@ class PendingEnter:
     """The greatest fencing token that the barrier has seen, if it has rejected a smaller one."""
     sent_ms: int | None = None
     """When the forwarding node sent the request, in monotonic milliseconds of this node."""
+    via: tuple[str, ...] = ()
+    """The nodes that the request has passed, if it may be relayed."""
     forward_nonce: int | None = None
     """The nonce with which this node forwarded the request, while a response may still arrive."""
     forward_fence: FencingToken | None = None
@@ -38,6 +40,10 @@ class PendingEnter:
     attempts: int = 0
     """How often this node has forwarded the request. An effect that is found after an attempt is
     attributed to that attempt."""
+    tried: list[str] = field(default_factory=list)
+    """The members to which the request was sent under that claim, in order."""
+    resend_ms: int = 0
+    """When the request is forwarded again under the same claim."""
     next_ms: int = 0
     """The time of the next retry, in monotonic milliseconds."""
     key: str = ""

@@ -158,8 +158,12 @@ class WarningKind(Enum):
         "A commit succeeds.")
     DISK_FAILING = (_CRITICAL,
         "the disk is failing: the data shown may not be on disk yet",
-        "This node records nothing until a commit succeeds. Send its requests to another node.",
+        "Members record its cars until a commit succeeds. Send other changes to another node.",
         "A commit succeeds.")
+    MEMBER_DISK_FAILING = (_WARNING,
+        "the disk of {name} is failing: it serves no gate, and other nodes record its cars",
+        "`parkingd-ctl status` on that machine names the cause. Repair it, or replace the disk.",
+        "A commit succeeds there, or that node stops.")
     SLOW_DISK = (_WARNING,
         "slow disk: a commit takes {commit_ms} ms, entries wait as long",
         "Replace the disk or the memory card.",

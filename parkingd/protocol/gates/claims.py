@@ -126,6 +126,22 @@ class Claims:
 
     def is_gone(self, name: str, incarnation: int, now: Now) -> bool | None:
         """Whether this incarnation of an owner has ended; None if that is not known yet."""
+        has_ended = self._has_ended(name, incarnation)
+        if has_ended is None and self._failure_detector.is_unknown_node_gone(
+            name, incarnation, now
+        ):
+            return True
+        return has_ended
+
+    def watch_owners(self, now: Now) -> None:
+        """Let the failure detector track every owner about which the membership table is silent."""
+        claims = filter(None, map(self.greatest, self.gates()))
+        for name, incarnation in dict.fromkeys(map(claimant, claims)):
+            if self._has_ended(name, incarnation) is None:
+                self._failure_detector.watch_owner(name, incarnation, now)
+
+    def _has_ended(self, name: str, incarnation: int) -> bool | None:
+        """What the membership table says about this incarnation; None if it does not know it."""
         shared = self._shared
         if name == shared.settings.name and not shared.has_name_conflict:
             return incarnation != shared.incarnation
@@ -136,7 +152,7 @@ class Claims:
         if member is not None and member.incarnation > incarnation and not has_ended:
             return True
         # If the known incarnation has ended, this one may be its successor with an earlier clock.
-        return True if self._failure_detector.is_unknown_node_gone(name, incarnation, now) else None
+        return None
 
     def are_all_named(self) -> bool:
         """Whether heartbeats and claims agree: owners name their gates, and no claim is unseen."""

@@ -8,6 +8,8 @@ computes the same plan from the same claims and live members, and carries out it
     move           only the owner moves a gate while it is alive: it stops serving, then releases
                    the gate to the target, one epoch higher. The target accepts at once. If it has
                    not accepted after 2 s, the owner reclaims the gate, two epochs above the release
+    takeover       a client has waited 2.4 s for an owner that its node cannot reach on any path:
+                   that node claims the gate (`admission.forwarding`)
     step down      the owner stops serving as soon as a greater claim arrives, or a live member's
                    heartbeat names a greater claim that is still in transit
 
@@ -43,8 +45,9 @@ from parkingd.protocol.membership.failure_detector import FailureDetector
 from parkingd.protocol.node_context import NodeContext
 
 GIVEN_UP_MS: Final = 2_000
-"""A live owner whose heartbeats have not named its gate for this long has given it up, because of a
-failing disk or a name conflict. Half: an owner that is only resynchronising loses gates."""
+"""A live owner whose heartbeats have not named its gate for this long has given it up, for example
+because of a name conflict. An owner that reports a failing disk loses its gates at once. Half: an
+owner that is only resynchronising loses gates."""
 UNSERVED_MS: Final = 600
 """A gate that its owner's heartbeats have not named for this long (more than two heartbeats) is
 shown as unowned, and no gate moves to a member that was not heard for this long."""
@@ -283,7 +286,9 @@ class Gates:
         if claim.phase == PHASE_OWNED:
             if gone is None:
                 return None, False
-            if gone or self._claims.is_unnamed(gate, claim, GIVEN_UP_MS, now):
+            owner = self._shared.members.get(claim.owner)
+            wait_ms = 0 if owner is not None and owner.is_disk_failing else GIVEN_UP_MS
+            if gone or self._claims.is_unnamed(gate, claim, wait_ms, now):
                 return None, True
             return claim.owner, False
         if claim.target in live:
@@ -292,7 +297,7 @@ class Gates:
             return claim.owner, False
         return None, True
 
-    # --- barriers with a greater fencing token -------------------------------------------
+    # --- claims on behalf of a waiting client --------------------------------------------
 
     def claim_above(self, gate: int, seen: FencingToken, now: Now) -> bool:
         """Make sure that this node serves the gate under a fencing token of at least ``seen``,
@@ -313,6 +318,22 @@ class Gates:
             self._shared.counters["claims_above_barrier"] += 1
         return True
 
+    def take_over(self, gate: int, seen: FencingToken | None, now: Now) -> bool:
+        """Claim a gate whose owner this node's clients cannot reach, above every claim that is
+        known, that may follow a release, or that the barrier has ``seen``. Returns whether this
+        node serves the gate now."""
+        if not self.can_serve(now):
+            return False
+        claim = self._claims.greatest(gate)
+        known = 0 if claim is None else claim.epoch + (2 if claim.phase == PHASE_RELEASED else 0)
+        epoch = max(known, self._claims.unseen.epoch(gate), 0 if seen is None else seen.epoch)
+        self._shared.outbox.notice(Level.WARNING, "gate_taken_over", gate=gate)
+        self._shared.counters["gates_taken_over"] += 1
+        self._mint(gate, epoch + 1, now)
+        self._claims.settle(now)
+        self._failure_detector.beat_wanted = True
+        return True
+
     # --- time ----------------------------------------------------------------------------
 
     def check_soon(self) -> None:
@@ -330,6 +351,7 @@ class Gates:
             return
         live = self.live(now)
         self._sync(now)
+        self._claims.watch_owners(now)
         self.has_changed |= self._claims.settle(now)
         view = frozenset(live.items())
         if view != self._view:
@@ -347,16 +369,6 @@ class Gates:
                 self._rebalance(live, now)
             elif not self._released_ms:
                 self._next_ms = now.mono_ms + STEADY_CHECK_INTERVAL_MS
-        else:
-            self._note_releasers(now)
-
-    def _note_releasers(self, now: Now) -> None:
-        """Start failure detection for the nodes that have released a gate. The silence of an
-        unknown node is measured from the first query, and only owners are queried otherwise."""
-        for gate in self._claims.gates():
-            claim = self._claims.greatest(gate)
-            if claim is not None and claim.phase == PHASE_RELEASED:
-                self._claims.is_gone(claim.owner, claim.incarnation, now)
 
     def _accept(self, now: Now) -> None:
         own = self._shared.settings.name

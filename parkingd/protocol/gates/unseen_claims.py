@@ -63,6 +63,11 @@ class UnseenClaims:
         """The owner of the unseen claim to this gate, which must exist."""
         return self._named[gate].owner
 
+    def epoch(self, gate: int) -> int:
+        """The epoch of the unseen claim to this gate; 0 if there is none."""
+        named = self._named.get(gate)
+        return 0 if named is None else named.fence.epoch
+
     def on_heartbeat(self, member: Member, gates: Mapping[int, int], now: Now) -> set[int]:
         """Process the gates and epochs in a member's heartbeat. Returns the gates whose claim is
         greater than every claim known here."""

@@ -76,6 +76,7 @@ class HeartbeatSender:
             thinning.every,
             tuple([member.name for member in thinning.watchers]),
             failure_detector.calls if thinning.every > 1 else 0,
+            shared.replica.failing,
         )
         if thinning.every == 1 or self._must_publish(beat, now):
             self._published, self._clock_ms = beat, now.wall_ms - now.mono_ms

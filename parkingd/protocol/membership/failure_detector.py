@@ -187,13 +187,16 @@ class FailureDetector:
         """Record a message from a node, or an incarnation, that is not a member here."""
         self._unknown_nodes.heard(sender, now)
 
-    def is_unknown_node_gone(self, name: str, incarnation: int, now: Now) -> bool:
-        """Whether a gate owner that is not a member here is dead, by the same rules as a member.
+    def watch_owner(self, name: str, incarnation: int, now: Now) -> None:
+        """Track a gate owner that is not a member here. Its silence counts from the first call."""
+        self._unknown_nodes.owner(name, incarnation, now)
 
-        The first call starts to track the owner, and its silence is measured from then on. The
-        suspicions of other members count too, because they imply an earlier silence.
-        """
-        node = self._unknown_nodes.owner(name, incarnation, now)
+    def is_unknown_node_gone(self, name: str, incarnation: int, now: Now) -> bool:
+        """Whether a watched owner is dead, by the same rules as a member. The suspicions of other
+        members count too, because they imply an earlier silence."""
+        node = self._unknown_nodes.get(name, incarnation)
+        if node is None:
+            return False
         is_silent = self._unknown_nodes.is_silent(node, now)
         return is_silent and self._is_confirmed(name, incarnation, node.refutation, now)
 

@@ -1,7 +1,8 @@
 """The heartbeat as an array.
 
 Most frames are heartbeats, so this layout is written by hand for speed. Unlike a layout from the
-table, it writes ``every``, ``watchers`` and ``calls`` together, and only if ``every`` is above 1.
+table, it writes ``every``, ``watchers`` and ``calls`` together, and only if ``every`` is above 1 or
+a later field is set.
 """
 
 from __future__ import annotations
@@ -29,8 +30,9 @@ def _pack(message: Heartbeat, _: ReplicaId) -> Fields:
     ]
     flat = _flat(gates) if gates else gates
     fields = (beat, head, wall, refutation, leaving, suspicions, flat)
-    if message.every > 1:
-        later = (message.every, message.watchers, message.calls)
+    if message.every > 1 or message.is_disk_failing:
+        later: Fields = (message.every, message.watchers, message.calls)
+        later += (True,) if message.is_disk_failing else ()
         return (*fields, _flat(contested), is_clock_wrong, *later)
     if is_clock_wrong:
         return (*fields, _flat(contested), True)
@@ -53,6 +55,7 @@ def _unpack(fields: Fields, _: ReplicaId) -> Heartbeat:
         integer(fields[9], 1, BEATS_EVERY_MAX, "every") if len(fields) > 9 else 1,
         _watchers(fields[10]) if len(fields) > 10 else (),
         integer(fields[11], 0, SEQ_MAX, "calls") if len(fields) > 11 else 0,
+        checks.boolean(fields[12], "disk") if len(fields) > 12 else False,
     )
 
 

@@ -14,6 +14,7 @@ from parkingd.core.time.ids import SEQ_MAX
 from parkingd.protocol.limits import (
     EARLY_MAX,
     HELLO_PEERS_MAX,
+    HOPS_MAX,
     NAME_LENGTH_MAX,
     RAW_LENGTH_MAX,
     REPLICAS_MAX,
@@ -59,6 +60,8 @@ ROOT: Final = checked(parts.root)
 OWNER: Final = checked(parts.owner)
 CONTEXT: Final = checked(parts.context_of, parts.context_fields)
 SHARES: Final = optional(checked(parts.shares))
+WARNINGS: Final = array(lambda item: checks.text(item, "warning"), WARNINGS_MAX, shortened)
+GATE_AS_TYPED: Final = integer(0, 2**31 - 1)
 RUNS: Final = array(parts.run, REPLICAS_MAX)
 REPLICAS: Final = array(checks.replica_id, REPLICAS_MAX)
 
@@ -118,13 +121,13 @@ LAYOUTS: Final[dict[int, Layout[messages.Message]]] = {
         nonce=NONCE, plate=text(RAW_LENGTH_MAX), gate=checked(parts.gate), request=REQUEST,
         epoch=SEQ, owner=OWNER, remaining_ms=integer(0, REMAINING_MS_MAX),
         seen=optional(checked(parts.fencing_token)), wall_ms=optional(WALL_MS),
+        via=array(checks.name, HOPS_MAX),
     ),
     19: layout(
         messages.EnterAnswer, 10,
         nonce=NONCE, answer=CODE, reason=CODE, epoch=SEQ, owner=OWNER, incarnation=INCARNATION,
         free=integer(-SEQ_MAX, SEQ_MAX), detail=PROSE, hint=PROSE,
-        warnings=array(lambda item: checks.text(item, "warning"), WARNINGS_MAX, shortened),
-        group=GROUP,
+        warnings=WARNINGS, group=GROUP,
     ),
     20: layout(messages.Unreachable, 3, host=TEXT, ports=array(parts.port, 2), is_lasting=BOOLEAN),
     21: layout(
@@ -133,6 +136,20 @@ LAYOUTS: Final[dict[int, Layout[messages.Message]]] = {
         events=checked(parts.packed_events),
     ),
     22: layout(messages.HandoverAck, 1, nonce=NONCE),
+    23: layout(
+        messages.DelegatedRequest, 7,
+        nonce=NONCE, verb=checked(parts.lane_verb), plate=text(RAW_LENGTH_MAX), gate=GATE_AS_TYPED,
+        request=REQUEST, remaining_ms=integer(0, REMAINING_MS_MAX), wall_ms=WALL_MS,
+        age_ms=WALL_MS, time_ms=optional(WALL_MS), seen=optional(checked(parts.fencing_token)),
+    ),
+    24: layout(
+        messages.DelegatedAnswer, 2,
+        nonce=NONCE, answer=CODE, plate=TEXT, gate=GATE_AS_TYPED, warnings=WARNINGS,
+        dot=optional(checked(parts.last_dot)), time_ms=optional(WALL_MS), reason=CODE, detail=PROSE,
+        hint=PROSE, epoch=optional(SEQ), owner=optional(OWNER),
+        free=optional(integer(-SEQ_MAX, SEQ_MAX)), fence=optional(checked(parts.fencing_token)),
+        group=GROUP,
+    ),
 }  # fmt: skip
 
 KIND_OF: Final = {it.cls: kind for kind, it in LAYOUTS.items()}

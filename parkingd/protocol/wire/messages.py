@@ -218,6 +218,7 @@ class Heartbeat(NamedTuple):
     """The members that get each heartbeat that is not published."""
     calls: int = 0
     """The greatest number of a roll call that the sender has made or heard."""
+    is_disk_failing: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -393,8 +394,7 @@ class FreezeReport(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class EnterAsk:
-    """Asks the owner of a gate, as far as the sender knows, to decide whether a car may enter. The
-    receiver never forwards the request.
+    """Asks the owner of a gate, as far as the sender knows, to decide whether a car may enter.
 
     ``epoch`` and ``owner`` are those of the greatest claim that the sender knows.
     """
@@ -413,6 +413,9 @@ class EnterAsk:
     wall_ms: int | None = None
     """The sender's wall time when it sent the request. A request that arrives after the sender's
     timeout must have no effect. Version 0.1.0 omits the field."""
+    via: tuple[str, ...] = ()
+    """The nodes that the request has passed, ending with the sender. If there are any, a receiver
+    of level 3 that is not the owner relays the request."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -441,6 +444,49 @@ class EnterAnswer:
     """The group that the car belongs to; empty: none."""
 
 
+class DelegatedRequest(NamedTuple):
+    """A client's request that the sender cannot store, because its disk fails. Needs level 3."""
+
+    nonce: int
+    verb: str
+    """``track``, ``exit`` or ``enter``."""
+    plate: str
+    gate: int
+    request: bytes
+    remaining_ms: int
+    wall_ms: int
+    """The sender's wall time when it sent the message."""
+    age_ms: int = 0
+    """How long before that the client first sent the request."""
+    time_ms: int | None = None
+    """The time that the client gave for an entry or exit."""
+    seen: FencingToken | None = None
+
+
+class DelegatedAnswer(NamedTuple):
+    """The outcome of a `DelegatedRequest`, which is on the sender's disk."""
+
+    nonce: int
+    answer: str
+    """The verb of the request, or ``failed``."""
+    plate: str = ""
+    gate: int = 0
+    warnings: tuple[str, ...] = ()
+    dot: Dot | None = None
+    time_ms: int | None = None
+    """The time of an entry, or the length of the stay that an exit has ended."""
+    reason: str = ""
+    """The error code, the reason of a decision, or how an exit matched."""
+    detail: str = ""
+    """The error message, or the decision."""
+    hint: str = ""
+    epoch: int | None = None
+    owner: str | None = None
+    free: int | None = None
+    fence: FencingToken | None = None
+    group: str = ""
+
+
 Message: TypeAlias = (
     Hello
     | Refused
@@ -464,4 +510,6 @@ Message: TypeAlias = (
     | FreezeReport
     | EnterAsk
     | EnterAnswer
+    | DelegatedRequest
+    | DelegatedAnswer
 )

@@ -114,6 +114,13 @@ def last_dot(value: object) -> Dot:
     return checks.replica_id(replica), checks.integer(seq, 0, SEQ_MAX, "seq")
 
 
+def lane_verb(value: object) -> str:
+    """The verb of a request that a node may delegate."""
+    if type(value) is str and value in ("track", "exit", "enter"):
+        return value
+    raise checks.malformed("verb")
+
+
 def gate(value: object) -> int:
     """The number of a gate."""
     return checks.integer(value, 1, GATES_MAX, "gate")

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from parkingd.core.lot.levels import LEVEL_MAX
 from parkingd.core.time.ids import DOT_SEQ
 from parkingd.protocol.api.commands import (
     ImportRows,
@@ -29,6 +30,7 @@ from parkingd.protocol.api.outcomes import (
 from parkingd.protocol.facts import StorageSlow
 from parkingd.protocol.outbox import STALL_WARNING, STORAGE_WARNING
 from parkingd.protocol.replication import exit_marks
+from parkingd.protocol.requests import delegation
 from parkingd.protocol.wire.messages import (
     Delta,
     Goodbye,
@@ -47,6 +49,12 @@ from tests.unit.scripted import Box, Stage
 from tests.unit.watching import warns
 
 REQUEST = b"r" * 16
+
+
+@pytest.fixture(autouse=True)
+def members_without_delegation(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Keep every request at the node under test, as members of version 0.2.0 would."""
+    monkeypatch.setattr(delegation, "LEVEL_OF_DELEGATION", LEVEL_MAX)
 
 
 def highest_sent_seq(box: Box) -> int:

@@ -317,18 +317,7 @@ class Reports:
         yield from shared.clock.warnings(now)
         if shared.replica.failing:
             yield WarningKind.DISK_FAILING.of()
-        for name in self._attendance.missing(now):
-            yield WarningKind.MEMBER_MISSING.of(name=name)
-        for name in self._failure_detector.unconfirmed_suspects(now):
-            yield WarningKind.ONE_WAY_LINK.of(name=name)
-        for member in shared.members.alive():
-            if self._failure_detector.is_flapping(member.name, now):
-                yield WarningKind.MEMBER_FLAPPING.of(
-                    name=member.name,
-                    deaths=settings.flap_deaths,
-                    window_s=settings.flap_window_ms // 1000,
-                    penalty_s=settings.flap_penalty_ms // 1000,
-                )
+        yield from self._member_warnings(now)
         if shared.has_lot:
             yield from self._gates.warnings(rows, now)
             yield from self._lot_warnings()
@@ -342,6 +331,23 @@ class Reports:
             word = "event" if count == 1 else "events"
             yield WarningKind.UNKNOWN_EVENTS.of(count=count, events=word, version=settings.version)
         yield from self._overdue_marks(now)
+
+    def _member_warnings(self, now: Now) -> Iterator[NodeWarning]:
+        shared, settings = self._shared, self._shared.settings
+        for name in self._attendance.missing(now):
+            yield WarningKind.MEMBER_MISSING.of(name=name)
+        for name in self._failure_detector.unconfirmed_suspects(now):
+            yield WarningKind.ONE_WAY_LINK.of(name=name)
+        for member in shared.members.alive():
+            if member.is_disk_failing:
+                yield WarningKind.MEMBER_DISK_FAILING.of(name=member.name)
+            if self._failure_detector.is_flapping(member.name, now):
+                yield WarningKind.MEMBER_FLAPPING.of(
+                    name=member.name,
+                    deaths=settings.flap_deaths,
+                    window_s=settings.flap_window_ms // 1000,
+                    penalty_s=settings.flap_penalty_ms // 1000,
+                )
 
     def _lot_warnings(self) -> Iterator[NodeWarning]:
         shared = self._shared

@@ -150,29 +150,14 @@ def test_an_admission_carries_the_latest_fencing_token_if_the_gate_moved_during_
 
 
 @pytest.mark.parametrize("receiver", ["a", "b"])
-def test_an_owner_whose_disk_has_failed_returns_storage_failed(receiver: str) -> None:
-    stage = Stage()
-    _, b = stage.found("a", "b")
-    gate = gate_of(b)
-    b.disk.fail("disk full")
-    handle = ask_in(stage.boxes[receiver], "KA1", gate, REQUEST)
-    failure = stage.boxes[receiver].answer(handle)
-    assert isinstance(failure, Failure)
-    assert failure.code == ErrorCode.STORAGE_FAILED
-    assert "request-id" in failure.hint
-    again = stage.boxes[receiver].answer(ask_in(stage.boxes[receiver], "KA2", gate))
-    assert isinstance(again, Failure)
-    assert (again.code, b.shown("KA2")) == (ErrorCode.STORAGE_FAILED, set())
-
-
-def test_a_retry_after_a_disk_failure_admits_the_car_once() -> None:
+def test_a_car_whose_admission_fails_on_the_owners_disk_is_admitted_once(receiver: str) -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
-    gate = gate_of(b)
+    gate, box = gate_of(b), stage.boxes[receiver]
     b.disk.fail("disk full")
-    assert isinstance(b.answer(ask_in(b, "KA1", gate, REQUEST)), Failure)
-    wait_until(stage, lambda: gate in serves(a))
-    assert enter(a, "KA1", gate, REQUEST).decision == "admitted"
+    handle = ask_in(box, "KA1", gate, REQUEST)
+    wait_until(stage, lambda: box.answer(handle) is not None, 300)
+    assert (decision(box, handle).decision, decision(box, handle).owner) == ("admitted", "a")
     b.disk.recover()
     b.persist()
     stage.pass_ms(3_000)

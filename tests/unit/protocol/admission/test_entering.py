@@ -104,7 +104,7 @@ def test_a_forwarded_request_is_not_forwarded_again() -> None:
 
 
 def test_after_not_owner_the_request_is_retried_with_the_same_id_at_the_new_owner() -> None:
-    """The gate moves from b to c; a learns of that only after b has rejected its request."""
+    """The gate moves from b to c; a does not learn of that, so b relays the retry to c."""
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     gate = gate_of(b)
@@ -116,14 +116,13 @@ def test_after_not_owner_the_request_is_retried_with_the_same_id_at_the_new_owne
     handle = ask_in(a, "KA1", gate, REQUEST)
     stage.pass_ms(300)
     assert a.node.counters["enter_not_owner"] >= 1
-    assert outcome(a, handle) is None
-    stage.release()
-    stage.pass_ms(100)
     response = decision(a, handle)
     assert (response.decision, response.owner, response.epoch) == (
         "admitted",
-        *claims(a)[gate][::-1],
+        *claims(c)[gate][::-1],
     )
+    stage.release()
+    stage.pass_ms(100)
     assert response.owner != "b"
     assert {ask.request for ask in forwarded(a)} == {REQUEST}
     assert {ask.owner for ask in forwarded(a)} >= {"b"}
@@ -280,7 +279,7 @@ def test_a_request_delayed_beyond_its_deadline_admits_no_car() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     stage.holds = (EnterAsk,)
-    handle = ask_in(a, "KA1", gate_of(b), REQUEST)
+    handle = ask_in(a, "KA1", gate_of(b), REQUEST, wait_ms=2_000)
     stage.pass_ms(6_000)
     assert decision(a, handle).reason == "no_owner"
     entry = c.track("KA1")
@@ -480,16 +479,6 @@ def test_a_gate_number_out_of_range_is_denied_as_unknown_gate(gate: int) -> None
     stage = Stage()
     (a,) = stage.found("a")
     assert enter(a, "KA1", gate).reason == "unknown_gate"
-
-
-def test_a_forwarded_storage_failure_names_the_owner_whose_disk_failed() -> None:
-    stage = Stage()
-    a, b = stage.found("a", "b", gates=1)
-    a.disk.fail("disk full")
-    assert a.ask(Track("KA1", 1, None), Failure).code == ErrorCode.STORAGE_FAILED
-    failed = b.ask(AskToEnter("KA2", 1, None), Failure)
-    assert failed.code == ErrorCode.STORAGE_FAILED
-    assert failed.reason.startswith("a, which serves gate 1, says: the disk of this node")
 
 
 @pytest.mark.parametrize("plate", ["", "- -", "12345678901234567", "KA*1"])

@@ -260,11 +260,9 @@ def test_gates_stop_before_anything_else_after_a_pause_of_two_seconds(first: str
     held = claim(b, gate)
     seq = b.node.own_seq
     b.pause()
-    stage.pass_ms(1_700)
     if first == "question":
-        stage.holds = (EnterAsk,)
         ask_in(a, "KA1", gate)
-        stage.holds = ()
+    stage.pass_ms(1_700)
     stage.auto_deliver = False
     stage.pass_ms(300)
     b.is_paused = False
@@ -459,9 +457,12 @@ def test_a_disk_that_recovers_after_a_takeover_causes_no_dispute() -> None:
 
 def test_a_disk_that_recovers_just_before_a_takeover_causes_no_dispute() -> None:
     """There is no partition; b's heartbeats that name the gates again are merely delayed."""
-    stage, a, b, c = with_a_failing_disk()
-    had = {1, 2, 3, 4} - serves(a) - serves(c)
-    stage.pass_ms(1_950)
+    stage = Stage()
+    a, b, c = stage.found("a", "b", "c")
+    had = serves(b)
+    b.disk.fail("disk full")
+    b.submit(Track("KB1", 1, None))
+    b.tick()
     assert not had & (serves(a) | serves(c))
     stage.holds = (Heartbeat,)
     b.disk.recover()

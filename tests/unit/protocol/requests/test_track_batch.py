@@ -147,8 +147,8 @@ def test_a_queued_batch_is_refused_at_its_deadline(stage):
     assert {a.answer(100).code, a.answer(101).code} == {"not_ready"}
 
 
-def test_a_node_with_a_failing_disk_refuses_a_batch(pair):
-    a, _ = pair
+def test_a_lone_node_with_a_failing_disk_refuses_a_batch(stage):
+    (a,) = stage.found("a")
     a.observe(StorageFailed("full"))
     submit_batch(a, 50, 50)
     assert {a.answer(100).code, a.answer(101).code} == {"storage_failed"}

@@ -1,0 +1,38 @@
+"""Duplicate detection for requests that members forward: a sliding window of nonces for each.
+
+Denials are not remembered, so a delayed duplicate of a request that was denied as `already_inside`
+would admit the car after it has left.
+"""
+
+from __future__ import annotations
+
+from bisect import insort
+from typing import Final
+
+from parkingd.core.time.ids import ReplicaId
+from parkingd.protocol.wire.messages import Sender
+
+NONCES_MAX: Final = 64
+"""Size of the window. Older nonces count as duplicates, because the network reorders fewer requests
+than this."""
+
+
+class ReplayWindow:
+    """The latest nonces of each member."""
+
+    def __init__(self) -> None:
+        self._nonces: dict[str, tuple[tuple[ReplicaId, int], list[int]]] = {}
+        """Member name -> its process, and the nonces of its latest requests, ascending."""
+
+    def accept(self, sender: Sender, nonce: int) -> bool:
+        """Record the nonce. Returns False if the message is a duplicate."""
+        process = sender.replica, sender.incarnation
+        known, nonces = self._nonces.get(sender.name, (process, []))
+        if known != process:
+            nonces = []
+        self._nonces[sender.name] = process, nonces
+        if nonce in nonces or (len(nonces) == NONCES_MAX and nonce < nonces[0]):
+            return False
+        insort(nonces, nonce)
+        del nonces[:-NONCES_MAX]
+        return True

@@ -1,0 +1,84 @@
+"""Converts lane requests and their outcomes to and from the messages of `delegation`."""
+
+from __future__ import annotations
+
+from typing import TypeAlias
+
+from parkingd.core.time.ids import Now
+from parkingd.protocol.api.commands import AskToEnter, RecordExit, Track
+from parkingd.protocol.api.outcomes import Decision, Entry, Exit, Failure, Outcome
+from parkingd.protocol.wire.checks import WALL_MS_MAX
+from parkingd.protocol.wire.message_arrays import REMAINING_MS_MAX, WARNINGS_MAX
+from parkingd.protocol.wire.messages import DelegatedAnswer, DelegatedRequest
+
+LaneCommand: TypeAlias = Track | RecordExit | AskToEnter
+
+ENTER, EXIT, TRACK = "enter", "exit", "track"
+FAILED = "failed"
+
+
+def request_of(nonce: int, command: LaneCommand, deadline_ms: int, now: Now) -> DelegatedRequest:
+    """One attempt to delegate this command, which must have a request id."""
+    assert command.request is not None
+    remaining_ms = min(deadline_ms - now.mono_ms, REMAINING_MS_MAX)
+    fields = (command.plate, command.gate, command.request, remaining_ms, now.wall_ms)
+    if isinstance(command, AskToEnter):
+        return DelegatedRequest(nonce, ENTER, *fields, seen=command.seen)
+    age_ms = 0 if command.asked_ms is None else now.mono_ms - command.asked_ms
+    verb = TRACK if isinstance(command, Track) else EXIT
+    return DelegatedRequest(nonce, verb, *fields, min(max(0, age_ms), WALL_MS_MAX), command.time_ms)
+
+
+def command_of(request: DelegatedRequest, sent_ms: int) -> LaneCommand:
+    """The command in a request that was sent at ``sent_ms`` on this node's monotonic clock."""
+    if request.verb == ENTER:
+        return AskToEnter(request.plate, request.gate, request.request, request.seen)
+    reading = Track if request.verb == TRACK else RecordExit
+    asked_ms = sent_ms - request.age_ms
+    return reading(request.plate, request.gate, request.request, request.time_ms, asked_ms)
+
+
+def answer_of(nonce: int, outcome: Outcome) -> DelegatedAnswer:
+    """The message for the outcome of a lane request."""
+    if isinstance(outcome, Failure):
+        return DelegatedAnswer(
+            nonce, FAILED, reason=outcome.code, detail=outcome.reason, hint=outcome.hint
+        )
+    assert isinstance(outcome, Entry | Exit | Decision), outcome
+    warnings = outcome.warnings[:WARNINGS_MAX]
+    answer = DelegatedAnswer(nonce, TRACK, outcome.plate, outcome.gate, warnings)
+    if isinstance(outcome, Entry):
+        return answer._replace(dot=outcome.dot, time_ms=outcome.time)
+    if isinstance(outcome, Exit):
+        stay_ms = None if outcome.stay_s is None else round(outcome.stay_s * 1000)
+        return answer._replace(
+            answer=EXIT, dot=outcome.dot, time_ms=stay_ms, reason=outcome.matched
+        )
+    return answer._replace(
+        answer=ENTER,
+        reason=outcome.reason,
+        detail=outcome.decision,
+        hint=outcome.hint,
+        epoch=outcome.epoch,
+        owner=outcome.owner,
+        free=outcome.free,
+        fence=outcome.fence,
+        group=outcome.group,
+    )
+
+
+def outcome_of(it: DelegatedAnswer, command: LaneCommand) -> Outcome | None:
+    """The outcome in this message; None if it does not fit the command."""
+    if it.answer == FAILED:
+        return Failure(it.reason, it.detail, it.hint)
+    if it.answer == ENTER and isinstance(command, AskToEnter):
+        car = (it.plate, it.gate, it.epoch, it.owner, it.free, it.fence)
+        return Decision(it.detail, it.reason, *car, it.warnings, it.hint, it.group, command.request)
+    if it.dot is None:
+        return None
+    if it.answer == EXIT and isinstance(command, RecordExit):
+        stay_s = None if it.time_ms is None else it.time_ms / 1000
+        return Exit(it.plate, it.gate, it.reason, stay_s, it.dot, it.warnings)
+    if it.answer == TRACK and isinstance(command, Track) and it.time_ms is not None:
+        return Entry(it.plate, it.gate, it.dot, it.time_ms, it.warnings)
+    return None

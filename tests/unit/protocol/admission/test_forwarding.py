@@ -1,0 +1,138 @@
+"""P13: a car gets a decision within 3 s, whichever links are broken."""
+
+from __future__ import annotations
+
+from itertools import combinations, pairwise
+
+import pytest
+
+from parkingd.core.lot.levels import LEVEL_MAX
+from parkingd.protocol.admission import forwarding
+from parkingd.protocol.api.outcomes import Decision
+from parkingd.protocol.wire.messages import EnterAsk
+from tests.unit.scripted import Box, Stage
+from tests.unit.watching import REQUEST, ask_in, decision, serves, wait_until
+
+PROMISED_MS = 3_000
+
+
+def decide(stage: Stage, box: Box, plate: str, gate: int) -> Decision:
+    """Send a request and wait for its decision, for at most the promised time."""
+    handle = ask_in(box, plate, gate)
+    wait_until(stage, lambda: box.answer(handle) is not None, PROMISED_MS)
+    return decision(box, handle)
+
+
+def keep_links(stage: Stage, *links: str) -> None:
+    """Break every link except these, each given as the two names."""
+    stage.partitions = {*map(frozenset, combinations(stage.boxes, 2))} - {*map(frozenset, links)}
+
+
+def takeovers(stage: Stage) -> int:
+    return sum(box.node.counters["gates_taken_over"] for box in stage.boxes.values())
+
+
+@pytest.mark.parametrize("broken_ms", [0, 5_000])
+@pytest.mark.parametrize("directions", [("ac", "ca"), ("ac",), ("ca",)])
+def test_a_member_relays_the_request_around_a_broken_link(
+    stage: Stage, directions: tuple[str, ...], broken_ms: int
+) -> None:
+    a, b, c = stage.found("a", "b", "c")
+    gate = min(serves(c))
+    stage.one_way_partitions = {(source, target) for source, target in directions}
+    stage.pass_ms(broken_ms)
+    admitted = decide(stage, a, "KA1", gate)
+    assert (admitted.decision, admitted.owner) == ("admitted", "c")
+    stage.pass_ms(1_000)
+    assert decide(stage, a, "KA1", gate).reason == "already_inside"
+    assert b.node.counters["enters_relayed"]
+    assert not takeovers(stage)
+
+
+def test_a_request_crosses_a_chain_that_has_just_formed(stage: Stage) -> None:
+    a, _, _, d = stage.found(*"abcd")
+    gate = min(serves(d))
+    keep_links(stage, *map("".join, pairwise("abcd")))
+    assert decide(stage, a, "KA1", gate).owner == "d"
+
+
+@pytest.mark.parametrize(
+    "links", [("ab", "bc", "cd"), ("ab", "ac", "ad"), ("ab", "bc", "cd", "da"), ("ab", "cd")]
+)
+def test_every_node_gets_a_decision_at_every_gate(stage: Stage, links: tuple[str, ...]) -> None:
+    boxes = stage.found(*"abcd")
+    keep_links(stage, *links)
+    stage.pass_ms(3_000)
+    for box in boxes:
+        for gate in range(1, 5):
+            assert decide(stage, box, f"K{box.name}{gate}", gate).decision == "admitted"
+            stage.pass_ms(150)
+
+
+def test_a_relayed_request_carries_the_time_that_is_left(stage: Stage) -> None:
+    a, b, c = stage.found("a", "b", "c")
+    gate = min(serves(c))
+    keep_links(stage, "ab", "bc")
+    ask_in(a, "KA1", gate, REQUEST, wait_ms=4_000)
+    stage.pass_ms(1_100)
+    (ask,) = b.has_sent(EnterAsk)
+    assert (ask.request, ask.remaining_ms, ask.via) == (REQUEST, 3_000, ("a", "b"))
+
+
+def test_a_node_that_nobody_hears_takes_the_gate_over(stage: Stage) -> None:
+    a, b, c = stage.found("a", "b", "c")
+    gate = min(serves(c))
+    stage.partition_one_way(a, b, c)
+    stage.pass_ms(5_000)
+    assert decide(stage, a, "KA1", gate).owner == "a"
+    stage.heal()
+    stage.pass_ms(5_000)
+    assert [gate in serves(box) for box in (a, b, c)].count(True) == 1
+    assert len(c.shown("KA1")) == 1
+
+
+def test_beside_members_that_cannot_relay_the_gate_is_taken_over(
+    stage: Stage, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(forwarding, "LEVEL_OF_RELAYS", LEVEL_MAX)
+    a, b, c = stage.found("a", "b", "c")
+    gate = min(serves(c))
+    keep_links(stage, "ab", "bc")
+    assert decide(stage, a, "KA1", gate).owner == "a"
+    assert not b.has_sent(EnterAsk)
+
+
+def test_the_wait_for_an_owner_goes_on_when_a_client_retries(stage: Stage) -> None:
+    a, b = stage.found("a", "b")
+    gate = min(serves(b))
+    stage.holds = (EnterAsk,)
+    reasons = []
+    for _ in range(3):
+        handle = ask_in(a, "KA1", gate, REQUEST, wait_ms=900)
+        stage.pass_ms(1_000)
+        reasons.append(decision(a, handle).reason)
+    assert reasons == ["no_owner", "no_owner", "ok"]
+
+
+def test_an_owner_whose_disk_hangs_loses_the_gate_to_the_node_that_has_the_car(
+    stage: Stage,
+) -> None:
+    a, b = stage.found("a", "b")
+    b.commits = False
+    assert decide(stage, a, "KA1", min(serves(b))).owner == "a"
+    b.commits = True
+    b.persist()
+    stage.pass_ms(3_000)
+    assert len(a.shown("KA1")) == len(b.shown("KA1")) == 1
+
+
+def test_a_paused_node_takes_no_gate_for_the_time_of_its_pause(stage: Stage) -> None:
+    a, b = stage.found("a", "b")
+    stage.holds = (EnterAsk,)
+    ask_in(a, "KA1", min(serves(b)), wait_ms=10_000)
+    stage.pass_ms(900)
+    a.pause()
+    stage.pass_ms(1_600)
+    a.wake(sockets_first=False)
+    stage.pass_ms(100)
+    assert not takeovers(stage)

@@ -1,0 +1,140 @@
+"""P14: members record the cars of a node whose disk fails or hangs."""
+
+from __future__ import annotations
+
+import pytest
+
+from parkingd.protocol.api.commands import AskToEnter, ReadLot, RecordExit, SetSpaces, Track
+from parkingd.protocol.api.node_warnings import WarningKind
+from parkingd.protocol.api.outcomes import Change, Decision, Entry, ErrorCode, Exit, Failure, Lot
+from parkingd.protocol.wire.messages import DelegatedAnswer, DelegatedRequest
+from tests.unit.scripted import Box, Stage
+from tests.unit.watching import REQUEST, serves, wait_until, warns
+
+OTHER = b"o" * 16
+
+
+def recover(stage: Stage, box: Box) -> None:
+    box.commits = True
+    box.disk.recover()
+    box.persist()
+    stage.pass_ms(3_000)
+
+
+def test_the_first_request_at_a_full_disk_succeeds_and_counts_once(stage: Stage) -> None:
+    a, b, c = stage.found("a", "b", "c")
+    a.disk.fail("disk full")
+    entry = a.ask(Track("KA1", 1, REQUEST), Entry)
+    assert (entry.plate, entry.dot[0], entry.warnings) == ("KA1", b.replica, ())
+    stage.pass_ms(7_500)
+    left = a.ask(RecordExit("KA1", 2, None), Exit)
+    assert (left.matched, left.stay_s, left.gate) == ("exact", 7.5, 2)
+    assert all(warns(box, WarningKind.MEMBER_DISK_FAILING, name="a") for box in (b, c))
+    recover(stage, a)
+    assert [box.ask(ReadLot(), Lot).inside for box in (a, b, c)] == [0, 0, 0]
+    assert not warns(b, WarningKind.MEMBER_DISK_FAILING)
+
+
+def test_a_batch_of_tracks_is_delegated(pair: tuple[Box, Box]) -> None:
+    a, b = pair
+    a.disk.fail("disk full")
+    deadline_ms = a.now.mono_ms + 5_000
+    batch = [(n, Track(f"K{n}{n}{n}", 1, bytes([n]) * 16), deadline_ms) for n in range(1, 6)]
+    a.node.submit_tracks(batch, a.now)
+    a.take()
+    assert {type(a.answer(n)) for n in range(1, 6)} == {Entry}
+    assert b.ask(ReadLot(), Lot).inside == 5
+
+
+def test_a_delegated_reading_keeps_its_time(pair: tuple[Box, Box]) -> None:
+    a, _ = pair
+    a.skew_ms = 700
+    a.stage.pass_ms(1_000)
+    late = a.ask(Track("KA1", 1, REQUEST, asked_ms=a.now.mono_ms - 60_000), Entry)
+    a.disk.fail("disk full")
+    delegated = a.ask(Track("KB2", 2, OTHER, asked_ms=a.now.mono_ms - 60_000), Entry)
+    assert abs(delegated.time - late.time) <= 700
+    given_ms = a.now.wall_ms - 3_600_000
+    assert a.ask(Track("KC3", 1, None, given_ms), Entry).time == given_ms
+
+
+def test_a_refusal_by_the_member_reaches_the_client(pair: tuple[Box, Box]) -> None:
+    a, _ = pair
+    a.disk.fail("disk full")
+    a.track("KA1", REQUEST)
+    assert a.ask(Track("KA2", 2**31 - 1, OTHER), Failure).code == ErrorCode.UNKNOWN_GATE
+    assert a.ask(Track("???", 1, REQUEST), Failure).code != ErrorCode.STORAGE_FAILED
+
+
+@pytest.mark.parametrize(
+    ("kind", "outcome"), [(Track, Entry), (RecordExit, Exit), (AskToEnter, Decision)]
+)
+def test_a_request_at_a_hung_disk_gets_one_reply_before_its_deadline(
+    pair: tuple[Box, Box], kind: type[Track | RecordExit | AskToEnter], outcome: type
+) -> None:
+    a, b = pair
+    gate = min(serves(a))
+    a.commits = False
+    handle = a.submit(kind("KA1", gate, REQUEST))
+    wait_until(a.stage, lambda: a.answer(handle) is not None, 4_000)
+    recover(a.stage, a)
+    assert isinstance(a.answer(handle), outcome)
+    assert len(a.shown("KA1")) == len(b.shown("KA1")) == (kind is not RecordExit)
+
+
+def test_a_slow_disk_that_finishes_first_gives_the_only_reply(pair: tuple[Box, Box]) -> None:
+    a, _ = pair
+    a.commits, a.stage.holds = False, (DelegatedAnswer,)
+    handle = a.submit(Track("KA1", 1, REQUEST))
+    a.stage.pass_ms(1_500)
+    assert a.has_sent(DelegatedRequest)
+    a.persist()
+    a.stage.release()
+    entry = a.answer(handle)
+    assert isinstance(entry, Entry)
+    assert entry.dot[0] == a.replica
+
+
+def test_another_member_is_tried_after_a_timeout_or_a_failure(stage: Stage) -> None:
+    a, b, c, d = stage.found(*"abcd")
+    a.disk.fail("disk full")
+    b.pause()
+    c.disk.fail("disk full")
+    handle = a.submit(RecordExit("KA1", 1, REQUEST))
+    wait_until(stage, lambda: a.answer(handle) is not None, 1_100)
+    left = a.answer(handle)
+    assert isinstance(left, Exit)
+    assert left.dot[0] == d.replica
+
+
+def test_without_a_confirmation_the_request_fails_by_its_deadline(pair: tuple[Box, Box]) -> None:
+    a, _ = pair
+    a.disk.fail("disk full")
+    a.stage.holds = (DelegatedRequest,)
+    handle = a.submit(Track("KA1", 1, REQUEST), 1_700)
+    a.stage.pass_ms(1_700)
+    failure = a.answer(handle)
+    assert isinstance(failure, Failure)
+    assert failure.code == ErrorCode.STORAGE_FAILED
+
+
+def test_when_all_disks_fail_the_request_is_refused_at_once(pair: tuple[Box, Box]) -> None:
+    for box in pair:
+        box.disk.fail("disk full")
+    assert pair[0].ask(Track("KA1", 1, REQUEST), Failure).code == ErrorCode.STORAGE_FAILED
+
+
+def test_a_denial_is_not_final_while_the_local_disk_may_store_the_admission(stage: Stage) -> None:
+    a, b = stage.found("a", "b")
+    gate = min(serves(a))
+    a.commits = False
+    handle = a.submit(AskToEnter("KA1", gate, REQUEST))
+    b.ask(SetSpaces(1, None), Change)
+    b.track("KB2")
+    stage.pass_ms(4_500)
+    assert [answer.reason for answer in b.has_sent(DelegatedAnswer)] == ["full"]
+    assert a.answer(handle) is None
+    recover(stage, a)
+    admitted = a.answer(handle)
+    assert isinstance(admitted, Decision)
+    assert admitted.decision == "admitted"
