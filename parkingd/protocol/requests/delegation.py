@@ -22,6 +22,7 @@ from parkingd.protocol.api.commands import AskToEnter
 from parkingd.protocol.api.outcomes import Decision, Entry, ErrorCode, Exit, Failure, Outcome
 from parkingd.protocol.car_events.idempotency import WARNING_REPEATED
 from parkingd.protocol.effects import Reply
+from parkingd.protocol.late_requests import IsLate, late_deadline_ms
 from parkingd.protocol.members import Member
 from parkingd.protocol.membership.replay_window import ReplayWindow
 from parkingd.protocol.node_context import NodeContext
@@ -33,7 +34,6 @@ from parkingd.protocol.requests.delegated_forms import (
     outcome_of,
     request_of,
 )
-from parkingd.protocol.requests.late_requests import IsLate, late_deadline_ms
 from parkingd.protocol.wire.messages import (
     Address,
     DelegatedAnswer,
