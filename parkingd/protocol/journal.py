@@ -55,6 +55,7 @@ from parkingd.core.plates.normalization import differs_from_key
 from parkingd.core.time.hybrid import AHEAD_MS_MAX as CLOCKS_DIFFER_MS
 from parkingd.core.time.hybrid import COUNTER_BITS, physical_ms
 from parkingd.core.time.ids import Dot, HybridTime, Now, ReplicaId, replica_hex
+from parkingd.protocol.api.node_warnings import NodeWarning
 from parkingd.protocol.effects import (
     CORRECTED,
     TEXT,
@@ -189,6 +190,10 @@ class Journal:
                 detail,
             )
         )
+
+    def note_warning(self, type_: str, warning: NodeWarning, now: Now) -> None:
+        """Add a line for a notice, or for the start or end of a warning."""
+        self.note(type_, now, detail=(("text", warning.text), ("code", warning.kind.code)))
 
     def note_denied(
         self, plate: str | None, text: str, gate: int, reason: str, request: bytes, now: Now

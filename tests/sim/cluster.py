@@ -13,7 +13,7 @@ import heapq
 from collections.abc import Callable
 from dataclasses import replace
 from functools import partial
-from typing import Any, assert_never
+from typing import TYPE_CHECKING, Any, assert_never
 
 from parkingd.adapters.client import RELAY_WATCH_S
 from parkingd.adapters.storage.pace import HANG_S
@@ -52,6 +52,9 @@ from tests.sim.network import INBOX_MAX, PUB_PORT, ROUTER_PORT, Network
 from tests.sim.options import TURNS_MS, Options, Streams
 from tests.sim.trace import Trace, short
 
+if TYPE_CHECKING:
+    from tests.sim.clones import Clone
+
 RETRY_MS = 1_000
 """A failed commit is retried after this delay."""
 
@@ -82,6 +85,7 @@ class Cluster:
         self._waiting: dict[int, tuple[Machine, Callable[[Machine, Reply], None]]] = {}
         self.network = Network(self, options, self.streams)
         self.machines: list[Machine] = []
+        self.clones: list[Clone] = []
         self._hosts: dict[str, Machine] = {}
         self.checkers = Checkers(self)
         self.boot_clocks = BootClocks(self)

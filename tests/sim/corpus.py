@@ -31,6 +31,7 @@ GATE_SEEDS: Final[dict[tuple[str, ...], Sequence[int]]] = {
     ("crowds",): (17000, 17001, 17003),
     ("new-ids",): (18000, 18001, 18002),
     ("batches",): (19000, 19001, 19002),
+    ("clones",): (20000, 20001, 20002),
     ("strong",): range(5, 13),
 }
 """Worlds -> the seeds that ``.ci/run`` plays in them. The empty key is the default mix."""

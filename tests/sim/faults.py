@@ -25,10 +25,12 @@ from parkingd.protocol.clock.repair.restamping import Restamping
 from parkingd.protocol.gates.serving import Gates
 from parkingd.protocol.journal import Journal
 from parkingd.protocol.late_requests import LateRequests
+from parkingd.protocol.lifecycle.handover import Handovers
 from parkingd.protocol.lifecycle.merging import LotMerge
 from parkingd.protocol.lifecycle.own_id import OwnId
 from parkingd.protocol.membership.address_book import AddressBook
 from parkingd.protocol.membership.failure_detector import FailureDetector
+from parkingd.protocol.membership.name_conflicts import NameConflicts
 from parkingd.protocol.outbox import Replies
 from parkingd.protocol.readiness import Readiness
 from parkingd.protocol.replica.replica import Replica
@@ -558,6 +560,28 @@ def no_restamping_after_a_clock_correction() -> Iterator[None]:
         return 0
 
     with replaced(Restamping, "tick", nothing):
+        yield
+
+
+@plant_in("clones")
+def clone_taken_for_a_restart() -> Iterator[None]:
+    """A member admits a second process with the name of a live node, as in tailscale#506."""
+
+    def never(self: NameConflicts, holder: Any, now: Any) -> bool:
+        return False
+
+    with replaced(NameConflicts, "is_held", never):
+        yield
+
+
+@plant_in("clones")
+def clone_exits_without_a_handover() -> Iterator[None]:
+    """A clone that has lost its name takes the cars that it has acknowledged with it."""
+
+    def nothing(self: Handovers, defeat: Any) -> Iterator[Any]:
+        return iter(())
+
+    with replaced(Handovers, "_messages", nothing):
         yield
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Callable
+from typing import TYPE_CHECKING
 
 from parkingd.core.time.ids import ReplicaId
 from parkingd.protocol.api.commands import Track
@@ -14,6 +15,9 @@ from tests.sim.clock import MachineClock
 from tests.sim.disk import FakeDisk
 from tests.sim.network import ROUTER_PORT, make_route
 
+if TYPE_CHECKING:
+    from tests.sim.clones import Clone
+
 
 class Machine:
     """The state that outlives a process, and the state of the running process."""
@@ -23,6 +27,8 @@ class Machine:
         self.settings = settings
         self.clock = clock
         self.address = Address(f"10.0.0.{index + 1}", ROUTER_PORT)
+        self.clone: Clone | None = None
+        """The driver of this machine, if it is a clone beside its original."""
         self.disk: FakeDisk
         self.disk_generation = 0
         """The disk's generation. Events acknowledged by an earlier generation may be lost."""

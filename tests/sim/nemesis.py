@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING, Final
 from parkingd.protocol.api.commands import Command, ForgetMember, Leave, SetGates, Track
 from parkingd.protocol.effects import Reply
 from parkingd.protocol.wire.messages import Sender, forgotten_refusal
+from tests.sim.clones import Clones
 from tests.sim.disk import Image
 from tests.sim.disk_faults import DiskFaults
 from tests.sim.links import Links
@@ -49,6 +50,7 @@ class Nemesis:
         self._copies: dict[int, tuple[Image, int, int]] = {}
         self._links = Links(self)
         self._disks = DiskFaults(self)
+        self.clones = Clones(cluster)
 
     def begin(self) -> None:
         """Start the machines and every schedule."""
@@ -92,6 +94,7 @@ class Nemesis:
             ("start_full", options.start_full_every_ms, self._disks.start_full),
             ("set_back", options.rollback_every_ms, self._disks.roll_back),
             ("clone", options.clone_every_ms, self._disks.clone),
+            ("running_clone", options.running_clone_every_ms, self.clones.copy_disk),
             ("new_id", options.new_id_every_ms, self._refuse_id),
         ):
             if every_ms:

@@ -167,6 +167,9 @@ class Network:
         else:
             index, process = route_of(to)
             target, sender = cluster.machines[index], source.as_responder
+            if to.host != target.address.host and cluster.clones:
+                there = cluster.at_host(to.host)
+                target = there if there is not None and there.clone is not None else target
         decoded = self._over_the_wire(source, target.index, message)
         self._transmit(source, target, process, sender, decoded)
 
@@ -232,14 +235,18 @@ class Network:
             return
         if process != ANY_PROCESS and process != target.process:
             return
-        self._cluster.deliver(target, sender, message)
+        clone = source.clone or target.clone
+        if clone is not None:
+            clone.pass_on(source, target, sender, message)
+        else:
+            self._cluster.deliver(target, sender, message)
 
     # --- connections ------------------------------------------------------------------------
 
     def _fail(self, source: Machine, target: Machine, failure: LinkFailure, after_ms: int) -> None:
         """Report that ``source`` could not connect to ``target``."""
         fact = ConnectionFailed(target.address, failure)
-        cluster = self._cluster
+        cluster = source.clone or self._cluster
         cluster.at(cluster.time_ms + after_ms, cluster.observe, source, source.process, fact)
 
     def _refuse(self, source: Machine, target: Machine, after_ms: int) -> None:

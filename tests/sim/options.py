@@ -175,6 +175,8 @@ class Options:
     """A disk is rolled back to an older state, with no sign of the rollback on it."""
     clone_every_ms: int = 0
     """A disk is copied into another machine."""
+    running_clone_every_ms: int = 0
+    """A copy of a disk boots in a further machine, under the name of its running original."""
     boot_errors_ms: tuple[int, ...] = ()
     """By machine: the error of its clock at every boot."""
     boot_error_lasts_ms: int = 0

@@ -104,6 +104,7 @@ class Run:
                 next_forget_ms += 6_000
             reason = (
                 cluster.boot_clocks.restamping_pending()
+                or self.nemesis.clones.running()
                 or convergence(cluster)
                 or misassigned_gates(cluster, self.gate_lists)
             )
@@ -116,6 +117,7 @@ class Run:
         healed_ms = cluster.time_ms - FAULTS_MS
         final_checker = FinalChecker(cluster, cluster.checkers, self.workload)
         final_checker.check_final()
+        self.nemesis.clones.check_final()
         self.cars_checked = final_checker.cars_checked
         self._let_cars_in()
         self._query_all()

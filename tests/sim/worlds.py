@@ -21,11 +21,14 @@ PASSED: Final[frozenset[str]] = frozenset(
         "addresses",
         "batches",
         "clocks",
+        "clones",
+        "copies",
         "crowds",
         "disks",
         "late-requests",
         "listings",
         "lists",
+        "lots",
         "misreadings",
         "new-ids",
         "readings",
@@ -263,3 +266,9 @@ def batches(options: Options, rng: random.Random) -> Options:
     """several track requests reach a node together, as they do in a busy daemon"""
     wait_ms = rng.choice((100, 250, 400))
     return replace(options, track_batch_ms=wait_ms, request_share=0.1, cars=3 * options.cars)
+
+
+@world
+def clones(options: Options, rng: random.Random) -> Options:
+    """copies of disks boot in further machines while their originals run"""
+    return replace(options, running_clone_every_ms=rng.randrange(15_000, 50_000))

@@ -79,8 +79,9 @@ def record_again(
             replica.mint_at(body, event.time + 1)
             count += 1
     if count:
-        notice = shared.warn(WarningKind.RECORDS_RECOVERED.of(count=count, name=source))
-        shared.outbox.notice(Level.WARNING, "records_recovered", reason=notice.text)
+        notice = WarningKind.RECORDS_RECOVERED.of(count=count, name=source)
+        shared.journal.note_warning("notice", notice, now)
+        shared.outbox.notice(Level.WARNING, notice.kind.code, reason=notice.text)
 
 
 def displaced(

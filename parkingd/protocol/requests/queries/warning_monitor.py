@@ -67,7 +67,7 @@ class WarningMonitor:
             if is_notice:
                 shared.clear_warnings(warning.kind)
             if key not in self._warnings:
-                self._note("notice" if is_notice else "warning", warning, now)
+                shared.journal.note_warning("notice" if is_notice else "warning", warning, now)
                 if warning.kind in _LOGGED:
                     level = Level.INFO if is_notice else Level.WARNING
                     shared.outbox.notice(level, warning.kind.code, reason=warning.text)
@@ -76,11 +76,7 @@ class WarningMonitor:
             if now.mono_ms - seen_ms >= DEBOUNCE_MS:
                 del self._warnings[seen]
                 if warning.kind.severity > Severity.INFO:
-                    self._note("warning_ended", warning, now)
-
-    def _note(self, type_: str, warning: NodeWarning, now: Now) -> None:
-        detail = (("text", warning.text), ("code", warning.kind.code))
-        self._shared.journal.note(type_, now, detail=detail)
+                    shared.journal.note_warning("warning_ended", warning, now)
 
     def _check_gates(self, rows: tuple[GateRow, ...], now: Now) -> None:
         journal = self._shared.journal
