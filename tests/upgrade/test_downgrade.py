@@ -48,8 +48,9 @@ def test_0_2_0_opens_its_database_again_after_all_changes_of_its_level(
     plates = upgrade_and_run(cluster, release, *CHANGES_OF_LEVEL_2)
     old = cluster.start("gary", command=release.daemon)
     assert old.plates() == plates
+    old.read("list", "add", "KA2")  # This waits until 0.2.0 has recorded its level.
     assert old.read("exit", "А123ВС 77", 1)["matched"] == "exact"
-    assert [item["plate"] for item in old.read("list")["items"]] == ["KA1"]
+    assert [item["plate"] for item in old.read("list")["items"]] == ["KA1", "KA2"]
 
 
 @pytest.mark.parametrize("release", ["0.2.0"], indirect=True)

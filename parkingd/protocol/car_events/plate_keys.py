@@ -54,7 +54,7 @@ def key_of(shared: NodeContext, text: str) -> str | None:
             return next(
                 (each for each in known if stays.stays_of(each) or stays.marks_of(each)), key
             )
-    if text.isascii() or shared.common_level() >= LEVEL_OF_KEYS:
+    if text.isascii() or shared.common_level() >= LEVEL_OF_KEYS or stays.visible(key):
         return key
     return legacy_key(text.partition(REGION_MARK)[0]) or plate
 

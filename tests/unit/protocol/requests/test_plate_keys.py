@@ -8,7 +8,7 @@ from parkingd.core.cars.unmatched import unmatched_exits
 from parkingd.core.events.kinds import Enter
 from parkingd.core.events.records import EXTRA, EXTRA_RAW, PLATE
 from parkingd.core.lot.levels import FIRST_LEVEL
-from parkingd.core.plates.normalization import REGION_MARK, UNREAD_WORDS, legacy_key
+from parkingd.core.plates.normalization import REGION_MARK, UNREAD_WORDS, unreadable_key
 from parkingd.protocol.api.commands import (
     AskToEnter,
     Correct,
@@ -192,14 +192,25 @@ def test_two_cars_of_0_1_0_whose_plates_look_alike_are_removed_one_by_one() -> N
     assert inside(a) == [LATIN]
 
 
-@pytest.mark.parametrize("text", ["NO_PLATE", "AB#12", "KA-PI 314", of("AB1", "F"), CYRILLIC])
-def test_an_owner_of_version_0_1_0_derives_the_key_that_the_client_is_given(text: str) -> None:
+@pytest.mark.parametrize(
+    ("text", "sent"),
+    [
+        ("NO_PLATE", unreadable_key(REQUEST)),
+        ("AB#12", "AB12"),
+        (of("AB1", "F"), "AB1"),
+        ("KA-PI 314", "KA-PI 314"),
+        (CYRILLIC, CYRILLIC),
+    ],
+)
+def test_an_owner_of_version_0_1_0_gets_the_key_if_it_would_derive_another(
+    text: str, sent: str
+) -> None:
     stage = Stage()
     _, b = stage.found("a", "b", gates=1)
     stage.pass_ms(5_000)
     b.node._shared.members.get("a").level = FIRST_LEVEL
-    decision = b.ask(AskToEnter(text, 1, REQUEST), Decision)
-    assert legacy_key(b.has_sent(EnterAsk)[-1].plate) == decision.plate
+    b.ask(AskToEnter(text, 1, REQUEST), Decision)
+    assert b.has_sent(EnterAsk)[0].plate == sent
 
 
 def test_journal_lines_have_the_text_of_a_plate_until_it_is_forgotten() -> None:
@@ -222,3 +233,12 @@ def test_journal_lines_have_the_text_of_a_plate_until_it_is_forgotten() -> None:
         for erased in (each for batch in box.batches for each in batch.journal_erased):
             lines = [erased.without(line) for line in lines]
         assert CYRILLIC not in repr(lines)
+
+
+def test_a_car_under_a_current_key_leaves_after_a_member_went_back_to_0_1_0() -> None:
+    stage = Stage()
+    a, _ = stage.found("a", "b")
+    stage.pass_ms(5_000)
+    a.track(CYRILLIC)
+    a.node._shared.members.get("b").level = FIRST_LEVEL
+    assert a.ask(RecordExit(CYRILLIC, 1, None), Exit).matched == "exact"
