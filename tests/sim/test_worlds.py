@@ -61,6 +61,7 @@ def test_the_world_batches_submits_several_tracks_together() -> None:
         "no-timeout-for-a-hung-disk",
         "exit-marks-lost-in-a-merge",
         "imports-stamped-with-the-current-time",
+        "clone-taken-for-a-restart",
     ],
 )
 def test_a_fault_that_needs_a_world_is_caught(plant: str) -> None:
