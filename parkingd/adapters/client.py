@@ -9,8 +9,8 @@ Errors are returned as `Trouble` values with the same codes as the daemon's own 
 caller handles an error reply and a missing reply alike.
 
 Invariants: no asyncio, no dataclasses and no libzmq (a one-shot command has 80 ms, and needs most
-of them to load Python and modules); every wait is bounded; a request to one daemon process is never
-answered by another.
+of them to load Python and modules); `call` returns within its timeout, and what it has not sent by
+then is never sent; a request to one daemon process is never answered by another.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ import socket
 import sys
 import time
 from collections.abc import Callable, Container, Iterator
-from contextlib import contextmanager, nullcontext
+from contextlib import contextmanager
 from pathlib import Path
 from stat import S_ISSOCK
 from typing import Any, Final, NamedTuple
@@ -45,8 +45,8 @@ from parkingd.adapters.system.clock import boot_ms
 from parkingd.adapters.system.rundir import SOCKET_SUFFIX, lock_holder, lock_path
 from parkingd.errors import UsageError, WireError
 
-GRACE_S: Final = 0.5
-"""The daemon replies ``timed_out`` at the deadline; that reply may take this long to arrive."""
+GRACE_S: Final = 0.25
+"""The daemon replies at the deadline of a request; that reply may take this long to arrive."""
 
 WATCH_S: Final = 0.25
 """The interval at which a waiting client checks that the daemon is alive."""
@@ -92,6 +92,7 @@ class ControlClient:
         self._has_lock = lock_path(path).exists()
         self._next_id = 1
         self._pack = new_packer()
+        self._last_frame = b""
         self.is_wanted: Callable[[], bool] = lambda: True
         """Polled while waiting for a reply. Returning False cancels the wait within `WATCH_S`,
         which lets another thread cancel a request."""
@@ -162,7 +163,8 @@ class ControlClient:
                 f"this request has {len(frame)} bytes; the limit is {REQUEST_BYTES_MAX}",
                 "give shorter arguments",
             )
-        self._connection.send(frame)
+        self._last_frame = frame
+        self._connection.send(frame, timeout_s, self.is_wanted)
         return id_
 
     def receive(self, until_s: float) -> Reply | Trouble:
@@ -178,13 +180,13 @@ class ControlClient:
         frame = connection.take()
         while frame is None:
             left_s = until_s - time.monotonic()
-            connection.exchange(min(left_s, self._watch_s))
+            connection.exchange(min(left_s, self._watch_s), self.is_wanted)
             if (frame := connection.take()) is not None:
                 break
             if self._is_daemon_gone():
                 return Trouble(CODE_DAEMON_STOPPED, f"{self.node} stopped during the request")
             if left_s <= 0 or not self.is_wanted():
-                return Trouble(CODE_TIMED_OUT, f"{self.node} did not answer in time")
+                return timed_out(self.node)
         try:
             reply = decode_reply(frame)
         except WireError:
@@ -225,19 +227,40 @@ class ControlClient:
     ) -> Document | Trouble:
         """Send a request and return the complete reply. The rows of each page are converted to
         items while the daemon produces the next page. ``first_ms``: see `send`. ``take_items``
-        receives the items of each page, which the reply then lacks."""
+        receives the items of each page, which the reply then lacks.
+
+        The timeout covers all pages. Only `wait` may take `GRACE_S` longer, because the timeout is
+        the time that its conditions get.
+        """
         timeout_s = self._timeout_s if timeout_s is None else timeout_s
-        until_s = time.monotonic() + timeout_s + GRACE_S
-        id_ = self.send(verb, args, timeout_s, first_ms)
-        page = self.page(id_, until_s)  # A long poll waits here, and must not hold up collection.
-        with _no_collection() if take_items is None else nullcontext():
-            items: list[Document] = []
-            while not isinstance(page, Trouble):
-                (take_items or items.extend)(items_of(page))
-                if page.last:
-                    return document_of(page, items)
-                page = self.page(id_, until_s)
-        return page
+        is_wait = verb == "wait"
+        until_s = time.monotonic() + timeout_s + (GRACE_S if is_wait else 0)
+        id_ = self.send(verb, args, timeout_s if is_wait else daemon_s(timeout_s), first_ms)
+        try:
+            with _no_collection():
+                items: list[Document] = []
+                while True:
+                    page = self.page(id_, until_s)
+                    if isinstance(page, Trouble):
+                        return page
+                    (take_items or items.extend)(items_of(page))
+                    if page.last:
+                        return document_of(page, items)
+                    if time.monotonic() >= until_s or not self.is_wanted():
+                        return timed_out(self.node)
+        finally:
+            if self._connection.has_unsent:
+                self._connection.withdraw(self._last_frame)
+
+
+def daemon_s(timeout_s: float) -> float:
+    """The part of a timeout that the daemon gets. The rest is for its reply to arrive."""
+    return timeout_s - min(GRACE_S, timeout_s / 4)
+
+
+def timed_out(node: str) -> Trouble:
+    """The error for a request to this node that got no complete reply in time."""
+    return Trouble(CODE_TIMED_OUT, f"{node} did not answer in time")
 
 
 @contextmanager
@@ -319,8 +342,11 @@ def _socket_file(path: Path) -> tuple[int, int, int] | None:
 def _listens(path: Path) -> bool:
     """Whether a process accepts connections on a socket that has no lock file beside it."""
     with socket.socket(socket.AF_UNIX) as probe:
+        probe.setblocking(False)
         try:
             probe.connect(str(path))
+        except BlockingIOError:  # Its backlog is full.
+            return True
         except OSError:
             return False
     return True

@@ -2,26 +2,38 @@
 
 Each call runs in a worker thread on its own connection. Calls can therefore overlap, a long list
 does not block the event loop, and all guarantees of `CarPark` apply.
+
+Cars, calls that wait, and all other calls have separate threads, so none of them delays another
+class. The wait for a thread is part of a call's timeout.
 """
 
 from __future__ import annotations
 
 import asyncio
 import threading
+import time
 from collections.abc import AsyncIterator, Callable, Coroutine
 from concurrent.futures import ThreadPoolExecutor
-from functools import wraps
+from functools import partial, wraps
 from types import TracebackType
-from typing import Any, Concatenate, Final, ParamSpec, TypeVar
+from typing import Any, Concatenate, Final, NoReturn, ParamSpec, TypeVar, cast
 
+from parkingd.adapters.client import GRACE_S, timed_out
+from parkingd.adapters.ctl_client.conventions import LONGER_TIMEOUTS_S
 from parkingd.client.answers import Event
 from parkingd.client.car_park import CarPark, Requests
-from parkingd.client.connections import Connections
+from parkingd.client.connections import Connections, error_of
 from parkingd.client.events import Events
 
 THREADS_MAX: Final = 32
-"""The limit on concurrent calls, including event readers that are waiting; further calls queue.
-Each call holds a connection, which uses one file descriptor."""
+"""The limit on concurrent calls about cars, and on other calls that do not wait; further calls
+queue. Each call holds a connection, which uses one file descriptor."""
+
+WAITING_MAX: Final = 256
+"""The same for `watch`, `log` and `wait`. A daemon serves as many waiting readers."""
+
+_CARS: Final = ("enter", "track", "exit")
+_WAITING: Final = ("watch", "log", "wait")
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -32,8 +44,12 @@ def _awaited(
 ) -> Callable[Concatenate[AsyncCarPark, P], Coroutine[Any, Any, T]]:
     @wraps(method)
     async def awaited(self: AsyncCarPark, /, *args: P.args, **kwargs: P.kwargs) -> T:
-        with self._begin() as call:
-            return await call.run(lambda: method(call.car_park, *args, **kwargs))
+        name = method.__name__
+        timeout_s = kwargs.get("timeout", max(self._timeout_s, LONGER_TIMEOUTS_S.get(name, 0)))
+        with self._begin(name) as call:
+            act = partial(method, call.car_park, *args, **kwargs)
+            # Once the call is over, the method only raises its error, which has its request id.
+            return await call.run(act, cast("float", timeout_s), instead=act)
 
     return awaited
 
@@ -45,9 +61,15 @@ def _iterated(
     async def iterated(
         self: AsyncCarPark, /, *args: P.args, **kwargs: P.kwargs
     ) -> AsyncIterator[Event]:
-        with self._begin() as call:
-            events = await call.run(lambda: method(call.car_park, *args, **kwargs))
-            while (page := await call.run(events.next_page)) is not None:
+        def fail() -> NoReturn:
+            raise error_of(timed_out(self._connections.name))
+
+        with self._begin(method.__name__) as call:
+            begin = partial(method, call.car_park, *args, **kwargs)
+            events = await call.run(begin, self._timeout_s, instead=fail)
+            while not self._connections.is_closed:
+                if (page := await call.run(events.next_page, self._timeout_s, fail)) is None:
+                    return
                 for event in page:
                     yield event
 
@@ -61,7 +83,9 @@ class AsyncCarPark(Requests):
         """Programs call `parkingd.connect_async` instead."""
         self._connections = connections
         self._timeout_s = timeout_s
-        self._threads = ThreadPoolExecutor(THREADS_MAX, "parkingd")
+        self._cars = ThreadPoolExecutor(THREADS_MAX, "parkingd cars")
+        self._waiting = ThreadPoolExecutor(WAITING_MAX, "parkingd waiting")
+        self._others = ThreadPoolExecutor(THREADS_MAX, "parkingd")
 
     async def __aenter__(self) -> AsyncCarPark:
         return self
@@ -77,11 +101,13 @@ class AsyncCarPark(Requests):
     def close(self) -> None:
         """Close the connections and abort all pending calls."""
         self._connections.close()
-        self._threads.shutdown(wait=False)
+        for threads in (self._cars, self._waiting, self._others):
+            threads.shutdown(wait=False)
 
-    def _begin(self) -> _Call:
-        """The context of a new call."""
-        return _Call(self._connections, self._timeout_s, self._threads)
+    def _begin(self, method: str) -> _Call:
+        """The context of a new call of this method."""
+        threads = self._waiting if method in _WAITING else self._others
+        return _Call(self._connections, self._timeout_s, self._cars if method in _CARS else threads)
 
     log = _iterated(CarPark.log)
     watch = _iterated(CarPark.watch)
@@ -98,6 +124,7 @@ class _Call:
     def __init__(
         self, connections: Connections, timeout_s: float, threads: ThreadPoolExecutor
     ) -> None:
+        self._connections = connections
         self._threads = threads
         self._is_over = threading.Event()
         self.car_park = CarPark(connections, timeout_s, lambda: not self._is_over.is_set())
@@ -113,6 +140,25 @@ class _Call:
     ) -> None:
         self._is_over.set()
 
-    async def run(self, act: Callable[[], T]) -> T:
-        """Run a function in a worker thread."""
-        return await asyncio.get_running_loop().run_in_executor(self._threads, act)
+    async def run(self, act: Callable[[], T], wait_s: float, instead: Callable[[], T]) -> T:
+        """Run ``act`` in a worker thread. If none is free within ``wait_s``, end the call and run
+        ``instead`` here."""
+        if self._connections.is_closed:
+            return act()  # It raises at once.
+        began_s = time.monotonic()
+
+        def work() -> T:
+            self.car_park._waited_s = time.monotonic() - began_s
+            return act()
+
+        submitted = self._threads.submit(work)
+        result = asyncio.wrap_future(submitted)
+        try:
+            await asyncio.wait([result], timeout=wait_s if wait_s > 0 else GRACE_S)
+            if not submitted.cancel():
+                return await result
+        finally:
+            result.cancel()
+        self._is_over.set()
+        self.car_park._waited_s = time.monotonic() - began_s
+        return instead()

@@ -93,6 +93,8 @@ class Requests:
     _connections: Connections
     _timeout_s: float
     _is_wanted: Callable[[], bool]
+    _waited_s = 0.0
+    """How long the call has waited for a worker thread. Only `AsyncCarPark` sets it."""
 
     # --- cars ------------------------------------------------------------------------------------
 
@@ -355,22 +357,26 @@ class Requests:
             wrong = conditions[wanted.index(None)]
             hint = "use members=N, gates=N, inside=N, members>=N, synced or ready"
             raise Refused("usage", f"{wrong!r} is not a valid condition", hint)
-        args = {"conditions": wanted}
-        return answer_of(Wait, self._connections.ask("wait", args, timeout, self._is_wanted))
+        return answer_of(Wait, self._send("wait", {"conditions": wanted}, timeout))
 
     # --- sending requests ------------------------------------------------------------------------
 
+    def _send(
+        self, verb: str, args: dict[str, Any], timeout_s: float, **options: Any
+    ) -> dict[str, Any]:
+        waited_s, self._waited_s = self._waited_s, 0.0
+        return self._connections.ask(
+            verb, args, timeout_s, self._is_wanted, waited_s=waited_s, **options
+        )
+
     def _ask(self, kind: type[AnswerT], verb: str, **args: Any) -> AnswerT:
         given = {key: value for key, value in args.items() if value is not None}
-        document = self._connections.ask(verb, given, self._timeout_s, self._is_wanted)
-        return answer_of(kind, document)
+        return answer_of(kind, self._send(verb, given, self._timeout_s))
 
     def _once(self, kind: type[AnswerT], verb: str, **args: Any) -> AnswerT:
         """Like `_ask`, for slow requests that must not be retried."""
         timeout_s = max(self._timeout_s, LONGER_TIMEOUTS_S[verb])
-        return answer_of(
-            kind, self._connections.ask(verb, args, timeout_s, self._is_wanted, once=True)
-        )
+        return answer_of(kind, self._send(verb, args, timeout_s, once=True))
 
     def _change(self, kind: type[AnswerT], verb: str, request: str | None, **args: Any) -> AnswerT:
         try:

@@ -9,8 +9,8 @@ backoff until its timeout. Every retry of a write has the same request id, so it
 A program may also retry a request itself, after an exception. If the first attempt was long ago,
 the request is recorded with the time of that attempt.
 
-Invariants: every wait ends, at the latest when `close` is called; every error is raised as
-`Refused` or `NoAnswer`.
+Invariants: a request ends within its timeout, or when `close` is called; nothing is sent after
+that; every error is raised as `Refused` or `NoAnswer`.
 """
 
 from __future__ import annotations
@@ -29,6 +29,7 @@ from parkingd.adapters.client import (
     CODE_TIMED_OUT,
     ControlClient,
     Trouble,
+    timed_out,
 )
 from parkingd.adapters.ctl_client.conventions import SAID, UNCERTAIN, may_have
 from parkingd.adapters.documents.document_values import Document
@@ -136,21 +137,33 @@ class Connections:
         is_wanted: Callable[[], bool],
         *,
         once: bool = False,
+        waited_s: float = 0,
+        take_items: Callable[[list[Document]], None] | None = None,
     ) -> Document:
         """Send a request, with retries, and return the reply. Raises Refused or NoAnswer.
 
         ``is_wanted``: polled while waiting for the reply; False cancels the wait.
         ``once``: do not retry, because the request is not idempotent.
+        ``waited_s``: the part of the timeout that has passed already.
+        ``take_items``: see `ControlClient.call`. After the first page there is no retry.
         """
-        until_s = time.monotonic() + timeout_s
+        until_s = time.monotonic() + timeout_s - waited_s
         request = args.get("request", b"")
-        first_ms = self._first_ms(request)
+        first_ms = self._first_ms(request, boot_ms() - round(waited_s * 1_000))
         pause_s = PAUSE_S_MIN
         doubt = ""
+
+        def take(items: list[Document]) -> None:
+            nonlocal once
+            once = True
+            assert take_items is not None
+            take_items(items)
+
         while True:
             try:
-                left_s = until_s - time.monotonic()
-                answer = self._ask_once(verb, args, left_s, is_wanted, first_ms)
+                answer = self._ask_once(
+                    verb, args, until_s, is_wanted, first_ms, take if take_items else None
+                )
             except LocalError as error:
                 raise senseless(error) from None
             if not isinstance(answer, Trouble):
@@ -166,30 +179,34 @@ class Connections:
             time.sleep(pause_s)
             pause_s = min(2 * pause_s, PAUSE_S_MAX)
 
-    def _first_ms(self, request: bytes) -> int:
+    def _first_ms(self, request: bytes, began_ms: int) -> int:
         """The time of this program's first attempt at this request, by `clock.boot_ms`."""
         if not request:
-            return boot_ms()
+            return began_ms
         with self._lock:
             if request not in self._first and len(self._first) >= UNANSWERED_MAX:
                 del self._first[next(iter(self._first))]
-            return self._first.setdefault(request, boot_ms())
+            return self._first.setdefault(request, began_ms)
 
     def _ask_once(
         self,
         verb: str,
         args: dict[str, Any],
-        timeout_s: float,
+        until_s: float,
         is_wanted: Callable[[], bool],
         first_ms: int,
+        take_items: Callable[[list[Document]], None] | None,
     ) -> Document | Trouble:
-        client = self.take(timeout_s)
+        left_s = until_s - time.monotonic()
+        if not is_wanted() or (left_s <= 0 and verb != "wait"):  # A wait of 0 s checks once.
+            return timed_out(self.name)
+        client = self.take(left_s)
         if isinstance(client, Trouble):
             return client
         client.is_wanted = lambda: not self.is_closed and is_wanted()
         answer: Document | Trouble = CLOSED
         try:
-            answer = client.call(verb, args, timeout_s, first_ms)
+            answer = client.call(verb, args, until_s - time.monotonic(), first_ms, take_items)
             return answer if isinstance(answer, Trouble) else _undecided(answer) or answer
         finally:
             if isinstance(answer, Trouble) and answer.node is None:

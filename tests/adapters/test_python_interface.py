@@ -252,11 +252,8 @@ def test_leave_is_not_retried_after_a_restart(silent_daemon: SilentUntilRestart)
     assert len(silent_daemon.asked) == 1
 
 
-def test_a_timeout_reports_the_request_id_for_a_retry(
-    silent_daemon: SilentUntilRestart, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr("parkingd.adapters.client.GRACE_S", 0.05)
-    with parkingd.connect(control=f"ipc://{silent_daemon.path}", timeout=0.1) as lot:
+def test_a_timeout_reports_the_request_id_for_a_retry(silent_daemon: SilentUntilRestart) -> None:
+    with parkingd.connect(control=f"ipc://{silent_daemon.path}", timeout=0.3) as lot:
         with pytest.raises(parkingd.NoAnswer, match="may have been recorded") as caught:
             lot.track("ABC 123", 1)
         assert caught.value.code == "timed_out"
@@ -355,7 +352,7 @@ def test_async_calls_overlap_and_cancellation_stops_the_worker_thread(
             with pytest.raises(TimeoutError):
                 async with asyncio.timeout(0.05):
                     await lot.wait("members=3", timeout=60)
-            lot._threads.shutdown(wait=True)
+            lot._waiting.shutdown(wait=True)
             assert time.monotonic() - began_s < 30, "its thread is still waiting"
 
     asyncio.run(run())

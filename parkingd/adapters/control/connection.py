@@ -5,7 +5,7 @@ and its I/O thread must be woken twice per request.
 
 There is no background thread, so I/O happens only during a call. `Connection.send` therefore blocks
 briefly if the daemon is not reading. If the daemon stalls for longer, a later call sends the
-request.
+request, unless it was withdrawn.
 
 A connection that closes before the handshake completes is reopened, because a daemon that was
 paused drops the clients that were connecting. Nothing is lost: requests are sent only after the
@@ -18,6 +18,7 @@ import math
 import select
 import socket
 import time
+from collections.abc import Callable
 from pathlib import Path
 from typing import Final
 
@@ -35,6 +36,10 @@ SEND_WAIT_S: Final = 0.25
 
 NO_SIGNAL: Final = int(getattr(socket, "MSG_NOSIGNAL", 0))
 """With this flag, a write to a closed connection fails instead of raising SIGPIPE."""
+
+
+def _always() -> bool:
+    return True
 
 
 class Connection:
@@ -64,26 +69,36 @@ class Connection:
         """Whether a request has not reached the daemon's socket yet."""
         return bool(self._unsent)
 
-    def send(self, frame: bytes) -> None:
-        """Send one request. If the connection has closed, the request is dropped."""
+    def send(
+        self, frame: bytes, wait_s: float = SEND_WAIT_S, may_write: Callable[[], bool] = _always
+    ) -> None:
+        """Send one request, blocking for at most ``wait_s``. If the connection has closed, the
+        request is dropped. ``may_write``: see `exchange`."""
         if self.has_ended:
             return
         self._unsent += message((frame,))
-        self._write()
+        if may_write():
+            self._write()
         if self._unsent and not self._is_stalled:
-            until_s = time.monotonic() + SEND_WAIT_S
-            while self._unsent and (left_s := until_s - time.monotonic()) > 0:
-                self.exchange(left_s)
+            until_s = time.monotonic() + min(wait_s, SEND_WAIT_S)
+            while self._unsent and may_write() and (left_s := until_s - time.monotonic()) > 0:
+                self.exchange(left_s, may_write)
             self._is_stalled = bool(self._unsent)
+
+    def withdraw(self, frame: bytes) -> None:
+        """Discard this request if none of its bytes has been written."""
+        data = message((frame,))
+        if (start := self._unsent.rfind(data)) >= 0:
+            del self._unsent[start : start + len(data)]
 
     def take(self) -> bytes | None:
         """The next reply that `exchange` has read; None if there is none."""
         messages = self._parser.messages
         return messages.popleft() if messages else None
 
-    def exchange(self, wait_s: float) -> bool:
+    def exchange(self, wait_s: float, may_write: Callable[[], bool] = _always) -> bool:
         """Connect, write and read, each at most once, blocking for at most ``wait_s``. Returns
-        whether any bytes were received."""
+        whether any bytes were received. ``may_write`` is checked right before a write."""
         if self.has_ended:
             return False
         if self._socket is None:
@@ -94,7 +109,7 @@ class Connection:
         if not self._poll.poll(math.ceil(max(0, wait_s) * 1_000)):
             return False
         has_read = self._read(self._socket)
-        if self._unsent:
+        if self._unsent and may_write():
             self._write()
         return has_read
 

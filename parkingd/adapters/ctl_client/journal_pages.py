@@ -23,9 +23,9 @@ from parkingd.adapters.client import (
     CODE_DAEMON_STOPPED,
     CODE_NO_DAEMON,
     CODE_TIMED_OUT,
-    GRACE_S,
     ControlClient,
     Trouble,
+    daemon_s,
 )
 from parkingd.adapters.control.control_wire import Reply
 from parkingd.adapters.documents.document_values import API, Document, rfc3339
@@ -187,15 +187,15 @@ class JournalPages:
             seen = resumed.events[-1] if resumed.events else seen
 
     def _ask(self, after: int | None, limit: int, wait_s: int) -> Page | Trouble:
+        until_s = time.monotonic() + wait_s + self._session.timeout_s
         client = self._session.connect()
         if isinstance(client, Trouble):
             return client
         args: dict[str, Any] = {"after": after, "limit": limit, "wait": wait_s}
         chosen = self._selection._asdict()
         args |= {key: value for key, value in chosen.items() if value not in (None, ())}
-        answer_s = wait_s + self._session.timeout_s
-        id_ = client.send("journal", args, answer_s)
-        reply = self._receive(client, id_, time.monotonic() + answer_s + GRACE_S)
+        id_ = client.send("journal", args, wait_s + daemon_s(until_s - wait_s - time.monotonic()))
+        reply = self._receive(client, id_, until_s)
         if isinstance(reply, Trouble):
             return reply
         items = corrected_events(reply.body) if self.corrects_times else reply.body.get("items", ())

@@ -224,7 +224,6 @@ def _wait_with_retries(session: Session, args: dict[str, Any]) -> Document | Tro
             session.note(answer.code, f"{answer.reason}: waiting for it")
             is_reported = True
         time.sleep(START_POLL_S)
-        session.timeout_s = left_s
 
 
 def _backup(session: Session) -> int:

@@ -13,7 +13,7 @@ import time
 from collections.abc import Iterator, Sequence
 from typing import Any, Final
 
-from parkingd.adapters.client import GRACE_S, Trouble, items_of
+from parkingd.adapters.client import Trouble, daemon_s, items_of
 from parkingd.adapters.control.control_wire import Reply
 from parkingd.adapters.documents.document_values import API, Document, rfc3339
 from parkingd.cli.session.ctl_session import EXIT_DONE, Session
@@ -39,10 +39,10 @@ def run_export(session: Session) -> int:
     columns = EVENT_COLUMNS if session.args.log else VEHICLE_COLUMNS
     is_csv = chosen == "csv"
     header = [csv_line(columns)] if is_csv else []
-    id_ = client.send("log" if session.args.log else "vehicles", {})
+    id_ = client.send("log" if session.args.log else "vehicles", {}, daemon_s(session.timeout_s))
     count = 0
     while True:
-        page = client.page(id_, time.monotonic() + session.timeout_s + GRACE_S)
+        page = client.page(id_, time.monotonic() + session.timeout_s)
         if isinstance(page, Trouble):
             return session.fail(page)
         session.write(header)

@@ -17,7 +17,7 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import IO, Any, Final, TypeAlias
 
-from parkingd.adapters.client import GRACE_S, ControlClient, Trouble
+from parkingd.adapters.client import ControlClient, Trouble, daemon_s
 from parkingd.adapters.ctl_client.import_rows import SentRow, in_batches
 from parkingd.adapters.documents.document_values import rfc3339
 from parkingd.cli.commands.row_tally import Phrases, Tally, summarise
@@ -156,10 +156,10 @@ def _send_all(
             if batch is None:
                 more = False
             else:
-                in_flight.add(client.send("import_rows", {"rows": batch}, timeout_s))
+                in_flight.add(client.send("import_rows", {"rows": batch}, daemon_s(timeout_s)))
         if not in_flight:
             return None
-        reply = client.page_of(in_flight, time.monotonic() + timeout_s + GRACE_S)
+        reply = client.page_of(in_flight, time.monotonic() + timeout_s)
         if isinstance(reply, Trouble):
             return reply
         in_flight.remove(reply.id)

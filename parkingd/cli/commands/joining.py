@@ -7,7 +7,7 @@ import time
 from datetime import UTC, datetime
 from typing import Any, Final
 
-from parkingd.adapters.client import Trouble
+from parkingd.adapters.client import CODE_TIMED_OUT, Trouble
 from parkingd.adapters.discovery.addresses import is_ip_address, is_loopback
 from parkingd.adapters.discovery.static import system_lookup
 from parkingd.adapters.documents.document_values import Document
@@ -103,14 +103,17 @@ def run_join(session: Session) -> int:
     if isinstance(response, Trouble):
         return session.fail(response)
     wanted = {str(Address(host, address.port)) for host in hosts}
+    best, state = None, "trying"
     while True:
         found = session.call("discover", {})
         if isinstance(found, Trouble):
+            if found.code == CODE_TIMED_OUT:
+                return _report_result(session, response, best, state)
             return session.fail(found)
         items = [item for item in found["items"] if item["address"] in wanted]
         best = min(items, key=_rank, default=None)
         state = best["state"] if best is not None else "trying"
-        is_timed_out = time.monotonic() >= until_s
+        is_timed_out = time.monotonic() + POLL_S >= until_s
         if state == "connected" or state in _FINAL_STATES or is_timed_out:
             return _report_result(session, response, best, state)
         time.sleep(POLL_S)

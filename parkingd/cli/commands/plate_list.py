@@ -127,7 +127,7 @@ def _print_format(session: Session, known: KnownList, rows: list[PlateRow | BadR
 def _send_all(session: Session, rows: list[PlateRow | BadRow], tally: Tally) -> Trouble | None:
     """Send all rows. Returns the error that stopped the import, if any."""
     for batch in in_batches(map(_wire_row, tally.good_rows(rows)), _texts_of):
-        answer = session.call("list_rows", {"rows": batch})
+        answer = session.call_batch("list_rows", {"rows": batch})
         if isinstance(answer, Trouble):
             return answer
         tally.node = answer["node"]

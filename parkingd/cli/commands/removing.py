@@ -37,7 +37,9 @@ def remove_many(session: Session) -> int:
         replica, seq = stay["dot"]
         request = blake2b(chosen + f"{replica}:{seq}".encode(), digest_size=REQUEST_ID_BYTES)
         args = {"plate": stay["plate"], "dot": [int(replica, 16), seq], "request": request.digest()}
-        answer = session.call("remove", args | ({"reason": given.reason} if given.reason else {}))
+        answer = session.call_batch(
+            "remove", args | ({"reason": given.reason} if given.reason else {})
+        )
         if not isinstance(answer, Trouble):
             closed.append(stay["dot"])
         elif answer.code != ErrorCode.NOT_INSIDE:  # The car has left meanwhile.

@@ -12,7 +12,7 @@ import shlex
 import sys
 import time
 from argparse import Namespace
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from pathlib import Path
 from typing import Any, Final, TextIO
 
@@ -24,6 +24,7 @@ from parkingd.adapters.client import (
     CODE_TIMED_OUT,
     ControlClient,
     Trouble,
+    timed_out,
 )
 from parkingd.adapters.ctl_client.conventions import (
     LONGER_TIMEOUTS_S,
@@ -129,6 +130,8 @@ class Session:
         self._client: ControlClient | None = None
         self.timeout_s = timeout_s(args.timeout, environ, LONGER_TIMEOUTS_S.get(command, TIMEOUT_S))
         self.output = _output(args, environ, self.out.isatty())
+        self._until_s: float | None = None
+        """When the timeout ends, by `time.monotonic`; None: it starts with the next request."""
         self.socket: Path | None = None
         """The control socket of the connected daemon."""
         self.request_id: bytes | None = None
@@ -155,10 +158,31 @@ class Session:
             self._client.close()
             self._client = None
 
-    def call(self, verb: str, args: dict[str, Any]) -> Document | Trouble:
-        """Send a request to the daemon and return its response."""
-        client = self.connect()
-        return client if isinstance(client, Trouble) else client.call(verb, args)
+    def call(
+        self,
+        verb: str,
+        args: dict[str, Any],
+        take_items: Callable[[list[Document]], None] | None = None,
+    ) -> Document | Trouble:
+        """Send a request to the daemon and return its response. All requests of a command share
+        one timeout. ``take_items``: see `ControlClient.call`."""
+        if self._until_s is None:
+            self._until_s = time.monotonic() + self.timeout_s
+        if isinstance(client := self.connect(), Trouble):
+            return client
+        if (left_s := self._until_s - time.monotonic()) <= 0:
+            return timed_out(client.node)
+        return client.call(verb, args, left_s, take_items=take_items)
+
+    def call_batch(
+        self,
+        verb: str,
+        args: dict[str, Any],
+        take_items: Callable[[list[Document]], None] | None = None,
+    ) -> Document | Trouble:
+        """Like `call`, with a timeout of its own: for work whose size has no limit."""
+        self._until_s = None
+        return self.call(verb, args, take_items)
 
     def change(self, verb: str, args: dict[str, Any]) -> Document | Trouble:
         """Send a change with the id from `new_request_id` and return the response."""

@@ -955,7 +955,7 @@ def test_a_bug_is_one_line_and_not_a_traceback(server: RunningServer) -> None:
 def test_an_interruption_exits_130_and_names_the_request_id(
     ctl: Ctl, server: RunningServer, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    def interrupt(*_: object) -> None:
+    def interrupt(*_: object, **__: object) -> None:
         raise KeyboardInterrupt
 
     monkeypatch.setattr("parkingd.adapters.client.ControlClient.call", interrupt)

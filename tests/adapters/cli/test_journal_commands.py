@@ -166,10 +166,7 @@ def test_watch_gives_up_on_a_stopped_daemon_and_names_the_resume_position(
     assert "--from 7" in run.err
 
 
-def test_watch_gives_up_on_a_hung_daemon(
-    ctl: Ctl, daemon: JournalDaemon, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr("parkingd.adapters.ctl_client.journal_pages.GRACE_S", 0.05)
+def test_watch_gives_up_on_a_hung_daemon(ctl: Ctl, daemon: JournalDaemon) -> None:
     daemon.events.append(event(1))
     daemon.answers = False
     run = ctl("watch", "--from", "1", "--reconnect", "0.2", "--timeout", "0.1")
