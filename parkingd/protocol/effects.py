@@ -12,6 +12,7 @@ from enum import Enum
 from typing import Final, NamedTuple, TypeAlias
 
 from parkingd.core.events.erased import erased_key
+from parkingd.core.plates.normalization import region_of, without_region
 from parkingd.core.time.ids import Dot, ReplicaId
 from parkingd.protocol.api.node_warnings import NodeWarning
 from parkingd.protocol.api.outcomes import Outcome
@@ -94,20 +95,33 @@ class ErasedLines(NamedTuple):
     """The highest seq of an affected line."""
     until: tuple[tuple[str, int], ...]
     """Erased key, and the wall milliseconds up to which its plate is erased."""
+    all_regions: tuple[tuple[str, int], ...] = ()
+    """The same for the plates with a region whose bare key has this erased key."""
+
+    def erases(self, plate: str, at_ms: int) -> bool:
+        """Whether this plate is erased from a line of this time."""
+        if at_ms <= _cut_off(self.until, plate):
+            return True
+        bare = without_region(plate)
+        cut_offs = self.all_regions if region_of(plate) else self.until
+        return bare != plate and at_ms <= _cut_off(cut_offs, bare)
 
     def without(self, line: Occurrence) -> Occurrence:
         """The line without these plates; the same object if it has none."""
         if line.seq > self.upto:
             return line
-        until = dict(self.until)
-        if line.plate is not None and line.at_ms <= until.get(erased_key(line.plate), -1):
+        if line.plate is not None and self.erases(line.plate, line.at_ms):
             reason = None if line.type in FREE_TEXT_REASON_TYPES else line.reason
             detail = tuple(each for each in line.detail if each[0] != TEXT)
             line = line._replace(plate=None, request=None, reason=reason, detail=detail)
         for name, value in line.detail if line.type == CORRECTED else ():
-            if name == WAS and line.at_ms <= until.get(erased_key(str(value)), -1):
+            if name == WAS and self.erases(str(value), line.at_ms):
                 line = line._replace(detail=tuple(d for d in line.detail if d[0] != WAS))
         return line
+
+
+def _cut_off(cut_offs: tuple[tuple[str, int], ...], plate: str) -> int:
+    return dict(cut_offs).get(erased_key(plate), -1)
 
 
 class Persist(NamedTuple):

@@ -20,7 +20,7 @@ from collections import deque
 from collections.abc import Callable, Iterable, Sequence
 from typing import Final, TypeAlias, TypeVar
 
-from parkingd.core.events.erased import is_erased
+from parkingd.core.events.erased import erased_key, is_erased
 from parkingd.core.events.kinds import (
     ACCESS_DENIED,
     ACCESS_NONE,
@@ -52,6 +52,7 @@ from parkingd.core.lot.groups import shown_setting
 from parkingd.core.lot.metadata import FOUNDING_KEYS, is_known_register
 from parkingd.core.lot.registers import HELD_KEYS, decommissioned_id, is_recount_key
 from parkingd.core.plates.normalization import differs_from_key
+from parkingd.core.state.erased_spellings import all_regions_until, covered_until
 from parkingd.core.time.hybrid import AHEAD_MS_MAX as CLOCKS_DIFFER_MS
 from parkingd.core.time.hybrid import COUNTER_BITS, physical_ms
 from parkingd.core.time.ids import Dot, HybridTime, Now, ReplicaId, replica_hex
@@ -377,6 +378,8 @@ class Journal:
     ) -> tuple[tuple[Occurrence, ...], tuple[MovedLines, ...], tuple[ErasedLines, ...], int | None]:
         """The journal's part of the next batch: new lines, time corrections, plate erasures, and
         the wall time before which lines are deleted."""
+        if self._replica.state.stays.erased:
+            self._new = list(map(self._without_erased_spellings, self._new))
         taken = tuple(self._new), tuple(self._moved), self._newly_erased(), self._forget_before
         self._new, self._moved, self._forget_before = [], [], None
         return taken
@@ -394,7 +397,23 @@ class Journal:
             if time > self._erased.get(key, 0)
         )
         self._erased = dict(erased)
-        return (ErasedLines(self.used_seq, until),) if until else ()
+        state = self._replica.state
+        all_regions = tuple(
+            (key, physical_ms(time) + CLOCKS_DIFFER_MS)
+            for key, _ in until
+            if (time := all_regions_until(state, key))
+        )
+        return (ErasedLines(self.used_seq, until, all_regions),) if until else ()
+
+    def _without_erased_spellings(self, line: Occurrence) -> Occurrence:
+        """The line of a late event, whose spelling of an erased plate has no register yet."""
+        plates = (line.plate, dict(line.detail).get(WAS) if line.type == CORRECTED else None)
+        until = tuple(
+            (erased_key(plate), physical_ms(time))
+            for plate in plates
+            if isinstance(plate, str) and (time := covered_until(self._replica.state, plate))
+        )
+        return ErasedLines(line.seq, until).without(line) if until else line
 
     def submitted(self, token: int, lines: tuple[Occurrence, ...]) -> None:
         """Record that the batch with this token contains these lines."""

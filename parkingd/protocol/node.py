@@ -146,7 +146,7 @@ class Node:
         self._future_exits = parts.future_exits
         self._delegation = parts.delegation
         self._late_requests = LateRequests()
-        self._damage_repair = parts.damage_repair
+        self._damage_repair, self._spelling_erasure = parts.damage_repair, parts.spelling_erasure
         self._schedule = Schedule(parts, now)
         self._next_housekeeping_ms = now.mono_ms + HOUSEKEEPING_MS
         self._announced_lot = self._lot_shown()
@@ -624,6 +624,7 @@ class Node:
             self._restamping.tick(now)
             self._future_exits.tick(now)
             self._shared.replica.erase_in_log()
+            self._spelling_erasure.tick(now)
             if not self._shared.clock_offsets.has_jumped(now):
                 # Nothing may expire while events still have wrong times.
                 clock = self._shared.clock

@@ -28,6 +28,7 @@ from parkingd.protocol.replication.exit_marks import ExitMarks
 from parkingd.protocol.replication.replication import Replication
 from parkingd.protocol.replication.roots import Roots
 from parkingd.protocol.replication.snapshots import Snapshots
+from parkingd.protocol.requests.changes.erasure import SpellingErasure
 from parkingd.protocol.requests.changes.open_spaces import OpenSpaces
 from parkingd.protocol.requests.changes.recounting import Recounting
 from parkingd.protocol.requests.changes.rereads import Rereads
@@ -75,3 +76,4 @@ class Parts:
     recounting: Recounting
     rereads: Rereads
     waits: Waits
+    spelling_erasure: SpellingErasure

@@ -34,6 +34,7 @@ from parkingd.protocol.replication.exit_marks import ExitMarks
 from parkingd.protocol.replication.replication import Replication
 from parkingd.protocol.replication.roots import Roots
 from parkingd.protocol.replication.snapshots import Snapshots
+from parkingd.protocol.requests.changes.erasure import SpellingErasure
 from parkingd.protocol.requests.changes.open_spaces import OpenSpaces
 from parkingd.protocol.requests.changes.recounting import Recounting
 from parkingd.protocol.requests.changes.rereads import Rereads
@@ -122,5 +123,6 @@ def wire(shared: NodeContext, now: Now) -> tuple[Parts, Reactions, Readiness]:
         may_know_requests=readiness.may_know_requests,
     )
     parts.delegation = Delegation(shared, now)
+    parts.spelling_erasure = SpellingErasure(shared, readiness.may_mint_unprompted)
     parts.waits = Waits(shared, gate_rows, readiness.is_synced, readiness.is_ready)
     return parts, reactions, readiness

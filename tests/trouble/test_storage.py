@@ -6,9 +6,10 @@ import os
 import resource
 import shutil
 import signal
+import sqlite3
 import subprocess
 from collections.abc import Callable, Iterator
-from contextlib import suppress
+from contextlib import closing, suppress
 from pathlib import Path
 from typing import Protocol
 
@@ -279,6 +280,21 @@ def test_a_corrupt_database_of_the_only_node_is_set_aside_and_it_starts(cluster:
     gary = cluster.start("gary")
     assert gary.plates() == []
     gary.read("track", "NEW1", 1)
+    assert "record_incomplete" in gary.read("status")["warning_codes"]
+
+
+def test_a_value_that_cannot_be_decoded_is_damage(cluster: Cluster) -> None:
+    """The file has no checksums, as if version 0.2.0 had written it."""
+    gary = cluster.start("gary")
+    for plate in ("LOST1", "KEPT1"):
+        gary.read("track", plate, 1)
+    gary.stop()
+    with closing(sqlite3.connect(cluster.data_dir("gary") / "parkingd.db")) as old, old:
+        old.execute("DELETE FROM store WHERE key = 'checksum'")
+        old.execute("UPDATE record SET packed = x'c1' WHERE instr(packed, CAST('LOST1' AS BLOB))")
+    gary = cluster.start("gary")
+    assert "KEPT1" in gary.plates()
+    assert "database_damaged" in gary.read("status")["warning_codes"]
 
 
 def test_a_missing_database_comes_back_from_the_others_under_a_new_replica_id(

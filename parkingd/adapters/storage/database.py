@@ -225,6 +225,12 @@ class Database:
                 runs, tuple(records), requests, meta, pending, greatest_seq(self.connection), own
             )
 
+    def resume(self, closed: Database) -> None:
+        """Instead of `load`: continue from the database that has just written this file."""
+        self.own = closed.own
+        self._checksums.sums, self._checksums.meta = closed._checksums.sums, closed._checksums.meta
+        self._checksums.commit()
+
     def check_in_steps(self) -> Iterator[None]:
         """See `integrity.check_in_steps`."""
         return check_in_steps(self.connection, self._checksums)

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from functools import lru_cache
 from operator import itemgetter
 from types import NoneType
-from typing import Final, TypeAlias
+from typing import Final, TypeAlias, cast
 
 from parkingd.adapters.storage.columns import SIGN, signed
 from parkingd.adapters.storage.counts_table import (
@@ -25,7 +25,7 @@ from parkingd.adapters.storage.counts_table import (
 from parkingd.adapters.storage.damage import decoding
 from parkingd.adapters.storage.statements import Value, insert_columns, insert_rows
 from parkingd.core.events.erased import erased_among
-from parkingd.core.plates.normalization import may_be_same_car
+from parkingd.core.plates.normalization import may_be_same_car, without_region
 from parkingd.protocol.api.commands import LineFilter
 from parkingd.protocol.effects import (
     CORRECTED,
@@ -216,17 +216,34 @@ def erase_lines(connection: sqlite3.Connection, erased: Iterable[ErasedLines]) -
     Scans every line: 1 s for a million.
     """
     for lines in erased:
-        sql = "SELECT plate FROM journal WHERE plate IS NOT NULL"
-        stored = {plate for (plate,) in connection.execute(sql)}  # DISTINCT takes twice as long.
-        plates = list(erased_among(stored, [key for key, _ in lines.until]))
-        found = connection.execute(
-            f"SELECT * FROM journal WHERE type = ? OR plate IN ({','.join('?' * len(plates))})",
-            [CORRECTED, *plates],
+        after: int | None = 0
+        while after is not None:
+            after = _erase_slice(connection, lines, after)
+
+
+def _erase_slice(connection: sqlite3.Connection, lines: ErasedLines, after: int) -> int | None:
+    """Erase in the next lines after this number. Returns the last number, if there was a line."""
+    with decoding("a line of the journal"):
+        upto, corrections, text = connection.execute(
+            "SELECT max(seq), sum(type = ?), group_concat(plate, ' ') FROM"
+            f" (SELECT * FROM journal WHERE seq > ? ORDER BY seq LIMIT {LINES_READ_MAX})",
+            (CORRECTED, after),
+        ).fetchone()
+        stored, keys = set((text or "").split()), [key for key, _ in lines.until]
+        plates = set(erased_among(stored, keys))
+        if not (text or "").isascii():
+            bare = erased_among(set(map(without_region, stored)), keys)
+            plates.update(it for it in stored if bare and without_region(it) in bare)
+        sql = (
+            "SELECT * FROM journal WHERE seq > ? AND seq <= ?"
+            f" AND (type = ? OR plate IN ({','.join('?' * len(plates))}))"
         )
-        before = [_line(row) for row in found]
-        after = [line for line in before if lines.without(line) is not line]
-        for line in after:
-            insert_lines(connection, [lines.without(line)])
+        values = [after, upto, CORRECTED, *plates]
+        found = list(map(_line, connection.execute(sql, values))) if plates or corrections else []
+    for line in found:
+        if (without := lines.without(line)) is not line:
+            insert_lines(connection, [without])
+    return cast("int | None", upto)
 
 
 def expire_lines(connection: sqlite3.Connection, before_ms: int) -> bool:

@@ -33,9 +33,10 @@ _PAYLOAD_BYTES_MAX: Final = 64 << 20
 ReadPage: TypeAlias = Callable[[int], bytes]
 
 
-def readable_rows(path: Path) -> Iterator[Row]:
+def readable_rows(path: Path, is_wanted: Callable[[Row], bool] = bool) -> Iterator[Row]:
     """Every row that can be decoded in this database and its WAL. In a table with a rowid, that is
-    the first column. Raises OSError if a file cannot be opened."""
+    the first column. An intact page is skipped if its first row is not wanted. Raises OSError
+    if a file cannot be opened."""
     with contextlib.ExitStack() as files:
         file = files.enter_context(path.open("rb", buffering=0))
         places = {n + 1: (file, n * PAGE_BYTES) for n in range(-(-file.seek(0, 2) // PAGE_BYTES))}
@@ -47,7 +48,12 @@ def readable_rows(path: Path) -> Iterator[Row]:
             return read_at(*places[number], PAGE_BYTES) if number in places else bytes(PAGE_BYTES)
 
         for number in sorted(places.keys() - _free_pages(read) - {1}):
-            yield from _rows_of_page(read(number), read)
+            page = read(number)
+            rows = _rows_of_page(page, read)
+            first = next(rows, None)
+            if first is not None and (is_wanted(first) or _cell_offsets(page) is None):
+                yield first
+                yield from rows
 
 
 def unused_spans(page: bytes) -> list[tuple[int, int]]:

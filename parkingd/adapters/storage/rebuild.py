@@ -57,7 +57,8 @@ _TABLES_BY_TYPES: Final[dict[tuple[type, ...], str]] = {
     (int, int): "journal_time",
 }
 
-_STATE_TABLES: Final = frozenset(("run", "record", "request"))
+_IN_MEMORY: Final = frozenset(("run", "record", "request", "journal_time"))
+"""The tables from which a running node needs nothing."""
 _HISTORY_TABLES: Final = frozenset(("journal", "gate_count", "lot_count"))
 
 STORE_DAMAGE: Final = "damage"
@@ -86,16 +87,18 @@ def rebuild_at_start(path: Path, damage: str) -> None:
     replace_damaged(path, aside)
 
 
-def build_from_memory(damaged: Database, write: Callable[[Database], None]) -> Path:
-    """Build the replacement of this open database, for `files.replace_damaged`, and return the name
-    for the damaged one. ``write`` applies the node's batches to the open transaction."""
+def build_from_memory(
+    damaged: Database, write: Callable[[Database], None]
+) -> tuple[Database, Path]:
+    """Build the replacement of this open database, for `files.replace_damaged`. Returns it, closed,
+    and the name for the damaged one. ``write`` applies the node's batches to its transaction."""
     aside = make_room_for_damaged(damaged.path)
     with _replacement(damaged.path) as database:
         _copy_history(damaged.path, database, with_state=False)
         database.put_own(damaged.own)
         write(database)
         database.commit()
-    return aside
+    return database, aside
 
 
 @contextlib.contextmanager
@@ -117,11 +120,12 @@ def _copy_history(path: Path, database: Database, *, with_state: bool) -> dict[s
     """Copy the journal, the counts and the pending stays, and return the other rows by table."""
     rows: dict[str, list[Row]] = defaultdict(list)
     last_seq = 0
-    for row in readable_rows(path):
-        table = "journal" if is_line(row) else _TABLES_BY_TYPES.get(tuple(map(type, row)))
+    skipped = frozenset() if with_state else _IN_MEMORY
+    for row in readable_rows(path, lambda row: _table_by_types(row) not in skipped):
+        table = "journal" if is_line(row) else _table_by_types(row)
         if table == "journal_time":  # The index has the numbers of lines that are lost.
             last_seq = max(last_seq, row[1])
-        elif table is not None and (with_state or table not in _STATE_TABLES):
+        elif table is not None:
             rows[table].append(row)
             if table in _HISTORY_TABLES and len(rows[table]) == ROWS_WAITING_MAX:
                 database.put_rows(table, rows.pop(table))
@@ -134,6 +138,10 @@ def _copy_history(path: Path, database: Database, *, with_state: bool) -> dict[s
     put_used_seq(database.connection, last_seq if last_seq < 1 << 48 else 0)
     restore_progress(database.connection, meta.get(META_COUNTED))
     return rows
+
+
+def _table_by_types(row: Row) -> str | None:
+    return _TABLES_BY_TYPES.get(tuple(map(type, row)))
 
 
 def _readable_state(rows: dict[str, list[Row]]) -> Readable:

@@ -362,7 +362,7 @@ class SqliteStore:
         path = self._database.path
         self._latency.begin()
         try:
-            aside = build_from_memory(self._database, write)
+            replacement, aside = build_from_memory(self._database, write)
         except PROGRAMMING_ERRORS:
             raise
         except (sqlite3.Error, OSError, StorageError) as error:
@@ -374,7 +374,7 @@ class SqliteStore:
             self._database.close()
             replace_damaged(path, aside)
             self._database = Database.open(path)
-            self._database.own = self._database.load().own
+            self._database.resume(replacement)
         except (sqlite3.Error, OSError) as error:
             raise unusable(path, error) from error
         self._on_fact(StorageRebuilt(self._damage or "", str(aside)))

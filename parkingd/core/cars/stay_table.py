@@ -188,6 +188,14 @@ class StayTable:
             return entry[TIME]
         return max([mark[TIME] for mark in slot_records(entry)])
 
+    def is_stored(self, key: str) -> bool:
+        """Whether the slot with exactly this key has a stay or a mark."""
+        return key in self._entries or key in self._marks
+
+    def bare_keys(self) -> Iterable[str]:
+        """The keys that have `spellings`."""
+        return self._spellings.keys()
+
     def spellings(self, key: str) -> tuple[str, ...]:
         """The other keys under which a stay or mark of this bare key may be stored."""
         return tuple(self._spellings.get(key, ()))

@@ -2,15 +2,18 @@
 
 An event that a member still lacks stays in the log, with the erased key in place of the plate (see
 `core.events.erased`). The scan can be slow, because the set of cars inside does not depend on it.
-The whole log is scanned again after each start, in case the last scan was interrupted.
+The whole log is scanned again after each start, in case the last scan was interrupted. Plates
+that are erased during a scan share the next one.
 """
 
 from __future__ import annotations
 
 from typing import Final
 
-from parkingd.core.cars.stays import Stays
 from parkingd.core.events.erased import erased_event
+from parkingd.core.events.kinds import Correction, Enter, Event, Exit, Listing, Removal
+from parkingd.core.state.erased_spellings import lacks_register
+from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.ids import ReplicaId
 from parkingd.protocol.replica.event_log import EventLog
 from parkingd.protocol.wire.codec import pack_event, unpack_event_untrusted
@@ -24,24 +27,47 @@ class LogErasure:
     """Scans the log of one node whenever a plate was erased."""
 
     def __init__(self) -> None:
-        self._erased: dict[str, int] = {}
-        """The erased plates that the latest scan covers."""
+        self._scanned: object = None
+        """The `erasure_stamp` at the beginning of the latest scan."""
         self._left: list[tuple[ReplicaId, int]] = []
         """The segments that remain to be scanned."""
+        self.rewritten: list[tuple[ReplicaId, int, bytes]] = []
+        """The changed events, for the next batch."""
+        self.has_ended = False
+        """A scan has ended since the last batch."""
+        self.spellings: set[str] = set()
+        """Spellings in the log that need a register: see `core.state.erased_spellings`."""
 
-    def step(self, log: EventLog, stays: Stays) -> list[tuple[ReplicaId, int, bytes]]:
-        """Scan the next slice. Returns the events that were rewritten."""
-        if self._erased != stays.erased:
-            self._erased = dict(stays.erased)
-            self._left = log.segments()
-        rewritten = []
+    def step(self, log: EventLog, state: LotState) -> None:
+        """Scan the next slice, if a scan is due."""
+        erased, stamp = state.stays.erased, state.stays.erasure_stamp
+        if not self._left:
+            if not erased or self._scanned is stamp:
+                return
+            self._scanned, self._left = stamp, log.segments()
         for origin, number in self._left[:SEGMENTS_MAX]:
             for seq, packed in log.segment(origin, number):
                 event = unpack_event_untrusted(origin, seq, packed)
-                erased = erased_event(event, self._erased)
-                if erased is not event:
-                    packed = pack_event(erased)
+                without = erased_event(event, erased)
+                if without is not event:
+                    packed = pack_event(without)
                     log.replace(origin, seq, packed)
-                    rewritten.append((origin, seq, packed))
+                    self.rewritten.append((origin, seq, packed))
+                for plate in _plates_of(without):
+                    if not plate.isascii() and lacks_register(state, plate):
+                        self.spellings.add(plate)
         del self._left[:SEGMENTS_MAX]
-        return rewritten
+        self.has_ended |= not self._left
+
+    def begin(self, log: EventLog, state: LotState) -> None:
+        """Scan the first slice at once, unless a scan is under way. A short log then loses the
+        plate in the same commit as the records."""
+        if not self._left:
+            self.step(log, state)
+
+
+def _plates_of(event: Event) -> tuple[str, ...]:
+    body = event.body
+    if isinstance(body, Correction):
+        return body.plate, body.old_plate
+    return (body.plate,) if isinstance(body, Enter | Exit | Removal | Listing) else ()

@@ -135,8 +135,7 @@ class Replica:
         self._runs: list[tuple[ReplicaId, int, list[bytes]]] = []
         """(origin, first seq, events) for the next batch, in the order of arrival."""
         self._floors: dict[ReplicaId, int] = {}
-        self._log_erasure = LogErasure()
-        self._rewritten: list[tuple[ReplicaId, int, bytes]] = []
+        self.log_erasure = LogErasure()
         self._minted: list[Events] = []
         self._pending_done: list[int] = []
         self._token = 0
@@ -508,7 +507,7 @@ class Replica:
         """Replace erased plates in the next slice of the log."""
         if self.state.stays.erased:
             self.state.erase_up_to_now()
-        self._rewritten += self._log_erasure.step(self.log, self.state.stays)
+        self.log_erasure.step(self.log, self.state)
 
     def _trim(self, origin: ReplicaId, upto: int) -> None:
         if self.log.raise_floor(origin, upto):
@@ -605,7 +604,8 @@ class Replica:
         unsaved = state.stays.unsaved
         return bool(
             self._runs
-            or self._rewritten
+            or self.log_erasure.rewritten
+            or self.log_erasure.has_ended
             or unsaved.records
             or unsaved.dropped
             or unsaved.requests
@@ -639,6 +639,11 @@ class Replica:
         ``lines``: the lines of the journal about these changes. ``moved``, ``erased``,
         ``forget_before``: see `Persist`.
         """
+        erasure = self.log_erasure
+        if erased:
+            erasure.begin(self.log, self.state)
+        if erasure.has_ended:
+            self._floors = self.log.floors()
         is_whole_state = self.must_save_all and not self._open_ended
         if is_whole_state:
             self._mark_all_unsaved()
@@ -652,7 +657,8 @@ class Replica:
             replica=self.id if self._is_renewed else None,
             runs=tuple([Run(origin, first, tuple(events)) for origin, first, events in self._runs]),
             floors=tuple(self._floors.items()),
-            rewritten=tuple(self._rewritten),
+            rewritten=tuple(erasure.rewritten),
+            needs_scrub=erasure.has_ended,
             records=tuple(
                 zip(map(_origin, records), map(_seq, records), pack_rows(records), strict=True)
             ),
@@ -673,7 +679,7 @@ class Replica:
         self._level_saved = max(level, self._level_saved)
         self._wipe = self._has_joined = self._is_renewed = False
         self._runs, self._floors, self._pending_done = [], {}, []
-        self._rewritten = []
+        erasure.rewritten, erasure.has_ended = [], False
         unsaved.records, unsaved.dropped, unsaved.requests, unsaved.expired = [], {}, [], []
         if not self._open_ended:
             self._in_flight.append((self._token, dict(self.state.context.vector)))
@@ -685,7 +691,7 @@ class Replica:
         self.must_save_all, self._wipe = False, True
         unsaved.records, unsaved.dropped = state.records(), {}
         unsaved.requests, unsaved.expired = list(state.stays.requests.items()), []
-        self._runs, self._rewritten, self._floors = [], [], self.log.floors()
+        self._runs, self._floors = [], self.log.floors()
         for origin, seq, packed in self.log.entries():
             if seq % BLOCK_EVENTS == 0:
                 self._runs.append((origin, seq, []))

@@ -50,7 +50,11 @@ class DamageRepair:
         self._knows_members = metadata.founding() is not None
         """Otherwise the list of members was lost too, and any node may be a donor."""
         self._names = {join.name for join in metadata.names.values()} - {shared.settings.name}
-        if shared.replica.is_incomplete and not self._donors():
+        self._has_lost_all = WarningKind.DATABASE_DAMAGED in shared.warnings and (
+            not shared.replica.state.context.replicas()
+        )
+        """Nothing was readable, so this node joins like a new one, if it finds a member."""
+        if self._has_lost_all or (shared.replica.is_incomplete and not self._donors()):
             shared.warn(WarningKind.RECORD_INCOMPLETE.of())
             if self._knows_members:
                 shared.replica.saved_values[META_INCOMPLETE] = b""
@@ -88,6 +92,9 @@ class DamageRepair:
     def tick(self, now: Now) -> None:
         """Request a repair from the next reachable donor, if the state is incomplete."""
         shared = self._shared
+        if self._has_lost_all and shared.peers_in_lot():
+            self._has_lost_all = False
+            self._finish()
         if not shared.replica.is_incomplete or self._snapshots.is_receiving:
             return
         donors = self._donors()

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import os
 import queue
+import random
 import sqlite3
 from contextlib import closing
 from pathlib import Path
@@ -11,13 +13,18 @@ import pytest
 
 from parkingd.adapters.storage import maintenance
 from parkingd.adapters.storage.data_dir import DataDir
+from parkingd.adapters.storage.database import Database
 from parkingd.adapters.storage.database_format import OVERWRITES
 from parkingd.adapters.storage.journal_table import LineQuery, LineSlice
+from parkingd.adapters.storage.scrub import scrub_in_steps
 from parkingd.adapters.storage.store import SqliteStore
+from parkingd.core.events.erased import erased_key
+from parkingd.core.plates.normalization import REGION_MARK
 from parkingd.errors import StorageError
 from parkingd.protocol.api.commands import Correct, ForgetPlate, LineFilter
 from parkingd.protocol.api.outcomes import Change
-from parkingd.protocol.effects import StoredState
+from parkingd.protocol.effects import ErasedLines, Occurrence, Persist, StoredState
+from parkingd.protocol.wire.messages import Run
 from tests.polling import until
 from tests.unit.scripted import WALL_MS, Box, Stage
 
@@ -106,3 +113,55 @@ def test_nothing_of_the_plate_is_left_in_the_file(tmp_path: Path, box: Box, is_o
     (file,) = tmp_path.rglob("*.db")
     with closing(sqlite3.connect(file)) as now:
         assert now.execute("PRAGMA application_id").fetchone() == (OVERWRITES,)
+
+
+def stored(path: Path, *batches: Persist) -> StoredState:
+    """Commit these batches, and return what the next start loads."""
+    for some in (batches, ()):
+        store, state, data_dir = open_store(path)
+        for batch in some:
+            store.submit(batch)
+        assert store.close(PATIENCE_S)
+        data_dir.close()
+    return state
+
+
+def test_a_scrub_removes_the_copies_that_page_splits_leave(tmp_path: Path) -> None:
+    """Which bytes SQLite leaves depends on its version, so the test plants them."""
+    ids = [random.Random(number).randbytes(16) for number in range(3_000)]
+    with closing(Database.open(tmp_path / "parkingd.db")) as database:
+        database.begin()
+        database.put_rows("request", [(id_, b"HD1" * 10) for id_ in ids])
+        database.commit()
+        database.checkpoint()
+        file = os.pread(database.descriptor, 10**7, 0)
+        page = file.index(ids[0]) // 4_096 * 4_096
+        os.pwrite(database.descriptor, b"KA314", file.index(bytes(20), page) + 10)
+        for _ in scrub_in_steps(database):
+            pass
+        assert b"KA314" not in content(tmp_path)
+        assert len(database.connection.execute("SELECT * FROM request").fetchall()) == len(ids)
+        assert database.connection.execute("PRAGMA integrity_check").fetchall() == [("ok",)]
+
+
+def test_a_scrub_removes_trimmed_events_from_a_run_that_continues(tmp_path: Path) -> None:
+    state = stored(
+        tmp_path,
+        Persist(runs=(Run(7, 1, (b"KA314", b"HD1", b"HD2")),), floors=((7, 1),), token=1),
+        Persist(floors=((7, 1),), needs_scrub=True, token=2),
+    )
+    assert state.runs == (Run(7, 2, (b"HD1", b"HD2")),)
+    assert b"KA314" not in content(tmp_path)
+
+
+def test_an_erasure_covers_all_regions_and_the_files_that_were_set_aside(tmp_path: Path) -> None:
+    for name in ("parkingd.db.corrupt-2", "parkingd.db.corrupt-2-wal", "parkingd.db.set-aside-1"):
+        (tmp_path / name).write_bytes(b"KA314")
+    plates = (f"KA314{REGION_MARK}F", f"HD1{REGION_MARK}F")
+    lines = tuple(Occurrence(seq, 5, "listed", plate) for seq, plate in enumerate(plates, 1))
+    stored(tmp_path, Persist(journal=lines, needs_scrub=True, token=1))
+    assert len(list(tmp_path.glob("parkingd.db.*"))) == 3, "no plate was erased yet"
+    until_ms = ((erased_key("KA314"), 9),)
+    stored(tmp_path, Persist(journal_erased=(ErasedLines(2, until_ms, until_ms),), token=1))
+    assert b"KA314" not in content(tmp_path)
+    assert b"HD1" in content(tmp_path)

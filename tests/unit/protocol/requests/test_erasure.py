@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+
 import pytest
 
 from parkingd.core.events import kinds as ev
@@ -15,14 +17,16 @@ from parkingd.protocol.api.commands import (
     Correct,
     ForgetPlate,
     ImportRows,
+    ListPlate,
     ReadConflicts,
     ReadUnmatched,
     ReadVehicles,
     RecordExit,
     Remove,
     Track,
+    UnlistPlate,
 )
-from parkingd.protocol.api.list_arguments import ImportRow
+from parkingd.protocol.api.list_arguments import ImportRow, ListRow
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import (
     Change,
@@ -309,3 +313,82 @@ def test_an_import_skips_a_car_that_is_inside_although_its_plate_was_once_erased
     stay = a.track("KA314", AGAIN)
     result = a.ask(ImportRows((ImportRow(1, "KA314", 1, None, b"i" * 16),)), ImportResult)
     assert (result.skipped, a.shown("KA314")) == (1, {stay})
+
+
+FRENCH, GERMAN = f"KA314{REGION_MARK}F", f"KA314{REGION_MARK}D"
+
+
+def stored_lines(box: Box) -> str:
+    """The journal as the store keeps it."""
+    lines = []
+    for batch in box.batches:
+        lines += batch.journal
+        for erased in batch.journal_erased:
+            lines = list(map(erased.without, lines))
+    return repr(lines)
+
+
+def listed_once(box: Box) -> None:
+    box.ask(ListPlate(ListRow(1, FRENCH, reason="the owner of KA314")), Change)
+    box.ask(UnlistPlate(FRENCH), Change)
+
+
+def corrected_once(box: Box) -> None:
+    box.track(FRENCH, CAME)
+    box.ask(Correct(FRENCH, "HD1", AGAIN), Change)
+
+
+def came_and_left(box: Box) -> None:
+    box.track(FRENCH, CAME)
+    box.exit(FRENCH, LEFT)
+
+
+@pytest.mark.parametrize("is_away", [False, True])
+@pytest.mark.parametrize("record", [listed_once, corrected_once, came_and_left])
+def test_a_plate_is_erased_under_a_region_that_the_command_does_not_know(
+    record: Callable[[Box], None], is_away: bool
+) -> None:
+    stage = Stage()
+    boxes = a, _, c, d = stage.found("a", "b", "c", "d")
+    stage.pass_ms(2_000)
+    d.stop()  # The logs keep every event.
+    if is_away:
+        stage.partition("c")
+    record(c)
+    stage.pass_ms(8_000)
+    assert "KA314" in stored_lines(c)
+    forget(a)
+    stage.heal()
+    stage.pass_ms(8_000)
+    assert [traces(box) for box in boxes[:3]] == [[], [], []]
+    d.start(knows=["a"])
+    stage.pass_ms(8_000)
+    for box in boxes:
+        assert not traces(box)
+        assert "KA314" not in stored_lines(box)
+    assert len(roots(*boxes)) == 1
+
+
+def test_a_plate_with_a_region_is_erased_in_that_region_only() -> None:
+    stage = Stage()
+    (a,) = stage.found("a")
+    for plate in (FRENCH, GERMAN):
+        a.track(plate)
+        a.exit(plate)
+    forget(a, FRENCH)
+    stage.pass_ms(3_000)
+    assert FRENCH not in stored_lines(a)
+    assert GERMAN in stored_lines(a)
+    assert traces(a, GERMAN)
+
+
+def test_a_car_that_returns_with_a_region_is_recorded_under_its_plate() -> None:
+    stage = Stage()
+    (a,) = stage.found("a")
+    forget(a)
+    stage.pass_ms(10_000)
+    a.track(FRENCH)
+    forget(a, "HD1")
+    stage.pass_ms(3_000)
+    assert FRENCH in stored_lines(a)
+    assert listed(a, ReadVehicles()) == [FRENCH]

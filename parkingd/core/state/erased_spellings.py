@@ -1,0 +1,42 @@
+"""Which other spellings of a plate an erasure covers.
+
+An erasure register names one key (see `events.erased`). The node that runs `forget` cannot name
+every key of the plate: another node may hold it with a region, or as version 0.1.0 normalised it.
+So the register of the bare key stands for those too. It covers a key without a region up to its own
+time, and a key with a region up to the time that is its value. The value `ONE_REGION` covers none.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+from parkingd.core.events.erased import erased_key, erasure_register
+from parkingd.core.events.kinds import Setting
+from parkingd.core.plates.normalization import region_of, without_region
+from parkingd.core.state.lot_state import LotState
+from parkingd.core.time.ids import HybridTime
+
+ONE_REGION: Final = 1
+
+
+def all_regions_until(state: LotState, key: str) -> HybridTime:
+    """The time up to which the plate of this erased key is erased in all regions; 0: it is not."""
+    event = state.metadata.setting_event(erasure_register(key))
+    value = event.body.value if event is not None and isinstance(event.body, Setting) else 0
+    if isinstance(value, str) or value <= ONE_REGION:
+        return 0
+    return min(value, state.stays.erased.get(key, 0))
+
+
+def covered_until(state: LotState, plate: str) -> HybridTime:
+    """The time up to which the register of its bare key covers this spelling; 0: it does not."""
+    bare = without_region(plate)
+    if bare == plate or (key := erased_key(bare)) not in state.stays.erased:
+        return 0
+    return all_regions_until(state, key) if region_of(plate) else state.stays.erased[key]
+
+
+def lacks_register(state: LotState, plate: str) -> bool:
+    """Whether an erasure covers this spelling further than the spelling's own register does."""
+    until = covered_until(state, plate)
+    return until > 0 and until > state.stays.erased.get(erased_key(plate), 0)
