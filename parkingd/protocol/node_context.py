@@ -77,6 +77,8 @@ class NodeContext:
         """Another process holds this node's name, so it records nothing: see `name_conflicts`."""
         self.process = 0
         """See `Hello.process`."""
+        self.heard_by_others: set[str] = set()
+        """Live nodes to which this node has no link, because neither can be dialled."""
         self._nonce = 0
 
     @property

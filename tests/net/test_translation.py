@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-import shlex
-
 import pytest
 
 from parkingd.adapters.secrets.invitation import read_invitation
 from tests.daemon.harness import Daemon
 from tests.net.lab import GATES, PORT, TIMEOUT_S, NetLab, admitted, last, shared_out, whole
+from tests.net.test_inviting import invited
 from tests.polling import until
 
 MAPPED = {17744: PORT, 17745: PORT + 1}
@@ -74,8 +73,7 @@ def test_a_container_with_other_port_numbers_is_found_at_its_advertised_address(
         members = {item["name"]: item["address"] for item in daemon.read("members")["items"]}
         assert members["lane"] == outer
         assert not [text for text in warnings(daemon) if "connect" in text]
-    command = shlex.split(lane.ctl("invite", "-o", "table").out)
-    invitation = read_invitation(command[command.index("--join") + 1])
+    invitation = read_invitation(invited(lane)[-1])
     assert list(map(str, invitation.addresses)) == [outer]
 
 

@@ -125,6 +125,7 @@ LATER: dict[type, tuple[object, ...]] = {
     msg.Refused: ([],),
     msg.Hello: (1, [], None, "", False),
     msg.SnapshotHeader: (0,),
+    msg.Unreachable: ([],),
     msg.EnterAsk: (None, []),
     msg.DelegatedRequest: (0, None, None),
     msg.DelegatedAnswer: ("", 0, [], None, None, "", "", "", None, None, None, None, ""),

@@ -65,6 +65,8 @@ class Attendance:
         states = {member.name: member.state for member in self.reached()}
         for each in self.unreached(now):
             states[each.name] = DEAD if now.mono_ms - each.since_ms >= CONNECT_MS else SUSPECT
+            if each.name in self._shared.heard_by_others:
+                states[each.name] = ALIVE
         if silent := {name for name in states if states[name] in (SUSPECT, DEAD)}:
             states |= dict.fromkeys(silent & self._shared.goodbyes().keys(), LEFT)
         return dict(sorted(states.items()))

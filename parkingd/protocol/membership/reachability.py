@@ -21,6 +21,7 @@ from typing import Final
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
 from parkingd.protocol.effects import Level
+from parkingd.protocol.limits import HELLO_PEERS_MAX
 from parkingd.protocol.members import LEFT, Member
 from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.wire.messages import Address, Route, Unreachable
@@ -83,7 +84,7 @@ class Reachability:
         """Start or renew the lease of a member that cannot reach this node. True if it is new."""
         is_new = member.name not in self._leases
         self._leases[member.name] = (report, now.mono_ms)
-        self._update_copies(now)
+        self._apply_leases(now)
         return is_new
 
     def tick(self, now: Now) -> None:
@@ -93,7 +94,7 @@ class Reachability:
         self._next_ms = now.mono_ms + CHECK_MS
         warnings = [it for m in self._shared.members.all() if (it := self._check(m, now))]
         if self._leases:
-            self._update_copies(now)
+            self._apply_leases(now)
             warnings += self._own_warnings()
         if warnings != self._warnings:
             self._show(warnings)
@@ -119,7 +120,10 @@ class Reachability:
         if member.level >= LEVEL_OF_REVERSAL and now_ms >= reach.renew_ms:
             reach.renew_ms = now_ms + RENEW_MS
             route = reach.route if reach.is_dial_failing else None
-            self._shared.outbox.send(route or member.address, report)
+            alive = self._shared.members.alive()
+            others = [m.name for m in alive if m.reach.return_route and m is not member]
+            full = report._replace(others=tuple(others[:HELLO_PEERS_MAX]))
+            self._shared.outbox.send(route or member.address, full)
         if not report.is_lasting or member.dials_out_only:
             return None
         return WarningKind.PORT_UNREACHABLE.of(name=member.name, addresses=_addresses(report))
@@ -131,11 +135,13 @@ class Reachability:
         skipped_ms = (member.every - 1) * settings.heartbeat_ms
         return now_ms - reach.published_ms >= settings.suspect_after_ms + skipped_ms
 
-    def _update_copies(self, now: Now) -> None:
+    def _apply_leases(self, now: Now) -> None:
         leases = self._leases.items()
         self._leases = {name: it for name, it in leases if now.mono_ms - it[1] < LEASE_MS}
         members = map(self._shared.members.get, self._leases)
         self._shared.outbox.copies_to = [member.link for member in members if member is not None]
+        others = {name for report, _ in self._leases.values() for name in report.others}
+        self._shared.heard_by_others = {it for it in others if self._shared.members.get(it) is None}
 
     def _own_warnings(self) -> list[NodeWarning]:
         """One warning for each address of this node that members cannot reach."""

@@ -129,7 +129,11 @@ LAYOUTS: Final[dict[int, Layout[messages.Message]]] = {
         free=integer(-SEQ_MAX, SEQ_MAX), detail=PROSE, hint=PROSE,
         warnings=WARNINGS, group=GROUP,
     ),
-    20: layout(messages.Unreachable, 3, host=TEXT, ports=array(parts.port, 2), is_lasting=BOOLEAN),
+    20: layout(
+        messages.Unreachable, 3,
+        host=TEXT, ports=array(parts.port, 2), is_lasting=BOOLEAN,
+        others=array(checks.name, HELLO_PEERS_MAX),
+    ),
     21: layout(
         messages.Handover, 4,
         nonce=NONCE, lot=LOT, records=checked(parts.chunk, lambda packed: (packed,)),

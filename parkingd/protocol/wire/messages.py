@@ -237,6 +237,9 @@ class Unreachable(NamedTuple):
     ports: tuple[int, ...]
     is_lasting: bool
     """This has lasted long enough for a warning."""
+    others: tuple[str, ...] = ()
+    """The other live members that the sender cannot reach at their address. The receiver may have
+    no link to them."""
 
 
 class Delta(NamedTuple):

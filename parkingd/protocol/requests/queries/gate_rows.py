@@ -46,6 +46,8 @@ class GateRows:
     def _row(self, gate: int, names: tuple[str, ...], live: dict[str, int]) -> GateRow:
         record = self._shared.replica.state.metadata
         claim = self._claims.greatest(gate)
+        if claim is not None and claim.phase != PHASE_RELEASED and not names:
+            names = (claim.owner,) if claim.owner in self._shared.heard_by_others else ()
         owner, state, target = _served_by(claim, names, live)
         return GateRow(
             gate,

@@ -112,9 +112,16 @@ def test_two_lanes_behind_one_router_are_told_apart() -> None:
     assert office.node.state.metadata.claims_changed == claims
     assert_steady(office, one, two)
     assert_every_gate_decides(stage, office)
+    assert_every_gate_decides(stage, one)
+    assert office.node.state.metadata.claims_changed == claims
     one.track("KA1")
     stage.pass_ms(3_000)
     assert two.shown("KA1")
+    assert not warns(one, WarningKind.MEMBER_MISSING)
+    assert not warns(one, WarningKind.GATES_UNOWNED)
+    two.stop()
+    stage.pass_ms(4_000)
+    assert warns(one, WarningKind.MEMBER_MISSING)
 
 
 def test_an_office_that_lost_its_disk_takes_a_snapshot_from_the_lane() -> None:
