@@ -12,13 +12,14 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from hashlib import blake2b
 
-from parkingd.core.cars.stays import is_corrected
+from parkingd.core.cars.stays import is_corrected, stay_since_ms
 from parkingd.core.events.kinds import (
     ACCESS_NONE,
     FLAG_REDATED,
     FLAG_REREAD,
     Body,
     Claim,
+    Correction,
     Enter,
     Event,
     Exit,
@@ -119,7 +120,7 @@ def _event_of(state: LotState, record: Record) -> tuple[Body | None, HybridTime]
     return _exit(state, record), marked_at(record)
 
 
-def _entry(state: LotState, stay: Stay) -> Enter | None:
+def _entry(state: LotState, stay: Stay) -> Enter | Correction | None:
     _, _, time, plate, gate, own_cause, extra = stay
     stays, is_dot_used = state.stays, state.context.contains(*dot_of(stay))
     if stays.latest_mark_time(plate) >= time:
@@ -133,9 +134,14 @@ def _entry(state: LotState, stay: Stay) -> Enter | None:
     same_car = stays.stays_of_cause(cause)
     if own_cause is None and is_dot_used:  # The dot may be the cause of another car.
         return None if any(it[TIME] == time for it in same_car) else entry._replace(cause=None)
-    is_correction = bool(same_car) and is_corrected(stay)
-    is_known = stays.request_effect(cause) is not None and not is_correction
-    return None if is_known or stays.is_settled(cause) else entry
+    if stays.is_settled(cause):
+        return None
+    if same_car and is_corrected(stay):
+        old = same_car[0][PLATE]
+        covers = tuple(dot_of(it) for it in same_car if it[PLATE] == old)
+        since = stay_since_ms(stay)
+        return Correction(old, covers, plate, gate, cause, None, since, raw, later=tuple(later))
+    return entry if stays.request_effect(cause) is None else None
 
 
 def _exit(state: LotState, mark: Mark) -> Exit | Removal | None:

@@ -123,6 +123,7 @@ def test_a_clone_that_ran_behind_a_partition_hands_its_records_over(names, resta
     for box in survivors:
         assert inside(box) == ["COPY1", "COPY3", "FIRST1", "FIRST2", "RIGHT1", "STAYS1"]
     assert any(map(recoveries, survivors))
+    assert [line.plate for line in winner.lines("corrected")] == ["RIGHT1"]
     assert gates_are_settled(survivors)
 
 
