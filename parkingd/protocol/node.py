@@ -328,7 +328,7 @@ class Node:
             case Handover():
                 self._handovers.receive(sender, message, now)
             case HandoverAck():
-                self._handovers.receive_ack(message)
+                self._handovers.receive_ack(message, now)
 
     def _heartbeat(self, member: Member, replica: ReplicaId, beat: Heartbeat, now: Now) -> None:
         if beat.beat <= member.beat or replica != member.replica:
@@ -560,7 +560,7 @@ class Node:
             self._founding.wait_for_handshake(now)
         if not self._snapshots.is_joining:
             self._founding.tick(now, is_receiving=self._snapshots.is_receiving)
-            self._handovers.tick(self._peering.name_conflicts.defeat)
+            self._handovers.tick(self._peering.name_conflicts.defeat, now)
         if self._snapshots.receiving is not None or self._snapshots.server.serving:
             self._snapshots.tick(now)
         self._damage_repair.tick(now)

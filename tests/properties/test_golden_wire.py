@@ -50,7 +50,7 @@ MESSAGES: tuple[msg.Message, ...] = (
     msg.Heartbeat(
         4_000, 300, WALL_MS, 2, False, (msg.Suspicion("hoek", WALL_MS, 1, True),), ((1, 4), (3, 9))
     ),
-    msg.Handover(16, LOT, b"records", (b"small",)),
+    msg.Handover(16, LOT, b"records", (b"small",), WALL_MS, TIME),
     msg.HandoverAck(16),
     msg.Goodbye(300),
     msg.Delta(RUNS),

@@ -9,14 +9,16 @@ node that refused it instead, one `Handover` at a time. That node records the mi
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
-from typing import Final
+from functools import partial
+from typing import Final, cast
 
 from parkingd.core.events.kinds import ACCESS_NONE, Event, Listing, Setting
-from parkingd.core.events.records import LISTED_FIELDS, ORIGIN, Record, dot_of
+from parkingd.core.events.records import LISTED_FIELDS, ORIGIN, TIME, UNREAD_FIELDS, Record, dot_of
 from parkingd.core.lot.levels import is_level_key
 from parkingd.core.lot.registers import HELD_KEYS, is_recount_key
 from parkingd.core.time.causal import CausalContext
-from parkingd.core.time.ids import Now, ReplicaId
+from parkingd.core.time.hybrid import from_ms
+from parkingd.core.time.ids import HybridTime, Now, ReplicaId
 from parkingd.errors import WireError
 from parkingd.protocol.effects import Stop
 from parkingd.protocol.membership.name_conflicts import Defeat
@@ -34,6 +36,10 @@ from parkingd.protocol.wire.messages import Handover, HandoverAck, Route, Sender
 ITEMS_MAX: Final = 200
 """The records or events in one message. With the longest plates and reasons they fit a frame."""
 
+CLOCK_ERROR_MS: Final = 5_000
+"""The times in a handover are corrected if its sender's clock is off by more than this. A smaller
+difference may be the delay of the message."""
+
 
 class Handovers:
     """Sends this node's handover, and receives those of other nodes."""
@@ -42,6 +48,7 @@ class Handovers:
         self._shared = shared
         self._may_mint = may_mint
         self._start_id, self._start_seq = shared.replica_id, shared.replica.own_seq
+        self._started = shared.replica.state.clock.last
         self._defeat: Defeat | None = None
         self._unsent: list[Handover] = []
         """The messages that are not acknowledged yet; the last is in flight."""
@@ -50,21 +57,21 @@ class Handovers:
 
     # --- the node that exits -------------------------------------------------------------
 
-    def tick(self, defeat: Defeat | None) -> None:
+    def tick(self, defeat: Defeat | None, now: Now) -> None:
         """Send the next message, again if necessary, or exit. ``defeat`` is None unless this node
         has finally lost its name."""
         if defeat is not None and defeat is not self._defeat:
             self._unsent = list(self._messages(defeat))[::-1]
         self._defeat = defeat
-        self._proceed()
+        self._proceed(now)
 
-    def receive_ack(self, ack: HandoverAck) -> None:
+    def receive_ack(self, ack: HandoverAck, now: Now) -> None:
         """Continue with the next message."""
         if self._unsent and self._unsent[-1].nonce == ack.nonce:
             self._unsent.pop()
-            self._proceed()
+            self._proceed(now)
 
-    def _proceed(self) -> None:
+    def _proceed(self, now: Now) -> None:
         shared, defeat = self._shared, self._defeat
         if defeat is None:
             return
@@ -75,7 +82,9 @@ class Handovers:
                 "or stop that node first",
             )
         elif defeat.held is not None:
-            shared.outbox.send(defeat.refuser, self._unsent[-1])
+            now_ms = shared.clock.cluster_time_ms(now)
+            message = self._unsent[-1]._replace(now_ms=now_ms, started=self._started)
+            shared.outbox.send(defeat.refuser, message)
 
     def _messages(self, defeat: Defeat) -> Iterator[Handover]:
         """Everything that this node has recorded and that may exist on no other disk."""
@@ -142,8 +151,23 @@ class Handovers:
             known = shared.replica.state.metadata.events.values()
             is_of_lot = handover.lot == shared.lot  # The settings of another lot do not apply.
             events = [it for it in events if is_of_lot and it not in known]
+            error_ms = handover.now_ms - shared.clock.cluster_time_ms(now)
+            if handover.now_ms and abs(error_ms) > CLOCK_ERROR_MS:
+                correct = partial(_corrected, error_ms=error_ms, started=handover.started)
+                records = [_with_time(it, correct) for it in records]
+                events = [it._replace(time=correct(it.time)) for it in events]
             source = f"a second {sender.name} at {sender.link.host}"
             record_again(shared, records, events, source, now)
             self._received = (sender, handover.nonce, shared.replica.covering_token)
         if shared.replica.durable_token >= self._received[-1]:
             shared.outbox.send(sender.link, HandoverAck(handover.nonce))
+
+
+def _corrected(time: HybridTime, *, error_ms: int, started: HybridTime) -> HybridTime:
+    return time if time <= started else max(started, time - error_ms * from_ms(1))
+
+
+def _with_time(record: Record, correct: Callable[[HybridTime], HybridTime]) -> Record:
+    if len(record) == UNREAD_FIELDS:
+        return record
+    return cast("Record", (*record[:TIME], correct(record[TIME]), *record[TIME + 1 :]))

@@ -137,7 +137,7 @@ LAYOUTS: Final[dict[int, Layout[messages.Message]]] = {
     21: layout(
         messages.Handover, 4,
         nonce=NONCE, lot=LOT, records=checked(parts.chunk, lambda packed: (packed,)),
-        events=checked(parts.packed_events),
+        events=checked(parts.packed_events), now_ms=WALL_MS, started=integer(0, checks.TIME_MAX),
     ),
     22: layout(messages.HandoverAck, 1, nonce=NONCE),
     23: layout(

@@ -164,6 +164,10 @@ class Handover(NamedTuple):
     """Packed as in a snapshot chunk."""
     events: tuple[bytes, ...]
     """Settings and removals from the list of known plates, each with its dot in front."""
+    now_ms: int = 0
+    """The sender's cluster time. No member has corrected that clock."""
+    started: int = 0
+    """The sender's hybrid time at its start. Later times are from the clock of ``now_ms``."""
 
 
 @dataclass(frozen=True, slots=True)

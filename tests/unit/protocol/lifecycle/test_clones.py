@@ -127,6 +127,26 @@ def test_a_clone_that_ran_behind_a_partition_hands_its_records_over(names, resta
     assert gates_are_settled(survivors)
 
 
+@pytest.mark.parametrize("skew_ms", [-HOUR_MS, HOUR_MS])
+def test_a_handover_corrects_the_times_of_a_wrong_clock(skew_ms) -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b")
+    clone = clone_of(a)
+    stage.pass_ms(20_000)
+    a.exit("BACK1")
+    stage.partition("clone")
+    clone.skew_ms = skew_ms
+    clone.start()
+    stage.pass_ms(3_000)
+    track(clone, "BACK1")
+    clone.exit("BACK2")
+    stage.pass_ms(3_000)
+    track(a, "BACK2")
+    stage.heal()
+    wait_until(stage, lambda: has_exited(clone))
+    assert inside(a) == inside(b) == ["BACK1", "BACK2"]
+
+
 def test_a_handover_includes_settings_and_the_list_and_waits_for_the_disk() -> None:
     stage = Stage()
     a, b = stage.found("a", "b", spaces=999)
