@@ -16,7 +16,7 @@ from parkingd.errors import OversizeError, WireError
 from parkingd.protocol.limits import CHUNK_BYTES_MAX, CHUNK_FRAME_BYTES_MAX, FRAME_BYTES_MAX
 from parkingd.protocol.wire import messages as msg
 from parkingd.protocol.wire.codec import Decoded, decode_untrusted, encode
-from parkingd.protocol.wire.message_arrays import KIND_OF
+from parkingd.protocol.wire.message_arrays import KIND_OF, LAYOUTS
 from tests.properties.strategies import (
     any_message,
     incarnations,
@@ -121,17 +121,8 @@ def test_every_truncated_frame_is_refused(message: msg.Message) -> None:
 
 
 LATER: dict[type, tuple[object, ...]] = {
-    msg.Heartbeat: ([], False, 1, [], 0, False),
-    msg.Refused: ([],),
-    msg.Hello: (1, [], None, "", False),
-    msg.SnapshotHeader: (0,),
-    msg.Unreachable: ([],),
-    msg.EnterAsk: (None, []),
-    msg.DelegatedRequest: (0, None, None),
-    msg.DelegatedAnswer: ("", 0, [], None, None, "", "", "", None, None, None, None, ""),
-    msg.EnterAnswer: ("",),
-    msg.Pull: (None,),
-    msg.PullReply: (None,),
+    it.cls: tuple(p.default for p in inspect.signature(it.cls).parameters.values())[it.required :]
+    for it in LAYOUTS.values()
 }
 """The optional trailing fields that later versions added, with their defaults."""
 
