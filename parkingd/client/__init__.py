@@ -11,7 +11,7 @@ from parkingd.adapters.client import Trouble
 from parkingd.adapters.ctl_client.conventions import timeout_s
 from parkingd.adapters.ctl_client.target import Target, find_socket
 from parkingd.adapters.system.text_files import trimmed
-from parkingd.client.answers import PastCar
+from parkingd.client.answers import KnownPlate, PastCar
 from parkingd.client.awaited import AsyncCarPark
 from parkingd.client.car_park import CarPark
 from parkingd.client.connections import Connections, error_of
@@ -22,6 +22,7 @@ __all__ = [
     "AsyncCarPark",
     "CarPark",
     "Error",
+    "KnownPlate",
     "NoAnswer",
     "PastCar",
     "Refused",

@@ -59,70 +59,6 @@ class ListAnswer(Answer, Generic[T]):
         return self.items[place]
 
 
-# --- items of paged answers, which document_values builds from rows -------------------------------
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Stay:
-    """A car that is inside."""
-
-    plate: str
-    since: datetime
-    gate: int
-    entered_at_node: str
-    dot: Dot
-    conflict: bool
-    text: str | None = None
-    """The plate as it was typed, if its letters differ from those of ``plate``."""
-    settle: str | None = None
-    """The command that removes this stay, if the stay may be wrong."""
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class ConflictStay:
-    """One of the stays of a plate that is inside more than once."""
-
-    since: datetime
-    gate: int
-    entered_at_node: str
-    dot: Dot
-    settle: str
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Conflict:
-    """A plate that is inside more than once."""
-
-    plate: str
-    stays: tuple[ConflictStay, ...]
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class UnmatchedExit:
-    """An exit that matched no car, and the cars inside with similar plates."""
-
-    plate: str
-    time: datetime
-    gate: int
-    node: str
-    dot: Dot
-    alike: tuple[Stay, ...]
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class ListedPlate:
-    """An entry of the list of known plates."""
-
-    plate: str
-    access: str
-    """``allow`` or ``deny``."""
-    until: datetime | None
-    group: str
-    reason: str
-    by: str
-    time: datetime
-
-
 # --- generated from parkingd.protocol.api.outcomes by python -m tests.docs: do not edit
 
 
@@ -235,6 +171,20 @@ class LotCounts:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class Stay:
+    """A car that is inside."""
+
+    plate: str
+    since: datetime
+    gate: int
+    entered_at_node: str
+    dot: Dot
+    conflict: bool
+    text: str | None = None
+    settle: str | None = None
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class VehicleList(ListAnswer[Stay]):
     """All cars that are inside, one item per stay."""
 
@@ -256,10 +206,41 @@ class Vehicle(ListAnswer[Stay]):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class ConflictStay:
+    """One of the stays of a plate that is inside more than once."""
+
+    since: datetime
+    gate: int
+    entered_at_node: str
+    dot: Dot
+    settle: str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Conflict:
+    """A plate that is inside more than once."""
+
+    plate: str
+    stays: tuple[ConflictStay, ...]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class ConflictList(ListAnswer[Conflict]):
     """The plates that are inside more than once, each with its stays."""
 
     items: tuple[Conflict, ...]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class UnmatchedExit:
+    """An exit that matched no car, and the cars inside with similar plates."""
+
+    plate: str
+    time: datetime
+    gate: int
+    node: str
+    dot: Dot
+    alike: tuple[Stay, ...]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -268,6 +249,19 @@ class UnmatchedList(ListAnswer[UnmatchedExit]):
 
     items: tuple[UnmatchedExit, ...]
     warnings: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ListedPlate:
+    """An entry of the list of known plates."""
+
+    plate: str
+    access: str
+    until: datetime | None
+    group: str
+    reason: str
+    by: str
+    time: datetime
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -483,6 +477,43 @@ class Left(Answer):
     safe_with: str | None
 
 
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Join(Answer):
+    """The answer of `join`."""
+
+    address: str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Version(Answer):
+    """The answer of `version`."""
+
+    version: str
+    wire: int
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Period:
+    """The traffic of one hour or day."""
+
+    begins: datetime
+    entries: int
+    exits: int
+    denied: int
+    mean_stay_s: int | None
+    peak: int | None = None
+    gate: int | None = None
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Report(ListAnswer[Period]):
+    """The traffic of each hour or day."""
+
+    by: str
+    known_since: datetime | None
+    items: tuple[Period, ...]
+
+
 # --- end of the generated classes
 
 
@@ -509,6 +540,17 @@ class PastCar:
     exit_time: datetime | None = None
 
 
+@dataclass(frozen=True, slots=True)
+class KnownPlate:
+    """An entry for `list_plates`. The fields are the arguments of `list_plate`."""
+
+    plate: str
+    group: str = ""
+    until: datetime | None = None
+    deny: bool = False
+    reason: str = ""
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Invitation(Answer):
     """The answer of `invite`. It contains the cluster's secret cookie."""
@@ -526,26 +568,11 @@ class Invitation(Answer):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Join(Answer):
-    """The answer of `join`."""
-
-    address: str
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
 class Backup(Answer):
     """The answer of `backup`."""
 
     path: str
     bytes: int
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Version(Answer):
-    """The answer of `version`."""
-
-    version: str
-    wire: int
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -10,17 +10,24 @@ from collections.abc import Callable, Coroutine, Iterable, Sequence
 from dataclasses import replace
 from datetime import datetime, timedelta
 from pathlib import Path
+from time import monotonic
 from types import TracebackType
 from typing import Any, Concatenate, Final, ParamSpec, Protocol, TypeVar, cast, overload
 
+from parkingd.adapters.client import Trouble
+from parkingd.adapters.ctl_client import bulk_removal, searches, traffic_report
+from parkingd.adapters.ctl_client.asking import Ask, TakeItems
 from parkingd.adapters.ctl_client.conventions import (
     LONGER_TIMEOUTS_S,
     condition_of,
     request_id,
     setting_of,
 )
-from parkingd.adapters.ctl_client.import_rows import in_batches, sent_row
+from parkingd.adapters.ctl_client.export import export
+from parkingd.adapters.ctl_client.import_rows import SentRow, in_batches, sent_row, texts_of
 from parkingd.adapters.ctl_client.journal_pages import Selection
+from parkingd.adapters.documents.document_values import Document
+from parkingd.adapters.system.clock import wall_ms
 from parkingd.client.answers import (
     Answer,
     Backup,
@@ -37,11 +44,13 @@ from parkingd.client.answers import (
     ImportResult,
     Invitation,
     Join,
+    KnownPlate,
     Left,
     Lot,
     MemberList,
     PastCar,
     PlateList,
+    Report,
     SettingList,
     Status,
     UnmatchedList,
@@ -51,8 +60,8 @@ from parkingd.client.answers import (
     Wait,
     answer_of,
 )
-from parkingd.client.connections import Connections, senseless
-from parkingd.client.errors import Refused
+from parkingd.client.connections import Connections, error_of, senseless
+from parkingd.client.errors import Error, Refused
 from parkingd.client.events import Events, coming_events, past_events
 from parkingd.errors import UsageError
 
@@ -135,25 +144,53 @@ class Requests:
                 raise UsageError("the list of cars is empty")
         except UsageError as error:
             raise senseless(error) from None
-        found = [self._ask(ImportResult, "import_rows", rows=batch) for batch in in_batches(rows)]
-        return replace(
-            found[-1],
-            accepted=sum(result.accepted for result in found),
-            skipped=sum(result.skipped for result in found),
-            failed=tuple(row for result in found for row in result.failed),
-            failed_count=sum(result.failed_count for result in found),
-            warnings=tuple(dict.fromkeys(line for result in found for line in result.warnings)),
-        )
+        return self._import("import_rows", in_batches(rows))
 
     @_request
-    def vehicles(self) -> VehicleList:
-        """The cars inside."""
-        return self._ask(VehicleList, "vehicles")
+    def vehicles(self, *, older_than: datetime | timedelta | None = None) -> VehicleList:
+        """The cars inside; with ``older_than``, those that entered before that time or longer ago,
+        oldest first."""
+        if (before_ms := _past_ms(older_than)) is None:
+            return self._ask(VehicleList, "vehicles")
+        return answer_of(VehicleList, self._perform(lambda ask: searches.older(ask, before_ms)))
 
     @_request
     def where(self, plate: str) -> Vehicle:
-        """Look up one car. The result is true if it is inside."""
-        return self._ask(Vehicle, "where", plate=plate)
+        """Look up one car, or search with ``*`` for any characters. The result is true if a car is
+        inside."""
+        if not isinstance(plate, str):
+            raise Refused("usage", "the plate is not a string")
+        return answer_of(Vehicle, self._perform(lambda ask: searches.where(ask, plate)))
+
+    @_request
+    def similar(self, plate: str) -> VehicleList:
+        """Up to five cars inside whose plates are similar to this one, the most similar first."""
+        return answer_of(VehicleList, self._perform(lambda ask: searches.similar(ask, plate)))
+
+    @_request
+    def export(self, *, log: bool = False) -> str:
+        """The cars inside, or with ``log`` the replication log, as CSV."""
+        pages: list[str] = []
+        self._perform(lambda ask: export(ask, pages.append, is_log=log))
+        return "".join(pages)
+
+    @_request
+    def report(
+        self,
+        by: str = "hour",
+        *,
+        since: datetime | timedelta | None = None,
+        until: datetime | timedelta | None = None,
+        each_gate: bool = False,
+    ) -> Report:
+        """The traffic of each ``hour`` of today, or of each of the last 30 days with ``day``, in
+        local time. A `timedelta` is a time that long ago."""
+        period = by, _past_ms(since), _past_ms(until)
+        total_s = max(self._timeout_s, LONGER_TIMEOUTS_S["report"])
+        found = self._perform(
+            lambda ask: traffic_report.report(ask, *period, each_gate=each_gate), total_s
+        )
+        return answer_of(Report, found)
 
     @_request
     def correct(self, old: str, new: str, *, request: str | None = None) -> Change:
@@ -181,6 +218,21 @@ class Requests:
         return self._change(Change, "remove", request, plate=plate, **named)
 
     @_request
+    def remove_all(
+        self,
+        *,
+        older_than: datetime | timedelta | None = None,
+        reason: str = "",
+        request: str | None = None,
+    ) -> Change:
+        """Remove every car, or those that entered before ``older_than`` or longer ago."""
+        before_ms = _past_ms(older_than)
+        found = self._perform(
+            lambda ask: bulk_removal.remove_all(ask, before_ms, reason, request_id(request))
+        )
+        return answer_of(Change, found)
+
+    @_request
     def forget_plate(self, plate: str) -> Change:
         """Erase a plate from the history and the list of known plates, on every node. A car that
         is inside has to leave first."""
@@ -192,9 +244,10 @@ class Requests:
         return self._ask(ConflictList, "conflicts")
 
     @_request
-    def unmatched(self) -> UnmatchedList:
-        """The exits that matched no car."""
-        return self._ask(UnmatchedList, "unmatched")
+    def unmatched(self, dot: Dot | None = None) -> UnmatchedList:
+        """The exits that matched no car, or the one with this ``dot``, each with the similar plates
+        inside."""
+        return self._ask(UnmatchedList, "unmatched", dot=_pair(dot))
 
     # --- the lot ---------------------------------------------------------------------------------
 
@@ -278,6 +331,17 @@ class Requests:
         access = "deny" if deny else "allow"
         args = {"group": group, "until_ms": _ms(until), "reason": reason or None}
         return self._ask(Change, "list_add", plate=plate, access=access, **args)
+
+    @_request
+    def list_plates(self, entries: Iterable[KnownPlate]) -> ImportResult:
+        """Add or update many entries. Unchanged entries are skipped, and other plates stay."""
+        rows: list[SentRow] = [
+            (line, each.plate, each.deny, _ms(each.until), each.group, each.reason)
+            for line, each in enumerate(entries, 1)
+        ]
+        if not rows:
+            raise Refused("usage", "the list of plates is empty")
+        return self._import("list_rows", in_batches(rows, texts_of))
 
     @_request
     def unlist_plate(self, plate: str) -> Change:
@@ -373,6 +437,41 @@ class Requests:
         given = {key: value for key, value in args.items() if value is not None}
         return answer_of(kind, self._send(verb, given, self._timeout_s))
 
+    def _import(self, verb: str, batches: Iterable[list[SentRow]]) -> ImportResult:
+        found = [self._ask(ImportResult, verb, rows=batch) for batch in batches]
+        return replace(
+            found[-1],
+            accepted=sum(result.accepted for result in found),
+            skipped=sum(result.skipped for result in found),
+            failed=tuple(row for result in found for row in result.failed),
+            failed_count=sum(result.failed_count for result in found),
+            warnings=tuple(dict.fromkeys(line for result in found for line in result.warnings)),
+        )
+
+    def _perform(
+        self, procedure: Callable[[Ask], Document | Trouble], total_s: float | None = None
+    ) -> Document:
+        """Run a procedure. ``total_s``: the timeout of all its requests together; None: each has
+        the usual timeout."""
+        until_s = None if total_s is None else monotonic() + total_s - self._waited_s
+
+        def ask(
+            verb: str, args: dict[str, Any], /, take_items: TakeItems | None = None
+        ) -> Document | Trouble:
+            left_s = self._timeout_s if until_s is None else until_s - monotonic() + self._waited_s
+            try:
+                return self._send(verb, args, left_s, take_items=take_items)
+            except Error as error:
+                return Trouble(error.code, error.reason, error.hint, error.node)
+
+        try:
+            found = procedure(ask)
+        except UsageError as error:
+            raise senseless(error) from None
+        if isinstance(found, Trouble):
+            raise error_of(found)
+        return found
+
     def _once(self, kind: type[AnswerT], verb: str, **args: Any) -> AnswerT:
         """Like `_ask`, for slow requests that must not be retried."""
         timeout_s = max(self._timeout_s, LONGER_TIMEOUTS_S[verb])
@@ -460,6 +559,13 @@ def _ms(time: datetime | None) -> int | None:
         return None if time is None else round(time.timestamp() * 1_000)
     except (ValueError, OverflowError):
         raise Refused("usage", f"{time} is not a valid time") from None
+
+
+def _past_ms(time: datetime | timedelta | None) -> int | None:
+    """Like `_ms`; a duration is the time that long ago."""
+    if isinstance(time, timedelta):
+        return max(0, wall_ms() - time // timedelta(milliseconds=1))
+    return _ms(time)
 
 
 def _pair(dot: Dot | None) -> list[int] | None:

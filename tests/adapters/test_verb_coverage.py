@@ -28,14 +28,10 @@ from parkingd.protocol.api.command_parsing import parse_command
 from parkingd.protocol.api.commands import VERBS
 from tests.adapters.control_fake import running
 
-WITHOUT_METHOD = {
-    "counts": "the raw input of `parkingd-ctl report`; programs count the events of `journal`",
-    "list_rows": "the batches of `parkingd-ctl list import`; programs use `list_add`",
-    "log": "the replication log, for `parkingd-ctl export --log`; programs read `journal`",
-}
-WITHOUT_PATH = WITHOUT_METHOD | {
+WITHOUT_PATH = {
+    "counts": "the raw input of `report`",
+    "log": "the raw input of `export`",
     "backup": "it writes a file on the machine of the node",
-    "wait": "it would occupy a thread of the API; clients poll `status`",
 }
 
 SETTING_VALUES = {name: 50 for name in SETTINGS if name != GATE_NAME} | {
@@ -87,7 +83,12 @@ def _calls() -> Iterator[tuple[str, tuple[object, ...], dict[str, object]]]:
         yield "set", (name, value), {}
     yield "set", ("spaces", 5), {"group": "season"}
     yield "wait", ("ready",), {}
-    by_name = {"mode": "open", "cars": [parkingd.PastCar("A1", 1, datetime.now(UTC))]}
+    yield "export", (), {"log": True}
+    by_name = {
+        "entries": [parkingd.KnownPlate("A1")],
+        "mode": "open",
+        "cars": [parkingd.PastCar("A1", 1, datetime.now(UTC))],
+    }
     for name, method in inspect.getmembers(parkingd.CarPark, inspect.isfunction):
         if not name.startswith("_") and name not in ("set", "wait", "close"):
             _, *parameters = inspect.signature(method).parameters.values()
@@ -103,7 +104,7 @@ def test_every_verb_has_a_python_method(sent: set[str]) -> None:
                 answer = getattr(lot, name)(*args, **named)
                 if isinstance(answer, Iterator):
                     next(answer)
-    assert set(VERBS) - sent == set(WITHOUT_METHOD)
+    assert set(VERBS) - sent == set()
 
 
 def test_every_verb_has_a_python_coroutine(sent: set[str]) -> None:
@@ -115,7 +116,7 @@ def test_every_verb_has_a_python_coroutine(sent: set[str]) -> None:
                     await (anext(call) if inspect.isasyncgen(call) else call)
 
     asyncio.run(call_all())
-    assert set(VERBS) - sent == set(WITHOUT_METHOD)
+    assert set(VERBS) - sent == set()
 
 
 def test_every_shared_python_method_is_typed_for_both_classes() -> None:

@@ -18,7 +18,7 @@ from typing import Any, Final, Union, get_args, get_origin
 from parkingd.adapters.documents.document_values import SPARSE_COLUMNS
 from parkingd.adapters.documents.documents import form_or_type, json_fields
 from parkingd.core.lot.gates import FencingToken
-from parkingd.protocol.api import outcomes
+from parkingd.protocol.api import document_shapes, outcomes
 from parkingd.protocol.api.json_forms import Form
 
 BEGIN: Final = (
@@ -30,6 +30,13 @@ RELEASED: Final[dict[str, dict[str, str]]] = json.loads(
     (Path(__file__).parents[1] / "golden/0.2.0/python-answers.json").read_text(encoding="utf-8")
 )
 """Class -> field -> type and default, in version 0.2.0. These fields keep their order."""
+
+_ANSWERS: Final = (
+    *get_args(outcomes.Outcome),
+    document_shapes.Join,
+    document_shapes.Version,
+    document_shapes.Report,
+)
 
 _WITHOUT_CLASS: Final = (outcomes.LogPage, outcomes.Failure)
 """Programs get `Event` objects and exceptions instead."""
@@ -48,14 +55,9 @@ _CLASS_NAMES: Final = {
 }
 
 _DECLARATIONS: Final = {
-    "ConflictList.rows": "items: tuple[Conflict, ...]",
-    "PlateList.rows": "items: tuple[ListedPlate, ...]",
     "Status.journal": "journal: Mapping[str, int]",
     "Status.root": "root: str | None",
     "Status.warnings": "warnings: tuple[str, ...] = ()",
-    "UnmatchedList.rows": "items: tuple[UnmatchedExit, ...]",
-    "Vehicle.rows": "items: tuple[Stay, ...]",
-    "VehicleList.rows": "items: tuple[Stay, ...]",
 }
 
 _TRUE_IF: Final = {
@@ -66,6 +68,7 @@ _TRUE_IF: Final = {
 
 _TYPES: Final = {
     Form.TIME: "datetime",
+    Form.LOCAL_MINUTE: "datetime",
     Form.REPLICA: "str",
     Form.DOT: "Dot",
     FencingToken: "Fence",
@@ -75,7 +78,7 @@ _TYPES: Final = {
 }
 
 
-def classes(answers: tuple[type, ...] = get_args(outcomes.Outcome)) -> str:
+def classes(answers: tuple[type, ...] = _ANSWERS) -> str:
     """The source of a class for each answer and for each record inside one."""
     module = _Module()
     for answer in answers:
@@ -105,6 +108,9 @@ class _Module:
             place = outer or inner
             if (declared := _DECLARATIONS.get(f"{name}.{place}")) is not None:
                 lines[place] = declared
+                continue
+            if form_or_type(hint) is Form.ROWS:
+                lines[place] = f"items: tuple[{self._type(document_shapes.ITEMS[record])}, ...]"
                 continue
             annotation = "int" if key.is_count else self._type(hint)
             line = f"{inner}: {annotation}{_default(annotation, parameters[field].default)}"

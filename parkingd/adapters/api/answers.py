@@ -11,14 +11,15 @@ from typing import Final
 
 from parkingd.adapters.api.openapi import STATUS_OF_CODE
 from parkingd.adapters.api.packing import JSON, LONG_LISTS, PackedItems
-from parkingd.adapters.api.verbs import VERBS
 from parkingd.adapters.client import ControlClient, Trouble
 from parkingd.adapters.ctl_client.conventions import LONGER_TIMEOUTS_S
+from parkingd.adapters.documents.disclosure import without_other_plates
 from parkingd.adapters.documents.document_values import Document, envelope
 from parkingd.adapters.http.arrival import Arrival
 from parkingd.adapters.http.messages import CLOSE, TRY_AGAIN, Response
 from parkingd.core.time.ids import REQUEST_ID_BYTES
 from parkingd.errors import UsageError
+from parkingd.protocol.api.commands import VERBS
 from parkingd.protocol.api.outcomes import ErrorCode
 
 ANSWER_S: Final = 5.0
@@ -31,10 +32,12 @@ LIST_S: Final = 20.0
 class Answers:
     """Builds the responses of one node. Thread-safe; methods that call the node block."""
 
-    def __init__(self, node: str, control: Path) -> None:
-        """``control``: the path of the daemon's control socket."""
+    def __init__(self, node: str, control: Path, *, is_for_lanes: bool = False) -> None:
+        """``control``: the path of the daemon's control socket. ``is_for_lanes``: responses have
+        no plate but that of their request."""
         self._node = node
-        self._control = control
+        self.control = control
+        self._is_for_lanes = is_for_lanes
 
     def call(
         self,
@@ -42,17 +45,18 @@ class Answers:
         args: dict[str, object],
         arrival: Arrival | None = None,
         take_items: Callable[[list[Document]], None] | None = None,
+        timeout_s: float | None = None,
     ) -> Document | Trouble:
         """Send a request to the control socket. A write without a request id gets a random one.
-        ``take_items``: see `ControlClient.call`."""
+        ``take_items``: see `ControlClient.call`. ``timeout_s``: None is the verb's own."""
         if "request" not in args and VERBS[verb].takes_key:
             args = {**args, "request": os.urandom(REQUEST_ID_BYTES)}
         wait_s = args.get("wait")
         usual_s = LIST_S if VERBS[verb].answer in LONG_LISTS else ANSWER_S
-        timeout_s = LONGER_TIMEOUTS_S.get(verb, usual_s)
+        timeout_s = timeout_s or LONGER_TIMEOUTS_S.get(verb, usual_s)
         timeout_s += min(wait_s, 30) if isinstance(wait_s, int) else 0
         try:
-            client = ControlClient.connect(self._control, ANSWER_S)
+            client = ControlClient.connect(self.control, ANSWER_S)
         except OSError as error:
             reason = f"cannot open another connection to the daemon: {error.strerror}"
             return Trouble(ErrorCode.OVERLOADED, reason, "try again in a moment")
@@ -61,13 +65,16 @@ class Answers:
         if arrival is not None:
             client.relay_for(arrival.has_client_left)
         try:
-            return client.call(
+            found = client.call(
                 verb, args, timeout_s, None if arrival is None else arrival.at_ms, take_items
             )
         except UsageError as error:
             return Trouble("usage", str(error), error.hint)
         finally:
             client.close()
+        if self._is_for_lanes and not isinstance(found, Trouble):
+            return without_other_plates(found)
+        return found
 
     def ask(self, verb: str, args: dict[str, object], arrival: Arrival | None = None) -> Response:
         """Send a request to the control socket and convert its reply to an HTTP response."""

@@ -6,17 +6,22 @@ control socket uses integers. The daemon checks bounds and lengths, in one place
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Iterable
 from datetime import datetime
-from functools import cache
+from functools import cache, partial
 from typing import Any, Final, NamedTuple, cast
 
+from parkingd.adapters.ctl_client.conventions import COUNTED, FLAGS, condition_of
 from parkingd.adapters.ctl_client.import_rows import sent_row
 from parkingd.core.time.ids import SEQ_MAX
 from parkingd.errors import UsageError
 from parkingd.protocol.api.arguments import (
+    ACCESS,
     GATE,
+    GROUP,
     PLATE,
+    REASON,
     TIME,
     Argument,
     Choice,
@@ -56,7 +61,7 @@ def _parameter(argument: Argument) -> Parameter:
     schema, read = _encoding(argument.type)
     is_time = argument.type is TIME
     name = argument.name.removesuffix("_ms") if is_time else argument.name
-    schema |= {"description": argument.about}
+    schema = schema | {"description": argument.about}
     return Parameter(name, schema, read, argument.name, argument.is_required)
 
 
@@ -76,26 +81,35 @@ def _encoding(type_: ValueType) -> tuple[Schema, Callable[[str, object], object]
 
 
 def _encoding_of_form(form: Form) -> tuple[Schema, Callable[[str, object], object]]:
-    digits = {"type": "string", "pattern": "^[0-9a-f]{16}$"}
     match form:
         case "time":
             return {"type": "string", "format": "date-time"}, _timestamp
         case "dot":
-            return _tuple(digits, _integer(1, SEQ_MAX)), _dot
+            return DOT_SCHEMA, _dot
         case "fence":
-            owner = {"type": "string", "pattern": "^[A-Za-z0-9]{1,63}$"}
-            return _tuple(_integer(0, EPOCH_SEEN_MAX), digits, owner), _fence
+            return FENCE_SCHEMA, _fence
         case "types":
             return {"type": "array", "items": {"type": "string", "enum": list(EVENT_TYPES)}}, _words
+        case "flag":
+            return {"type": "boolean"}, _flag
+        case "conditions":
+            pattern = f"^(({'|'.join(COUNTED)})>?=[0-9]{{1,9}}|{'|'.join(FLAGS)})$"
+            item = {"type": "string", "pattern": pattern, "examples": ["members=3"]}
+            return {"type": "array", "items": item, "minItems": 1}, _conditions
         case "cars":
-            row = {
-                "type": "object",
-                "properties": {field.name: field.schema for field in ROW},
-                "required": [field.name for field in ROW if field.is_required],
-                "additionalProperties": False,
-            }
-            sizes = {"minItems": 1, "maxItems": IMPORT_ROWS_MAX}
-            return {"type": "array", "items": row, **sizes}, _rows
+            return _rows_schema(ROW), partial(_rows, ROW, _car_row)
+        case "plates":
+            return _rows_schema(PLATE_ROW), partial(_rows, PLATE_ROW, _plate_row)
+
+
+def _rows_schema(fields: tuple[Parameter, ...]) -> Schema:
+    row = {
+        "type": "object",
+        "properties": {field.name: field.schema for field in fields},
+        "required": [field.name for field in fields if field.is_required],
+        "additionalProperties": False,
+    }
+    return {"type": "array", "items": row, "minItems": 1, "maxItems": IMPORT_ROWS_MAX}
 
 
 def _integer(low: int, high: int) -> Schema:
@@ -105,6 +119,15 @@ def _integer(low: int, high: int) -> Schema:
 def _tuple(*items: Schema) -> Schema:
     size = len(items)
     return {"type": "array", "prefixItems": list(items), "minItems": size, "maxItems": size}
+
+
+HEX_SCHEMA: Final[Schema] = {"type": "string", "pattern": "^[0-9a-f]{16}$"}
+DOT_SCHEMA: Final = _tuple(HEX_SCHEMA, _integer(1, SEQ_MAX))
+FENCE_SCHEMA: Final = _tuple(
+    _integer(0, EPOCH_SEEN_MAX),
+    HEX_SCHEMA,
+    {"type": "string", "pattern": "^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$"},
+)
 
 
 def wire_arguments(given: dict[str, object], known: Iterable[Parameter]) -> dict[str, object]:
@@ -149,6 +172,20 @@ def _words(name: str, value: object) -> object:
     return found
 
 
+def _flag(name: str, value: object) -> object:
+    if (word := str(value).lower()) not in ("true", "false", "1", "0"):
+        raise UsageError(f"{name} is not true or false")
+    return word in ("true", "1")
+
+
+def _conditions(name: str, value: object) -> object:
+    found = [condition_of(text) for text in cast("list[str]", _words(name, value))]
+    if None in found:
+        hint = "use members=N, gates=N, inside=N, members>=N, synced or ready"
+        raise UsageError(f"{name} has an invalid condition", hint)
+    return found
+
+
 def _timestamp(name: str, value: object) -> object:
     hint = "write it as in 2026-08-01T12:00:00Z"
     try:
@@ -167,26 +204,56 @@ ROW: Final = (
     _parameter(Argument("exit_time_ms", TIME, "The time of exit, if the car has left")),
 )
 
+PLATE_ROW: Final = (
+    ROW[0],
+    _parameter(Argument("access", ACCESS, "Whether the car may come in; default: allow")),
+    _parameter(Argument("until_ms", TIME, "When the entry expires")),
+    _parameter(Argument("group", GROUP, "The group of known plates")),
+    _parameter(Argument("reason", REASON, "A note")),
+)
 
-def _rows(name: str, value: object) -> object:
+
+def _rows(
+    fields: tuple[Parameter, ...],
+    convert: Callable[[int, list[Any]], list[object]],
+    name: str,
+    value: object,
+) -> object:
+    """Convert objects with these fields to rows of the control socket."""
     if not isinstance(value, list):
         raise UsageError(f"{name} is not a list")
-    return [_row(line, row) for line, row in enumerate(value, 1)]
+    rows = []
+    for line, row in enumerate(value, 1):
+        if not isinstance(row, dict):
+            raise UsageError(f"row {line} is not an object")
+        try:
+            given = wire_arguments(row, fields)
+        except UsageError as error:
+            raise UsageError(f"row {line}: {error}", error.hint) from None
+        rows.append(convert(line, [given.get(field.wire) for field in fields]))
+    return rows
 
 
-def _row(line: int, row: object) -> object:
-    """Convert an object with the fields of `ROW` to a control socket row."""
-    if not isinstance(row, dict):
-        raise UsageError(f"row {line} is not an object")
-    try:
-        plate, gate, since_ms, left_ms = (wire_arguments(row, ROW).get(field.wire) for field in ROW)
-    except UsageError as error:
-        raise UsageError(f"row {line}: {error}", error.hint) from None
-    times = cast("int | None", since_ms), cast("int | None", left_ms)
-    return list(sent_row(line, str(plate), cast("int", gate), *times))
+def _car_row(line: int, values: list[Any]) -> list[object]:
+    return list(sent_row(line, *values))
+
+
+def _plate_row(line: int, values: list[Any]) -> list[object]:
+    plate, access, until_ms, group, reason = values
+    is_denied = access is not None and ACCESS.check(access, f"row {line}: access") == "deny"
+    return [
+        line,
+        plate,
+        is_denied,
+        until_ms,
+        group,
+        REASON.check(reason or "", f"row {line}: reason"),
+    ]
 
 
 def _dot(name: str, value: object) -> object:
+    if isinstance(value, str) and (found := re.fullmatch("(.*)[,:]([0-9]{1,19})", value)):
+        value = [found[1], int(found[2])]  # From a query string.
     match value:
         case [str(replica), int(seq)]:
             return [_hex(name, replica), seq]

@@ -99,9 +99,15 @@ class Capacity:
             "streams and long polls", connections=128, threads=4, wait_s=20, per_s=500
         )
         self.lists = Pool("long lists", connections=32, threads=1, wait_s=20)
+        self.waits = Pool("waits", connections=16, threads=16, wait_s=3)
+        self.removals = Pool("bulk removals", connections=1, threads=1, wait_s=1)
 
-    def pool_of(self, verb: Verb, role: str) -> Pool:
+    def pool_of(self, verb: Verb, role: str, *, is_procedure: bool = False) -> Pool:
         """The pool of a request that does not wait for events."""
+        if is_procedure:
+            return (
+                self.removals if verb.changes else self.waits if verb.name == "wait" else self.lists
+            )
         if verb.changes:
             return self.lanes if LANE in verb.roles else self.operators
         if verb.answer in LONG_LISTS:

@@ -1,12 +1,13 @@
-"""The OpenAPI 3.1 description of the HTTP API, generated from the verb table."""
+"""The OpenAPI 3.1 description of the HTTP API, generated from the verbs and their answers."""
 
 from __future__ import annotations
 
 from typing import Any, Final
 
 from parkingd import __version__
+from parkingd.adapters.api.answer_schemas import AnswerSchemas, reference
 from parkingd.adapters.api.arguments import Parameter, parameters_of
-from parkingd.adapters.api.verbs import EVENTS, VERBS
+from parkingd.adapters.api.verbs import CSV_ANSWER, EVENTS, PATH_VERBS
 from parkingd.protocol.api.commands import LANE, OPERATOR, Verb
 from parkingd.protocol.api.node_warnings import SEVERITIES
 
@@ -55,15 +56,20 @@ KEY_PATTERN: Final = "^([0-9a-fA-F]{32}|[0-9a-fA-F]{8}-([0-9a-fA-F]{4}-){3}[0-9a
 EVENT_ID_PATTERN: Final = "^[0-9a-f]{16}-[0-9]{1,18}$"
 """A journal id and the sequence number of a line in that journal."""
 
-_WARNING_CODES: Final = {
-    "type": "array",
-    "items": {"type": "string", "examples": list(SEVERITIES)},
-    "description": "Only in `Status`: the code of each of its `warnings`.",
-}
-
 
 def openapi() -> dict[str, Any]:
     """The OpenAPI document."""
+    schemas = AnswerSchemas()
+    paths = {
+        f"/v1/{verb.name}": {"post" if verb.changes else "get": _operation(verb, schemas)}
+        for verb in PATH_VERBS.values()
+    }
+    paths[f"/v1/{EVENTS.name}"] = {"get": _operation(EVENTS, schemas)}
+    paths[f"{CAMERAS_PATH}{{camera}}"] = {"post": _camera_operation(schemas)}
+    schemas.named["Status"]["properties"]["warning_codes"]["items"] = {
+        "type": "string",
+        "examples": list(SEVERITIES),
+    }
     return {
         "openapi": "3.1.0",
         "info": {
@@ -72,21 +78,14 @@ def openapi() -> dict[str, Any]:
             "description": "The car park as seen and changed through one of its nodes.",
         },
         "security": [{"token": []}],
-        "paths": {
-            f"/v1/{verb.name}": {"post" if verb.changes else "get": _operation(verb)}
-            for verb in VERBS.values()
-        }
-        | {
-            f"/v1/{EVENTS.name}": {"get": _events_operation()},
-            f"{CAMERAS_PATH}{{camera}}": {"post": _camera_operation()},
-        },
+        "paths": paths,
         "components": {
             "securitySchemes": {
                 "token": {"type": "http", "scheme": "bearer"},
                 "password": {"type": "http", "scheme": "basic"},
                 "address": {"type": "apiKey", "in": "query", "name": "token"},
             },
-            "schemas": {"Answer": _answer(warning_codes=_WARNING_CODES), "Error": _error()},
+            "schemas": {"Answer": _answer(), "Error": _error(), **schemas.named},
         },
     }
 
@@ -96,25 +95,29 @@ def security(roles: tuple[str, ...]) -> list[dict[str, list[str]]]:
     return [{"token": [role]} for role in roles]
 
 
-def _events_operation() -> dict[str, Any]:
-    operation = _operation(EVENTS)
-    about = "The id of the last event that the client received. The stream resumes after it."
-    operation["parameters"].append(
-        {
-            "name": "Last-Event-ID",
-            "in": "header",
-            "description": about,
-            "schema": {"type": "string", "pattern": EVENT_ID_PATTERN},
-        }
-    )
-    operation["responses"]["200"] = {
-        "description": "Events, for as long as the client reads",
-        "content": {"text/event-stream": {"schema": {"type": "string"}}},
-    }
-    return operation
+def _success(verb: Verb, schemas: AnswerSchemas) -> dict[str, Any]:
+    if verb is EVENTS:
+        about = "Events, for as long as the client reads. The data of each is an `Event` with the"
+        return _text_response(f"{about} fields of `Answer`.", "text/event-stream")
+    if verb.answer == CSV_ANSWER:
+        return _text_response("A header line, and one line for each row", "text/csv")
+    return _response("The answer", schemas.answer(verb.answer))
 
 
-def _camera_operation() -> dict[str, Any]:
+def _failure(schema: dict[str, Any]) -> dict[str, Any]:
+    about = "An error. A request that is too large, too slow or not HTTP gets a line of text."
+    found = _response(about, schema)
+    found["content"] |= _text_response(about, "text/plain")["content"]
+    return found
+
+
+def _text_response(about: str, content_type: str) -> dict[str, Any]:
+    return {"description": about, "content": {content_type: {"schema": {"type": "string"}}}}
+
+
+def _camera_operation(schemas: AnswerSchemas) -> dict[str, Any]:
+    kinds = [schemas.answer(kind) for kind in ("Decision", "Entry", "Exit")]
+    cars = {"cars": {"type": "array", "items": {"oneOf": [*kinds, reference("Error")]}}}
     forms = ("application/json", "application/xml", "application/x-www-form-urlencoded")
     return {
         "operationId": "camera_message",
@@ -141,28 +144,21 @@ def _camera_operation() -> dict[str, Any]:
             "content": {form: {"schema": {}} for form in (*forms, "multipart/form-data")},
         },
         "responses": {
-            "200": _response("The answer", {"$ref": "#/components/schemas/Answer"}),
-            "default": _response("An error", {"$ref": "#/components/schemas/Error"}),
+            "200": _response(
+                "The answer", {"oneOf": [*kinds, schemas.answer("Note")], "properties": cars}
+            ),
+            "default": _failure(reference("Error") | {"properties": cars}),
         },
     }
 
 
-def _operation(verb: Verb) -> dict[str, Any]:
+def _operation(verb: Verb, schemas: AnswerSchemas) -> dict[str, Any]:
     operation: dict[str, Any] = {
         "operationId": verb.name,
         "summary": verb.about,
         "description": f"For tokens of the roles {', '.join(verb.roles)}.",
         "security": security(verb.roles),
-        "responses": {
-            "200": _response(
-                "The answer",
-                {
-                    "allOf": [{"$ref": "#/components/schemas/Answer"}],
-                    "properties": {"kind": {"const": verb.answer}},
-                },
-            ),
-            "default": _response("An error", {"$ref": "#/components/schemas/Error"}),
-        },
+        "responses": {"200": _success(verb, schemas), "default": _failure(reference("Error"))},
     }
     if verb.changes:
         operation["requestBody"] = _body(verb)
@@ -184,8 +180,15 @@ def _parameters(verb: Verb) -> list[dict[str, Any]]:
             "explode": False,
         }
         for each in parameters_of(verb)
-    ]
+    ] + ([_LAST_EVENT_ID] if verb is EVENTS else [])
 
+
+_LAST_EVENT_ID: Final[dict[str, Any]] = {
+    "name": "Last-Event-ID",
+    "in": "header",
+    "description": "The id of the last event that the client got. The stream resumes after it.",
+    "schema": {"type": "string", "pattern": EVENT_ID_PATTERN},
+}
 
 _KEY: Final = {
     "name": "Idempotency-Key",
@@ -222,7 +225,7 @@ def _response(about: str, schema: dict[str, Any]) -> dict[str, Any]:
     return {"description": about, "content": {"application/json": {"schema": schema}}}
 
 
-def _answer(**optional: object) -> dict[str, Any]:
+def _answer() -> dict[str, Any]:
     texts = {name: {"type": "string"} for name in ("api", "kind")}
     return {
         "type": "object",
@@ -231,7 +234,6 @@ def _answer(**optional: object) -> dict[str, Any]:
             **texts,
             "node": {"type": ["string", "null"]},
             "at": {"type": "string", "format": "date-time"},
-            **optional,
         },
         "required": ["api", "kind", "node", "at"],
     }

@@ -1,4 +1,4 @@
-"""JSON responses that may be long. They wait for a slow reader in compressed form.
+"""Responses that may be long. They wait for a slow reader in compressed form.
 
 A list of 100,000 cars is 17 MB of JSON and several times that as objects. It is encoded and
 compressed page by page, and expanded again only as fast as its client reads.
@@ -16,6 +16,7 @@ from parkingd.adapters.documents.document_values import Document
 from parkingd.adapters.http.messages import Response
 
 JSON: Final = "application/json"
+CSV: Final = "text/csv; charset=utf-8"
 PIECE_BYTES: Final = 64 * 1024
 """A list up to this size is not compressed; a longer one is sent in pieces of this size."""
 
@@ -25,24 +26,41 @@ LONG_LISTS: Final = frozenset({"VehicleList", "ConflictList", "UnmatchedList", "
 _FASTEST: Final = 1
 
 
-class PackedItems:
-    """The ``items`` of one response."""
+class PackedText:
+    """The body of one response."""
 
     def __init__(self) -> None:
         self._packed: list[bytes] = []
         self._plain = b""
-        self._length = 0
+        self.length = 0
 
-    def add(self, items: list[Document]) -> None:
-        """Append these items."""
-        if not items:
-            return
-        text = (b", " if self._length else b"") + _encoded(items)[1:-1]
-        self._length += len(text)
+    def add(self, text: bytes) -> None:
+        """Append this text."""
+        self.length += len(text)
         self._plain += text
         if len(self._plain) > PIECE_BYTES:
             self._packed.append(zlib.compress(self._plain, _FASTEST))
             self._plain = b""
+
+    def response(self, content_type: str, head: bytes = b"", tail: bytes = b"") -> Response:
+        """A 200 response with the text between ``head`` and ``tail``."""
+        if not self._packed:
+            return Response(200, head + self._plain + tail, content_type)
+        pieces = partial(_pieces, self._packed, self._plain + tail)
+        length = len(head) + self.length + len(tail)
+        return Response(200, head, content_type, stream=pieces, length=length)
+
+
+class PackedItems:
+    """The ``items`` of one JSON response."""
+
+    def __init__(self) -> None:
+        self._text = PackedText()
+
+    def add(self, items: list[Document]) -> None:
+        """Append these items."""
+        if items:
+            self._text.add((b", " if self._text.length else b"") + _encoded(items)[1:-1])
 
     def response(self, document: Mapping[str, object]) -> Response:
         """A 200 response with this document, whose own items follow those that were added."""
@@ -52,12 +70,8 @@ class PackedItems:
         before = {key: value for key, value in document.items() if key < "items"}
         after = {key: value for key, value in document.items() if key > "items"}
         head = _encoded(before | {"items": []})[:-2]
-        tail = self._plain + _encoded({"items": []} | after)[len('{"items": [') :] + b"\n"
-        if not self._packed:
-            return Response(200, head + tail, JSON)
-        length = len(head) + self._length - len(self._plain) + len(tail)
-        pieces = partial(_pieces, self._packed, tail)
-        return Response(200, head, JSON, stream=pieces, length=length)
+        tail = _encoded({"items": []} | after)[len('{"items": [') :] + b"\n"
+        return self._text.response(JSON, head, tail)
 
 
 async def _pieces(packed: list[bytes], tail: bytes) -> AsyncGenerator[bytes, None]:

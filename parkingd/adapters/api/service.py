@@ -25,24 +25,25 @@ from parkingd.adapters.api.capacity import Capacity, Pool, SharedReads
 from parkingd.adapters.api.long_poll import LongPolls
 from parkingd.adapters.api.openapi import CAMERA_ROLES, CAMERAS_PATH, PATH, openapi
 from parkingd.adapters.api.packing import JSON, PackedItems
+from parkingd.adapters.api.procedures import is_procedure, perform
 from parkingd.adapters.api.request_arguments import read_arguments
 from parkingd.adapters.api.stream import COMMENT, CONTENT_TYPE, UNBUFFERED, EventStream
 from parkingd.adapters.api.tokens import Tokens
-from parkingd.adapters.api.verbs import EVENTS, VERBS
+from parkingd.adapters.api.verbs import EVENTS, PATH_VERBS
 from parkingd.adapters.client import Trouble
 from parkingd.adapters.discovery.addresses import is_loopback
 from parkingd.adapters.documents.document_values import Document
 from parkingd.adapters.http.messages import CLOSE, READ_METHODS, Request, Response, allow, options
 from parkingd.adapters.http.server import HttpServer, Route
 from parkingd.errors import UsageError
-from parkingd.protocol.api.commands import Verb
+from parkingd.protocol.api.commands import LANE, Verb
 from parkingd.protocol.wire.messages import Address
 
 BODY_BYTES_MAX: Final = 16 * 1024
 """The largest ordinary request is one that carries an operator's reason."""
 
 ROWS_BYTES_MAX: Final = 64 * 1024
-"""The body limit of `import_rows`: the size of one control socket request."""
+"""The body limit of `import_rows` and `list_rows`: the size of one control socket request."""
 
 CAMERA_BYTES_MAX: Final = 8 * 1024 * 1024
 """The largest camera message: three images of 2 MB, each a third larger in base64."""
@@ -51,7 +52,7 @@ LEAVE_RESPONSE_S: Final = 2.0
 """How long shutdown waits for the response to `leave` to be sent."""
 
 POST: Final = ("POST",)
-PATHS: Final = {f"/v1/{verb.name}": verb for verb in (*VERBS.values(), EVENTS)}
+PATHS: Final = {f"/v1/{verb.name}": verb for verb in (*PATH_VERBS.values(), EVENTS)}
 
 
 class ApiService:
@@ -73,7 +74,8 @@ class ApiService:
         self._leaving: set[asyncio.Task[Any]] = set()
         """The client tasks with a pending `leave` request."""
         self._answers = Answers(node, control)
-        self._cameras = CameraEndpoint(self._answers, cameras)
+        self._lane_answers = Answers(node, control, is_for_lanes=True)
+        self._cameras = CameraEndpoint(self._lane_answers, cameras)
         self._tokens = tokens
         self._server = HttpServer(
             address,
@@ -132,13 +134,20 @@ class ApiService:
             trouble = Trouble("forbidden", "a secret response requires HTTPS", hint)
             return self._answers.refusal(trouble)
         capacity = self._capacity
-        follows = verb is EVENTS or (verb.name == "journal" and "wait" in parse_qs(request.query))
-        pool = capacity.followers if follows else capacity.pool_of(verb, role)
+        query = parse_qs(request.query)
+        if is_procedure(verb.name, query):
+            pool = capacity.pool_of(verb, role, is_procedure=True)
+            answer = partial(self._answer_procedure, verb, pool)
+        else:
+            follows = verb is EVENTS or (verb.name == "journal" and "wait" in query)
+            pool = capacity.followers if follows else capacity.pool_of(verb, role)
+            answers = self._lane_answers if role == LANE else self._answers
+            answer = partial(self._answer_verb, answers, verb, pool)
         return Route(
             pool,
-            partial(self._answer_verb, verb, pool),
-            ROWS_BYTES_MAX if verb.name == "import_rows" else BODY_BYTES_MAX,
-            may_wait=pool in (capacity.followers, capacity.lists),
+            answer,
+            ROWS_BYTES_MAX if verb.name.endswith("_rows") else BODY_BYTES_MAX,
+            may_wait=pool in (capacity.followers, capacity.lists, capacity.waits),
         )
 
     def _route_camera(self, request: Request, name: str) -> Route | Response:
@@ -168,7 +177,19 @@ class ApiService:
 
     # --- a complete request --------------------------------------------------------------
 
-    async def _answer_verb(self, verb: Verb, pool: Pool, request: Request) -> Response:
+    async def _answer_procedure(self, verb: Verb, pool: Pool, request: Request) -> Response:
+        try:
+            args = read_arguments(verb, request, self._node)
+        except UsageError as error:
+            return self._answers.refusal(Trouble("usage", str(error), error.hint))
+        work = partial(perform, self._answers, verb.name, args, request.arrival)
+        if pool is self._capacity.lists:
+            return self._response(await self._lists.run(f"{verb.name} {args}", work))
+        return self._response(await pool.run(work))
+
+    async def _answer_verb(
+        self, answers: Answers, verb: Verb, pool: Pool, request: Request
+    ) -> Response:
         try:
             args = read_arguments(verb, request, self._node)
             if verb is EVENTS:
@@ -186,7 +207,7 @@ class ApiService:
             client.add_done_callback(self._leaving.discard)
         # A late read does no harm, so its time begins when it has a thread.
         arrival = request.arrival if verb.changes else None
-        ask = partial(self._answers.ask, verb.name, args, arrival)
+        ask = partial(answers.ask, verb.name, args, arrival)
         if pool is self._capacity.lists:
             return self._response(await self._lists.run(f"{verb.name} {args}", ask))
         return self._response(await pool.run(ask))

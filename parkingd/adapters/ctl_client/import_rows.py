@@ -55,6 +55,11 @@ def in_batches(
         del batch[:count]
 
 
+def texts_of(row: SentRow) -> str:
+    """All strings of a row."""
+    return "".join(text for text in row if isinstance(text, str))
+
+
 def _size_of(text: str) -> int:
     """The size in UTF-8. Lone surrogates are counted here; the client rejects them later."""
     return len(text.encode("utf-8", "surrogatepass"))

@@ -66,7 +66,7 @@ def json_fields(record: type) -> Iterator[tuple[str, Any, Key]]:
     for name, hint in get_type_hints(record, include_extras=True).items():
         keys = [note for note in getattr(hint, "__metadata__", ()) if isinstance(note, Key)]
         for key in keys or [Key(name)]:
-            yield name, hint, key
+            yield name, hint, key._replace(name=key.name or name)
 
 
 def form_or_type(hint: Any) -> Any:

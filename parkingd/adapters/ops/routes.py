@@ -10,9 +10,11 @@ from __future__ import annotations
 
 import json
 from collections.abc import Awaitable, Callable
+from dataclasses import replace
 from http import HTTPStatus
 from typing import Final, Protocol, TypeVar
 
+from parkingd.adapters.documents.disclosure import without_other_plates
 from parkingd.adapters.documents.document_values import Document, envelope
 from parkingd.adapters.documents.documents import to_document
 from parkingd.adapters.http.messages import Request, Response
@@ -41,6 +43,9 @@ from parkingd.protocol.api.outcomes import (
 
 JSON: Final = "application/json"
 DEGRADED_HEADER: Final = "X-Parkingd-Degraded"
+
+ANY_ORIGIN: Final = ("Access-Control-Allow-Origin", "*")
+"""Lets a web page from another site, such as a sign, read the occupancy."""
 
 OutcomeT = TypeVar("OutcomeT", bound=Outcome)
 
@@ -102,9 +107,12 @@ class Routes:
             return Response(HTTPStatus.NOT_FOUND, text.encode())
         words = {word.partition("=")[0] for word in query.split("&")}
         try:
-            return await page("verbose" in words)
+            response = await page("verbose" in words)
         except Unanswered as error:
-            return self._json(error.failure, HTTPStatus.SERVICE_UNAVAILABLE)
+            response = self._json(error.failure, HTTPStatus.SERVICE_UNAVAILABLE)
+        if path == "/v1/lot":
+            return replace(response, headers=(*response.headers, ANY_ORIGIN))
+        return response
 
     async def _livez(self, is_verbose: bool) -> Response:
         return _health("livez", live_checks(self._backend.daemon()), [], is_verbose=is_verbose)
@@ -140,10 +148,7 @@ class Routes:
         kind, body = to_document(outcome)
         at_ms = self._backend.daemon().now.wall_ms
         document = envelope(kind, self._backend.node, at_ms, body | (more or {}))
-        document.pop("conflict_plates", None)
-        if document.get("lot") and isinstance(document["lot"], dict):
-            del document["lot"]["conflict_plates"]
-        return _json_response(document, code)
+        return _json_response(without_other_plates(document, keeps_keys=False), code)
 
 
 def _json_response(document: Document, code: int) -> Response:

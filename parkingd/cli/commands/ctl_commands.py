@@ -26,7 +26,6 @@ from parkingd.cli.grammar.commands import COMMANDS
 from parkingd.cli.session.ctl_session import (
     EXIT_DONE,
     EXIT_NO,
-    EXIT_NOT_FOUND,
     EXIT_TIMED_OUT,
     Session,
     local_document,
@@ -115,17 +114,9 @@ def _vehicles(session: Session) -> int:
 
 
 def _where(session: Session) -> int:
-    from parkingd.cli.commands.finding import ANYTHING, find_by_part, suggest_similar
+    from parkingd.cli.commands.finding import run_where
 
-    if ANYTHING in session.args.plate:
-        return find_by_part(session)
-    answer = session.call("where", {"plate": session.plate})
-    status = session.emit(answer)
-    if not isinstance(answer, Trouble) and not answer["inside"]:
-        if not session.wants_json:
-            suggest_similar(session, answer["plate"])
-        return EXIT_NOT_FOUND
-    return status
+    return run_where(session)
 
 
 def _conflicts(session: Session) -> int:

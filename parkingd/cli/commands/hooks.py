@@ -21,8 +21,9 @@ from pathlib import Path
 from typing import Any, Final
 
 from parkingd.adapters.documents.document_values import Document
+from parkingd.adapters.documents.printable import printable
 from parkingd.cli.grammar.journal_arguments import EVENT_VARIABLE, HOOK_FIELDS, variable_of
-from parkingd.cli.text.render import as_json, printable
+from parkingd.cli.text.render import as_json
 from parkingd.errors import UsageError
 
 TERM_S: Final = 1.0

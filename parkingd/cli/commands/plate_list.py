@@ -10,7 +10,7 @@ import time
 from typing import Any
 
 from parkingd.adapters.client import Trouble
-from parkingd.adapters.ctl_client.import_rows import SentRow, in_batches
+from parkingd.adapters.ctl_client.import_rows import SentRow, in_batches, texts_of
 from parkingd.adapters.documents.document_values import rfc3339
 from parkingd.cli.commands.row_tally import Phrases, Tally, summarise
 from parkingd.cli.lists.known_list import KnownList, PlateRow
@@ -126,7 +126,7 @@ def _print_format(session: Session, known: KnownList, rows: list[PlateRow | BadR
 
 def _send_all(session: Session, rows: list[PlateRow | BadRow], tally: Tally) -> Trouble | None:
     """Send all rows. Returns the error that stopped the import, if any."""
-    for batch in in_batches(map(_wire_row, tally.good_rows(rows)), _texts_of):
+    for batch in in_batches(map(_wire_row, tally.good_rows(rows)), texts_of):
         answer = session.call_batch("list_rows", {"rows": batch})
         if isinstance(answer, Trouble):
             return answer
@@ -139,7 +139,3 @@ def _wire_row(row: PlateRow) -> SentRow:
     """The row in the layout of the control protocol."""
     line, plate, is_denied, until_ms, group, reason = row
     return line, plate, bool(is_denied), until_ms, group or "", reason or ""
-
-
-def _texts_of(row: SentRow) -> str:
-    return "".join(text for text in row if isinstance(text, str))

@@ -37,18 +37,11 @@ from parkingd.adapters.ctl_client.conventions import (
 )
 from parkingd.adapters.ctl_client.target import Target, find_socket
 from parkingd.adapters.documents.document_values import Document, envelope
+from parkingd.adapters.documents.printable import printable
 from parkingd.cli.grammar.commands import COMMANDS
 from parkingd.cli.grammar.flags import PROGRAM
 from parkingd.cli.text.flag_parser import did_you_mean
-from parkingd.cli.text.render import (
-    as_json,
-    as_jsonl,
-    as_table,
-    as_tsv,
-    message,
-    printable,
-    shortened,
-)
+from parkingd.cli.text.render import as_json, as_jsonl, as_table, as_tsv, message, shortened
 from parkingd.core.plates.normalization import REGION_MARK
 from parkingd.errors import UsageError
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import sys
 from typing import TYPE_CHECKING
 
-from parkingd.cli.text.render import printable
+from parkingd.adapters.documents.printable import printable
 
 if TYPE_CHECKING:
     from parkingd.assembly import Started

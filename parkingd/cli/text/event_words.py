@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from typing import Any, Final
 
 from parkingd.adapters.documents.car_events import RECOUNTED
-from parkingd.cli.text.render import printable
+from parkingd.adapters.documents.printable import printable
 
 _FIELDS: Final = frozenset(
     {"seq", "type", "time", "plate", "gate", "member"}

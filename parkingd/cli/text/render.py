@@ -17,7 +17,8 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Any, Final
 
 from parkingd.adapters.documents.document_values import Document
-from parkingd.cli.text.spreadsheet import escape_formula
+from parkingd.adapters.documents.printable import printable
+from parkingd.adapters.documents.spreadsheet import escape_formula
 from parkingd.cli.text.times import local_time
 from parkingd.protocol.api.denials import Denial
 
@@ -457,16 +458,6 @@ def _object_text(value: object) -> str:
 def text_of(value: object, empty: str) -> str:
     """One value as a cell of a table: printable, on one line."""
     return _text(value, empty=empty)
-
-
-def printable(text: str) -> str:
-    """The text with every character that is not printable escaped."""
-    if text.isprintable():
-        return text
-    return "".join(
-        letter if letter.isprintable() else letter.encode("unicode_escape").decode("ascii")
-        for letter in text
-    )
 
 
 LINE_LETTERS_MAX: Final = 400

@@ -16,8 +16,8 @@ from types import UnionType
 from typing import Any, Final, NamedTuple, TypeVar, get_args, get_origin, get_type_hints
 
 from parkingd.adapters.documents.last_day import LastDay
+from parkingd.adapters.documents.printable import printable
 from parkingd.cli.text.event_words import detail_of
-from parkingd.cli.text.render import printable
 
 MINUTE_MS: Final = 60_000
 """Traffic is counted per minute."""

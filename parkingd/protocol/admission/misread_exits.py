@@ -14,6 +14,7 @@ from parkingd.core.events.records import EFFECT_PLATE
 from parkingd.core.plates.normalization import is_unreadable
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.ids import Now, replica_hex
+from parkingd.protocol.api import other_plates
 from parkingd.protocol.car_events.entries import open_dots, requests_of
 from parkingd.protocol.node_context import NodeContext
 
@@ -49,4 +50,4 @@ def already_inside_hint(state: LotState, plate: str, gate: int) -> str:
         return f"if it has left, `parkingd-ctl exit {plate} {gate}`, then ask again"
     _, (_, _, left_as, origin, seq, *_) = found
     settle = f"parkingd-ctl remove {plate} --exit {replica_hex(origin)}:{seq}"
-    return f"if it left as {left_as}, `{settle}`, then ask again"
+    return other_plates.left_as(left_as, settle)

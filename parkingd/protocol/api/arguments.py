@@ -62,7 +62,7 @@ class Text(NamedTuple):
     check: Callable[[object, str], str]
 
 
-Form: TypeAlias = Literal["time", "dot", "fence", "types", "cars"]
+Form: TypeAlias = Literal["time", "dot", "fence", "types", "cars", "plates", "conditions", "flag"]
 
 
 class Encoded(NamedTuple):
@@ -201,6 +201,12 @@ def _fence(value: object, where: str) -> FencingToken:
         raise UsageError(f"{where} owner is not a valid node name") from None
 
 
+def _flag(value: object, where: str) -> bool:
+    if not isinstance(value, bool):
+        raise UsageError(f"{where} is not true or false")
+    return value
+
+
 def _event_types(value: object, where: str) -> tuple[str, ...]:
     words = check_list(value, len(EVENT_TYPES), where)
     for word in words:
@@ -214,6 +220,7 @@ def _event_types(value: object, where: str) -> tuple[str, ...]:
 
 GATE: Final = Number(1, GATE_NUMBER_MAX)
 WALL_MS: Final = Number(0, WALL_MS_MAX)
+ACCESS: Final = Choice(("allow", "deny"))
 PLATE: Final = Text(1, None, _plate)
 NORMALISED_PLATE: Final = Text(1, None, _normalised_plate)
 REASON: Final = Text(0, TEXT_LENGTH_MAX, _reason)
@@ -225,4 +232,5 @@ REQUEST_ID: Final = Encoded(None, check_request_id)
 TIME: Final = Encoded("time", WALL_MS.check)
 DOT: Final = Encoded("dot", _dot)
 FENCE: Final = Encoded("fence", _fence)
+FLAG: Final = Encoded("flag", _flag)
 TYPES: Final = Encoded("types", _event_types)

@@ -8,7 +8,7 @@ list, a dataclass or a named tuple an object, bytes hex digits, and a fencing to
 from __future__ import annotations
 
 from enum import Enum, auto
-from typing import Annotated, NamedTuple, TypeAlias
+from typing import Annotated, NamedTuple, TypeAlias, TypeVar
 
 from parkingd.core.time.ids import Dot, ReplicaId
 
@@ -18,6 +18,8 @@ class Form(Enum):
 
     TIME = auto()
     """Wall milliseconds, as RFC 3339."""
+    LOCAL_MINUTE = auto()
+    """A text in ISO 8601, with an offset and without seconds."""
     REPLICA = auto()
     """16 hex digits."""
     DOT = auto()
@@ -32,13 +34,16 @@ class Key(NamedTuple):
     """Where a field is written. A field with several keys is written once for each."""
 
     name: str
-    """``outer.inner`` is a key of a nested object."""
+    """``outer.inner`` is a key of a nested object. Empty: the name of the field."""
     is_count: bool = False
     """The value is the length of the field."""
     omit_empty: bool = False
     """The key is absent if the field is None or empty."""
 
 
+_T = TypeVar("_T")
+
+Omitted: TypeAlias = Annotated[_T | None, Key("", omit_empty=True)]
 WallMs: TypeAlias = Annotated[int, Form.TIME]
 HexReplica: TypeAlias = Annotated[ReplicaId, Form.REPLICA]
 HexDot: TypeAlias = Annotated[Dot, Form.DOT]

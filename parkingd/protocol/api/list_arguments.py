@@ -134,6 +134,6 @@ def _import_rows(value: object, where: str) -> tuple[ImportRow, ...]:
     return tuple(map(_import_row, check_list(value, IMPORT_ROWS_MAX, where)))
 
 
-LIST_ROWS: Final = Encoded(None, _list_rows)
-CONDITIONS: Final = Encoded(None, _conditions)
+LIST_ROWS: Final = Encoded("plates", _list_rows)
+CONDITIONS: Final = Encoded("conditions", _conditions)
 IMPORT_ROWS: Final = Encoded("cars", _import_rows)

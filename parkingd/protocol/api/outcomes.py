@@ -36,7 +36,7 @@ class Decision:
     decision: str
     """``admitted`` or ``denied``."""
     reason: str
-    """``ok``, or one of `denials.Denial`."""
+    """``ok``, or the code of the denial, such as ``full`` or ``already_inside``."""
     plate: str
     """The normalised plate. An invalid plate stays as it was typed."""
     gate: int

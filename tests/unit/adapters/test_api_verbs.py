@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 from base64 import b64encode
+from collections.abc import Iterator
 from errno import ENFILE
 from pathlib import Path
 from typing import Any
@@ -11,10 +12,10 @@ from typing import Any
 import pytest
 
 from parkingd.adapters.api.answers import TRY_AGAIN, Answers
-from parkingd.adapters.api.arguments import parameters_of, wire_arguments
+from parkingd.adapters.api.arguments import FENCE_SCHEMA, parameters_of, wire_arguments
 from parkingd.adapters.api.openapi import STATUS_OF_CODE, openapi
 from parkingd.adapters.api.tokens import Tokens
-from parkingd.adapters.api.verbs import VERBS
+from parkingd.adapters.api.verbs import PATH_VERBS, VERBS
 from parkingd.adapters.client import ControlClient
 from parkingd.errors import ConfigError, UsageError
 from parkingd.protocol.api.command_parsing import (
@@ -22,6 +23,7 @@ from parkingd.protocol.api.command_parsing import (
 )
 from parkingd.protocol.api.commands import OPERATOR, READ, ROLES
 from parkingd.protocol.api.outcomes import ErrorCode
+from tests.schemas import DOCUMENT, flattened
 
 LANE = "lane-token-0123456789"
 
@@ -32,6 +34,8 @@ def sample(schema: dict[str, Any], end: str) -> object:
         return schema["enum"][0 if end == "least" else -1]
     if schema.get("format") == "date-time":
         return "2026-08-01T12:00:00Z"
+    if "examples" in schema:
+        return schema["examples"][0]
     if "prefixItems" in schema:
         return [sample(each, end) for each in schema["prefixItems"]]
     if schema["type"] == "object":
@@ -77,7 +81,7 @@ def test_every_openapi_reference_resolves() -> None:
     for name in ("Answer", "Error"):
         assert f"#/components/schemas/{name}" in text
         assert name in document["components"]["schemas"]
-    assert len(document["paths"]) == len(VERBS) + 2  # Plus the camera and event stream paths.
+    assert len(document["paths"]) == len(PATH_VERBS) + 2  # Plus the camera and event stream paths.
 
 
 @pytest.mark.parametrize(
@@ -180,17 +184,30 @@ def without_prose(node: dict[str, object]) -> dict[str, object]:
     return {k: v for k, v in node.items() if not (k in prose and isinstance(v, str))}
 
 
-def test_the_openapi_document_of_0_2_0_is_unchanged_except_for_new_paths_and_codes() -> None:
+def missing(old: Any, new: Any, released: dict[str, Any], where: str = "") -> Iterator[str]:
+    """The parts of ``old`` that ``new`` does not have. Lists may have grown."""
+    if isinstance(old, dict) and isinstance(new, dict):
+        old, new = flattened(old, released), flattened(new)
+        if "oneOf" in new:
+            for choice in new["oneOf"]:
+                kind = {"kind": {"type": "string"}}  # Each choice narrows the kind.
+                yield from missing(old, choice | {"properties": kind}, released, where)
+            return
+        for key in old:
+            yield from missing(old[key], new.get(key), released, f"{where}/{key}")
+    elif isinstance(old, list) and isinstance(new, list):
+        for item in old:
+            if all(list(missing(item, other, released)) for other in new):
+                yield f"{where}: {item}"
+    elif old != new:
+        yield f"{where}: {old}"
+
+
+def test_the_openapi_document_still_has_all_that_0_2_0_described() -> None:
     golden = Path(__file__).parents[2] / "golden/0.2.0/openapi.json"
-    released = json.loads(golden.read_text(encoding="utf-8"), object_hook=without_prose)
-    document = json.loads(json.dumps(openapi()), object_hook=without_prose)
-    del document["info"]["version"]
-    document["paths"] = {path: document["paths"].get(path) for path in released["paths"]}
-    codes, released_codes = (
-        each["components"]["schemas"]["Error"]["properties"]["code"].pop("enum")
-        for each in (document, released)
-    )
-    assert set(codes) >= set(released_codes)
-    warning_codes = document["components"]["schemas"]["Answer"]["properties"].pop("warning_codes")
-    assert "no_quorum" in warning_codes["items"]["examples"]
-    assert document == released
+    text = golden.read_text(encoding="utf-8")
+    text = text.replace("^[A-Za-z0-9]{1,63}$", FENCE_SCHEMA["prefixItems"][2]["pattern"])  # Wider.
+    released = json.loads(text, object_hook=without_prose)
+    assert list(missing(released, DOCUMENT, released)) == []
+    without_lot = DOCUMENT | {"paths": DOCUMENT["paths"] | {"/v1/lot": {}}}
+    assert list(missing(released, without_lot, released))

@@ -6,9 +6,10 @@ from typing import Any
 import pytest
 
 from parkingd.adapters.documents.document_values import Document, envelope
+from parkingd.adapters.documents.printable import printable
+from parkingd.adapters.documents.spreadsheet import escape_formula
 from parkingd.cli.commands.event_lines import EventLines
-from parkingd.cli.text.render import as_json, as_jsonl, as_table, as_tsv, message, printable
-from parkingd.cli.text.spreadsheet import escape_formula
+from parkingd.cli.text.render import as_json, as_jsonl, as_table, as_tsv, message
 
 MEMBERS = envelope(
     "MemberList",

@@ -66,6 +66,7 @@ from parkingd.protocol.api.commands import (
     Remove,
     Track,
 )
+from parkingd.protocol.api.other_plates import just_read
 from parkingd.protocol.api.outcomes import (
     Change,
     Entry,
@@ -193,10 +194,7 @@ class Recording:
             self._recounting.note_already_left(inside, now)  # Its last exit was not recognised.
         for other in self._rereads.alike(plate, command.gate, now) if at is None else ():
             self._recounting.note_double_reading(plate, other, now)
-            warnings += (
-                f"{other} was just read at this gate; if it is the same car: `parkingd-ctl"
-                f" remove {other}`",
-            )
+            warnings += (just_read(other),)
         return Entry(
             plate, command.gate, (event.origin, event.seq), hybrid.physical_ms(event.time), warnings
         )

@@ -12,7 +12,7 @@ from typing import Any
 import pytest
 
 from parkingd.adapters.documents.quarters import quarters_of
-from parkingd.cli.commands.traffic import DAY, HOUR, counted
+from parkingd.adapters.documents.traffic import DAY, HOUR, counted
 
 
 @pytest.fixture(autouse=True)

@@ -1,0 +1,45 @@
+"""The procedure `export`: the cars inside, or the replication log, as lines of CSV.
+
+Vehicles are written as ``plate,gate,time``, which ``import`` reads.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Final
+
+from parkingd.adapters.client import Trouble
+from parkingd.adapters.ctl_client.asking import Ask
+from parkingd.adapters.documents.document_values import Document
+from parkingd.adapters.documents.printable import printable
+from parkingd.adapters.documents.spreadsheet import csv_line
+
+VEHICLE_COLUMNS: Final = ("plate", "gate", "time")
+EVENT_COLUMNS: Final = ("time", "type", "plate", "gate", "replica", "seq", "detail")
+
+
+def export(ask: Ask, write: Callable[[str], None], *, is_log: bool) -> Document | Trouble:
+    """Write the CSV text, a page at a time."""
+    write(csv_header(is_log=is_log) + "\n")
+
+    def take(items: list[Document]) -> None:
+        write("".join(csv_row(item, is_log=is_log) + "\n" for item in items))
+
+    return ask("log" if is_log else "vehicles", {}, take)
+
+
+def csv_header(*, is_log: bool) -> str:
+    """The first line."""
+    return csv_line(EVENT_COLUMNS if is_log else VEHICLE_COLUMNS)
+
+
+def csv_row(item: Document, *, is_log: bool) -> str:
+    """The line for an item of a VehicleList or an EventList."""
+    row = item | {"replica": item["dot"][0]} if is_log else vehicle_row(item)
+    columns = EVENT_COLUMNS if is_log else VEHICLE_COLUMNS
+    return csv_line(printable(str(row.get(column, ""))) for column in columns)
+
+
+def vehicle_row(stay: Document) -> Document:
+    """The exported fields of a stay."""
+    return {"plate": stay["plate"], "gate": stay["gate"], "time": stay["since"]}

@@ -1,0 +1,126 @@
+"""The procedure `report`: entries, exits, denied cars, peak and mean stay of each hour or day.
+
+The daemon keeps counts per quarter of an hour, for a year longer than its journal. If it has none
+(version 0.1.0, or a daemon without a data directory), the report is computed from its journal.
+"""
+
+from __future__ import annotations
+
+import math
+from datetime import datetime
+from itertools import starmap
+from typing import Final
+
+from parkingd.adapters.client import Trouble
+from parkingd.adapters.ctl_client.asking import Ask
+from parkingd.adapters.documents.car_events import QUARTER_MS, RECOUNTED
+from parkingd.adapters.documents.document_values import WALL_MS_MAX, Document, envelope, rfc3339
+from parkingd.adapters.documents.quarters import GateCount, LotCount, Quarters, quarters_of
+from parkingd.adapters.documents.time_corrections import corrected_events
+from parkingd.adapters.documents.traffic import COUNTED, DAY, PERIODS, counted
+from parkingd.adapters.system.clock import wall_ms
+from parkingd.errors import UsageError
+from parkingd.protocol.api.outcomes import ErrorCode
+
+HOUR_MS: Final = 3_600_000
+DAY_MS: Final = 24 * HOUR_MS
+DEFAULT_DAYS: Final = 30
+
+COUNTS_PER_ROW: Final = 10
+"""A row of a report takes as much memory as this many counts of one gate and quarter."""
+
+_FIELDS: Final = ("time", "type", "gate", "stay_s", "closed", "more")
+
+
+def report(
+    ask: Ask,
+    by: str,
+    since_ms: int | None,
+    until_ms: int | None,
+    *,
+    each_gate: bool,
+    rows_max: float = math.inf,
+) -> Document | Trouble:
+    """The report, in the local time of this process. By default it ends now, and begins at midnight
+    or, by day, `DEFAULT_DAYS` ago. ``rows_max``: a larger report is refused."""
+    if by not in PERIODS:
+        raise UsageError(f"{by!r} is not a valid period", f"give {' or '.join(PERIODS)}")
+    from_ms = _default_since_ms(by) if since_ms is None else since_ms
+    until_ms = wall_ms() if until_ms is None else until_ms
+    if from_ms >= until_ms:
+        raise UsageError("until is not later than since", "give an earlier since or a later until")
+    if until_ms > WALL_MS_MAX - 3 * DAY_MS:
+        raise UsageError("until is too far in the future", "leave it out")
+    if isinstance(lot := ask("lot", {}), Trouble):
+        return lot
+    if isinstance(found := _counts(ask, from_ms, until_ms, rows_max), Trouble):
+        return found
+    quarters, known_ms = found
+    first = min(
+        {it.quarter for it in quarters.gates} | {it.quarter for it in quarters.lot}, default=None
+    )
+    if first is not None:
+        known_ms = min(known_ms, first * QUARTER_MS)
+    from_ms = max(from_ms, first * QUARTER_MS if since_ms is None and first else known_ms)
+    _check_size((until_ms - from_ms) / (DAY_MS if by == DAY else HOUR_MS), rows_max)
+    since, until = (datetime.fromtimestamp(ms / 1_000).astimezone() for ms in (from_ms, until_ms))
+    periods = counted(
+        quarters, by, inside=lot["inside"], since=since, until=until, each_gate=each_gate
+    )
+    _check_size(len(periods), rows_max)
+    body = {
+        "by": by,
+        "known_since": rfc3339(known_ms) if known_ms else None,
+        "items": [period.row() for period in periods],
+    }
+    return envelope("GateReport" if each_gate else "Report", lot["node"], wall_ms(), body)
+
+
+def _default_since_ms(by: str) -> int:
+    if by == DAY:
+        return wall_ms() - DEFAULT_DAYS * DAY_MS
+    now = datetime.fromtimestamp(wall_ms() / 1_000).astimezone()
+    return round(datetime(now.year, now.month, now.day).astimezone().timestamp() * 1_000)
+
+
+def _check_size(rows: float, rows_max: float) -> None:
+    if rows > rows_max:
+        raise UsageError("the report is too large for one response", "ask for a shorter time")
+
+
+def _counts(
+    ask: Ask, since_ms: int, until_ms: int, rows_max: float
+) -> tuple[Quarters, int] | Trouble:
+    """The quarter-hour counts from ``since_ms`` on, and the time at which the node began counting
+    (0 if unknown). The occupancy is needed until now, the gates only until ``until_ms``."""
+    found = Quarters([], [])
+    while True:
+        answer = ask("counts", {"since_ms": since_ms})
+        if isinstance(answer, Trouble):
+            if answer.code not in (ErrorCode.USAGE, ErrorCode.STORAGE_FAILED):
+                return answer
+            events = _events(ask, since_ms, COUNTED)
+            return events if isinstance(events, Trouble) else (quarters_of(events), 0)
+        gates = starmap(GateCount, answer["gates"])
+        found.gates.extend(each for each in gates if each.quarter * QUARTER_MS < until_ms)
+        found.lot.extend(starmap(LotCount, answer["lot"]))
+        _check_size((len(found.gates) + len(found.lot)) / COUNTS_PER_ROW, rows_max)
+        if answer["next_ms"] is None:
+            return found, answer["known_ms"] or 0
+        since_ms = answer["next_ms"]
+
+
+def _events(ask: Ask, since_ms: int, types: tuple[str, ...]) -> list[Document] | Trouble:
+    """The journal events of these types from ``since_ms`` to now."""
+    found: list[Document] = []
+    after = 0
+    while True:
+        page = ask("journal", {"after": after, "types": types, "since_ms": since_ms})
+        if isinstance(page, Trouble):
+            if page.code == ErrorCode.USAGE and RECOUNTED in types:  # A daemon of version 0.1.0.
+                return _events(ask, since_ms, tuple(it for it in types if it != RECOUNTED))
+            return page
+        found += [{key: it[key] for key in _FIELDS if key in it} for it in corrected_events(page)]
+        if not after < page["next"] < page["last"]:
+            return found
+        after = page["next"]

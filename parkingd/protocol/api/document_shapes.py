@@ -1,0 +1,221 @@
+"""The fields of the JSON objects that are not written from an outcome.
+
+These are the items of paged answers, which clients build from rows; the answers of the daemon
+itself; and the results of procedures. No code creates instances of these classes. Together with
+`outcomes` they are the source of the OpenAPI document and of the classes of the Python client.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Annotated, Final
+
+from parkingd.protocol.api import outcomes
+from parkingd.protocol.api.json_forms import Form, HexDot, HexReplica, Omitted, WallMs
+
+
+@dataclass(frozen=True, slots=True)
+class Stay:
+    """A car that is inside."""
+
+    plate: str
+    since: WallMs
+    gate: int
+    entered_at_node: str
+    dot: HexDot
+    conflict: bool
+    """Whether the plate is inside more than once."""
+    text: Omitted[str] = None
+    """The plate as it was typed, if its letters differ from those of ``plate``."""
+    settle: Omitted[str] = None
+    """The command that removes this stay, if the stay may be wrong."""
+
+
+@dataclass(frozen=True, slots=True)
+class ConflictStay:
+    """One of the stays of a plate that is inside more than once."""
+
+    since: WallMs
+    gate: int
+    entered_at_node: str
+    dot: HexDot
+    settle: str
+    """The command that removes this stay."""
+
+
+@dataclass(frozen=True, slots=True)
+class Conflict:
+    """A plate that is inside more than once."""
+
+    plate: str
+    stays: tuple[ConflictStay, ...]
+
+
+@dataclass(frozen=True, slots=True)
+class UnmatchedExit:
+    """An exit that matched no car, and the cars inside with similar plates."""
+
+    plate: str
+    time: WallMs
+    gate: int
+    node: str
+    dot: HexDot
+    alike: tuple[Stay, ...]
+
+
+@dataclass(frozen=True, slots=True)
+class ListedPlate:
+    """An entry of the list of known plates."""
+
+    plate: str
+    access: str
+    """``allow`` or ``deny``."""
+    until: WallMs | None
+    group: str
+    reason: str
+    by: str
+    time: WallMs
+
+
+ITEMS: Final[dict[type, type]] = {
+    outcomes.VehicleList: Stay,
+    outcomes.Vehicle: Stay,
+    outcomes.ConflictList: Conflict,
+    outcomes.UnmatchedList: UnmatchedExit,
+    outcomes.PlateList: ListedPlate,
+}
+"""The ``items`` that the rows of an outcome become."""
+
+
+@dataclass(frozen=True, slots=True)
+class Join:
+    """The answer of `join`."""
+
+    address: str
+
+
+@dataclass(frozen=True, slots=True)
+class Version:
+    """The answer of `version`."""
+
+    version: str
+    wire: int
+    """The version of the protocol between nodes."""
+
+
+@dataclass(frozen=True, slots=True)
+class Invitation:
+    """The answer of `invite`. It contains the cluster's secret cookie."""
+
+    invitation: str
+    """The value for ``--join``."""
+    cluster: str
+    addresses: tuple[str, ...]
+    until: WallMs
+
+
+@dataclass(frozen=True, slots=True)
+class Period:
+    """The traffic of one hour or day."""
+
+    begins: Annotated[str, Form.LOCAL_MINUTE]
+    """In local time, such as ``2026-08-01T12:00+02:00``."""
+    entries: int
+    exits: int
+    denied: int
+    mean_stay_s: int | None
+    """Of the cars that left; None: there were none."""
+    peak: Omitted[int] = None
+    """The highest occupancy. The row of a gate has none."""
+    gate: Omitted[int] = None
+    """Only in a report for each gate."""
+
+
+@dataclass(frozen=True, slots=True)
+class Report:
+    """The traffic of each hour or day."""
+
+    by: str
+    """``hour`` or ``day``."""
+    known_since: WallMs | None
+    """The node has no data before this time."""
+    items: tuple[Period, ...]
+
+
+@dataclass(frozen=True, slots=True)
+class Note:
+    """No action was needed, and there was no error."""
+
+    code: str
+    reason: str
+    hint: str
+
+
+@dataclass(frozen=True, slots=True)
+class Event:
+    """An event of the journal. Its ``type`` determines the fields: see docs/reference-events.md."""
+
+    seq: int
+    """The position in the journal of the responding node."""
+    time: WallMs
+    type: str
+    plate: Omitted[str]
+    text: Omitted[str]
+    """The plate as it was given, or the message of a warning."""
+    gate: Omitted[int]
+    member: Omitted[str]
+    replica: Omitted[HexReplica]
+    dot: Omitted[HexDot]
+    reason: Omitted[str]
+    request: Omitted[bytes]
+    more: Omitted[int]
+    """The change in the number of cars inside, where it differs from the default of the type."""
+    # Cars.
+    by: Omitted[str]
+    matched: Omitted[str]
+    stay_s: Omitted[int]
+    was: Omitted[str]
+    what: Omitted[str]
+    closed: Omitted[int]
+    stays: Omitted[int]
+    access: Omitted[str]
+    group: Omitted[str]
+    # The lot, its gates and its settings.
+    inside: Omitted[int]
+    spaces: Omitted[int]
+    gates: Omitted[int]
+    admission: Omitted[str]
+    owner: Omitted[str]
+    epoch: Omitted[int]
+    target: Omitted[str]
+    claims: Omitted[tuple[str, ...]]
+    key: Omitted[str]
+    old: Omitted[int | str]
+    new: Omitted[int | str]
+    superseded_by: Omitted[int | str]
+    # Replicas and warnings.
+    ephemeral: Omitted[bool]
+    fenced: Omitted[HexReplica]
+    forgotten: Omitted[HexReplica]
+    returned: Omitted[HexReplica]
+    code: Omitted[str]
+    # The type ``missed`` of a stream.
+    first: Omitted[int]
+    count: Omitted[int]
+
+
+@dataclass(frozen=True, slots=True)
+class EventList:
+    """One page of the journal."""
+
+    items: tuple[Event, ...]
+    next: int
+    """The ``after`` of the next request."""
+    last: int
+    """The ``seq`` of the newest event."""
+    missed: int
+    """How many events after ``after`` are no longer kept."""
+    journal: str
+    """The id of this journal."""
+    moved: Omitted[tuple[tuple[int, ...], ...]]
+    """``[seq, milliseconds]`` for each item that happened that much later than its ``time``."""

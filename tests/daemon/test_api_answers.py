@@ -1,0 +1,184 @@
+"""The responses of every path of a real daemon: their schemas, and the plates that each role sees.
+
+Every plate of the record contains `MARK`, except those that the lane itself sends.
+"""
+
+from __future__ import annotations
+
+import json
+import urllib.request
+from collections.abc import Iterator
+from datetime import UTC, datetime, timedelta
+from typing import Any
+from urllib.parse import urlencode
+
+import pytest
+
+import parkingd
+from parkingd.adapters.api.arguments import parameters_of
+from parkingd.adapters.api.verbs import PATH_VERBS
+from parkingd.client.answers import Report, answer_of
+from tests.daemon.harness import Cluster, Daemon
+from tests.daemon.test_api import CAMERAS, Api, tokens
+from tests.polling import until
+from tests.schemas import DOCUMENT, errors
+
+MARK = "ZQX"
+LONG_AGO = (datetime.now(UTC) - timedelta(days=2)).strftime("%Y-%m-%dT%H:%M:%SZ")
+YESTERDAY = (datetime.now(UTC) - timedelta(days=1)).strftime("%Y-%m-%dT%H:%M:%SZ")
+
+
+@pytest.fixture(scope="module")
+def gary(shared_cluster: Cluster) -> Iterator[Daemon]:
+    """A node with a conflict, which comes from merging two records."""
+    mary = shared_cluster.start("mary")
+    mary.read("track", "ZQXTWICE", "1")
+    mary.stop()
+    file = shared_cluster.root / "api.toml"
+    file.write_text(CAMERAS, encoding="utf-8")
+    flags = ("--api", 0, "--ops", 0, "--api-tokens", tokens(shared_cluster), "--config", file)
+    gary = shared_cluster.start("gary", *flags)
+    gary.read("track", "ZQXTWICE", "2")
+    shared_cluster.start("mary")
+    until(lambda: gary.read("lot")["conflicts"], "the records have merged")
+    gary.wait_for("gates=4", "synced")
+    yield gary
+    gary.stop()
+
+
+def checked(api: Api, path: str, body: Any = None) -> Any:
+    """The response to this request, which fits the OpenAPI document."""
+    status, found = api.ask("GET" if body is None else "POST", f"/v1/{path}", body)
+    name = "cameras/{camera}" if path.startswith("cameras/") else path.partition("?")[0]
+    (operation,) = DOCUMENT["paths"][f"/v1/{name}"].values()
+    content = operation["responses"]["200" if status == 200 else "default"]["content"]
+    assert errors(found, next(iter(content.values()))["schema"]) == [], path
+    return found
+
+
+def test_a_lane_and_the_ops_port_get_no_other_plate(gary: Daemon) -> None:
+    operator, lane = Api(gary), Api(gary, "lane")
+
+    def car(api: Api, verb: str, plate: str, gate: int = 1) -> Any:
+        return checked(api, verb, {"plate": plate, "gate": gate})
+
+    seen = []
+    for number, api in enumerate((operator, lane), 1):
+        own = []
+        car(operator, "track", f"ZQX{number}{number}{number}AA")
+        own.append(car(api, "track", f"2QX{number}{number}{number}AA"))  # A similar reading.
+        checked(operator, "set_policy", {"policy": "strict"})
+        checked(operator, "track", {"plate": f"2QX{number}KM{number}", "gate": 2, "time": LONG_AGO})
+        car(operator, "exit", f"ZQX{number}KM{number}")
+        own.append(car(api, "enter", f"2QX{number}KM{number}"))
+        own += [checked(api, "lot"), checked(api, "status")]
+        if api is operator:
+            assert all(MARK in json.dumps(each) for each in own), own
+        else:
+            seen += own
+    assert (seen[2]["conflicts"], seen[2]["conflict_plates"]) == (1, [])
+    assert "a similar plate" in seen[0]["warnings"][0]
+    car(operator, "track", "ZQX7CAM7", 3)
+    seen.append(
+        checked(lane, "cameras/yard", {"plate": "2QX7CAM7", "gate": 3, "way": "in", "n": 1})
+    )
+    seen.append(car(lane, "exit", "2QXTWICE"))
+    seen += [checked(lane, it.name, {} if it.changes else None) for it in PATH_VERBS.values()]
+    (record,) = gary.events("ops_listening")
+    for path in ("v1/lot", "v1/status", "v1/gates", "v1/day", "metrics", "readyz?verbose"):
+        with urllib.request.urlopen(f"http://{record['address']}/{path}", timeout=15) as response:
+            seen.append(response.read().decode())
+            origin = response.headers["Access-Control-Allow-Origin"]
+            assert origin == ("*" if path == "v1/lot" else None)
+    assert [each for each in seen if MARK in json.dumps(each)] == []
+
+
+def test_a_reader_gets_no_secret(gary: Daemon) -> None:
+    invitation = checked(Api(gary), "invite", {"valid_s": 60})["invitation"]
+    reader = Api(gary, "read")
+    for verb in PATH_VERBS.values():
+        text = json.dumps(checked(reader, verb.name, {} if verb.changes else None))
+        assert invitation[-20:] not in text
+        assert "-0123456789abcdef" not in text  # The end of each token.
+
+
+def test_http_and_python_find_what_the_commands_find(gary: Daemon) -> None:
+    api = Api(gary)
+    rows = [{"plate": f"XAAB{n}14", "gate": 1, "time": LONG_AGO} for n in (3, 4)]
+    assert checked(api, "import_rows", {"rows": rows})["accepted"] == 2
+    with parkingd.connect(control=f"ipc://{gary.control}") as lot:
+        for words, path, found in (
+            (("where", "xa*14"), "where?plate=xa*14", lot.where("xa*14")),
+            (
+                ("vehicles", "--older-than", YESTERDAY),
+                f"vehicles?older_than={YESTERDAY}",
+                lot.vehicles(older_than=timedelta(days=1)),
+            ),
+        ):
+            items = gary.read(*words)["items"]
+            assert checked(api, path)["items"] == items
+            assert [each.plate for each in found] == [each["plate"] for each in items]
+            assert {"XAAB314", "XAAB414"} <= {each.plate for each in found}
+        assert checked(api, "similar?plate=XAA8314")["items"][0]["plate"] == "XAAB314"
+        assert lot.similar("XAA8314")[0].plate == "XAAB314"
+        assert checked(api, "where?plate=" + "*" * 40 + "QQ")["inside"] is False
+
+        report = gary.read("report", "--by", "day", "--each-gate")
+        assert report["items"]
+        assert checked(api, "report?by=day&each_gate=true")["items"] == report["items"]
+        assert lot.report("day", each_gate=True).items == answer_of(Report, report).items
+        assert checked(api, "report?until=9000-01-01T00:00:00Z")["code"] == "usage"
+
+        assert checked(api, "export") == lot.export()
+        assert "\nXAAB314,1," in lot.export()
+        newest = checked(api, "journal?newest=1&types=entered")["items"]
+        assert [each["seq"] for each in newest] == [next(lot.log(types=["entered"], limit=1)).seq]
+
+        assert lot.list_plates([parkingd.KnownPlate("ZQX5", deny=True)]).accepted == 1
+        row = {"plate": "ZQX5", "access": "deny"}
+        assert checked(api, "list_rows", {"rows": [row]})["skipped"] == 1
+        assert len(checked(api, "remove_all", {"older_than": YESTERDAY})["closed"]) >= 2
+        assert not lot.where("XA*")
+        lot.track("XA1", 1, time=datetime.fromisoformat(LONG_AGO))
+        assert len(lot.remove_all(older_than=timedelta(days=1)).closed) == 1
+
+
+def test_the_response_of_every_path_fits_the_openapi_document(gary: Daemon) -> None:
+    api = Api(gary)
+    values = {
+        "plate": "ZQXЖ 9", "gate": 1, "old": "ZQXЖ 9", "new": "ZQX8", "spaces": 90, "gates": 4,
+        "group": "staff", "percent": 95, "mode": "auto", "name": "mary", "valid_s": 60,
+        "conditions": "ready", "older_than": LONG_AGO, "host": "127.0.0.1",
+        "port": gary.port,
+    }  # fmt: skip
+    special = {
+        "enter": {"plate": "ZQX77"},
+        "exit": {"plate": "ZQX77"},
+        "import_rows": {"rows": [{"plate": "ZQX6", "gate": n, "time": LONG_AGO} for n in (1, 9)]},
+        "list_rows": {"rows": [{"plate": "ZQX6", "until": "2099-01-01T00:00:00Z"}]},
+        "correct_to_exit": {"plate": "ZQX8"},
+        "remove": {"plate": "ZQX6"},
+        "where": {"plate": "ZQXTWICE"},
+        "similar": {"plate": "ZQXTW1CE"},
+        "set_group_spaces": {"spaces": 5},
+    }
+    failed = {}
+    for verb in PATH_VERBS.values():
+        args = {
+            each.name: values.get(each.name) or each.schema.get("enum", [1])[-1]
+            for each in parameters_of(verb)
+            if each.is_required
+        } | special.get(verb.name, {})
+        if verb.name != "leave":
+            query = urlencode(args)
+            found = checked(
+                api, *((verb.name, args) if verb.changes else (f"{verb.name}?{query}",))
+            )
+            if isinstance(found, dict) and found["kind"] == "Error":
+                failed[verb.name] = found["code"]
+    assert failed == {"forget_member": "member_alive"}
+    assert len(checked(api, "journal?after=0")["items"]) > 20
+    cars = {"n": 5, "cars": [{"plate": "ZQX1", "gate": 1}, {"plate": "ZQX2", "gate": 9}]}
+    assert len(checked(api, "cameras/street", cars)["cars"]) == 2
+    assert checked(api, "cameras/north", {"eventType": "VMD"})["kind"] == "Note"
+    assert checked(api, "leave", {"node": "gary"})["kind"] == "Left"

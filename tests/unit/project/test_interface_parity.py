@@ -1,0 +1,84 @@
+"""Every command and option of parkingd-ctl has a counterpart over HTTP and in Python."""
+
+from __future__ import annotations
+
+import inspect
+import re
+from pathlib import Path
+
+import pytest
+
+import parkingd
+from parkingd.adapters.api.arguments import parameters_of
+from parkingd.adapters.api.service import PATHS
+
+NONE = "-"
+
+COUNTERPARTS = {
+    # Command or option: HTTP path[.argument], then Python method[.argument]. An entry is needed
+    # only where a name differs.
+    "import": "import_rows import_cars",
+    "gate": "set_mode set_mode",
+    "set": "set_spaces set",
+    "list": "list known_plates",
+    "forget": "forget_plate forget_plate",
+    "watch": "events watch",
+    "log": "journal log",
+    "backup": "- backup",  # Over HTTP it would let a token write files on the node's machine.
+    "correct --exit": "correct_to_exit correct_to_exit",
+    "gate --if-current": "set_mode.current set_mode.current",
+    "import --gate": "import_rows.rows import_cars.cars",
+    "invite --valid": "invite.valid_s invite.valid",
+    "list --deny": "list_add.access list_plate.deny",
+    "list --reason": "list_add.reason list_plate.reason",
+    "list --until": "list_add.until list_plate.until",
+    "log --follow": "events watch",
+    "log --limit": "journal.newest log.limit",
+    "log --type": "journal.types log.types",
+    "remove --all": "remove_all remove_all",
+    "remove --older-than": "remove_all.older_than remove_all.older_than",
+    "set --clear": "set_full.clear set.clear",
+    "set --group": "set_group_spaces.group set.group",
+    "set --if-current": "set_spaces.current set.current",
+    "wait --for": "wait.conditions wait.conditions",
+    "watch --from": "events.after watch.after",
+    "watch --reconnect": "events watch.reconnect",
+    "watch --type": "events.types watch.types",
+}
+TERMINAL = ("top", "demo", "completion")
+PART_OF_PLATE = ("--region", "--no-plate")
+FILES_AND_OUTPUT = ("--dry-run", "--dates", "--encoding", "--format", "--count")
+HOOKS = ("--kill-after", "--stop-on-error")
+
+
+def commands_and_options() -> list[str]:
+    """From the reference, which is generated from the parser."""
+    page = Path(__file__).parents[3] / "docs/reference-commands.md"
+    found = []
+    for section in page.read_text(encoding="utf-8").split("\n## `")[1:]:
+        command = re.split("[ `]", section)[0]
+        options = re.findall(r"^\| `(?:-\w, )?(--[a-z-]+)", section.split("\n## ")[0], re.M)
+        if command not in TERMINAL:
+            ignored = (*PART_OF_PLATE, *FILES_AND_OUTPUT, *HOOKS)
+            found += [command, *(f"{command} {it}" for it in options if it not in ignored)]
+    return found
+
+
+def test_the_table_has_only_existing_commands_and_options() -> None:
+    assert set(COUNTERPARTS) <= set(commands_and_options())
+
+
+@pytest.mark.parametrize("name", commands_and_options())
+def test_a_command_or_option_has_its_counterparts(name: str) -> None:
+    command, _, option = name.partition(" --")
+    argument = "request" if option == "request-id" else option.replace("-", "_")
+    usual = [f"{it}.{argument}" for it in COUNTERPARTS.get(command, f"{command} {command}").split()]
+    http, python = COUNTERPARTS[name].split() if name in COUNTERPARTS else usual
+    path, _, argument = http.partition(".")
+    if path != NONE:
+        verb = PATHS[f"/v1/{path}"]
+        names = [each.name for each in parameters_of(verb)] + ["request"] * verb.takes_key
+        assert argument in ("", *names)
+    method, _, argument = python.partition(".")
+    for client in (parkingd.CarPark, parkingd.AsyncCarPark):
+        assert argument in ("", *inspect.signature(getattr(client, method)).parameters)
