@@ -96,7 +96,7 @@ def worlds_for(seed: int) -> tuple[str, ...]:
         singles = [*((name,) for name in WORLDS), STRONG]
         return singles[seed // 2 % len(singles)]
     if seed % 4:
-        combinable = [name for name in WORLDS if name not in ("rush", ALONE)]
+        combinable = [name for name in WORLDS if name not in ("rush", *ALONE)]
         return tuple(random.Random(seed).sample(combinable, 3))
     return ()
 

@@ -4,7 +4,7 @@
 - P9: a node that knows a request's record neither records the request again nor denies it.
 - P7': in a calm cluster where every car requests entry, the lot is overbooked by at most one car
 per gate owner (local mode promises no more, see docs/promises.md). The same holds under
-partitions if the lot has the rule `share`.
+partitions, goodbyes and kills if the lot has the rule `share`.
 """
 
 from __future__ import annotations
@@ -28,6 +28,7 @@ from parkingd.protocol.wire.messages import (
 )
 from tests.sim.boot_clocks import OFF_MS
 from tests.sim.clock import EPOCH_MS
+from tests.sim.excuses import Excuse
 from tests.sim.history import Violation
 from tests.sim.network import route_of
 from tests.sim.trace import dot_text
@@ -64,6 +65,8 @@ class AdmissionChecker:
         self.acknowledged_entries: dict[bytes, list[Acknowledged]] = {}
         """By request: its acknowledged records."""
         self._inside: set[str] = set()
+        self._admitters: set[int] = set()
+        """The machines that have admitted a car, and so have owned a gate."""
         self._overbooked = 0
         """The overbooking that arose before every node knew the rule `share`."""
 
@@ -202,11 +205,15 @@ class AdmissionChecker:
     def _check_shares(self, machine: Machine, enter: Enter) -> None:
         assert machine.node is not None
         nodes = [each.node for each in self._cluster.machines if each.node is not None]
+        self._admitters.add(machine.index)
+        margin = len(self._admitters)
         if all(node.state.metadata.apart == SHARE for node in nodes):
-            self._check_capacity(machine, enter, len(self._cluster.machines) + self._overbooked)
-        else:
-            spaces = machine.node.state.metadata.spaces
-            self._overbooked = max(self._overbooked, len(self._inside) - spaces)
+            self._check_capacity(machine, enter, margin + self._overbooked)
+            return
+        with self._cluster.checkers.excuses.under(Excuse.RULE_UNKNOWN):
+            self._check_capacity(machine, enter, margin)
+        spaces = machine.node.state.metadata.spaces
+        self._overbooked = max(self._overbooked, len(self._inside) - spaces)
 
     def _check_capacity(self, machine: Machine, enter: Enter, margin: int) -> None:
         assert machine.node is not None

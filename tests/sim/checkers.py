@@ -42,6 +42,7 @@ from tests.sim.excuses import Excuses
 from tests.sim.history import History, Violation
 from tests.sim.hung_disks import HungDiskChecker
 from tests.sim.journal_checker import JournalChecker
+from tests.sim.lanes import LaneChecker
 from tests.sim.merges import MergeChecker
 from tests.sim.owners import OwnershipChecker
 from tests.sim.trace import dot_text, event_text, short
@@ -82,6 +83,7 @@ class Checkers:
         """The dot of each entry and exit -> when it was minted."""
         self.checked = 0
         self.commits = CommitTimes(cluster)
+        self.lanes = LaneChecker(cluster)
         self.owners = OwnershipChecker(cluster)
         self.deaths = DeathChecker(cluster)
         self.admissions = AdmissionChecker(cluster)
@@ -115,6 +117,7 @@ class Checkers:
                 self.admissions.sent(machine, each)
         for reply in replies:
             self._check_reply(machine, reply)
+            self.lanes.replied(reply.handle, reply.outcome)
         if occurrences:
             self.journal.published(machine, occurrences)
         if persist:

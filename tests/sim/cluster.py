@@ -338,6 +338,7 @@ class Cluster:
         if is_http:
             noticed_ms = request.until_ms + int(RELAY_WATCH_S * 1_000)
             self.at(noticed_ms, self._abandon, machine, machine.process, handle)
+        self.checkers.lanes.submitted(machine, handle, command, wait_ms)
         self._submit_request(machine, machine.process, request)
         return handle
 

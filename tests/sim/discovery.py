@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING, Final, TypeAlias
 
 from parkingd.protocol.members import MemberState
 from parkingd.protocol.wire.messages import Address
+from tests.sim.excuses import Excuse
 from tests.sim.history import Violation
 
 if TYPE_CHECKING:
@@ -62,15 +63,14 @@ class DiscoveryChecker:
 
     def check(self) -> None:
         """Check that all nodes that can discover each other have connected."""
-        if self._cluster.options.loss:
-            return
+        excuse = Excuse.LOST_HELLOS if self._cluster.options.loss else None
         for one, other in combinations(self._cluster.running(), 2):
             if _are_connected(one, other) or self._reachable_ms(one, other) < CONNECT_TIMEOUT_MS:
                 continue
             if self._knows(one, other) or self._knows(other, one):
-                raise Violation(
-                    "P1", f"{one.name} and {other.name} have not connected despite a known address"
-                )
+                what = f"{one.name} and {other.name} have not connected despite a known address"
+                with self._cluster.checkers.excuses.under(excuse):
+                    raise Violation("P1", what)
 
     def _knows(self, one: Machine, other: Machine) -> bool:
         discovered = self._cluster.options.discovered

@@ -34,6 +34,7 @@ class Excuse(Enum):
     # P5
     HEAVY_LOSS = "A network that loses more than one message in twenty can move gates needlessly"
     LOSS = "Every lost message can add a retry to that time"
+    LOST_HELLOS = "Nodes may also take longer to connect"
     UNANSWERED_CAR = "a node takes a gate over if its owner has not answered a car for 2.4 s"
     UNDISCOVERED = "A node that knows no address of the owner may claim its gates"
     ONE_WAY_LINK = "A gate can lack an owner while a link works in one direction only"
@@ -45,6 +46,8 @@ class Excuse(Enum):
 
     # P13 and P14
     NOT_SERVING = "A node is healthy if it may serve gates"
+    NO_HEALTHY_MEMBER = "The members that the node hears must be healthy and hear it too"
+    LOST_DELEGATION = "and no lost message"
     SLOW_COMMIT = "The time assumes commits of at most 0.15 s"
 
     # Others

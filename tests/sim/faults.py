@@ -16,9 +16,11 @@ from parkingd.core.events.kinds import Event
 from parkingd.core.events.records import MATCHED, ORIGIN, PLATE, SEQ, TIME, stay_cause
 from parkingd.core.lot import gates
 from parkingd.core.lot.gates import Barrier
+from parkingd.core.lot.levels import LEVEL_MAX
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.hybrid import HybridClock
+from parkingd.protocol.admission import forwarding
 from parkingd.protocol.admission.entering import Entering
 from parkingd.protocol.admission.local import LocalAdmission
 from parkingd.protocol.clock.repair.restamping import Restamping
@@ -27,6 +29,7 @@ from parkingd.protocol.journal import Journal
 from parkingd.protocol.late_requests import LateRequests
 from parkingd.protocol.lifecycle.handover import Handovers
 from parkingd.protocol.lifecycle.merging import LotMerge
+from parkingd.protocol.lifecycle.own_goodbye import OwnGoodbye
 from parkingd.protocol.lifecycle.own_id import OwnId
 from parkingd.protocol.membership.address_book import AddressBook
 from parkingd.protocol.membership.failure_detector import FailureDetector
@@ -38,6 +41,7 @@ from parkingd.protocol.replication import exit_marks, replication
 from parkingd.protocol.replication.exit_marks import ExitMarks
 from parkingd.protocol.replication.replication import Replication
 from parkingd.protocol.replication.snapshots import Snapshots
+from parkingd.protocol.requests import delegation
 from parkingd.protocol.requests.changes import imports, recording
 from tests.sim.disk import FakeDisk
 
@@ -586,3 +590,46 @@ def clone_exits_without_a_handover() -> Iterator[None]:
 
 
 __all__ = ["PLANTS", "SHOWN_IN", "plant", "plant_in", "replaced"]
+
+
+@plant_in("broken-links")
+def owner_asked_only_directly() -> Iterator[None]:
+    """A request is neither relayed nor is its gate taken over, so one broken link shuts a gate."""
+    with (
+        replaced(forwarding, "LEVEL_OF_RELAYS", LEVEL_MAX),
+        replaced(Gates, "take_over", lambda *_: False),
+    ):
+        yield
+
+
+@plant_in("disks")
+def readings_refused_at_a_failing_disk() -> Iterator[None]:
+    """A node whose disk fails refuses entries and exits, although its members are healthy."""
+    with replaced(delegation, "LEVEL_OF_DELEGATION", LEVEL_MAX):
+        yield
+
+
+@plant_in("goodbyes")
+def share_taken_after_a_goodbye() -> Iterator[None]:
+    """A node that starts after its goodbye takes a share that the others have released."""
+    original = OwnGoodbye.__init__
+
+    def forgetful(self: OwnGoodbye, *rest: Any) -> None:
+        original(self, *rest)
+        self.is_in_force = False
+
+    with replaced(OwnGoodbye, "__init__", forgetful):
+        yield
+
+
+@plant
+def late_failover() -> Iterator[None]:
+    """The gates of a dead node are claimed 2 s after its death was declared."""
+    original = Gates._rebalance
+
+    def late(self: Gates, live: Any, now: Any) -> None:
+        if now.mono_ms - self._view_ms >= 2_000:
+            original(self, live, now)
+
+    with replaced(Gates, "_rebalance", late):
+        yield

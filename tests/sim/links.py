@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import random
 from collections.abc import Sequence
+from itertools import pairwise, permutations
 from typing import TYPE_CHECKING
 
 from parkingd.protocol.api.commands import RecordExit, Track
@@ -97,6 +98,20 @@ class Links:
         self._break(pairs)
         lasts_ms = rng.choice((400, 1_500, 4_000, 15_000)) + rng.randrange(0, 1_000)
         self.cluster.at(self.cluster.time_ms + lasts_ms, self._heal_links, pairs)
+
+    def topology(self, rng: random.Random) -> None:
+        """Keep only the links of a chain, of a star, or a random half of all directions."""
+        nodes = rng.sample(range(self.cluster.options.nodes), self.cluster.options.nodes)
+        pairs = list(permutations(nodes, 2))
+        chain, star = list(pairwise(nodes)), [(nodes[0], other) for other in nodes[1:]]
+        kept = rng.choice((chain, star, None))
+        if kept is None:
+            broken = [pair for pair in pairs if rng.random() < 0.5]
+        else:
+            broken = [pair for pair in pairs if pair not in kept and pair[::-1] not in kept]
+        self._break(broken)
+        lasts_ms = rng.randrange(4_000, 20_000)
+        self.cluster.at(self.cluster.time_ms + lasts_ms, self._heal_links, broken)
 
     def isolate(self, index: int, lasts_ms: int) -> None:
         """All links of one machine are cut for a while."""

@@ -85,6 +85,8 @@ class Nemesis:
             ("doom", options.lost_replica_every_ms, self._lose_and_decommission),
             ("deaf", options.drop_events_every_ms, self._links.drop_events),
             ("link", options.link_every_ms, self._links.link),
+            ("topology", options.topology_every_ms, self._links.topology),
+            ("reboot_apart", options.reboot_apart_every_ms, self._reboot_apart),
             ("flap", options.flap_every_ms, self._links.flap),
             ("restart", options.restart_every_ms, self._restart),
             ("betray", options.commit_crash_every_ms, self._crash_after_commit),
@@ -285,6 +287,21 @@ class Nemesis:
         if machine.is_up and len(self.cluster.running()) > 1:
             self.cluster.submit(machine, Leave(), COMMAND_WAIT_MS, _ignore)
             self.cluster.at(self.cluster.time_ms + away_ms, self._start, machine)
+
+    def _reboot_apart(self, rng: random.Random) -> None:
+        """Stop or kill a node, and mostly start it in a partition. A node is killed only between
+        commits, so that every admission which the checker has counted survives."""
+        cluster, machine = self.cluster, self._random_machine(rng)
+        if not machine.is_up or machine.committing:
+            return
+        if rng.random() < 2 / 3:
+            cluster.submit(machine, Leave(), COMMAND_WAIT_MS, _ignore)
+        else:
+            cluster.kill(machine, keep=True, torn=False)
+        start_ms = cluster.time_ms + rng.randrange(3_500, 6_000)
+        if rng.random() < 3 / 4:
+            cluster.at(start_ms, self.isolate, machine, rng.randrange(10_000, 40_000))
+        cluster.at(start_ms, self._start, machine)
 
     def _restart(self, rng: random.Random) -> None:
         """Restart a process, possibly at another address or under a new name."""

@@ -150,6 +150,10 @@ class Options:
     """Some exits of messy plates are recorded as entries, and corrected."""
     share: bool = False
     """The lot has the rule `share`: each side of a partition leaves the other its share."""
+    reboot_apart_every_ms: int = 0
+    """A node is stopped or killed, and starts again in a partition."""
+    topology_every_ms: int = 0
+    """Links break so that the nodes form a chain, a star or a random graph."""
     read_again: float = 0.0
     """Share of the recorded entries and exits that the same camera reads a second time."""
     late_requests: bool = False

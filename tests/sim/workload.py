@@ -12,6 +12,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import dataclass, field, replace
+from functools import partial
 from typing import TYPE_CHECKING
 
 from parkingd.core.plates.normalization import REGION_MARK
@@ -133,12 +134,14 @@ class ClientCall:
         number = self.attempts
         cluster.at(cluster.time_ms + wait_ms + 1, self._time_out, number)
         if machine is not None:
+            answered = partial(self.answered, number)
             cluster.submit(
-                machine, self.command, wait_ms, self.answered, self.first_ms, is_http=self.is_http
+                machine, self.command, wait_ms, answered, self.first_ms, is_http=self.is_http
             )
 
-    def answered(self, machine: Machine, reply: Reply) -> None:
-        """Handle a reply. The dots that it names count as acknowledged even if it is late."""
+    def answered(self, number: int, machine: Machine, reply: Reply) -> None:
+        """Handle the reply to this attempt. The dots that it names count as acknowledged even if it
+        is late, but a late failure does not end the next attempt."""
         outcome = reply.outcome
         if isinstance(outcome, outcomes.Entry | outcomes.Exit):
             admissions = self.workload.cluster.checkers.admissions
@@ -155,7 +158,7 @@ class ClientCall:
             if failed in RETRIED:
                 cluster = self.workload.cluster
                 delay_ms = self.workload.rng.randrange(50, 400)
-                cluster.at(cluster.time_ms + delay_ms, self._retry, self.attempts)
+                cluster.at(cluster.time_ms + delay_ms, self._retry, number)
                 return
         self.finish()
 

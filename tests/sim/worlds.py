@@ -33,13 +33,15 @@ PASSED: Final[frozenset[str]] = frozenset(
         "new-ids",
         "readings",
         "shares",
+        "goodbyes",
+        "broken-links",
         "turns",
     }
 )
 """The worlds that any seed may draw. The others run only when named."""
 
-ALONE: Final = "shares"
-"""A world that cannot be combined with others, because their faults would admit uncounted cars. It
+ALONE: Final = ("shares", "goodbyes")
+"""Worlds that cannot be combined with others, because their faults would admit uncounted cars. Each
 is drawn in a twelfth of all seeds.
 """
 
@@ -72,12 +74,12 @@ def draw(seed: int, named: Collection[str] = ()) -> Options:
     streams = Streams(seed)
     for name, change in WORLDS.items():
         rng = streams.stream(f"world/{name}")
-        is_drawn = rng.random() < (1 / 12 if name == ALONE else 1 / 3)
-        if name == ALONE and named and name not in named:
+        is_drawn = rng.random() < (1 / 12 if name in ALONE else 1 / 3)
+        if name in ALONE and named and name not in named:
             continue
         if name in named or (is_drawn and name in PASSED):
             options = change(options, rng)
-            if options.calm or name == ALONE:
+            if options.calm or name in ALONE:
                 break
     return options
 
@@ -210,6 +212,22 @@ def shares(options: Options, rng: random.Random) -> Options:
 
 
 @world
+def goodbyes(options: Options, rng: random.Random) -> Options:
+    """a lot of 100 spaces fills under the rule share, while nodes are stopped or killed and start
+    again in a partition
+    """
+    return replace(
+        shares(options, rng),
+        spaces=100,
+        cars=170,
+        stay_mean_ms=120_000,
+        ephemeral=False,
+        partition_every_ms=rng.choice((0, 40_000)),
+        reboot_apart_every_ms=rng.randrange(4_000, 12_000),
+    )
+
+
+@world
 def lists(options: Options, rng: random.Random) -> Options:
     """past entries and exits are imported while cars enter and leave"""
     return replace(
@@ -272,3 +290,15 @@ def batches(options: Options, rng: random.Random) -> Options:
 def clones(options: Options, rng: random.Random) -> Options:
     """copies of disks boot in further machines while their originals run"""
     return replace(options, running_clone_every_ms=rng.randrange(15_000, 50_000))
+
+
+@world
+def broken_links(options: Options, rng: random.Random) -> Options:
+    """single links break, or all but those of a chain or a star, while cars wait for decisions"""
+    return replace(
+        options,
+        link_every_ms=rng.randrange(6_000, 30_000),
+        topology_every_ms=rng.randrange(15_000, 40_000),
+        request_share=max(options.request_share, 0.3),
+        client_wait_ms=4_000,
+    )

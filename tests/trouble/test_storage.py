@@ -119,6 +119,29 @@ def test_a_full_disk_refuses_writes_serves_reads_and_recovers_automatically(
     assert again.plates() == sorted([*acknowledged, plate])
 
 
+def test_a_member_records_the_cars_of_a_node_whose_disk_is_full(
+    disk: Disk, cluster: Cluster
+) -> None:
+    gary = cluster.start("gary", "--data-dir", disk.path)
+    diane = cluster.start("diane")
+    diane.wait_for("members=2", "synced")
+    gate = until(lambda: next(iter(gary.read("status")["gates"]["owned"]), 0), "gary has a gate")
+    gary.read("track", "BEFORE1", gate)
+    disk.fill(gary)
+    inside, plates = [], plate_numbers("F")
+    while not gary.events("storage_failed"):
+        inside.append(next(plates))
+        assert gary.read("enter", inside[-1], gate)["decision"] == "admitted"
+    assert gary.read("exit", "BEFORE1", gate)["matched"] == "exact"
+    gary.read("track", "AFTER1", gate)
+    assert "member_disk_failing" in diane.read("status")["warning_codes"]
+    assert diane.plates() == sorted(["AFTER1", *inside])
+    disk.free(gary)
+    until(lambda: not diane.read("status")["warning_codes"], "the warning ends")
+    agree([gary, diane])
+    assert gary.plates() == sorted(["AFTER1", *inside])
+
+
 @pytest.fixture
 def frozen(tmp_path: Path) -> Iterator[Callable[[bool], None]]:
     """A file system at ``tmp_path / "disk"`` that can be frozen, so that writes hang."""
@@ -150,9 +173,8 @@ def test_a_hanging_disk_counts_as_failing_and_other_nodes_take_over_the_gates(
     gate = until(lambda: next(iter(gary.read("status")["gates"]["owned"]), 0), "gary has a gate")
     frozen(True)
     try:
-        assert gary.ctl("track", "WAITS1", gate).status == 6
-        named = gary.read("status")["warnings"]
-        assert any("has not answered" in warning for warning in named), named
+        assert gary.read("track", "WAITS1", gate)["plate"] == "WAITS1"
+        until(lambda: "has not answered" in str(gary.read("status")["warnings"]), "gary warns")
         until(lambda: gate in diane.read("status")["gates"]["owned"], "diane serves the gate")
         assert diane.read("enter", "COMES1", gate)["decision"] == "admitted"
     finally:

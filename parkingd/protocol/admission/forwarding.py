@@ -111,13 +111,17 @@ class Forwarding:
         """Note that a client waits for the owner, and set the time of the request's next retry.
         Returns True if the wait has timed out and this node has claimed the gate.
 
-        The wait belongs to the gate, so it goes on when a client with a short timeout retries.
+        The wait is that of the request, or that of the gate if it is longer. So it goes on when a
+        client with a short timeout retries. A pause of this process does not count.
         """
         settings, now_ms = self._shared.settings, now.mono_ms
         since_ms, last_ms = self._unanswered.get(car.gate, (now_ms, now_ms))
-        if now_ms - last_ms > settings.pause_stop_ms:
-            since_ms = now_ms  # No client has waited meanwhile, or this process was paused.
+        if now_ms - last_ms > settings.forward_retry_ms:
+            since_ms = now_ms  # No client has waited meanwhile.
         self._unanswered[car.gate] = since_ms, now_ms
+        if car.waiting_ms is None:
+            car.waiting_ms = now_ms
+        since_ms = max(min(since_ms, car.waiting_ms), self._shared.resumed_ms or 0)
         due_ms = since_ms + settings.takeover_ms
         if now_ms >= due_ms and self._gates.take_over(car.gate, car.seen, now):
             self.on_decided(car.gate)

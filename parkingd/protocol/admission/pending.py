@@ -42,6 +42,8 @@ class PendingEnter:
     attributed to that attempt."""
     tried: list[str] = field(default_factory=list)
     """The members to which the request was sent under that claim, in order."""
+    waiting_ms: int | None = None
+    """Since when the request has been waiting for the owner of its gate."""
     resend_ms: int = 0
     """When the request is forwarded again under the same claim."""
     next_ms: int = 0

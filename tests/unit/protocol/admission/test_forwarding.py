@@ -114,6 +114,19 @@ def test_the_wait_for_an_owner_goes_on_when_a_client_retries(stage: Stage) -> No
     assert reasons == ["no_owner", "no_owner", "ok"]
 
 
+def test_the_decisions_for_other_cars_do_not_extend_the_wait_of_one_car(stage: Stage) -> None:
+    a, b = stage.found("a", "b")
+    gate = min(serves(b))
+    stage.holds = (EnterAsk,)
+    unlucky = ask_in(a, "KA1", gate)
+    stage.pass_ms(1_500)
+    lucky = ask_in(a, "KB2", gate)
+    stage.deliver(stage.packets[-1])
+    assert decision(a, lucky).owner == "b"
+    stage.pass_ms(1_000)
+    assert decision(a, unlucky).owner == "a"
+
+
 def test_an_owner_whose_disk_hangs_loses_the_gate_to_the_node_that_has_the_car(
     stage: Stage,
 ) -> None:
