@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import time
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from functools import partial
@@ -13,14 +12,13 @@ from parkingd.adapters.discovery.addresses import LOOPBACK, OwnNetwork
 from parkingd.adapters.discovery.local import AddressFile, LocalSource
 from parkingd.adapters.discovery.search import Source
 from parkingd.adapters.discovery.static import StaticSource
-from parkingd.adapters.secrets.keys import Cookie, load_cookie, save_cookie
+from parkingd.adapters.secrets.keys import Cookie
 from parkingd.adapters.system.clock import boot_id
 from parkingd.adapters.transport.curve import KeyPair
 from parkingd.config import Config
 from parkingd.core.lot.metadata import FOUNDING_KEYS
 from parkingd.core.lot.registers import Thresholds
 from parkingd.core.time.ids import ReplicaId, replica_hex
-from parkingd.errors import ConfigError
 from parkingd.protocol.settings import DAY_MS, STRONG, NodeSettings
 from parkingd.protocol.wire.messages import Address
 
@@ -30,7 +28,6 @@ COMPARED_KEYS = (*FOUNDING_KEYS, *Thresholds._fields)
 
 STRONG_MARK = "/strong"
 """A cluster name cannot contain a slash, so the suffix is unambiguous."""
-STRONG_PAGE = "docs/howto-strong.md"
 
 
 @dataclass(frozen=True, slots=True)
@@ -95,18 +92,6 @@ def configured_lot_keys(config: Config) -> frozenset[str]:
     return frozenset(given)
 
 
-def find_cookie(config: Config) -> Cookie:
-    """Save the invitation's cookie, if any, and load the cookie. Raises ConfigError."""
-    text, file, home, data_dir = config.cookie, config.cookie_file, config.home, config.data_dir
-    if config.join is not None:
-        is_expired = time.time() > config.join.until_s
-        cookie = config.join.cookie
-        save_cookie(
-            cookie, text=text, file=file, home=home, data_dir=data_dir, is_expired=is_expired
-        )
-    return load_cookie(text=text, file=file, home=home, data_dir=data_dir)
-
-
 def wire_cluster_name(cluster: str, admission: str) -> str:
     """The cluster name on the wire. It includes the admission mode, so that a node in another mode
     cannot join, whatever its version: such a node would record cars without a quorum."""
@@ -118,28 +103,12 @@ def is_other_admission(own: str, other: str) -> bool:
     return own != other and own.removesuffix(STRONG_MARK) == other.removesuffix(STRONG_MARK)
 
 
-def check_stored_admission(config: Config, admission: str | None) -> None:
-    """Raise ConfigError if the stored lot was founded in another admission mode."""
-    if admission is None or (admission == STRONG) == (config.admission == STRONG):
-        return
-    raise ConfigError(
-        f"{config.data_dir} holds the data of a car park with --admission {admission}",
-        f"start with that mode, or give another --data-dir and migrate the cars: see {STRONG_PAGE}",
-    )
-
-
 def source_names(config: Config) -> tuple[str, ...]:
     """The names of the discovery sources that are used."""
     static = ("static",) if config.peers else ()
     srv = ("srv",) if config.srv is not None else ()
     mdns = ("mdns",) if config.mdns else ()
     return ("local", *static, *srv, *mdns)
-
-
-def has_seed_nodes(config: Config) -> bool:
-    """Whether the operator has configured seed nodes. If so, the node waits longer for them before
-    it founds a lot."""
-    return bool(config.peers) or config.srv is not None
 
 
 def make_sources(

@@ -1,16 +1,18 @@
 """Loads the credentials that a configuration names, and registers their files for reloading.
 
-The daemon and ``--check-config`` both use these functions, so they accept the same files. Each one
-raises ConfigError, and imports its libraries only if the configuration needs them.
+Each function raises ConfigError, and imports its libraries only if the configuration needs them.
 """
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from parkingd.adapters.etcd.access import EtcdAccess
 from parkingd.adapters.secrets.credential_files import Certificate, CredentialFiles
 from parkingd.config import Config
+from parkingd.errors import ConfigError
+from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.settings import STRONG
 
 if TYPE_CHECKING:
@@ -18,6 +20,37 @@ if TYPE_CHECKING:
 
     from parkingd.adapters.api.tokens import Tokens
     from parkingd.adapters.etcd.credentials import EtcdCredentials
+
+
+@dataclass(frozen=True, slots=True)
+class Credentials:
+    """The loaded credentials of a node, and their files."""
+
+    files: CredentialFiles
+    etcd: EtcdCredentials | None
+    tls: SSLContext | None
+    tokens: Tokens | None
+
+    def faults(self) -> list[ConfigError]:
+        """The certificates that have expired."""
+        return [
+            ConfigError(warning.text, "if that date is in the future, correct the clock")
+            for warning in self.files.warnings()
+            if warning.kind is WarningKind.CERTIFICATE_EXPIRED
+        ]
+
+    def warnings(self) -> list[str]:
+        """The certificates that need a renewal, and a token file that others can read."""
+        expiring = [warning.text for warning in self.files.warnings()]
+        return [*expiring, *(self.tokens.warnings if self.tokens else ())]
+
+
+def load_credentials(config: Config, files: CredentialFiles | None) -> Credentials:
+    """Load all credentials that the configuration names."""
+    files = files or CredentialFiles()
+    return Credentials(
+        files, etcd_credentials(config, files), api_tls(config, files), api_tokens(config, files)
+    )
 
 
 def api_tokens(config: Config, files: CredentialFiles) -> Tokens | None:

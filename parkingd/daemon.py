@@ -25,12 +25,11 @@ from parkingd.adapters.control.daemon_verbs import DaemonVerbs
 from parkingd.adapters.control.server import ControlServer
 from parkingd.adapters.discovery.addresses import own_network
 from parkingd.adapters.discovery.search import Search
-from parkingd.adapters.ops.extra import require_extra
 from parkingd.adapters.ops.scrape import DaemonView
 from parkingd.adapters.request_errors import fail_request
 from parkingd.adapters.secrets.credential_files import CredentialFiles
 from parkingd.adapters.secrets.invitation import ADDRESSES_MAX, Invitation
-from parkingd.adapters.secrets.keys import derive_keys, weak_cookie_warnings
+from parkingd.adapters.secrets.keys import derive_keys, find_cookie, weak_cookie_warnings
 from parkingd.adapters.storage.current_store import BATCH_DELAY_S, CurrentStore
 from parkingd.adapters.storage.data_dir import DataDir
 from parkingd.adapters.storage.journal import JournalReader
@@ -45,11 +44,8 @@ from parkingd.assembly import (
     Endpoint,
     Started,
     advertised_at,
-    check_stored_admission,
     configured_lot_keys,
     describe_start,
-    find_cookie,
-    has_seed_nodes,
     is_other_admission,
     make_sources,
     node_settings,
@@ -57,13 +53,14 @@ from parkingd.assembly import (
     wire_cluster_name,
 )
 from parkingd.config import Config
+from parkingd.config.camera_checks import camera_faults
 from parkingd.core.time.ids import Now
-from parkingd.credentials import api_tls, api_tokens, etcd_credentials
 from parkingd.ending import Shutdown
 from parkingd.errors import ConfigError, WireError
 from parkingd.execution import MANAGER_HANDLE, OWN_HANDLE, EffectExecutor, Show
+from parkingd.preflight import check_machine, check_stored_admission, cookie_sources
 from parkingd.protocol.api.commands import Command, Leave, ReadStatus, Track
-from parkingd.protocol.api.node_warnings import WarningKind
+from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
 from parkingd.protocol.effects import Reply, StoredState
 from parkingd.protocol.facts import (
     ConnectionFailed,
@@ -139,6 +136,7 @@ class Daemon:
         self._timer_due_ms = 0
         self._manager = ServiceManager.from_environment(os.environ)
         self._files = CredentialFiles()
+        self._camera_warnings: tuple[NodeWarning, ...] = ()
         self._ops: OpsService | None = None
         self._api: ApiService | None = None
         self._etcd: Etcd | None = None
@@ -162,14 +160,13 @@ class Daemon:
 
     async def _run(self) -> None:
         config = self._config
-        if config.ops is not None or config.api is not None:
-            require_extra("--api" if config.ops is None else "--ops")
         async with contextlib.AsyncExitStack() as cleanup:
             cleanup.callback(self._manager.close)
             cleanup.enter_context(self._shutdown.watching_threads())
             self._lock = ControlLock.acquire(config.control_path)
             cleanup.callback(self._lock.release)
-            self._cookie = find_cookie(config)
+            self._run_preflight()
+            self._cookie = find_cookie(cookie_sources(config), config.join)
             deriving = self._loop.run_in_executor(
                 None, derive_keys, self._cookie.text, config.cluster
             )
@@ -220,6 +217,24 @@ class Daemon:
             await self._search.stop()
             if self._timer is not None:
                 self._timer.cancel()
+
+    def _run_preflight(self) -> None:
+        checked = check_machine(self._config, self._files)
+        self._credentials = checked.credentials
+        for warning in (*(f"{fault}; {fault.hint}" for fault in checked.faults), *checked.warnings):
+            extra = {"values": {"warning": warning}, "limit_key": warning}
+            _log.warning("configuration_warning", extra=extra)
+
+    def _check_cameras(self) -> None:
+        """Warn of the cameras that cannot work with the present gates and tokens."""
+        tokens = None if self._credentials is None else self._credentials.tokens
+        size = self._node.size
+        faults = [] if size is None else camera_faults(self._config, tokens, size[1])
+        kind = WarningKind.CAMERA_MISCONFIGURED
+        warnings = tuple(kind.of(reason=str(fault), hint=fault.hint) for fault in faults)
+        if warnings != self._camera_warnings:
+            self._camera_warnings = warnings
+            self._observe(MachineWarnings((kind,), warnings))
 
     def _open_store(self, cleanup: contextlib.AsyncExitStack) -> StoredState:
         config = self._config
@@ -273,7 +288,7 @@ class Daemon:
 
     def _open_etcd(self, cleanup: contextlib.AsyncExitStack) -> None:
         """Create the etcd client if the admission mode is `strong`."""
-        credentials = etcd_credentials(self._config, self._files)
+        credentials = None if self._credentials is None else self._credentials.etcd
         if credentials is None:
             return
         from parkingd.adapters.etcd.client import Etcd
@@ -304,10 +319,10 @@ class Daemon:
 
     def _open_api(self, cleanup: contextlib.AsyncExitStack) -> None:
         """Open the port of the HTTP API if one is configured."""
-        config = self._config
-        tokens, tls = api_tokens(config, self._files), api_tls(config, self._files)
-        if config.api is None or tokens is None:
+        config, credentials = self._config, self._credentials
+        if config.api is None or credentials is None or credentials.tokens is None:
             return
+        tokens, tls = credentials.tokens, credentials.tls
         from parkingd.adapters.api.service import ApiService
 
         for warning in tokens.warnings:
@@ -386,15 +401,16 @@ class Daemon:
             is_alone=self._is_alone,
             needs_discovery=lambda: self._node.needs_discovery,
         )
-        await self._search.start(sources, has_peers=has_seed_nodes(self._config))
+        await self._search.start(sources, has_peers=self._config.has_seed_nodes)
         await asyncio.sleep(FOUND_WAIT_S)
         self._announce_found([f"{m.name} at {m.address}" for m in self._node.members])
 
     async def _monitor_machine(self) -> None:
         """Report changes of this machine's addresses and network adapters, report a shortage of
-        descriptors, and restore the lock file if it was removed."""
+        descriptors and unusable cameras, and restore the lock file if it was removed."""
         is_scarce = False
         while True:
+            self._check_cameras()
             await asyncio.sleep(MACHINE_CHECK_S)
             with contextlib.suppress(ConfigError, OSError):  # Retried at the next check.
                 self._lock.refresh()

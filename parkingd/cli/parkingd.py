@@ -19,13 +19,12 @@ import sys
 import traceback
 from collections.abc import Mapping, Sequence
 from pathlib import Path
-from typing import Any, Final
+from typing import Any, Final, NoReturn
 
 from parkingd import __version__
 from parkingd.adapters.etcd.access import EtcdAddress
-from parkingd.adapters.ops.extra import require_extra
-from parkingd.adapters.secrets.invitation import MARK
-from parkingd.adapters.system.own_command_line import hide_argument
+from parkingd.adapters.secrets.masking import MASK, masked
+from parkingd.adapters.system.own_command_line import hide_values
 from parkingd.cli.text.flag_parser import Entry, Example, FlagParser, HelpPage, Section, as_text
 from parkingd.cli.text.logs import configure_logging
 from parkingd.cli.text.queued_output import queued_output
@@ -39,7 +38,7 @@ from parkingd.config.options import (
     FILE_VARIABLE,
     OPTIONS,
 )
-from parkingd.errors import ConfigError, LocalError, UsageError
+from parkingd.errors import LocalError, UsageError
 from parkingd.protocol.wire.messages import WIRE_VERSION, Address
 
 EXIT_DONE: Final = 0
@@ -78,7 +77,7 @@ EXIT_STATUS: Final = (
 )
 
 _ACTION_FLAGS: Final = (
-    ("--check-config", "Validate the configuration and exit."),
+    ("--check-config", "Run the checks of a start without changing anything, and exit."),
     (
         "--print-config",
         "Print the configuration as TOML, with the origin of each value, and exit.",
@@ -108,8 +107,8 @@ def _main(arguments: Sequence[str], output: contextlib.ExitStack) -> int:
             return _print(as_text(help_page()))
         if given.version:
             return _print(_version_text())
-        if given.join is not None and MARK in given.join:
-            hide_argument(given.join)
+        if given.cookie is not None or given.join is not None:
+            hide_values("--cookie", "--join")
         config = load_config(_flags(given), os.environ, config_file=given.config)
         if given.print_config:
             return _print(config_as_toml(config))
@@ -128,7 +127,7 @@ def _main(arguments: Sequence[str], output: contextlib.ExitStack) -> int:
 def _run(config: Config) -> int:
     configure_logging(config.log_level, config.log_format, sys.stderr)
     for warning in config.warnings:
-        _log.warning("configuration_warning", extra={"values": {"warning": warning}})
+        _log.warning("configuration_warning", extra={"values": {"warning": masked(warning)}})
 
     # Imported after validation: these modules load the sockets and the database.
     from parkingd.cli.text.banner import print_banner, print_found
@@ -140,54 +139,11 @@ def _run(config: Config) -> int:
 
 
 def _check(config: Config) -> int:
-    if config.ops is not None:
-        require_extra()
-    for warning in (*config.warnings, *_credential_warnings(config), *_cookie_warnings(config)):
-        print(message(f"parkingd: warning: {warning}"), file=sys.stderr)
+    from parkingd.preflight import check_config  # Imported after validation: it loads libzmq.
+
+    for warning in check_config(config):
+        print(message(f"parkingd: warning: {masked(warning)}"), file=sys.stderr)
     return _print("configuration is valid\n")
-
-
-def _credential_warnings(config: Config) -> list[str]:
-    """Load tokens, certificates and passwords as the daemon will. Raises ConfigError if one of them
-    cannot work."""
-    if config.api is None and not config.etcd:
-        return []
-    from parkingd.adapters.secrets.credential_files import CredentialFiles
-    from parkingd.credentials import api_tls, api_tokens, etcd_credentials
-    from parkingd.protocol.api.node_warnings import WarningKind
-
-    if config.api is not None:
-        require_extra("--api")
-    files = CredentialFiles()
-    etcd_credentials(config, files)
-    api_tls(config, files)
-    tokens = api_tokens(config, files)
-    warnings = files.warnings()
-    for warning in warnings:
-        if warning.kind is WarningKind.CERTIFICATE_EXPIRED:
-            raise ConfigError(warning.text, "if that date is in the future, correct the clock")
-    return [*(warning.text for warning in warnings), *(tokens.warnings if tokens else ())]
-
-
-def _cookie_warnings(config: Config) -> tuple[str, ...]:
-    """Load the cookie as the daemon will, without creating one. Raises ConfigError if unusable."""
-    from parkingd.adapters.secrets.keys import (
-        DEFAULT_FILE,
-        NAME_A_COOKIE,
-        load_cookie,
-        weak_cookie_warnings,
-    )
-
-    if config.cookie is None and config.cookie_file is None and config.home is not None:
-        path = config.home / DEFAULT_FILE
-        if not path.exists():
-            if not os.access(config.home, os.W_OK | os.X_OK):
-                raise ConfigError(f"cannot create the cookie {path}", NAME_A_COOKIE)
-            return ()
-    cookie = load_cookie(
-        text=config.cookie, file=config.cookie_file, home=config.home, data_dir=config.data_dir
-    )
-    return (*cookie.warnings, *weak_cookie_warnings(cookie))
 
 
 def daemon_parser() -> FlagParser:
@@ -221,8 +177,19 @@ def _parse(arguments: Sequence[str]) -> argparse.Namespace:
     parser = daemon_parser()
     given, unknown = parser.parse_known_args(arguments)
     if unknown:
-        parser.reject_unknown(unknown[0])
+        _reject(parser, arguments, unknown[0])
     return given
+
+
+def _reject(parser: FlagParser, arguments: Sequence[str], word: str) -> NoReturn:
+    # Imported late: a valid command line does not need the grammar of parkingd-ctl.
+    from parkingd.cli.grammar.commands import COMMANDS
+    from parkingd.cli.grammar.mistakes import flag_hint, stray_word_error
+
+    flags = (FILE_FLAG, *(option.flag for option in OPTIONS), *dict(_ACTION_FLAGS))
+    if error := stray_word_error(arguments, word, flags, COMMANDS):
+        raise error
+    parser.reject_unknown(word, flag_hint(parser.prog, word))
 
 
 def _flags(given: argparse.Namespace) -> dict[str, str | bool | list[str]]:
@@ -275,7 +242,7 @@ def config_as_toml(config: Config) -> str:
             description = option.default if origin == DEFAULT else f"overridden; from {origin}"
             lines.append(f"# {option.key} is not set  # {description}")
         elif option.key in ("cookie", "join"):
-            lines.append(f'# {option.key} = "********"  # masked; from {origin}')
+            lines.append(f'# {option.key} = "{MASK}"  # masked; from {origin}')
         else:
             lines.append(f"{option.key} = {_toml(value)}  # {_comment(origin)}")
     if config.cameras:
@@ -333,7 +300,8 @@ def _print(text: str) -> int:
 def _report_error(error: LocalError) -> int:
     what = " ".join(str(error).split())
     hint = " ".join(error.hint.split())
-    print(message(f"parkingd: {what}; {hint}" if hint else f"parkingd: {what}"), file=sys.stderr)
+    line = f"parkingd: {what}; {hint}" if hint else f"parkingd: {what}"
+    print(message(masked(line)), file=sys.stderr)
     return EXIT_USAGE
 
 

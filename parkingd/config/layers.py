@@ -85,7 +85,22 @@ def file_layer(path: str, environ: Mapping[str, str]) -> tuple[dict[str, object]
                 f"{places[key]}: unknown key {quoted(key)}{near}",
                 f"the keys are {', '.join(BY_KEY)}, and tables [{CAMERAS}.NAME]",
             )
+    _refuse_settings_in_cameras(path, layer.get(CAMERAS))
     return layer, places
+
+
+def _refuse_settings_in_cameras(path: str, cameras: object) -> None:
+    """TOML assigns a line that is appended to a file to the last table."""
+    for name, table in cameras.items() if isinstance(cameras, dict) else ():
+        is_table = isinstance(table, dict)
+        for key in table if is_table else (name,):
+            is_typo = key == "gates" and is_table and "gate" not in table
+            if key in BY_KEY and not is_typo:
+                header = f"{CAMERAS}.{name}" if is_table else CAMERAS
+                raise ConfigError(
+                    f"file {path}: {key} is a setting of the node, but is below [{header}]",
+                    "move its line above the first table, or remove it if it describes a camera",
+                )
 
 
 def _text(path: str, data: bytes) -> str:
@@ -104,11 +119,26 @@ def _correction(text: str, error: Exception) -> str:
     found = _ERROR_LINE.search(str(error))
     lines = text.split("\n")
     number = int(found[1]) if found is not None else 0
-    letters = set(lines[number - 1]) if 0 < number <= len(lines) else set()
+    line = lines[number - 1] if 0 < number <= len(lines) else ""
+    if "end of document" in str(error):
+        line = text.rstrip().rpartition("\n")[2]
+    letters = set(line)
     if letters & _SMART_QUOTES:
         return f"write plain quotes in line {number}: a word processor has changed them"
     if letters & _INVISIBLE_SPACES:
         return f"type the spaces of line {number} again: some are not plain spaces"
+    if "overwrite" in str(error) or "twice" in str(error):
+        return "a key or a table appears twice: keep one of them"
+    if re.match(r"\s*(export\s+)?PARKINGD_", line):
+        return 'variables belong in the environment; this file has lines such as name = "north"'
+    if re.match(r"\s*(--[\w-]+|[\w-]+\s*:|[\w-]+\s+[^=\s])", line):
+        return 'write lines such as name = "north" and spaces = 400'
+    if re.match(r"\s*[\w-]+\s*=\s*(True|False|yes|no|on|off)\s*$", line):
+        return "write true or false"
+    if re.match(r"\s*[\w-]+\s*=\s*\[?[^\"'\s\[{][^\"']*$", line):
+        return "put text, addresses and paths in quotes"
+    if re.match(r"\s*(;|//)", line):
+        return "a comment begins with #"
     return "correct it"
 
 
@@ -117,7 +147,7 @@ def cookie_warnings(path: str, home: str | None) -> list[str]:
     # Imported late: the module loads sockets, and few files contain a cookie.
     from parkingd.adapters.secrets.keys import others_bits
 
-    found = os.stat(_full(path, home))
+    found = os.stat(full_path(path, home))
     mode = stat.S_IMODE(found.st_mode)
     if not mode & others_bits(found):
         return []
@@ -126,7 +156,7 @@ def cookie_warnings(path: str, home: str | None) -> list[str]:
 
 def _read(path: str, home: str | None) -> bytes:
     try:
-        with open(_full(path, home), "rb") as file:
+        with open(full_path(path, home), "rb") as file:
             data = file.read(FILE_BYTES_MAX + 1)
     except (OSError, ValueError) as error:
         reason = getattr(error, "strerror", None) or error
@@ -141,5 +171,6 @@ def _read(path: str, home: str | None) -> bytes:
     return data
 
 
-def _full(path: str, home: str | None) -> str:
+def full_path(path: str, home: str | None) -> str:
+    """The path of the configuration file, with a leading ``~/`` expanded."""
     return home + path[1:] if home and path.startswith("~/") else path

@@ -23,7 +23,7 @@ from parkingd.adapters.secrets.invitation import Invitation
 from parkingd.adapters.storage.data_dir import sibling_names, stored_name
 from parkingd.adapters.system.rundir import control_socket_path, default_runtime_dir
 from parkingd.adapters.system.text_files import trimmed
-from parkingd.config.layers import cookie_warnings, environment_layer, file_layer
+from parkingd.config.layers import cookie_warnings, environment_layer, file_layer, full_path
 from parkingd.config.options import BY_KEY, CAMERAS, FILE_VARIABLE, OPTIONS
 from parkingd.config.values import Settings, Value, quoted
 from parkingd.core.lot.registers import DEFAULT_THRESHOLDS, PERCENT_MAX, Thresholds
@@ -131,6 +131,12 @@ class Config:
         return Thresholds(self.almost_full, self.almost_full_clear, self.full, self.full_clear)
 
     @property
+    def has_seed_nodes(self) -> bool:
+        """Whether the operator has named other nodes. If so, this node waits longer for them before
+        it founds a lot."""
+        return bool(self.peers) or self.srv is not None
+
+    @property
     def control_path(self) -> Path:
         """The path of the control socket; `load_config` has checked that it is short enough."""
         return control_socket_path(self.runtime_dir, self.cluster, self.name)
@@ -165,8 +171,9 @@ def load_config(
     if path is not None and "cookie" in from_file:
         warnings += cookie_warnings(path, environ.get("HOME"))
     if "cookie" in flags:
-        warnings.append("--cookie can be read by every user of this machine; use --cookie-file")
-    config = _checked(Settings(values, environ), host_name, tuple(warnings))
+        warnings.append("--cookie can be read by other users during the start; use --cookie-file")
+    folder = None if path is None else Path(full_path(path, environ.get("HOME"))).absolute().parent
+    config = _checked(Settings(values, environ, folder), host_name, tuple(warnings))
     control_socket_path(config.runtime_dir, config.cluster, config.name)
     return config
 
@@ -174,7 +181,7 @@ def load_config(
 def _checked(settings: Settings, host_name: str | None, warnings: tuple[str, ...]) -> Config:
     admission = settings.choice("admission", ADMISSION_MODES) or LOCAL
     etcd = _etcd(settings, admission)
-    data_dir = settings.path("data_dir")
+    data_dir = settings.path("data_dir", is_created=True)
     name = (
         settings.name("name", "")
         or (data_dir and stored_name(data_dir))
@@ -192,7 +199,6 @@ def _checked(settings: Settings, host_name: str | None, warnings: tuple[str, ...
     used_dir = None if ephemeral else data_dir or _default_data_dir(settings, cluster, name)
     if used_dir is not None and data_dir is None and settings.get("name") is None:
         warnings += _renamed_host(used_dir, name)
-    cameras = _cameras(settings)
     return Config(
         name=name,
         cluster=cluster,
@@ -224,7 +230,8 @@ def _checked(settings: Settings, host_name: str | None, warnings: tuple[str, ...
         data_dir=used_dir,
         ephemeral=ephemeral,
         journal_days=_or(settings.integer("journal_days", 1, JOURNAL_DAYS_MAX), 30),
-        runtime_dir=settings.path("runtime_dir") or default_runtime_dir(settings.environ),
+        runtime_dir=settings.path("runtime_dir", is_created=True)
+        or default_runtime_dir(settings.environ),
         log_level=settings.choice("log_level", LOG_LEVELS) or "info",
         log_format=settings.choice("log_format", LOG_FORMATS),
         ops=settings.listener("ops"),
@@ -232,9 +239,9 @@ def _checked(settings: Settings, host_name: str | None, warnings: tuple[str, ...
         api_tokens=settings.path("api_tokens"),
         api_cert=settings.path("api_cert"),
         api_cert_key=settings.path("api_cert_key"),
-        cameras=cameras,
+        cameras=_cameras(settings),
         origins=settings.origins(),
-        warnings=(*warnings, *_unused(settings, has_cameras=bool(cameras))),
+        warnings=(*warnings, *settings.path_warnings.values(), *_unused(settings)),
     )
 
 
@@ -276,15 +283,13 @@ def _check_dependencies(settings: Settings, *, has_etcd: bool) -> None:
                 )
 
 
-def _unused(settings: Settings, *, has_cameras: bool) -> Iterator[str]:
+def _unused(settings: Settings) -> Iterator[str]:
     """Warnings for settings that are not used because another one is missing."""
     for needed, keys in _UNUSED_WITHOUT.items():
         why = f"is ignored because {BY_KEY[needed].flag} is not given"
         for key in keys if settings.get(needed) is None else ():
             if (given := settings.get(key)) is not None:
                 yield f"{key} (from {given.origin}) {why}"
-    if has_cameras and settings.get("api") is None:
-        yield "the cameras are ignored because --api is not given"
 
 
 def _api(settings: Settings) -> Address | None:
@@ -337,7 +342,8 @@ def _thresholds(settings: Settings) -> Thresholds:
 
 def _cookie(settings: Settings) -> tuple[str | None, Path | None]:
     """The cookie or its file, whichever the higher layer gives; (None, None) if neither is set."""
-    text, path = settings.text("cookie"), settings.path("cookie_file")
+    text = settings.text("cookie")
+    path = settings.path("cookie_file", is_created=settings.get("join") is not None)
     from_text, from_file = settings.get("cookie"), settings.get("cookie_file")
     if from_text is not None and from_file is not None:
         if from_text.depth == from_file.depth:

@@ -1,11 +1,12 @@
 """Parses and validates raw configuration values from any layer.
 
 Invariants: an invalid value raises a `ConfigError` that gives its key, value and origin and what is
-allowed; the cookie never appears in a message.
+allowed; a secret never appears in a message.
 """
 
 from __future__ import annotations
 
+import os
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass
@@ -15,6 +16,7 @@ from typing import Final
 from parkingd.adapters.discovery.addresses import LOOPBACK, dialable, is_ip_address, valid_name
 from parkingd.adapters.etcd.access import EtcdAddress
 from parkingd.adapters.secrets.invitation import MARK, TEXT_BYTES_MAX, Invitation, read_invitation
+from parkingd.adapters.secrets.masking import masked
 from parkingd.adapters.system.text_files import encoding_of
 from parkingd.config.options import DEFAULT, OPTIONS, suggestion
 from parkingd.errors import ConfigError
@@ -63,7 +65,13 @@ class Value:
 class Settings:
     """Typed accessors for the effective value of each setting."""
 
-    def __init__(self, values: Mapping[str, Value], environ: Mapping[str, str]) -> None:
+    def __init__(
+        self, values: Mapping[str, Value], environ: Mapping[str, str], folder: Path | None
+    ) -> None:
+        """``folder``: the directory of the configuration file."""
+        self._folder = folder
+        self.path_warnings: dict[str, str] = {}
+        """Key -> which of its two possible meanings a relative path was given."""
         self._values = values
         self.environ = environ
         home = environ.get("HOME")
@@ -148,8 +156,9 @@ class Settings:
         allowed = "give true or false" if self._in_file(key) else "give 1 or 0"
         raise self._values[key].invalid("is not a boolean", allowed)
 
-    def path(self, key: str) -> Path | None:
-        """An absolute path; a leading ``~/`` expands to the home directory."""
+    def path(self, key: str, *, is_created: bool = False) -> Path | None:
+        """An absolute path; a leading ``~/`` expands to the home directory. ``is_created``: the
+        daemon creates the path if it is missing."""
         text = self.text(key)
         if text is None:
             return None
@@ -157,7 +166,28 @@ class Settings:
             if self.home is None:
                 raise self._values[key].invalid("needs HOME, which is not set", "give a full path")
             return self.home / text[2:]
-        return Path(text).absolute()
+        if text.startswith("$") and self._in_file(key) and not os.path.lexists(text):
+            self.path_warnings[key] = f"{key} = {quoted(text)}: variables are not expanded"
+            return Path(text).absolute()
+        return self._located(key, text, is_created=is_created)
+
+    def _located(self, key: str, text: str, *, is_created: bool) -> Path:
+        """A relative path in the file is looked up in the working directory, as in earlier
+        versions, and then beside the file. A new path is created in the working directory."""
+        here = Path(text).absolute()
+        beside = self._folder / text if self._folder and self._in_file(key) else here
+        if os.path.realpath(beside) == os.path.realpath(here):
+            return here
+        is_here, is_beside = os.path.lexists(here), os.path.lexists(beside)
+        chosen, other = (
+            (here, beside) if is_here or (is_created and not is_beside) else (beside, here)
+        )
+        if is_beside or not is_here:
+            self.path_warnings[key] = (
+                f"{key} = {quoted(text)} (from {self._values[key].origin}) is taken as {chosen}, "
+                f"not as {other}: write a full path"
+            )
+        return chosen
 
     def invitation(self, key: str) -> Invitation | None:
         """An invitation: the text itself, a file, or ``-`` for standard input."""
@@ -166,13 +196,16 @@ class Settings:
             return None
         if MARK in text:
             return read_invitation(text)
+        source = 0 if text == "-" else self._located(key, text, is_created=False)
         try:
-            with open(0 if text == "-" else text, "rb", closefd=text != "-") as stream:
+            with open(source, "rb", closefd=text != "-") as stream:
                 # Read only one line from standard input: a person who pastes it sends no EOF.
                 content = (stream.readline if text == "-" else stream.read)(TEXT_BYTES_MAX)
         except OSError as error:
             what = f"is neither an invitation nor a readable file: {error.strerror}"
             hint = "give the complete output of `parkingd-ctl invite`"
+            if is_ip_address(host_and_port(text)[0]):
+                hint += "; an address is given with --peer HOST:PORT"
             raise self._values[key].invalid(what, hint) from error
         return read_invitation(content.decode(encoding_of(content), errors="replace"))
 
@@ -272,6 +305,11 @@ def _etcd_address(value: Value, item: object) -> EtcdAddress:
         is_host = dialable(host) if is_ip_address(host) else _HOST_NAME.fullmatch(host)
         if mark and scheme in ("http", "https") and port and is_host:
             return EtcdAddress(host, port, scheme == "https")
+        if "@" in item:
+            raise ConfigError(
+                f"etcd (from {value.origin}): an address cannot contain a user or a password",
+                "give them with --etcd-user and --etcd-password-file",
+            )
     raise ConfigError(
         f"etcd (from {value.origin}): {quoted(item)} is not the address of etcd",
         "write http://127.0.0.1:2379, https://etcd-1.lan:2379 or http://[fd00::2]:2379",
@@ -279,6 +317,6 @@ def _etcd_address(value: Value, item: object) -> EtcdAddress:
 
 
 def quoted(raw: object) -> str:
-    """The repr of a value, truncated to 80 characters."""
-    shown = repr(raw)
+    """The repr of a value, without secrets and truncated to 80 characters."""
+    shown = masked(repr(raw))
     return shown if len(shown) <= 80 else f"{shown[:77]}..."

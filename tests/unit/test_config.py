@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import time
 import tomllib
 from pathlib import Path
 
@@ -328,12 +327,14 @@ def test_a_file_in_a_legacy_code_page_is_rejected_with_the_line_number(tmp_path:
 
 
 @pytest.mark.parametrize("part", ["a", "'a'", '"a"', "a \t"])
-def test_a_key_of_thousands_of_parts_is_refused_at_once(toml, part: str):
+def test_a_key_of_thousands_of_parts_never_reaches_the_toml_parser(
+    toml, part: str, monkeypatch: pytest.MonkeyPatch
+):
     long_key = ".".join([part] * (60_000 // (len(part) + 1)))
-    for text in (f"{long_key} = 1", f"[{long_key}]", f"a = {{ {long_key} = 1 }}"):
-        begun_s = time.process_time()
-        assert "a key of more than 64 parts" in config_error(config_file=toml(text))
-        assert time.process_time() - begun_s < 1
+    with monkeypatch.context() as patch:
+        patch.setattr("tomllib.loads", lambda _: pytest.fail("the parser takes quadratic time"))
+        for text in (f"{long_key} = 1", f"[{long_key}]", f"a = {{ {long_key} = 1 }}"):
+            assert "a key of more than 64 parts" in config_error(config_file=toml(text))
     plain = "# " + "a" * 60_000
     load(config_file=toml(plain))
 

@@ -36,7 +36,8 @@ def read_cameras(tables: object, origin: str) -> tuple[Camera, ...]:
 
 def _camera(name: str, table: object, where: str) -> Camera:
     if not isinstance(table, dict):
-        raise ConfigError(f"{where} is not a table", f"write [cameras.{name}]")
+        header = "NAME" if name in KEYS else name
+        raise ConfigError(f"{where} is not a table", f"write [cameras.{header}]")
     for key in table:
         if key not in KEYS:
             near = difflib.get_close_matches(key, KEYS, n=1, cutoff=0.7)

@@ -7,13 +7,13 @@ from typing import Any, Final
 from parkingd import __version__
 from parkingd.adapters.api.answer_schemas import AnswerSchemas, reference
 from parkingd.adapters.api.arguments import Parameter, parameters_of
+from parkingd.adapters.api.tokens import CAMERA_ROLES
 from parkingd.adapters.api.verbs import CSV_ANSWER, EVENTS, PATH_VERBS
-from parkingd.protocol.api.commands import LANE, OPERATOR, Verb
+from parkingd.protocol.api.commands import LANE, Verb
 from parkingd.protocol.api.node_warnings import SEVERITIES
 
 PATH: Final = "/v1/openapi.json"
 CAMERAS_PATH: Final = "/v1/cameras/"
-CAMERA_ROLES: Final = (LANE, OPERATOR)
 
 STATUS_OF_CODE: Final = {
     "usage": 400,

@@ -23,12 +23,12 @@ from parkingd.adapters.api.camera_endpoint import CameraEndpoint
 from parkingd.adapters.api.cameras import Camera
 from parkingd.adapters.api.capacity import Capacity, Pool, SharedReads
 from parkingd.adapters.api.long_poll import LongPolls
-from parkingd.adapters.api.openapi import CAMERA_ROLES, CAMERAS_PATH, PATH, openapi
+from parkingd.adapters.api.openapi import CAMERAS_PATH, PATH, openapi
 from parkingd.adapters.api.packing import JSON, PackedItems
 from parkingd.adapters.api.procedures import is_procedure, perform
 from parkingd.adapters.api.request_arguments import read_arguments
 from parkingd.adapters.api.stream import COMMENT, CONTENT_TYPE, UNBUFFERED, EventStream
-from parkingd.adapters.api.tokens import Tokens
+from parkingd.adapters.api.tokens import CAMERA_ROLES, Tokens
 from parkingd.adapters.api.verbs import EVENTS, PATH_VERBS
 from parkingd.adapters.client import Trouble
 from parkingd.adapters.discovery.addresses import is_loopback

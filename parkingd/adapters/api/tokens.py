@@ -14,10 +14,12 @@ from urllib.parse import parse_qs
 from parkingd.adapters.secrets.keys import is_credential, others_bits
 from parkingd.adapters.system.text_files import decoded
 from parkingd.errors import ConfigError
-from parkingd.protocol.api.commands import LANE, ROLES
+from parkingd.protocol.api.commands import LANE, OPERATOR, ROLES
 
 TOKEN_LENGTH_MIN: Final = 16
 """In characters. A shorter token could be guessed, as the API does not rate-limit attempts."""
+
+CAMERA_ROLES: Final = (LANE, OPERATOR)
 
 FILE_BYTES_MAX: Final = 64 * 1024
 NEW_TOKEN: Final = "`openssl rand -hex 32` makes one"
@@ -70,6 +72,11 @@ class Tokens:
         is_open = found.st_mode & others_bits(found) and not is_credential(path)
         warning = f"others can read the tokens {path}: chmod 600 {path}"
         self.warnings = (warning,) if is_open else ()
+
+    @property
+    def may_cameras_post(self) -> bool:
+        """Whether any token has a role that a camera can use."""
+        return any(role in CAMERA_ROLES for role in self._roles.values())
 
     def role(self, authorization: str) -> str | None:
         """The role for this Authorization header; None if it has no known bearer token."""

@@ -96,13 +96,14 @@ def _no_daemon(
     directories: list[Path],
 ) -> Trouble:
     who += f" of cluster {cluster}" if cluster else ""
+    looked = f"(looked in {', '.join(map(str, directories))})"
+    elsewhere = f"if {name} runs on another machine, run this command there"
     if running:
         hint = "running here: " + ", ".join(daemon.name for daemon in running)
+        hint += f"; {elsewhere}" if name else ""
+    elif name:
+        # A suggestion to start it would create a second node of that name.
+        hint = f"{elsewhere}; if it belongs to this one, start its daemon or service {looked}"
     else:
-        start = (
-            "start one: parkingd"
-            + (f" --name {name}" if name else "")
-            + (f" --cluster {cluster}" if cluster else "")
-        )
-        hint = f"{start} (looked in {', '.join(map(str, directories))})"
+        hint = f"start one: parkingd{f' --cluster {cluster}' if cluster else ''} {looked}"
     return Trouble(CODE_NO_DAEMON, f"{who} is running here", hint)

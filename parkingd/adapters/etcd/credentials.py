@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ssl
+from pathlib import Path
 
 from parkingd.adapters.etcd.access import EtcdAccess
 from parkingd.adapters.system.text_files import decoded
@@ -26,6 +27,12 @@ class EtcdCredentials:
         file = self.access.password_file
         try:
             self.password = "" if file is None else decoded(file.read_bytes()).strip("\n")
+        except FileNotFoundError as error:
+            # The name is left out, because it may be the password itself.
+            raise ConfigError(
+                f"cannot read the etcd password: no such file in {Path(error.filename).parent}",
+                "give --etcd-password-file the path of a file that holds the password",
+            ) from error
         except (OSError, UnicodeDecodeError) as error:
             raise ConfigError(
                 f"cannot read the etcd password from {file}: {error}", "see --etcd-password-file"

@@ -67,13 +67,25 @@ def read_invitation(text: str) -> Invitation:
     )
     content = packed[_CHECKSUM_DIGITS:]
     if packed[:_CHECKSUM_DIGITS] != _checksum(content):
-        raise ConfigError("the invitation is not complete", "copy the whole line again")
+        raise ConfigError(
+            "the invitation is not complete",
+            "copy the whole line again, without a line break in it",
+        )
     invitation = _parsed(content)
     if invitation is None:
         raise ConfigError(
             "this version cannot read the invitation", "install the same version on both machines"
         )
     return invitation
+
+
+def is_complete(text: str) -> bool:
+    """Whether this text contains an invitation that can be read."""
+    try:
+        read_invitation(text)
+    except ConfigError:
+        return False
+    return True
 
 
 def joining_command(name: str, cluster: str, invitation: str) -> str:
@@ -86,6 +98,11 @@ def joining_command(name: str, cluster: str, invitation: str) -> str:
 
 def peer_address(text: str) -> Address:
     """Parse a peer address of the form HOST or HOST:PORT. Raises UsageError."""
+    if MARK in text:
+        raise UsageError(
+            "join takes an address, not an invitation",
+            "start the new node with it: parkingd --name NAME --join INVITATION",
+        )
     host, port = host_and_port(text.strip())
     if (
         not host

@@ -14,11 +14,14 @@ import os
 import secrets
 import stat
 import tempfile
+import time
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Final
+from typing import Final, NoReturn
 
+from parkingd.adapters.secrets.invitation import Invitation
 from parkingd.adapters.storage.data_dir import make_directory
+from parkingd.adapters.system.permissions import require_writable_directory
 from parkingd.adapters.system.text_files import decoded
 from parkingd.adapters.transport.curve import SECRET_BYTES, KeyPair, key_pair
 from parkingd.errors import ConfigError
@@ -58,6 +61,43 @@ class Cookie:
     """Warnings for the log. Each is one line that says what is wrong and what to do."""
 
 
+@dataclass(frozen=True, slots=True)
+class CookieSources:
+    """The places in which a node looks for its cookie: see `load_cookie`."""
+
+    text: str | None = field(repr=False)
+    file: Path | None
+    home: Path | None
+    data_dir: Path | None
+
+
+def find_cookie(sources: CookieSources, invitation: Invitation | None) -> Cookie:
+    """Save the invitation's cookie, if any, and load the cookie. Raises ConfigError."""
+    if invitation is not None:
+        save_cookie(sources, invitation)
+    return _load(sources)
+
+
+def preview_cookie(sources: CookieSources, invitation: Invitation | None) -> Cookie | None:
+    """Like `find_cookie`, but writes nothing. Returns None if a cookie would be generated."""
+    if invitation is not None and (place := _place_for(sources, invitation)) is not None:
+        if place.parent != sources.data_dir or place == sources.file:
+            _require_creatable(place)
+        return Cookie(invitation.cookie.strip(), "the invitation")
+    if sources.text is None and sources.file is None and sources.home is not None:
+        is_kept = sources.data_dir and os.path.lexists(sources.data_dir / DATA_DIR_FILE)
+        if not is_kept and not os.path.exists(sources.home / DEFAULT_FILE):
+            _require_creatable(sources.home / DEFAULT_FILE)
+            return None
+    return _load(sources)
+
+
+def _load(sources: CookieSources) -> Cookie:
+    return load_cookie(
+        text=sources.text, file=sources.file, home=sources.home, data_dir=sources.data_dir
+    )
+
+
 def load_cookie(
     *, text: str | None, file: Path | None, home: Path | None, data_dir: Path | None = None
 ) -> Cookie:
@@ -89,59 +129,61 @@ def load_cookie(
     return _read_own(default)
 
 
-def save_cookie(
-    cookie: str,
-    *,
-    text: str | None,
-    file: Path | None,
-    home: Path | None,
-    data_dir: Path | None,
-    is_expired: bool,
-) -> None:
+def save_cookie(sources: CookieSources, invitation: Invitation) -> None:
     """Save the cookie of an invitation where `load_cookie` finds it, now and after a restart.
 
     The machine's cookie file is created if it is missing, but never changed, because other nodes of
     this user may need it. If it differs, the cookie is saved in this node's data directory. An
     expired invitation is accepted only if its cookie is already in use. Raises ConfigError.
     """
+    place = _place_for(sources, invitation)
+    if place is None:
+        return
+    if place.parent == sources.data_dir and place != sources.file:
+        try:
+            make_directory(place.parent)
+            place.unlink(missing_ok=True)
+        except OSError as error:
+            raise ConfigError(
+                f"cannot save the cookie in {place.parent}: {error.strerror}",
+                "give another directory with --data-dir",
+            ) from error
+    _create(place, invitation.cookie)
+
+
+def _place_for(sources: CookieSources, invitation: Invitation) -> Path | None:
+    """The file for the invitation's cookie; None if that cookie is already in use."""
+    text, file, home, data_dir = sources.text, sources.file, sources.home, sources.data_dir
+    cookie = invitation.cookie
     default = None if home is None else home / DEFAULT_FILE
     kept = None if data_dir is None else data_dir / DATA_DIR_FILE
     places = [file] if file is not None else [kept, default]
     existing = [place for place in places if place is not None and os.path.lexists(place)]
     if text is not None or existing:
-        known = load_cookie(text=text, file=file, home=home, data_dir=data_dir)
+        known = _load(sources)
         if known.text == cookie.strip():
-            return
+            return None
         if text is not None or file is not None:
             raise ConfigError(
                 f"the invitation's cookie differs from that in {known.origin}",
                 "use only one of them",
             )
-    if is_expired:
+    if time.time() > invitation.until_s:
         raise ConfigError(
             "this invitation has expired, or the clock of this machine is wrong",
             "run `parkingd-ctl invite` on a running node to get a new one",
         )
     _checked(cookie, "the invitation")
     if file is not None:
-        _create(file, cookie)
-    elif default is not None and not existing:
-        _create(default, cookie)
-    elif kept is not None:
-        try:
-            make_directory(kept.parent)
-            kept.unlink(missing_ok=True)
-        except OSError as error:
-            raise ConfigError(
-                f"cannot save the cookie in {kept.parent}: {error.strerror}",
-                "give another directory with --data-dir",
-            ) from error
-        _create(kept, cookie)
-    else:
+        return file
+    if default is not None and not existing:
+        return default
+    if kept is None:
         raise ConfigError(
             f"{default} differs from the invitation's cookie, which --ephemeral cannot save",
             "start without --ephemeral",
         )
+    return kept
 
 
 def _read_own(path: Path) -> Cookie:
@@ -256,8 +298,19 @@ def _create(file: Path, cookie: str) -> None:
         finally:
             os.close(folder_descriptor)
     except OSError as error:
-        # A container image's home is permanently read-only, so EROFS must not count as transient.
-        raise ConfigError(
-            f"cannot create a cookie in {folder}: {error.strerror}",
-            f"make the directory writable, or {NAME_A_COOKIE}",
-        ) from (None if error.errno == errno.EROFS else error)
+        _refuse_folder(folder, error)
+
+
+def _require_creatable(file: Path) -> None:
+    try:
+        require_writable_directory(file.parent, may_be_created=False)
+    except OSError as error:
+        _refuse_folder(file.parent, error)
+
+
+def _refuse_folder(folder: Path, error: OSError) -> NoReturn:
+    # A container image's home is permanently read-only, so EROFS must not count as transient.
+    raise ConfigError(
+        f"cannot create a cookie in {folder}: {error.strerror}",
+        f"make the directory writable, or {NAME_A_COOKIE}",
+    ) from (None if error.errno == errno.EROFS else error)

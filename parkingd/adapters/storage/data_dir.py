@@ -39,10 +39,13 @@ from pathlib import Path
 from typing import Final
 from zlib import crc32
 
+from parkingd.adapters.system.permissions import require_writable_directory, require_writable_file
 from parkingd.core.time.ids import REPLICA_MAX, ReplicaId, make_replica_id, replica_hex
 from parkingd.errors import ConfigError, StorageError
 
 IDENTITY_FORMAT: Final = 1
+
+DATABASE_FILE: Final = "parkingd.db"
 
 IDENTITY_BYTES_MAX: Final = 4_096
 """An identity file has some 150 bytes. A larger file is not one."""
@@ -228,12 +231,7 @@ class DataDir:
 
     def check_identity(self, *, cluster: str, name: str) -> None:
         """Raise ConfigError unless the stored cluster and name are those of this node."""
-        if (cluster, name) != (self.cluster, self.name):
-            raise ConfigError(
-                f"the data directory {self.path} belongs to node {name} of cluster {cluster}, "
-                f"not to {self.name} of {self.cluster}",
-                hint="give --data-dir another directory, or correct --name and --cluster",
-            )
+        check_owner(self.path, (cluster, name), (self.cluster, self.name))
 
     @property
     def _identity_path(self) -> Path:
@@ -242,7 +240,7 @@ class DataDir:
     @property
     def database(self) -> Path:
         """Where the database is or will be."""
-        return self.path / "parkingd.db"
+        return self.path / DATABASE_FILE
 
     def renew_identity(self, wall_ms: int, replica: ReplicaId | None = None) -> Identity:
         """Durably write a new identity with this replica id (default: a random one). Raises
@@ -323,6 +321,35 @@ class DataDir:
         if self._lock is not None:
             os.close(self._lock)
             self._lock = None
+
+
+def check_data_dir(path: Path, *, cluster: str, name: str) -> None:
+    """Raise the ConfigError that `DataDir.open` would raise, except for a lock that is held.
+    Changes nothing."""
+    try:
+        require_writable_directory(path)
+        if not path.exists():
+            return
+        _refuse_foreign_directory(path)
+        for file in ("lock", DATABASE_FILE):
+            require_writable_file(path / file)
+        identity = _parse_identity(_read_file(path / "identity"))
+    except OSError as error:
+        if isinstance(error, FileNotFoundError) and path.is_dir():
+            return
+        raise _unusable(path, error) from error
+    if identity is not None:
+        check_owner(path, (identity.cluster, identity.name), (cluster, name))
+
+
+def check_owner(path: Path, stored: tuple[str, str], own: tuple[str, str]) -> None:
+    """Raise ConfigError unless the stored (cluster, name) of a data directory is this node's."""
+    if stored != own:
+        raise ConfigError(
+            f"the data directory {path} belongs to node {stored[1]} of cluster {stored[0]}, "
+            f"not to {own[1]} of {own[0]}",
+            hint="give --data-dir another directory, or correct --name and --cluster",
+        )
 
 
 def _refuse_foreign_directory(path: Path) -> None:

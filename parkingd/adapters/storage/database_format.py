@@ -56,11 +56,7 @@ def create_or_migrate(connection: sqlite3.Connection, path: Path) -> None:
     (version,) = connection.execute("PRAGMA user_version").fetchone()
     if not 0 <= version <= FORMAT_MAX:
         raise sqlite3.DatabaseError("the format number is malformed")
-    if version > FORMAT:
-        raise ConfigError(
-            f"the database {path} was written by a newer parkingd (format {version})",
-            hint="install that version, or give --data-dir another directory",
-        )
+    refuse_newer_format(path, version)
     tables = {name for (name,) in connection.execute("SELECT name FROM sqlite_master")}
     statements: list[str] = []
     if version in _UPGRADES:
@@ -78,6 +74,15 @@ def create_or_migrate(connection: sqlite3.Connection, path: Path) -> None:
     for statement in (*statements, *COUNTS_SCHEMA):
         connection.execute(statement)
     connection.execute("COMMIT")
+
+
+def refuse_newer_format(path: Path, version: int) -> None:
+    """Raise ConfigError if this version cannot open a database of this format."""
+    if version > FORMAT:
+        raise ConfigError(
+            f"the database {path} was written by a newer parkingd (format {version})",
+            hint="install that version, or give --data-dir another directory",
+        )
 
 
 def require_level(connection: sqlite3.Connection, level: int) -> None:

@@ -22,6 +22,8 @@ INDEX_LEAF: Final = 10
 TABLE_LEAF: Final = 13
 """The first byte of a b-tree page. A table WITHOUT ROWID is an index, with rows in inner pages."""
 
+_MAGIC: Final = b"SQLite format 3\0"
+_FILE_HEADER_BYTES: Final = 100
 _HEADER_BYTES: Final = {INDEX_INNER: 12, TABLE_INNER: 12, INDEX_LEAF: 8, TABLE_LEAF: 8}
 _INTEGER_BYTES: Final = (0, 1, 2, 3, 4, 6, 8)
 _LOCAL_MIN: Final = (PAGE_BYTES - 12) * 32 // 255 - 23
@@ -37,6 +39,37 @@ def readable_rows(path: Path, is_wanted: Callable[[Row], bool] = bool) -> Iterat
     """Every row that can be decoded in this database and its WAL. In a table with a rowid, that is
     the first column. An intact page is skipped if its first row is not wanted. Raises OSError
     if a file cannot be opened."""
+    with _open_pages(path) as (numbers, read):
+        for number in sorted(numbers - _free_pages(read) - {1}):
+            page = read(number)
+            rows = _rows_of_page(page, read)
+            first = next(rows, None)
+            if first is not None and (is_wanted(first) or _cell_offsets(page) is None):
+                yield first
+                yield from rows
+
+
+def read_tables(path: Path, names: tuple[str, ...]) -> tuple[int, dict[str, list[Row]]]:
+    """The ``user_version`` of this database, and the readable rows of these tables. Takes no lock
+    and writes nothing. Raises OSError if a file cannot be opened."""
+    with _open_pages(path) as (_, read):
+        first = read(1)
+        is_sqlite = first.startswith(_MAGIC)
+        version = int.from_bytes(first[60:64], "big") if is_sqlite else 0
+        # Cell offsets count from the start of the page, but its header follows that of the file.
+        content = max(int.from_bytes(first[105:107], "big"), _FILE_HEADER_BYTES)
+        schema = first[_FILE_HEADER_BYTES:content] + bytes(_FILE_HEADER_BYTES) + first[content:]
+        tables: dict[str, list[Row]] = {name: [] for name in names}
+        for row in _rows_of_tree(schema, read):
+            match row:
+                case (_, str(name), _, int(root), _) if name in tables:
+                    tables[name] += _rows_of_tree(read(root), read)
+        return version, tables
+
+
+@contextlib.contextmanager
+def _open_pages(path: Path) -> Iterator[tuple[set[int], ReadPage]]:
+    """The page numbers of this database, and a function that reads a page's latest version."""
     with contextlib.ExitStack() as files:
         file = files.enter_context(path.open("rb", buffering=0))
         places = {n + 1: (file, n * PAGE_BYTES) for n in range(-(-file.seek(0, 2) // PAGE_BYTES))}
@@ -47,13 +80,22 @@ def readable_rows(path: Path, is_wanted: Callable[[Row], bool] = bool) -> Iterat
         def read(number: int) -> bytes:
             return read_at(*places[number], PAGE_BYTES) if number in places else bytes(PAGE_BYTES)
 
-        for number in sorted(places.keys() - _free_pages(read) - {1}):
-            page = read(number)
-            rows = _rows_of_page(page, read)
-            first = next(rows, None)
-            if first is not None and (is_wanted(first) or _cell_offsets(page) is None):
-                yield first
-                yield from rows
+        yield set(places), read
+
+
+def _rows_of_tree(root: bytes, read: ReadPage) -> Iterator[Row]:
+    """The rows of the b-tree below this page, in no particular order."""
+    pages, seen = [root], set[int]()
+    while pages:
+        page = pages.pop()
+        cells = _cell_offsets(page)
+        if cells is None:
+            continue
+        yield from _rows_of_page(page, read)
+        if page[0] in (INDEX_INNER, TABLE_INNER):
+            children = {int.from_bytes(page[at : at + 4], "big") for at in (*cells, 8)} - seen
+            seen |= children
+            pages += map(read, children)
 
 
 def unused_spans(page: bytes) -> list[tuple[int, int]]:

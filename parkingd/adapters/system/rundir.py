@@ -111,22 +111,44 @@ def ensure_runtime_dir(path: Path) -> None:
         with contextlib.suppress(FileExistsError):
             path.parent.mkdir(mode=0o700)
         _check_parent(path.parent)
+        _make_private(path.parent)
         path.mkdir(mode=0o700)
     except FileExistsError:
         _check_directory(path)
     except OSError as error:
-        raise ConfigError(
-            f"cannot create the runtime directory {path}: {error.strerror}",
-            "give another directory with --runtime-dir",
-        ) from error
+        raise _unusable(path, error) from error
+
+
+def check_runtime_dir(socket: Path) -> None:
+    """Raise the ConfigError that `ControlLock.acquire` would raise, except for a lock that is held.
+    Changes nothing."""
+    # Imported late: parkingd-ctl does not need it.
+    from parkingd.adapters.system.permissions import (
+        require_writable_directory,
+        require_writable_file,
+    )
+
+    path = socket.parent
+    try:
+        if os.path.lexists(path.parent):
+            _check_parent(path.parent)
+        if os.path.lexists(path):
+            _check_directory(path)
+        require_writable_directory(path)
+        require_writable_file(lock_path(socket))
+    except OSError as error:
+        raise _unusable(path, error) from error
+
+
+def _unusable(path: Path, error: OSError) -> ConfigError:
+    return ConfigError(
+        f"cannot create the runtime directory {path}: {error.strerror}",
+        "give another directory with --runtime-dir",
+    )
 
 
 def _check_parent(path: Path) -> None:
-    """Refuse another user's runtime directory: its owner could replace the directories in it.
-
-    Version 0.1.0 left the mode to the umask, so a world-writable directory of this user is changed
-    to mode 0700.
-    """
+    """Refuse another user's runtime directory: its owner could replace the directories in it."""
     trusted = (0, os.geteuid())
     found = path.stat()
     if path.lstat().st_uid not in trusted or found.st_uid not in trusted:
@@ -134,6 +156,12 @@ def _check_parent(path: Path) -> None:
             f"the runtime directory {path} belongs to another user",
             "give another directory with --runtime-dir",
         )
+
+
+def _make_private(path: Path) -> None:
+    """Version 0.1.0 left the mode to the umask, so a world-writable directory of this user is
+    changed to mode 0700."""
+    found = path.stat()
     is_open = found.st_mode & stat.S_IWOTH and not found.st_mode & stat.S_ISVTX
     if is_open and found.st_uid == os.geteuid():
         path.chmod(0o700)

@@ -15,6 +15,7 @@ from typing import Any, Final, TypeAlias
 from parkingd.adapters.ctl_client.conventions import THRESHOLDS
 from parkingd.cli.demo.days import DAYS
 from parkingd.cli.grammar.flags import PROGRAM
+from parkingd.cli.grammar.mistakes import command_hint, setting_hint
 from parkingd.cli.text.flag_parser import did_you_mean
 from parkingd.core.lot.registers import RULES
 from parkingd.errors import UsageError
@@ -322,7 +323,9 @@ def check_list(_: str, given: argparse.Namespace) -> None:
     if given.action is not None and given.action not in LIST_ACTIONS:
         raise UsageError(
             f"unknown action {given.action!r}: list takes {', '.join(LIST_ACTIONS)}",
-            did_you_mean(given.action, LIST_ACTIONS) or f"{PROGRAM} list add {given.action}",
+            command_hint(given.action)
+            if given.action in ("cars", "inside", "nodes", "events")
+            else did_you_mean(given.action, LIST_ACTIONS) or f"{PROGRAM} list add {given.action}",
         )
     if given.action is not None and given.plate is None:
         what = "FILE" if given.action == "import" else "PLATE"
@@ -421,10 +424,11 @@ def _number_or_word(text: str) -> int | str:
 
 def check_set(_: str, given: argparse.Namespace) -> None:
     """Raises UsageError."""
+    hint = setting_hint(given.what, given.number)
     if given.what not in SETTINGS:
         raise UsageError(
             f"unknown setting {given.what!r}: set takes {', '.join(SETTINGS)}",
-            did_you_mean(given.what, SETTINGS) or f"{PROGRAM} set spaces 120",
+            hint or did_you_mean(given.what, SETTINGS) or f"{PROGRAM} set spaces 120",
         )
     if (given.gate_name is None) == (given.what == GATE_NAME):
         raise UsageError(
@@ -437,7 +441,8 @@ def check_set(_: str, given: argparse.Namespace) -> None:
             wanted = " or ".join(words) if words else "a whole number"
             raise UsageError(
                 f"{given.what} must be {wanted}, not {value!r}",
-                f"{PROGRAM} set " + (f"{given.what} {words[-1]}" if words else "spaces 120"),
+                hint
+                or f"{PROGRAM} set " + (f"{given.what} {words[-1]}" if words else "spaces 120"),
             )
     if given.what == GATE_NAME and given.if_current is not None:
         raise UsageError("gate-name takes no --if-current", f"{PROGRAM} set gate-name 1 'Nord 1'")

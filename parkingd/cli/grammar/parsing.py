@@ -16,6 +16,7 @@ from typing import Final
 
 from parkingd.cli.grammar.commands import COMMANDS, overview_page, parser_of
 from parkingd.cli.grammar.flags import FLAGS_WITH_VALUE, FLAGS_WITHOUT_VALUE, PROGRAM
+from parkingd.cli.grammar.mistakes import command_hint, extra_word_hint, flag_hint
 from parkingd.cli.text.flag_parser import (
     FlagParser,
     as_text,
@@ -50,7 +51,9 @@ def parse(arguments: Sequence[str]) -> tuple[str, argparse.Namespace]:
         # The word may be the value of a misspelt flag.
         raise _unknown_flag(arguments[: list(arguments).index(command)]) or UsageError(
             f"unknown command {command!r}",
-            did_you_mean(command, COMMANDS) or f"{PROGRAM} --help lists them",
+            command_hint(command)
+            or did_you_mean(command.lower(), COMMANDS)
+            or f"{PROGRAM} --help lists them",
         )
     parser = parser_of(command)
     if "-h" in rest or "--help" in rest:
@@ -62,7 +65,7 @@ def parse(arguments: Sequence[str]) -> tuple[str, argparse.Namespace]:
         return "--help", argparse.Namespace(text=parser.format_help())
     program = after if command == "watch" else None
     literals = [] if command == "watch" else [literal(word) for word in after or ()]
-    namespace = _parse_intermixed(parser, [*parser.with_values_joined(rest), *literals])
+    namespace = _parse_intermixed(command, parser, [*parser.with_values_joined(rest), *literals])
     namespace.program = program
     COMMANDS[command].check(command, namespace)
     return command, namespace
@@ -101,13 +104,13 @@ def _unknown_flag(words: Sequence[str]) -> UsageError | None:
     for word in words:
         flag = word.partition("=")[0]
         if word.startswith("-") and flag not in known and not word.startswith("-o"):
-            hint = did_you_mean(flag, known) or f"see {PROGRAM} --help"
+            hint = flag_hint(PROGRAM, flag) or did_you_mean(flag, known) or f"see {PROGRAM} --help"
             return UsageError(f"unknown flag {flag}", hint)
     return None
 
 
-def _parse_intermixed(parser: FlagParser, rest: list[str]) -> argparse.Namespace:
+def _parse_intermixed(command: str, parser: FlagParser, rest: list[str]) -> argparse.Namespace:
     namespace, unknown = parser.parse_known_intermixed_args(rest)
     if unknown:
-        parser.reject_unknown(unknown[0])
+        parser.reject_unknown(unknown[0], extra_word_hint(command, unknown[0]))
     return namespace

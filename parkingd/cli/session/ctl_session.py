@@ -38,6 +38,7 @@ from parkingd.adapters.ctl_client.conventions import (
 from parkingd.adapters.ctl_client.target import Target, find_socket
 from parkingd.adapters.documents.document_values import Document, envelope
 from parkingd.adapters.documents.printable import printable
+from parkingd.adapters.secrets.masking import masked
 from parkingd.cli.grammar.commands import COMMANDS
 from parkingd.cli.grammar.flags import PROGRAM
 from parkingd.cli.text.flag_parser import did_you_mean
@@ -333,6 +334,7 @@ def exit_status(code: str) -> int:
 
 def report(err: TextIO, as_object: bool, trouble: Trouble) -> None:
     """Write an error to standard error, as text or as one JSON object."""
+    trouble = trouble._replace(reason=masked(trouble.reason), hint=masked(trouble.hint))
     if as_object:
         reason = "\n".join(map(shortened, trouble.reason.splitlines()))
         body = {"code": trouble.code, "reason": reason, "hint": trouble.hint}

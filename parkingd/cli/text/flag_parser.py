@@ -124,16 +124,17 @@ class FlagParser(argparse.ArgumentParser):
     def _is_flag(self, word: str) -> bool:
         return word.partition("=")[0] in self._option_string_actions
 
-    def reject_unknown(self, unknown: str) -> NoReturn:
-        """Raise UsageError for a word that no argument consumed."""
-        if unknown.startswith(_LITERAL):
-            raise UsageError(f"{_unescaped(unknown)!r} is not expected here", self._usage_hint())
+    def reject_unknown(self, unknown: str, hint: str = "") -> NoReturn:
+        """Raise UsageError for a word that no argument consumed. ``hint`` replaces the general
+        hint."""
         if not unknown.startswith("-"):
-            raise UsageError(f"{unknown!r} is not expected here", self._usage_hint())
+            what = f"{_unescaped(unknown)!r} is not expected here"
+            raise UsageError(what, hint or self._usage_hint())
         flag = unknown.partition("=")[0]
         known = [name for action in self._actions for name in action.option_strings]
         raise UsageError(
-            f"unknown flag {flag}", did_you_mean(flag, known) or f"see {self.prog} --help"
+            f"unknown flag {flag}",
+            hint or did_you_mean(flag, known) or f"see {self.prog} --help",
         )
 
     def format_help(self) -> str:

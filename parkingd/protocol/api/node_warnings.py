@@ -204,6 +204,11 @@ class WarningKind(Enum):
         "the certificate {path} expired on {date}: renew it",
         "Replace the file. Until then, every client or server that verifies it refuses to connect.",
         "The certificate is renewed.")
+    CAMERA_MISCONFIGURED = (_WARNING,
+        "{reason}: {hint}",
+        "A camera's table or the token file does not fit the car park. After a change of the "
+        "table, run `parkingd --check-config` and restart the node.",
+        "The gate or the token exists, or the node restarts with a corrected table.")
     MEMBER_OUTDATED = (_WARNING,
         "{name} runs version {version}, which cannot read this record: upgrade it",
         "Upgrade that node. It serves no gate until then.",

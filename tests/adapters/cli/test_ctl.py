@@ -514,7 +514,8 @@ def test_the_only_daemon_is_the_default_target(ctl: Ctl, tmp_path: Path) -> None
     assert (nobody.status, nobody.out) == (3, "")
     assert "start one: parkingd (" in nobody.err
     one = ctl("lot", "--name", "joe", "--cluster", "east")
-    assert "start one: parkingd --name joe --cluster east (" in one.err
+    assert "if joe runs on another machine, run this command there" in one.err
+    assert "parkingd --name joe" not in one.err
     ControlLock.acquire(control_socket_path(tmp_path, "default", "crashed")).release()
     with running(tmp_path, cluster="east"):
         assert ctl("lot").status == 0

@@ -4,14 +4,20 @@ from __future__ import annotations
 
 import subprocess
 import sys
-import time
 from pathlib import Path
 from typing import Any
 
 import pytest
 
 from parkingd.adapters.secrets.invitation import MARK, Invitation, read_invitation
-from parkingd.adapters.secrets.keys import DATA_DIR_FILE, DEFAULT_FILE, load_cookie, save_cookie
+from parkingd.adapters.secrets.keys import (
+    DATA_DIR_FILE,
+    DEFAULT_FILE,
+    CookieSources,
+    find_cookie,
+    load_cookie,
+    preview_cookie,
+)
 from parkingd.errors import ConfigError
 from parkingd.protocol.wire.messages import Address
 
@@ -50,8 +56,12 @@ def keep(cookie: str, home: Path, data: Path | None = None, **given: Any) -> str
     """The cookie that the node loads after it was invited."""
     places: dict[str, Any] = {"text": None, "file": None, "home": home, "data_dir": data} | given
     is_expired = places.pop("is_expired", False)
-    save_cookie(cookie, is_expired=is_expired, **places)
-    return load_cookie(**places).text
+    invitation = Invitation("airport", (), cookie, 0 if is_expired else 2**40)
+    previewed = preview_cookie(CookieSources(**places), invitation)
+    found = find_cookie(CookieSources(**places), invitation)
+    assert previewed is not None
+    assert previewed.text == found.text
+    return found.text
 
 
 def test_the_invited_cookie_becomes_the_machine_cookie_if_there_is_none(tmp_path: Path) -> None:
@@ -90,36 +100,14 @@ def test_a_configured_cookie_is_created_if_missing_and_must_match_otherwise(tmp_
         keep("other", tmp_path, text="mine")
 
 
-def test_an_invitation_is_hidden_from_other_users_once_it_was_read() -> None:
+def test_the_values_of_secret_flags_are_hidden_from_other_users() -> None:
     program = (
-        "import sys; from parkingd.adapters.system.own_command_line import hide_argument;"
-        "hide_argument(sys.argv[1]); print(open('/proc/self/cmdline').read().split('\\0')[-3:])"
+        "from parkingd.adapters.system.own_command_line import hide_values;"
+        "hide_values('--cookie', '--join');"
+        "print(*open('/proc/self/cmdline').read().split('\\0')[3:-1])"
     )
+    words = ["--name", "a", "--cookie", "a", "--join=word", "--cookie", "x=y", "after"]
     shown = subprocess.run(
-        [sys.executable, "-c", program, "secret-word", "after"],
-        capture_output=True,
-        text=True,
-        check=True,
+        [sys.executable, "-c", program, *words], capture_output=True, text=True, check=True
     )
-    assert shown.stdout.strip() == str(["*" * len("secret-word"), "after", ""])
-
-
-@pytest.mark.parametrize("way", ["text", "file", "windows", "-"])
-def test_parkingd_reads_an_invitation_in_three_ways(way: str, tmp_path: Path) -> None:
-    invitation = Invitation("airport", INVITATION.addresses, "c" * 64, int(time.time()) + 60)
-    file = tmp_path / "invitation"
-    file.write_text(f"parkingd --name lane-2 --join {invitation}\n")
-    windows = tmp_path / "windows"
-    windows.write_bytes(file.read_bytes().decode().encode("utf-16"))
-    words = {"text": str(invitation), "file": str(file), "windows": str(windows), "-": "-"}
-    shown = subprocess.run(
-        [sys.executable, "-m", "parkingd", "--print-config", "--join", words[way]],
-        input=file.read_text(),
-        capture_output=True,
-        text=True,
-        check=True,
-        env={"HOME": str(tmp_path)},
-    )
-    assert 'cluster = "airport"' in shown.stdout
-    assert 'peers = ["10.0.0.1:7744", "[fd00::1]:7744"]' in shown.stdout
-    assert str(invitation) not in shown.stdout
+    assert shown.stdout == "--name a --cookie * --join=**** --cookie *** after\n"

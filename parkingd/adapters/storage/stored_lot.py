@@ -1,0 +1,43 @@
+"""Reads the owner and the lot of a database without changing it, even while a daemon holds it.
+
+SQLite cannot do that: a running daemon locks the file, and a reader that ignores the lock either
+misses the WAL or may remove it. So the two small tables are read with `pages`.
+"""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from parkingd.adapters.storage.data_dir import DATABASE_FILE, check_owner
+from parkingd.adapters.storage.database_format import FORMAT_MAX, refuse_newer_format
+from parkingd.adapters.storage.pages import read_tables
+from parkingd.core.lot.metadata import LotMetadata
+from parkingd.core.state.lot_state import LotState
+from parkingd.errors import WireError
+from parkingd.protocol.replica.event_log import EventLog
+from parkingd.protocol.replica.saved_values import META_LOT_METADATA, load_meta
+
+
+def stored_lot(data_dir: Path, *, cluster: str, name: str) -> LotMetadata | None:
+    """The stored lot; None if there is none, or if it is damaged, which a start repairs.
+
+    Raises ConfigError if the database has a newer format or belongs to another node.
+    """
+    path = data_dir / DATABASE_FILE
+    try:
+        version, tables = read_tables(path, ("store", "meta"))
+    except OSError:
+        return None
+    if version <= FORMAT_MAX:
+        refuse_newer_format(path, version)
+    own, meta = ({row[0]: row[1] for row in tables[table]} for table in ("store", "meta"))
+    owner = str(own.get("cluster", cluster)), str(own.get("name", name))
+    check_owner(data_dir, owner, (cluster, name))
+    packed, state = meta.get(META_LOT_METADATA), LotState()
+    if not isinstance(packed, bytes):
+        return None
+    try:
+        load_meta({META_LOT_METADATA: packed}, state, EventLog())
+    except (WireError, ValueError):
+        return None
+    return None if state.metadata.founding() is None else state.metadata

@@ -1,0 +1,158 @@
+"""Hints for words that are not misspellings: the names that other programs use, and the words of
+`parkingd` given to `parkingd-ctl` or the other way round."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterable, Sequence
+from typing import Final
+
+from parkingd.cli.grammar.flags import PROGRAM
+from parkingd.errors import UsageError
+
+_ON_ITS_MACHINE: Final = (
+    f"{PROGRAM} reaches only the daemons of this machine: run it on the other one, for example "
+    "with ssh, or use the HTTP API (docs/howto-api.md)"
+)
+_COUNT: Final = (
+    f"the count follows from the cars inside: correct it with `{PROGRAM} remove PLATE` or "
+    f"`{PROGRAM} track PLATE GATE`; `{PROGRAM} set spaces N` changes the capacity"
+)
+
+_COMMANDS: Final = {
+    "stop shutdown quit kill halt down drain": f"`{PROGRAM} leave` stops the daemon",
+    "start run up serve daemon init": "`parkingd` starts a daemon",
+    "restart": f"run `{PROGRAM} leave` and then `parkingd`, or `systemctl restart parkingd`",
+    "reload": "the daemon reloads tokens and certificates by itself; other settings need a restart",
+    "open": f"`{PROGRAM} gate open N` holds a gate open: it then admits cars into a full lot",
+    "close block": f"`{PROGRAM} gate close N` closes a gate",
+    "auto": f"`{PROGRAM} gate auto N` resets a gate",
+    "find search locate lookup plate car": f"`{PROGRAM} where PLATE` finds a car; * matches a part",
+    "free count spaces occupancy full": f"`{PROGRAM} lot` shows the free and the taken spaces",
+    "cars ls inside plates": f"`{PROGRAM} vehicles` lists the cars inside",
+    "nodes peers cluster": f"`{PROGRAM} members` lists the nodes",
+    "health info show ping check": f"`{PROGRAM} status` shows the state of this node",
+    "in entry admit checkin": f"`{PROGRAM} enter PLATE GATE` asks for entry; `track` records it",
+    "out checkout": f"`{PROGRAM} exit PLATE GATE` records that a car left",
+    "add": f"`{PROGRAM} track PLATE GATE` records a car; `{PROGRAM} list add PLATE` a known plate",
+    "allow deny ban whitelist blacklist": f"see `{PROGRAM} list --help` for known plates",
+    "delete del rm reset clear": f"`{PROGRAM} remove PLATE` removes a car, `remove --all` all cars",
+    "rename edit fix": f"`{PROGRAM} correct OLD NEW` corrects a plate",
+    "history events journal tail": f"`{PROGRAM} log` lists past events, and `watch` follows them",
+    "stats statistics": f"`{PROGRAM} report` counts cars by hour or day",
+    "config get": f"`{PROGRAM} settings` shows those of the lot; see also parkingd --print-config",
+    "connect": f"`{PROGRAM} join HOST` connects this node to another one",
+    "restore": "a backup is restored while the daemon is stopped: see docs/howto-backup.md",
+}
+_SETTINGS: Final = {
+    "free inside cars occupied occupancy taken": _COUNT,
+    "capacity size places slots total": f"{PROGRAM} set spaces 120",
+    "gate open closed": f"`{PROGRAM} gate open|close|auto N` sets the mode of a gate",
+    "name cluster port host api ops cookie admission": (
+        "that is a setting of the daemon, given at its start: see parkingd --help"
+    ),
+}
+_FLAGS: Final = {
+    "--host -H --server --url --address --ip --port --remote --endpoint --token": _ON_ITS_MACHINE,
+    "--config --data-dir --cookie --cookie-file": (
+        f"that is a flag of parkingd; {PROGRAM} finds the daemon by --name and --runtime-dir"
+    ),
+    "--node": "did you mean --name?",
+    "--format --csv": "-o selects the format: table, json, jsonl or tsv",
+    "--socket": "--control ipc://PATH selects a control socket",
+}
+
+_EXTRA_WORDS: Final = {
+    "track enter exit where": "put a plate with spaces in quotes: 'AB 123'",
+    "leave": f"leave stops the daemon; `{PROGRAM} exit PLATE GATE` records that a car left",
+    "status lot version digest discover": "a daemon of this machine is chosen with --name NODE",
+    "log": f"`{PROGRAM} log --plate PLATE` shows the events of one car",
+    "gates": f"`{PROGRAM} set gates N` changes their number, `{PROGRAM} gate close N` a mode",
+    "vehicles": f"`{PROGRAM} where PLATE` finds one car",
+}
+"""Commands -> the hint for a word too many."""
+
+_START_WORDS: Final = ("start", "run", "serve", "up", "daemon")
+_ACTION_WORDS: Final = {"help": "--help", "version": "--version", "check": "--check-config"}
+_DAEMON_FLAGS: Final = {
+    "-c -f --file": "did you mean --config?",
+    "-d --daemon --detach --background": (
+        "parkingd stays in the foreground: run it as a service (docs/howto-systemd.md)"
+    ),
+    "-v --verbose --debug": "give --log-level debug, or --version for the version",
+    "--bind --listen --ip --address": "did you mean --host?",
+    "--invite --invitation": "did you mean --join?",
+    "--capacity --places": "did you mean --spaces?",
+    "--camera --cameras": "cameras are tables [cameras.NAME] in the file of --config",
+    "--http --web --metrics": "--ops serves the page and the metrics, and --api the HTTP API",
+}
+
+
+def command_hint(word: str) -> str:
+    """A hint for an unknown command of parkingd-ctl; empty if there is none."""
+    return _look_up(_COMMANDS, word.lower())
+
+
+def setting_hint(word: str, value: object) -> str:
+    """A hint for ``set WORD VALUE``; empty if there is none."""
+    return _COUNT if word == "count" and isinstance(value, int) else _look_up(_SETTINGS, word)
+
+
+def flag_hint(program: str, flag: str) -> str:
+    """A hint for an unknown flag of either program; empty if there is none."""
+    return _look_up(_FLAGS if program == PROGRAM else _DAEMON_FLAGS, flag.partition("=")[0])
+
+
+def extra_word_hint(command: str, word: str) -> str:
+    """A hint for a word that this command of parkingd-ctl does not take; empty if there is none."""
+    return flag_hint(PROGRAM, word) if word.startswith("-") else _look_up(_EXTRA_WORDS, command)
+
+
+def stray_word_error(
+    arguments: Sequence[str], word: str, flags: Iterable[str], commands: Iterable[str]
+) -> UsageError | None:
+    """The error for a word that `parkingd` does not expect, if its meaning is clear. ``flags``: the
+    daemon's flags. ``commands``: those of parkingd-ctl. Never repeats a part of a secret."""
+    from parkingd.adapters.secrets.invitation import MARK, is_complete
+
+    if MARK in word:
+        return UsageError("an invitation needs --join before it", "parkingd --join INVITATION")
+    if any(MARK in each and not is_complete(each) for each in arguments):
+        what = "the invitation is broken in two"
+        return UsageError(what, "remove the space or the line break in it")
+    if word.startswith("-"):
+        return None
+    before = arguments[: arguments.index(word)] if word in arguments else ()
+    if "--cookie" in before[-2:] or (before and before[-1].startswith("--cookie=")):
+        return UsageError("--cookie takes one word", "put it in quotes, or use --cookie-file")
+    hint = _stray_word_hint(word, before, set(flags), set(commands))
+    return UsageError(f"{word!r} is not expected here", hint) if hint else None
+
+
+def _stray_word_hint(word: str, before: Sequence[str], flags: set[str], commands: set[str]) -> str:
+    if word[:1] in ("\u2013", "\u2014"):
+        return "a word processor has changed the dashes: write -- instead"
+    if word in _ACTION_WORDS:
+        return f"did you mean {_ACTION_WORDS[word]}?"
+    if word in _START_WORDS:
+        return "parkingd starts without a command: leave that word out"
+    if word == "join":
+        return f"give --join INVITATION, or run `{PROGRAM} join HOST` beside a running daemon"
+    if word in commands:
+        return f"that is a command of the client: run `{PROGRAM} {word}`"
+    flag = "--" + word.partition("=")[0].replace("_", "-")
+    if flag in flags:
+        return f"did you mean {flag}?"
+    if word.endswith((".toml", ".conf", ".cfg")) or os.path.isfile(word):
+        return f"give a configuration file with --config {word}"
+    if len(before) > 1 and before[-2] in ("--peer", "--etcd"):
+        return f"repeat {before[-2]} for each address"
+    if before and before[-1] in ("--ephemeral", "--no-mdns"):
+        return f"{before[-1]} takes no value"
+    if (hint := command_hint(word)) or len(before) < 2 or before[-2] not in flags:
+        return hint
+    return f"{before[-2]} takes one word: put a value with spaces in quotes"
+
+
+def _look_up(table: dict[str, str], word: str) -> str:
+    return next((hint for words, hint in table.items() if word in words.split()), "")

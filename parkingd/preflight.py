@@ -1,0 +1,132 @@
+"""The checks of a configuration against this machine, for the start and for ``--check-config``.
+
+A check has one of three results:
+
+- An *error* (ConfigError is raised): the daemon cannot start.
+- A *fault* (ConfigError is returned): the daemon can start, but a part of it cannot work. The
+  daemon logs a warning, because earlier versions started too. ``--check-config`` refuses.
+- A *warning*: the configuration can work, but is probably a mistake.
+
+Invariant: nothing here changes a file or takes a TCP port, so the checks can run beside the daemon
+that uses the same configuration.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+from typing import TYPE_CHECKING
+
+from parkingd.adapters.ops.extra import require_extra
+from parkingd.adapters.secrets.keys import (
+    Cookie,
+    CookieSources,
+    derive_keys,
+    preview_cookie,
+    weak_cookie_warnings,
+)
+from parkingd.adapters.storage.data_dir import DATABASE_FILE, check_data_dir
+from parkingd.adapters.system.rundir import check_runtime_dir
+from parkingd.config import Config
+from parkingd.config.camera_checks import camera_faults, camera_warnings, unverified_gate_warnings
+from parkingd.config.network_checks import check_listeners, network_faults, network_warnings
+from parkingd.errors import ConfigError
+from parkingd.protocol.settings import STRONG
+
+if TYPE_CHECKING:
+    from parkingd.adapters.secrets.credential_files import CredentialFiles
+    from parkingd.credentials import Credentials
+
+
+@dataclass(frozen=True, slots=True)
+class Preflight:
+    """The result of the checks that need no database."""
+
+    cookie: Cookie | None
+    """None: the start generates one."""
+    credentials: Credentials | None
+    """None if neither the API nor etcd is used."""
+    faults: tuple[ConfigError, ...]
+    warnings: tuple[str, ...]
+
+
+def check_machine(config: Config, files: CredentialFiles | None = None) -> Preflight:
+    """Check the packages, addresses, files and directories that a start needs. The credential files
+    are added to ``files``."""
+    if config.ops is not None or config.api is not None:
+        require_extra("--api" if config.ops is None else "--ops")
+    check_runtime_dir(config.control_path)
+    cookie = preview_cookie(cookie_sources(config), config.join)
+    if config.data_dir is not None:
+        check_data_dir(config.data_dir, cluster=config.cluster, name=config.name)
+    check_listeners(config)
+    credentials = None
+    if config.api is not None or config.etcd:
+        from parkingd.credentials import load_credentials  # It imports asyncio.
+
+        credentials = load_credentials(config, files)
+    return Preflight(
+        cookie,
+        credentials,
+        faults=(*network_faults(config), *_cameras_without_api(config)),
+        warnings=(*network_warnings(config), *camera_warnings(config)),
+    )
+
+
+def cookie_sources(config: Config) -> CookieSources:
+    """The places in which this node looks for its cookie."""
+    return CookieSources(config.cookie, config.cookie_file, config.home, config.data_dir)
+
+
+def check_stored_admission(config: Config, admission: str | None) -> None:
+    """Raise ConfigError if the stored lot was founded in another admission mode."""
+    if admission is None or (admission == STRONG) == (config.admission == STRONG):
+        return
+    raise ConfigError(
+        f"{config.data_dir} holds the data of a car park with --admission {admission}",
+        "start with that mode, or give another --data-dir and migrate the cars: "
+        "see docs/howto-strong.md",
+    )
+
+
+def check_config(config: Config) -> list[str]:
+    """Run the checks of a start without starting, and return the warnings. Raises ConfigError for
+    the first error or fault."""
+    checked = check_machine(config)
+    warnings = [*config.warnings, *checked.warnings]
+    if checked.cookie is not None:
+        derive_keys(checked.cookie.text, config.cluster)
+        warnings += (*checked.cookie.warnings, *weak_cookie_warnings(checked.cookie))
+    gates = _stored_gates(config)
+    faults, tokens = list(checked.faults), None
+    if checked.credentials is not None:
+        tokens = checked.credentials.tokens
+        faults += checked.credentials.faults()
+        warnings += checked.credentials.warnings()
+    faults += camera_faults(config, tokens, gates)
+    if gates is None:
+        warnings += unverified_gate_warnings(config)
+    if faults:
+        raise faults[0]
+    return warnings
+
+
+def _stored_gates(config: Config) -> int | None:
+    """Check the database, and return the number of gates of its lot; None without a lot."""
+    if config.data_dir is None or not (config.data_dir / DATABASE_FILE).exists():
+        return None
+    from parkingd.adapters.storage.stored_lot import stored_lot  # It imports most of the core.
+
+    lot = stored_lot(config.data_dir, cluster=config.cluster, name=config.name)
+    if lot is None:
+        return None
+    check_stored_admission(config, lot.admission)
+    return lot.gates
+
+
+def _cameras_without_api(config: Config) -> Iterator[ConfigError]:
+    if config.cameras and config.api is None:
+        yield ConfigError(
+            "the cameras are ignored because --api is not given",
+            'write api = "0.0.0.0:9745" and api_tokens = "FILE" above the first table',
+        )
