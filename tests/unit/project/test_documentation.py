@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import configparser
+import os
 import re
 import shutil
 import subprocess
@@ -128,8 +129,10 @@ def test_a_documented_daemon_command_is_valid(
     arguments: list[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("HOME", str(tmp_path))
-    monkeypatch.setenv("XDG_RUNTIME_DIR", "/tmp/x")
+    monkeypatch.setenv("XDG_RUNTIME_DIR", f"/tmp/parkingd-unused-{os.getpid()}")
     monkeypatch.chdir(tmp_path)
+    # The addresses are those of the reader's machine.
+    monkeypatch.setattr("parkingd.config.network_checks.require_own_address", lambda _: None)
     # Files that the page tells the reader to create.
     for flag, text in (("--config", ""), ("--api-tokens", "lane 0123456789abcdef")):
         if flag in arguments:
