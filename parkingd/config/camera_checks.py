@@ -47,6 +47,11 @@ def camera_warnings(config: Config) -> Iterator[str]:
             f'cameras: write api = "0.0.0.0:{config.api.port}" for cameras on the network'
         )
     for camera in config.cameras:
+        for key, path in _single_word_paths(camera):
+            yield (
+                f"cameras.{camera.name}: {key} = {path!r} is taken for the name of a field in "
+                "the camera's messages"
+            )
         if camera.confidence_min and not camera.confidence:
             yield f"cameras.{camera.name}: confidence_min has no effect without confidence"
         if camera.directions and camera.direction in ("in", "out"):
@@ -65,10 +70,25 @@ def unverified_gate_warnings(config: Config) -> Iterator[str]:
             )
 
 
+def _single_word_paths(camera: Camera) -> Iterator[tuple[str, str]]:
+    """Paths that were probably meant as a value: a vendor's top-level field rarely holds a gate
+    number, or the word ``in`` or ``out``. Those that are faults are left out."""
+    if "format" not in camera.given:
+        return
+    gate, direction = str(camera.gate), camera.direction
+    if "." not in gate and not gate.strip().isdecimal():
+        yield "gate", gate
+    if not ("." in direction or camera.directions or _is_direction_word(direction)):
+        yield "direction", direction
+
+
+def _is_direction_word(text: str) -> bool:
+    return text.strip().lower() in _DIRECTION_WORDS
+
+
 def _faults(config: Config, camera: Camera, gates: int | None) -> Iterator[ConfigError]:
     where, gate, direction = f"cameras.{camera.name}", camera.gate, camera.direction
-    is_word = direction.strip().lower() in _DIRECTION_WORDS
-    if is_word and direction not in ("in", "out") and not camera.directions:
+    if _is_direction_word(direction) and direction not in ("in", "out") and not camera.directions:
         yield ConfigError(
             f"{where}: direction = {direction!r} is taken for the name of a field",
             'write direction = "in" or "out"; if that field exists, map its values with directions',

@@ -97,8 +97,10 @@ def test_a_configuration_that_cannot_work_is_refused(home: Path, text: str, reas
         (f'cookie_file = "~/new"\njoin = "{Invitation("default", (), COOKIE, 2**40)}"', None),
         (API + 'peers = ["a:1"]\n' + camera(7), "must have a gate 7"),
         (API.replace("0.0.0.0:", "") + camera(), "only a program on this machine"),
+        (API + camera('"north"'), "gate = 'north' is taken for the name of a field"),
+        (API + camera(direction="up"), "direction = 'up' is taken for the name of a field"),
     ],
-    ids=range(8),
+    ids=range(10),
 )
 def test_a_configuration_that_can_work_is_accepted(
     home: Path, text: str, warning: str | None

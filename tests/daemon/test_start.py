@@ -226,7 +226,7 @@ def test_a_database_of_a_newer_format_is_refused_and_left_alone(cluster: Cluster
     cluster.start("gary", lot=False).stop()
     database = cluster.data_dir("gary") / "parkingd.db"
     connection = sqlite3.connect(database)
-    connection.execute("pragma user_version = 999")
+    connection.execute("pragma user_version = 99")
     connection.close()
     content = database.read_bytes()
     ended = cluster.fail_to_start("gary")
