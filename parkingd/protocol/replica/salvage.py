@@ -103,6 +103,9 @@ def salvage(found: Readable) -> Persist | None:
     if not is_intact:
         records = _repaired(records, replayed, state, trusts_log=found.is_log_intact is not False)
         meta = _incomplete_meta(meta, state, replayed)
+    if state.metadata.founding() is None and state.context.highest(AGREED):
+        # Such a state matches no position of the agreed log, from which an empty node can start.
+        return Persist(meta=((META_LATE_EXITS, meta.get(META_LATE_EXITS, b"")),))
     floors = {origin: _floor(origin, state, log) for origin in state.context.replicas()}
     meta[META_FLOORS] = pack_floors({origin: seq for origin, seq in floors.items() if seq})
     rows = zip(records, pack_rows(list(records.values())), strict=True)

@@ -16,7 +16,7 @@ from parkingd.adapters.storage.files import DAMAGED_FILES_MAX
 from parkingd.adapters.storage.journal_table import LineQuery, LineSlice
 from parkingd.adapters.storage.pages import readable_rows
 from parkingd.errors import StorageError
-from parkingd.protocol.api.commands import ForgetMember, LineFilter
+from parkingd.protocol.api.commands import ForgetMember, LineFilter, Track
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Change
 from parkingd.protocol.effects import Persist, StoredState
@@ -174,6 +174,18 @@ def test_a_node_that_is_alone_keeps_what_it_can_read(tmp_path: Path, table: str)
     assert inside(b) == inside(a)
     assert a.node.is_synced()
     assert b.node.is_synced()
+
+
+def test_a_strong_node_that_has_lost_its_lot_takes_the_record_from_etcd(tmp_path: Path) -> None:
+    (a,) = Stage().found("a", admission="strong")
+    for number in range(3):
+        a.submit(Track(f"CAR{number}", 1, bytes([number]) * 16))
+        a.stage.pass_ms(2_000)
+    alone = save(a, tmp_path)
+    restart_from(a, damaged_copy(alone, DATABASE, without(page_of(alone, "meta"))))
+    a.stage.pass_ms(8_000)
+    assert inside(a) == {"CAR0", "CAR1", "CAR2"}
+    assert a.node.is_synced()
 
 
 def test_two_damaged_nodes_complete_each_other(tmp_path: Path) -> None:
