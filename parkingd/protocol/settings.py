@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from parkingd.core.lot.registers import (
     DEFAULT_GATES,
@@ -11,9 +11,7 @@ from parkingd.core.lot.registers import (
     DEFAULT_THRESHOLDS,
     Thresholds,
 )
-
-if TYPE_CHECKING:
-    from parkingd.protocol.wire.messages import Address
+from parkingd.protocol.wire.messages import Address
 
 DAY_MS: Final = 24 * 3_600_000
 

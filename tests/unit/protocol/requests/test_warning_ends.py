@@ -12,9 +12,9 @@ from parkingd.protocol.api.outcomes import Change
 from parkingd.protocol.facts import (
     Candidate,
     ConnectionFailed,
-    DescriptorsScarce,
     Fact,
     LinkFailure,
+    MachineWarnings,
     StorageFailed,
     StorageRecovered,
 )
@@ -25,6 +25,8 @@ from tests.unit.scripted import Box, Stage
 from tests.unit.watching import member, status, warns
 
 ELSEWHERE = Address("10.9.9.9", 7744)
+
+FEW = WarningKind.FEW_DESCRIPTORS
 
 
 def codes(box: Box, type_: str) -> list[object]:
@@ -105,7 +107,7 @@ def test_each_held_gate_is_a_warning_with_its_own_journal_lines(mode: str, code:
     [
         (StorageFailed("no space"), StorageRecovered(), "storage_failed"),
         (StorageFailed("no space"), StorageRecovered(), "disk_failing"),
-        (DescriptorsScarce(True), DescriptorsScarce(False), "few_descriptors"),
+        (MachineWarnings((FEW,), (FEW.of(),)), MachineWarnings((FEW,), ()), "few_descriptors"),
     ],
 )
 def test_a_resource_warning_ends_with_its_cause(begin: Fact, end: Fact, code: str) -> None:
