@@ -15,6 +15,9 @@ from parkingd.core.time.ids import Dot, Now, ReplicaId, is_later_replica_id
 from parkingd.protocol.wire.messages import Address, Route, Sender, Suspicion
 
 CLOCK_LOWER_AFTER_MS: Final = 3_000
+BACKLOG_READ_MS: Final = 500
+"""A node reads the messages that queued up during a pause or a partition within this time. Half:
+old requests in a long backlog count as new. Double: two attempts fail after a clock is set back."""
 
 
 class MemberState(Enum):
@@ -188,8 +191,10 @@ class Member:
 
     def age_ms(self, wall_ms: int, now: Now) -> int:
         """The age of a message that the member sent at ``wall_ms`` by its clock. If that clock may
-        have been set back since, the lower estimate is returned."""
-        is_lower = self._lower_since_ms is not None
+        have been set back since, the lower estimate is returned. A backlog of old heartbeats also
+        lowers the estimate, but only until it has been read."""
+        since_ms = self._lower_since_ms
+        is_lower = since_ms is not None and now.mono_ms - since_ms >= BACKLOG_READ_MS
         offset_ms = self._lower_offset_ms if is_lower else self.clock_offset_ms
         return now.mono_ms + offset_ms - wall_ms
 

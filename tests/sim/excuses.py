@@ -48,6 +48,7 @@ class Excuse(Enum):
     NOT_SERVING = "A node is healthy if it may serve gates"
     NO_HEALTHY_MEMBER = "The members that the node hears must be healthy and hear it too"
     LOST_DELEGATION = "and no lost message"
+    CLOCK_SET_BACK = "Requests may fail for some seconds after the clock of the node is set back"
     SLOW_COMMIT = "The time assumes commits of at most 0.15 s"
 
     # Others

@@ -27,6 +27,8 @@ PROMISED_MS: Final = 3_000
 SAMPLE_MS: Final = 250
 """How often the conditions of a promise are checked while a request is open."""
 
+SET_BACK_MS: Final = 500
+
 UNDECIDED: Final = (Denial.NO_OWNER, Denial.NOT_READY, Denial.DRAINING)
 
 
@@ -99,6 +101,8 @@ class LaneChecker:
                 return Excuse.NOT_SERVING
         elif not self._has_healthy_members(machine):
             return Excuse.NO_HEALTHY_MEMBER
+        elif self._was_set_back(machine):
+            return Excuse.CLOCK_SET_BACK
         elif cluster.options.loss:
             return Excuse.LOST_DELEGATION
         is_slow = cluster.checkers.commits.longest_ms(request.sent_ms) > SLOW_COMMIT_MS
@@ -107,6 +111,16 @@ class LaneChecker:
     def _has_bad_disk(self, machine: Machine) -> bool:
         is_full = machine.disk_full or machine.storage_failing
         return is_full or machine.disk_hangs(self._cluster.time_ms)
+
+    def _was_set_back(self, machine: Machine) -> bool:
+        """Whether a member would take a message that the machine sends now for an old one."""
+        time_ms = self._cluster.time_ms
+        wall_ms, sender = machine.clock.now(time_ms).wall_ms, machine.as_requester
+        return any(
+            other.node._shared.transit_ms(sender, wall_ms, other.clock.now(time_ms)) > SET_BACK_MS
+            for other in self._cluster.machines
+            if other.node is not None and other is not machine
+        )
 
     def _is_healthy(self, machine: Machine) -> bool:
         node, time_ms = machine.node, self._cluster.time_ms

@@ -272,9 +272,13 @@ class Delegation:
     # --- performing a member's request -----------------------------------------------------
 
     def accept(self, sender: Sender, request: DelegatedRequest, now: Now) -> Accepted | None:
-        """The request in this message; None if it is a duplicate or is already in progress."""
+        """The request in this message; None if it is a duplicate, is already in progress, or is so
+        old that the sender has retried or given up."""
         shared = self._shared
         if sender.link is None or not self._window.accept(sender, request.nonce):
+            return None
+        transit_ms = shared.transit_ms(sender, request.wall_ms, now)
+        if transit_ms > shared.settings.forward_retry_ms:
             return None
         key = (sender.name, request.request)
         if key in self._handles:
@@ -284,7 +288,7 @@ class Delegation:
             return None
         handle = self._handles[key] = -shared.next_nonce()
         self._accepted[handle], self._keys[handle] = (sender.link, request.nonce), key
-        sent_ms = now.mono_ms - shared.transit_ms(sender, request.wall_ms, now)
+        sent_ms = now.mono_ms - transit_ms
         return Accepted(handle, command_of(request, sent_ms), sent_ms + request.remaining_ms)
 
     def _answer(self, handle: int, outcome: Outcome) -> None:

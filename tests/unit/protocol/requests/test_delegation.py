@@ -7,7 +7,7 @@ import pytest
 from parkingd.protocol.api.commands import AskToEnter, ReadLot, RecordExit, SetSpaces, Track
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Change, Decision, Entry, ErrorCode, Exit, Failure, Lot
-from parkingd.protocol.wire.messages import DelegatedAnswer, DelegatedRequest
+from parkingd.protocol.wire.messages import DelegatedAnswer, DelegatedRequest, Heartbeat
 from tests.unit.scripted import Box, Stage
 from tests.unit.watching import REQUEST, serves, wait_until, warns
 
@@ -105,6 +105,23 @@ def test_another_member_is_tried_after_a_timeout_or_a_failure(stage: Stage) -> N
     left = a.answer(handle)
     assert isinstance(left, Exit)
     assert left.dot[0] == d.replica
+
+
+def test_an_exit_that_waited_at_a_paused_member_does_not_end_a_later_stay(stage: Stage) -> None:
+    a, b, c = stage.found("a", "b", "c")
+    c.track("KA1")
+    a.disk.fail("disk full")
+    b.pause()
+    stage.pass_ms(600)
+    handle = a.submit(RecordExit("KA1", 1, REQUEST))
+    stage.pass_ms(12_000)
+    assert isinstance(a.answer(handle), Exit)
+    again = c.track("KA1")
+    stage.packets = [it for it in stage.packets if it.kind in (Heartbeat, DelegatedRequest)]
+    b.wake(sockets_first=True)
+    stage.pass_ms(3_000)
+    assert not b.has_sent(DelegatedAnswer)
+    assert b.shown("KA1") == c.shown("KA1") == {again}
 
 
 def test_without_a_confirmation_the_request_fails_by_its_deadline(pair: tuple[Box, Box]) -> None:
