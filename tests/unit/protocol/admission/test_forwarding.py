@@ -9,8 +9,9 @@ import pytest
 from parkingd.core.lot.levels import LEVEL_MAX
 from parkingd.protocol.admission import forwarding
 from parkingd.protocol.api.outcomes import Decision
+from parkingd.protocol.facts import LinkFailure
 from parkingd.protocol.wire.messages import EnterAsk
-from tests.unit.scripted import Box, Stage
+from tests.unit.scripted import PORT, PUB_PORT, Box, Stage
 from tests.unit.watching import REQUEST, ask_in, decision, serves, wait_until
 
 PROMISED_MS = 3_000
@@ -67,6 +68,21 @@ def test_every_node_gets_a_decision_at_every_gate(stage: Stage, links: tuple[str
         for gate in range(1, 5):
             assert decide(stage, box, f"K{box.name}{gate}", gate).decision == "admitted"
             stage.pass_ms(150)
+
+
+def test_two_lanes_that_only_dial_out_reach_each_others_gates_through_the_office(
+    stage: Stage,
+) -> None:
+    (office,) = stage.found("office", gates=6)
+    lanes = [stage.box(name, place) for place, name in enumerate(("a", "b"), start=2)]
+    for lane in lanes:
+        lane.blocked_ports = dict.fromkeys((PORT, PUB_PORT), LinkFailure.TIMEOUT)
+        lane.start(knows=["office"], has_peers=True)
+    wait_until(stage, lambda: len(serves(office)) == 2 and all(map(serves, lanes)))
+    stage.pass_ms(3_000)
+    for lane, other in (lanes, lanes[::-1]):
+        assert decide(stage, lane, f"K{lane.name}1", min(serves(other))).owner == other.name
+    assert not takeovers(stage)
 
 
 def test_a_relayed_request_carries_the_time_that_is_left(stage: Stage) -> None:
