@@ -130,6 +130,7 @@ def test_the_client_fails_over_after_a_timeout(fake: EtcdFake) -> None:
         ((400, b"Client sent an HTTP request to an HTTPS server.\n"), "to an HTTPS server"),
         ((200, b"[]"), "expected a JSON object"),
         ((200, b'{"header": {}}'), "responses"),
+        ((200, b'{"responses": [{"response_range": 1}]}'), "invalid response from etcd"),
         ((404, b"{}"), "HTTP status 404"),
     ],
 )

@@ -23,6 +23,7 @@ from typing import Any, Final
 
 from parkingd.adapters.etcd.credentials import EtcdCredentials
 from parkingd.adapters.etcd.gateway import Gateway
+from parkingd.core.time.ids import SEQ_MAX
 from parkingd.protocol.effects import Consult
 from parkingd.protocol.facts import Consulted, ConsultFailed, LogRun
 from parkingd.protocol.replica.saved_values import framed, unframed
@@ -44,6 +45,8 @@ KEPT_EVENTS: Final = 100_000
 up from another node."""
 TRIM_EVERY: Final = 1_000
 """The number of events between two deletions of old runs."""
+MESSAGE_LENGTH_MAX: Final = 300
+"""Of an error message in a response. Those of etcd are shorter; a proxy may send a whole page."""
 
 FORMAT: Final = b"1"
 
@@ -55,6 +58,8 @@ _STALE_TOKEN: Final = ("invalid auth token", "revision of auth store is old", "u
 _UNAUTHENTICATED: Final = 16
 _NO_TLS: Final = ("WRONG_VERSION_NUMBER", "RECORD_LAYER_FAILURE")
 """The errors that different OpenSSL versions report for a plain-text response."""
+_MALFORMED: Final = (ValueError, LookupError, TypeError, AttributeError)
+"""What reading a JSON document of another shape raises."""
 
 
 class Refused(OSError):
@@ -130,7 +135,7 @@ class Etcd:
             if not is_full:
                 self._fail_over()
             return ConsultFailed(request.number, f"{gateway.address}: {error}", is_full)
-        except (OSError, TimeoutError, ValueError, LookupError, TypeError) as error:
+        except (OSError, *_MALFORMED) as error:
             self._fail_over()
             self._timeouts += isinstance(error, TimeoutError)
             return ConsultFailed(request.number, f"{gateway.address}: {_reason(error)}")
@@ -142,7 +147,7 @@ class Etcd:
     async def _trim(self, upto: int) -> None:
         """Delete the runs up to this position. If that fails, the next trim deletes them."""
         body = {"key": self._run_key(0), "range_end": self._run_key(upto + 1)}
-        with contextlib.suppress(OSError, LookupError), SteppedTimeout(TIMEOUT_S):
+        with contextlib.suppress(OSError), SteppedTimeout(TIMEOUT_S):
             await self._post(self._gateways[0], "/v3/kv/deleterange", body)
 
     # --- requests ------------------------------------------------------------------------
@@ -167,11 +172,14 @@ class Etcd:
         body = {"name": credentials.access.user, "password": credentials.password}
         try:
             response = await gateway.post("/v3/auth/authenticate", body, None, credentials.tls)
-            return str(_accepted(*response)["token"])
+            token = _accepted(*response).get("token")
         except Refused as error:
             if _AUTH_DISABLED in str(error):
                 return ""
             raise
+        if not (isinstance(token, str) and token.isascii() and token.isprintable()):
+            raise OSError("invalid response from etcd: it has no valid token")
+        return token
 
     def _transaction(self, request: Consult) -> dict[str, Any]:
         head, turn = _text(f"{self._prefix}head"), _text(f"{self._prefix}turn")
@@ -254,9 +262,15 @@ def _is_trim_due(run: LogRun) -> bool:
 def _accepted(status: int, response: dict[str, Any]) -> dict[str, Any]:
     if status != 200:
         code = response.get("code")
-        reason = response.get("message") or response.get("error") or f"HTTP status {status}"
-        raise Refused(code if isinstance(code, int) else 0, str(reason))
+        reason = _message(response.get("message") or response.get("error"))
+        raise Refused(code if isinstance(code, int) else 0, reason or f"HTTP status {status}")
     return response
+
+
+def _message(value: object) -> str:
+    """The text of an error, fit for a warning. JSON can contain a lone surrogate."""
+    text = value[:MESSAGE_LENGTH_MAX] if isinstance(value, str) else ""
+    return text.encode("utf-8", "replace").decode()
 
 
 def _reason(error: Exception) -> str:
@@ -268,14 +282,14 @@ def _reason(error: Exception) -> str:
     if isinstance(error, ssl.SSLError) and error.reason in _NO_TLS:
         return "it does not use TLS: write http:// in --etcd"
     if not isinstance(error, OSError):
-        return f"invalid response from etcd: {error!r}"
+        return f"invalid response from etcd: {_message(repr(error))}"
     # asyncio's message starts like this when a name, such as localhost, has several addresses.
     all_failed = str(error).startswith("Multiple exceptions")
     return "cannot connect to any address of that name" if all_failed else str(error)
 
 
 def _fact_of(request: Consult, response: dict[str, Any]) -> Consulted:
-    """Parse etcd's response. Raises ValueError, LookupError or TypeError if it is malformed."""
+    """Parse etcd's response. Raises one of `_MALFORMED`."""
     responses = response["responses"]
     if response.get("succeeded", False):
         wish = _value_of(responses[0]) if request.run is not None else ""
@@ -301,7 +315,7 @@ def pack_run(run: LogRun) -> bytes:
 def unpack_run(value: bytes) -> LogRun:
     """The inverse of `pack_run`. Raises ValueError for an unknown format or a damaged value."""
     mark, after, head, first, *events = unframed(value)
-    if mark != FORMAT or not events:
+    if mark != FORMAT or not events or not 1 <= int(first) <= SEQ_MAX - len(events):
         raise ValueError("a run in etcd was written by a later version of parkingd, or is damaged")
     return LogRun(after.decode(), head.decode(), int(first), tuple(events))
 

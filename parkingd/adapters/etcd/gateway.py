@@ -74,7 +74,7 @@ def _object(data: bytes) -> dict[str, Any]:
     may explain the error: for example, that etcd requires https."""
     try:
         response: object = json.loads(data)
-    except ValueError:
+    except (ValueError, RecursionError):
         response = None
     if not isinstance(response, dict):
         raise ValueError(f"expected a JSON object, got {data[:80].decode('latin-1').strip()!r}")
@@ -96,7 +96,15 @@ async def _read_response(reader: asyncio.StreamReader) -> tuple[int, bytes, bool
         return status, await _chunks(reader), keep_alive
     if "content-length" in headers:
         return status, await reader.readexactly(_size(headers["content-length"], 10)), keep_alive
-    return status, await reader.read(RESPONSE_BYTES_MAX), False
+    return status, await _until_closed(reader), False
+
+
+async def _until_closed(reader: asyncio.StreamReader) -> bytes:
+    try:
+        await reader.readexactly(RESPONSE_BYTES_MAX + 1)
+    except asyncio.IncompleteReadError as end:
+        return end.partial
+    raise ValueError("the response is too long")
 
 
 async def _chunks(reader: asyncio.StreamReader) -> bytes:

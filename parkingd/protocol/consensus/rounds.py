@@ -26,6 +26,7 @@ that existed when it sent the transaction. A *round* is one such transaction.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable
 from dataclasses import dataclass
 from itertools import islice
@@ -75,6 +76,8 @@ _FAILURE_WARNINGS: Final[dict[str, WarningKind]] = {
     ErrorCode.ENGINE_LOST: WarningKind.ENGINE_LOST,
     ErrorCode.ENGINE_FULL: WarningKind.ENGINE_FULL,
 }
+
+_LOT: Final = re.compile("[0-9a-f]{32}")
 
 
 @dataclass(frozen=True, slots=True)
@@ -332,7 +335,7 @@ class Consensus:
         """Handle a conflict: catch up with the log (rule 5), or detect its loss (rule 11)."""
         shared, replica = self._shared, self._shared.replica
         text, _, lot = fact.end.rpartition(" ")
-        end = head_of(text)
+        end = head_of(text) if _LOT.fullmatch(lot) else None  # An operator may have typed it.
         is_other_lot = round_.position > 0 and lot != (shared.lot or b"").hex()
         if is_other_lot or self._is_lost(round_, fact, end):
             self._set_failure(self._lost(round_))

@@ -277,6 +277,19 @@ def test_nodes_refuse_requests_while_etcd_lacks_committed_events() -> None:
     assert inside(a) == inside(b) == 1
 
 
+@pytest.mark.parametrize("lot", ["zz" * 16, "abc", "ab", ""])
+def test_a_new_node_survives_a_head_that_was_restored_with_an_invalid_lot(lot: str) -> None:
+    stage, _ = found()
+    valid = stage.etcd.end
+    stage.etcd.end = f"{valid.rpartition(' ')[0]} {lot}"
+    new = stage.box("d", 4, admission="strong").start()
+    stage.pass_ms(1_500)
+    assert warns(new, WarningKind.ENGINE_LOST)
+    stage.etcd.end = valid
+    stage.pass_ms(1_500)
+    assert inside(new) == 0
+
+
 def test_a_full_etcd_still_serves_reads() -> None:
     stage, (a, _, _) = found()
     a.reaches_etcd = False
