@@ -33,6 +33,9 @@ REPLY_BYTES_MAX: Final = 16 * 1024 * 1024
 """A page of stays is about 100 KiB and a list of 200 members 40 KiB. A daemon is trusted more than
 its clients, but its replies are still bounded."""
 
+UNCHECKED_BYTES_MAX: Final = 512
+"""A request of this size needs less than a megabyte, whatever lengths it declares."""
+
 ID_MAX: Final = 2**63 - 1
 VERB_LENGTH_MAX: Final = 32
 DEADLINE_MS_MAX: Final = 24 * 3600 * 1000
@@ -40,6 +43,13 @@ DEADLINE_MS_MAX: Final = 24 * 3600 * 1000
 
 Packer: TypeAlias = Callable[[object], bytes]
 
+_UNPACK_ERRORS: Final = (
+    ValueError,
+    TypeError,
+    RecursionError,
+    OverflowError,
+    msgpack.UnpackException,
+)
 _REQUEST_KEYS: Final = ("v", "id", "verb", "args", "deadline_ms", "until_ms", "first_ms")
 _request_values: Final = itemgetter(*_REQUEST_KEYS)
 _REPLY_KEYS: Final = ("id", "last", "kind", "node", "at", "body")
@@ -111,6 +121,8 @@ def encode_request(
 
 def decode_request_untrusted(frame: bytes) -> Request | BadRequest:
     """Raises WireError if the frame has no valid id to reply to."""
+    if UNCHECKED_BYTES_MAX < len(frame) <= REQUEST_BYTES_MAX:
+        _check_complete(frame)
     fields = _unpack_map(frame, REQUEST_BYTES_MAX)
     try:
         version, id_, verb, args, deadline_ms, until_ms, first_ms = _request_values(fields)
@@ -163,12 +175,23 @@ def decode_reply(frame: bytes) -> Reply:
     return reply
 
 
+def _check_complete(frame: bytes) -> None:
+    """Raise WireError if a list has fewer items than it declares. The decoder allocates the
+    declared length, so nested lists could take a thousand times the size of the frame."""
+    unpacker = msgpack.Unpacker(max_buffer_size=len(frame))
+    try:
+        unpacker.feed(frame)
+        unpacker.skip()
+    except _UNPACK_ERRORS as error:
+        raise WireError("msgpack", type(error).__name__) from error
+
+
 def _unpack_map(frame: bytes, bytes_max: int) -> Mapping[object, object]:
     if len(frame) > bytes_max:
         raise WireError("too_long")
     try:
         fields = msgpack.unpackb(frame, ext_hook=_refuse_extension)
-    except (ValueError, TypeError, RecursionError, OverflowError, msgpack.UnpackException) as error:
+    except _UNPACK_ERRORS as error:
         raise WireError("msgpack", type(error).__name__) from error
     if not isinstance(fields, dict):
         raise WireError("not_a_map")

@@ -123,6 +123,8 @@ def dialable(host: str) -> bool:
         address = ipaddress.ip_address(host)
     except ValueError:
         return False
+    if not host.isprintable() or " " in host:  # `ipaddress` accepts any text as a zone.
+        return False
     return not (address.is_multicast or address.is_unspecified or address == _BROADCAST)
 
 

@@ -211,8 +211,9 @@ def _event_types(value: object, where: str) -> tuple[str, ...]:
     words = check_list(value, len(EVENT_TYPES), where)
     for word in words:
         if word not in EVENT_TYPES:
+            shown = repr(word[:32]) if isinstance(word, str) else "that is not a string"
             raise UsageError(
-                f"journal: unknown event type {str(word)[:32]!r}",
+                f"journal: unknown event type {shown}",
                 f"the types are {', '.join(EVENT_TYPES)}",
             )
     return tuple(map(str, words))

@@ -1,5 +1,6 @@
 from __future__ import annotations
 
+import tracemalloc
 from contextlib import suppress
 
 import msgpack
@@ -98,3 +99,15 @@ def test_any_damage_to_a_reply_gives_a_value_or_a_wire_error(place: int, byte: i
     frame[place % len(frame)] = byte
     with suppress(WireError):
         assert isinstance(decode_reply(bytes(frame)).body, dict)
+
+
+def test_the_lengths_that_a_request_declares_are_not_allocated() -> None:
+    frame = (b"\xdc\xff\x00" * 500).ljust(REQUEST_BYTES_MAX, b"\0")
+    tracemalloc.start()
+    try:
+        with pytest.raises(WireError, match="msgpack"):
+            decode_request_untrusted(frame)
+        _, peak = tracemalloc.get_traced_memory()
+    finally:
+        tracemalloc.stop()
+    assert peak < 2**20
