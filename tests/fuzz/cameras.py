@@ -1,0 +1,134 @@
+"""Camera messages: the reduction of the body, its parsing, and every camera format."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterable, Iterator
+from contextlib import nullcontext, suppress
+from typing import Any, Final
+from urllib.parse import quote_from_bytes
+
+from parkingd.adapters.api.bodies import BodyReducer, Text
+from parkingd.adapters.api.camera_tables import read_cameras
+from parkingd.adapters.api.formats import FORMATS, Format
+from parkingd.adapters.api.messages import read_messages
+from parkingd.errors import UsageError
+from tests.fuzz.target import Target, head_and_rest, in_pieces
+
+NOW_S: Final = 1_800_000_000.0
+
+CONTENT_TYPES: Final = (
+    "",
+    "multipart/form-data; boundary=B",
+    'multipart/mixed; boundary="--a-a"; charset=gbk',
+    "application/json; charset=windows-1252",
+    "multipart/related",
+)
+
+_LANE: Final = {"gate": 1, "direction": "in", "time": True, "confidence_min": 0.5}
+CAMERAS: Final = read_cameras(
+    {
+        **{name: {"format": name, **_LANE} for name in FORMATS},
+        "own": {
+            "plate": "cars.plate|plate",
+            "gate": "gate",
+            "direction": "way.0|way",
+            "directions": {"approach": "in"},
+            "id": "id",
+            "time": "time",
+            "ask": True,
+        },
+    },
+    "the fuzz target",
+)
+
+
+def _reduced(content_type: str, pieces: Iterable[bytes]) -> Text | None:
+    reducer = BodyReducer(content_type)
+    for piece in pieces:
+        reducer.feed(piece)
+    try:
+        return reducer.finish()
+    except UsageError:
+        return None
+
+
+def _run_body(data: bytes) -> None:
+    (kind, choice), body = head_and_rest(data, 2)
+    content_type = CONTENT_TYPES[kind % len(CONTENT_TYPES)]
+    whole = _reduced(content_type, [body])
+    assert _reduced(content_type, in_pieces(body, choice)) == whole, "the pieces change the result"
+
+
+def _run_message(data: bytes) -> None:
+    (kind, _), body = head_and_rest(data, 2)
+    content_type = CONTENT_TYPES[kind % len(CONTENT_TYPES)]
+    if (text := _reduced(content_type, [body])) is None:
+        return
+    with suppress(UsageError):
+        messages = read_messages(content_type, text)
+        for camera in CAMERAS:
+            assert camera.read_all(messages, NOW_S), "the endpoint needs a car or a reason"
+
+
+def _message_of(known: Format) -> dict[str, Any]:
+    """A message that reports one car in this format."""
+    values = {
+        **dict.fromkeys(known.id, "17"),
+        **known.only,
+        known.plate: "ABC 123",
+        known.time: "2026-08-01T12:00:00Z",
+        known.confidence: 0.9,
+    }
+    message: dict[str, Any] = {}
+    for paths, value in values.items():
+        *parents, name = paths.partition("|")[0].split(".")
+        inner = message
+        for parent in parents:
+            inner = inner.setdefault(parent, {})
+        inner[name] = value
+    return message
+
+
+def _xml(value: object) -> str:
+    if not isinstance(value, dict):
+        return str(value)
+    return "".join(f"<{name}>{_xml(inner)}</{name}>" for name, inner in value.items())
+
+
+def _seeds() -> Iterator[bytes]:
+    cars = [{"plate": "A1"}, {"plate": "B2"}]
+    own = {"cars": cars, "gate": 2, "way": ["approach"], "id": 7, "time": NOW_S * 1_000}
+    for message in (*map(_message_of, FORMATS.values()), own):
+        yield b"\0\5" + json.dumps(message).encode()
+    xml = f'<?xml version="1.0" encoding="UTF-8"?><a>{_xml(_message_of(FORMATS["hikvision"]))}</a>'
+    yield b"\0\0" + xml.encode()
+    yield b"\0\1plate=AB+%C3%841&gate=1&way=out&time=1700000000.5&picture=a\xfe5000"
+    yield b"\0\2a=1&event=" + quote_from_bytes(json.dumps(own).encode()).encode()
+    yield b'\3\200\xef\xbb\xbf{"plate": "\xc41", "picture": "a\xfe9000\\"", "b": \xfe5000 1}\0'
+    for kind, delimiter in ((b"\1", b"--B"), (b"\2", b"----a-a")):
+        picture = b"\r\nContent-Type: image/jpeg\r\n\r\n\xff\xd8a\xfe5000\r\n"
+        field = b'\r\nContent-Disposition: form-data; name="plate"\r\n\r\nABC1\r\n'
+        yield delimiter.join((kind + b"\3", field, picture, b"--\r\n"))
+        yield delimiter.join((kind + b"\7", picture, b"\n\n" + xml.encode() + b"\n", b"--"))
+
+
+_WORDS: Final = (
+    *(b"--B", b"----a-a", b"\r\n\r\n", b"; name=", b"Content-Type: image/", b"%7B", b"%20", b"&a="),
+    *(b"<![CDATA[", b"]]>", b"<!DOCTYPE a>", b"&#x0;", b"&amp;", b"<a>", b"</a>", b"<a/>", b"x:"),
+    *(b"UTF-16", b"idna", b"rot13", b"utf-7", b"gbk", b"unicode_escape", b"\\ud800", b"\\\\"),
+    *(b" \xfe4096", b"a\xfe4096", b"\\\xfe8193", b"&\xfe256", b"\xef\xbb\xbf"),
+)
+
+BODY: Final = Target(
+    lambda: nullcontext(_run_body),
+    _seeds,
+    tuple(f"parkingd.adapters.api.bodies.{name}" for name in ("_emptied", "_unquoted")),
+    _WORDS,
+)
+MESSAGE: Final = Target(
+    lambda: nullcontext(_run_message),
+    _seeds,
+    ("parkingd.adapters.api.messages._Tree.end", "parkingd.adapters.api.cameras._hash"),
+    _WORDS,
+)

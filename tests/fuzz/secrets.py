@@ -1,0 +1,83 @@
+"""Invitations, and the expiry time of certificates."""
+
+from __future__ import annotations
+
+import base64
+import hashlib
+import json
+from collections.abc import Iterator
+from contextlib import contextmanager, nullcontext
+from pathlib import Path
+from tempfile import TemporaryDirectory
+from typing import Final
+
+from parkingd.adapters.secrets.certificates import expiry_s
+from parkingd.adapters.secrets.invitation import MARK, read_invitation
+from parkingd.errors import ConfigError
+from tests.fuzz.target import Run, Target, expanded
+
+
+def _token(content: bytes) -> str:
+    checksum = hashlib.sha256(content).hexdigest()[:8].encode()
+    return MARK + base64.urlsafe_b64encode(checksum + content).decode().rstrip("=")
+
+
+def _run_invitation(data: bytes) -> None:
+    """The input is read as text, and as the content behind a correct checksum."""
+    data = expanded(data)
+    for text in (data.decode("utf-8", "surrogateescape"), _token(data)):
+        try:
+            invitation = read_invitation(text)
+        except ConfigError:
+            continue
+        assert read_invitation(str(invitation)) == invitation, "the round trip changes it"
+        for address in map(str, invitation.addresses):
+            assert address.isprintable(), "the address cannot be given to libzmq"
+
+
+def _invitation_seeds() -> Iterator[bytes]:
+    addresses = ["10.0.0.2:7744", "[fe80::2%eth0]:1"]
+    body = {"cluster": "default", "addresses": addresses, "cookie": "a" * 32, "until": 1}
+    yield (content := json.dumps(body).encode())
+    yield f"parkingd --name a --join {_token(content)}\n".encode()
+
+
+@contextmanager
+def _open_certificate() -> Iterator[Run]:
+    def run(data: bytes) -> None:
+        """The input is the DER of a certificate, and also the text that follows it in the file."""
+        data = expanded(data)
+        pem = b"-----BEGIN CERTIFICATE-----\n%b-----END CERTIFICATE-----\n"
+        path.write_bytes(pem % base64.encodebytes(data) + data)
+        expiry_s(path)
+
+    with TemporaryDirectory() as folder:
+        path = Path(folder) / "a.crt"
+        yield run
+
+
+def _der(tag: int, *content: bytes) -> bytes:
+    data = b"".join(content)
+    return bytes((tag, len(data)) if len(data) < 128 else (tag, 0x81, len(data))) + data
+
+
+def _certificate_seeds() -> Iterator[bytes]:
+    """Certificates of versions 1 and 3, with the fields up to the subject."""
+    utc, generalized = _der(0x17, b"491231235959Z"), _der(0x18, b"20500101000000Z")
+    for version, end in ((b"", utc), (_der(0xA0, _der(2, b"\2")), generalized)):
+        fields = _der(2, b"\1"), _der(0x30), _der(0x30), _der(0x30, utc, end), _der(0x30, bytes(90))
+        yield _der(0x30, _der(0x30, version, *fields))
+
+
+INVITATION: Final = Target(
+    lambda: nullcontext(_run_invitation),
+    _invitation_seeds,
+    ("parkingd.adapters.secrets.invitation.dialable",),
+    (MARK.encode(), b"\\ud800", b"\\u0000", b"\\n", b"::ffff:", b"9\xfe5000", b"[\xfe2000"),
+)
+CERTIFICATE: Final = Target(
+    _open_certificate,
+    _certificate_seeds,
+    ("parkingd.adapters.secrets.certificates._elements",),
+    (b"-----BEGIN CERTIFICATE-----", b"-----END ", b"00010101", b"99991231"),
+)
