@@ -121,6 +121,9 @@ def test_http_and_python_find_what_the_commands_find(gary: Daemon) -> None:
             assert {"XAAB314", "XAAB414"} <= {each.plate for each in found}
         assert checked(api, "similar?plate=XAA8314")["items"][0]["plate"] == "XAAB314"
         assert lot.similar("XAA8314")[0].plate == "XAAB314"
+        replica, seq = dot = lot.exit("XAA8314", 1).dot
+        (unmatched,) = checked(api, f"unmatched?dot={replica},{seq}")["items"]
+        assert unmatched["alike"][0]["plate"] == lot.unmatched(dot)[0].alike[0].plate == "XAAB314"
         assert checked(api, "where?plate=" + "*" * 40 + "QQ")["inside"] is False
 
         report = gary.read("report", "--by", "day", "--each-gate")

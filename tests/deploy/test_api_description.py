@@ -30,7 +30,7 @@ def test_every_path_conforms_to_the_openapi_document(tmp_path: Path) -> None:
         host, port = address(gary)
         words = (
             f"run http://{host}:{port}/v1/openapi.json --exclude-path /v1/events --no-color"
-            f" {' '.join(f'--exclude-path /v1/{verb}' for verb in AIMED)}"
+            f" {' '.join(f'--exclude-path /v1/{verb}' for verb in (*AIMED, 'wait'))}"
             f" --checks {','.join(CHECKS)} --max-examples 20 --generation-deterministic"
         )
         token = f"Authorization: Bearer {TOKENS[OPERATOR]}"

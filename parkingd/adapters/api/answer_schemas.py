@@ -15,12 +15,20 @@ from itertools import pairwise
 from types import ModuleType, NoneType, UnionType
 from typing import Any, Final, Union, get_args, get_origin
 
-from parkingd.adapters.api.arguments import DOT_SCHEMA, FENCE_SCHEMA, HEX_SCHEMA, Schema
+from parkingd.adapters.api.arguments import HEX_SCHEMA, Schema
 from parkingd.adapters.documents.document_values import SPARSE_COLUMNS
 from parkingd.adapters.documents.documents import form_or_type, json_fields
 from parkingd.core.lot.gates import FencingToken
 from parkingd.protocol.api import document_shapes, outcomes
 from parkingd.protocol.api.json_forms import Form
+
+
+def _tuple(about: str, size: int) -> Schema:
+    """A dot or a fence. Not every tool accepts ``prefixItems`` in a response."""
+    items = {"anyOf": [{"type": "string"}, {"type": "integer"}]}
+    sizes = {"minItems": size, "maxItems": size}
+    return {"type": "array", "items": items, **sizes, "description": about}
+
 
 _SIMPLE: Final[dict[object, Schema]] = {
     str: {"type": "string"},
@@ -32,8 +40,8 @@ _SIMPLE: Final[dict[object, Schema]] = {
     Form.TIME: {"type": "string", "format": "date-time"},
     Form.LOCAL_MINUTE: {"type": "string"},
     Form.REPLICA: HEX_SCHEMA,
-    Form.DOT: DOT_SCHEMA,
-    FencingToken: FENCE_SCHEMA,
+    Form.DOT: _tuple("The id of an event: `[replica, seq]`.", 2),
+    FencingToken: _tuple("`[epoch, score, owner]`", 3),
 }
 
 _KINDS: Final = {"Report": {"type": "string", "enum": ["Report", "GateReport"]}}
@@ -48,15 +56,21 @@ def reference(name: str) -> Schema:
 class AnswerSchemas:
     """Collects the named schemas that the references of one document need."""
 
-    def __init__(self) -> None:
+    def __init__(self, envelope: Schema) -> None:
+        """``envelope``: the fields of every answer. They are copied into each, because some
+        generators ignore the fields beside an ``allOf``."""
+        self._envelope = envelope
         self.named: dict[str, Schema] = {}
 
     def answer(self, kind: str) -> Schema:
         """A reference to the answer of this kind, with its envelope."""
         if kind not in self.named:
             body = self._object(getattr(outcomes, kind, None) or getattr(document_shapes, kind))
-            body["properties"] = {"kind": _KINDS.get(kind, {"const": kind}), **body["properties"]}
-            self.named[kind] = {"allOf": [reference("Answer")], **body}
+            envelope = self._envelope["properties"] | {"kind": _KINDS.get(kind, {"type": "string", "const": kind})}
+            self.named[kind] = body | {
+                "properties": envelope | body["properties"],
+                "required": self._envelope["required"] + body["required"],
+            }
         return reference(kind)
 
     def _nested(self, record: type) -> Schema:

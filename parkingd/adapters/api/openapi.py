@@ -59,7 +59,7 @@ EVENT_ID_PATTERN: Final = "^[0-9a-f]{16}-[0-9]{1,18}$"
 
 def openapi() -> dict[str, Any]:
     """The OpenAPI document."""
-    schemas = AnswerSchemas()
+    schemas = AnswerSchemas(_answer())
     paths = {
         f"/v1/{verb.name}": {"post" if verb.changes else "get": _operation(verb, schemas)}
         for verb in PATH_VERBS.values()

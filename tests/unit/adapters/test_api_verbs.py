@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from base64 import b64encode
 from collections.abc import Iterator
 from errno import ENFILE
@@ -78,9 +79,8 @@ def test_every_error_code_has_an_http_status() -> None:
 def test_every_openapi_reference_resolves() -> None:
     document = openapi()
     text = json.dumps(document)
-    for name in ("Answer", "Error"):
-        assert f"#/components/schemas/{name}" in text
-        assert name in document["components"]["schemas"]
+    names = set(re.findall(r"#/components/schemas/(\w+)", text))
+    assert {"Decision", "Error"} <= names <= set(document["components"]["schemas"])
     assert len(document["paths"]) == len(PATH_VERBS) + 2  # Plus the camera and event stream paths.
 
 
@@ -175,7 +175,7 @@ def test_descriptor_exhaustion_gives_503_with_retry_after(
 
     monkeypatch.setattr(ControlClient, "connect", exhausted)
     response = Answers("gary", tmp_path / "gary.ctl").ask("lot", {})
-    assert (response.status, response.headers) == (503, TRY_AGAIN)
+    assert (response.status, response.headers) == (503, (TRY_AGAIN,))
 
 
 def without_prose(node: dict[str, object]) -> dict[str, object]:
@@ -190,8 +190,7 @@ def missing(old: Any, new: Any, released: dict[str, Any], where: str = "") -> It
         old, new = flattened(old, released), flattened(new)
         if "oneOf" in new:
             for choice in new["oneOf"]:
-                kind = {"kind": {"type": "string"}}  # Each choice narrows the kind.
-                yield from missing(old, choice | {"properties": kind}, released, where)
+                yield from missing(old, choice, released, where)
             return
         for key in old:
             yield from missing(old[key], new.get(key), released, f"{where}/{key}")
