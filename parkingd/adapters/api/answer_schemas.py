@@ -66,7 +66,9 @@ class AnswerSchemas:
         """A reference to the answer of this kind, with its envelope."""
         if kind not in self.named:
             body = self._object(getattr(outcomes, kind, None) or getattr(document_shapes, kind))
-            envelope = self._envelope["properties"] | {"kind": _KINDS.get(kind, {"type": "string", "const": kind})}
+            envelope = self._envelope["properties"] | {
+                "kind": _KINDS.get(kind, {"type": "string", "const": kind})
+            }
             self.named[kind] = body | {
                 "properties": envelope | body["properties"],
                 "required": self._envelope["required"] + body["required"],
