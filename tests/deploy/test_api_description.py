@@ -23,14 +23,18 @@ CHECKS = (
 """Two checks are omitted. A valid request may fail, because a reused key is refused; an invalid one
 may succeed, because a number is accepted for a string of digits."""
 
+SHORT_WAITS = '[parameters]\n"query.wait" = 0\n"query.timeout" = 1\n'
+"""Generated values would make `journal` and `wait` block for up to 50 s each."""
+
 
 def test_every_path_conforms_to_the_openapi_document(tmp_path: Path) -> None:
+    (tmp_path / "schemathesis.toml").write_text(SHORT_WAITS, encoding="utf-8")
     with Cluster(tmp_path) as cluster:
         gary = cluster.start("gary", "--api", 0, "--api-tokens", tokens(cluster))
         host, port = address(gary)
         words = (
             f"run http://{host}:{port}/v1/openapi.json --exclude-path /v1/events --no-color"
-            f" {' '.join(f'--exclude-path /v1/{verb}' for verb in (*AIMED, 'wait'))}"
+            f" {' '.join(f'--exclude-path /v1/{verb}' for verb in AIMED)}"
             f" --checks {','.join(CHECKS)} --max-examples 20 --generation-deterministic"
         )
         token = f"Authorization: Bearer {TOKENS[OPERATOR]}"
