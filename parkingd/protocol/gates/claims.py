@@ -133,12 +133,15 @@ class Claims:
             return True
         return has_ended
 
-    def watch_owners(self, now: Now) -> None:
-        """Let the failure detector track every owner about which the membership table is silent."""
+    def watch_owners(self, now: Now) -> list[int]:
+        """Let the failure detector track every owner about which the membership table is silent.
+        Returns since when each is tracked."""
         claims = filter(None, map(self.greatest, self.gates()))
-        for name, incarnation in dict.fromkeys(map(claimant, claims)):
-            if self._has_ended(name, incarnation) is None:
-                self._failure_detector.watch_owner(name, incarnation, now)
+        return [
+            self._failure_detector.watch_owner(name, incarnation, now)
+            for name, incarnation in dict.fromkeys(map(claimant, claims))
+            if self._has_ended(name, incarnation) is None
+        ]
 
     def _has_ended(self, name: str, incarnation: int) -> bool | None:
         """What the membership table says about this incarnation; None if it does not know it."""

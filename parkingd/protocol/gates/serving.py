@@ -52,7 +52,10 @@ UNSERVED_MS: Final = 600
 """A gate that its owner's heartbeats have not named for this long (more than two heartbeats) is
 shown as unowned, and no gate moves to a member that was not heard for this long."""
 RETRY_MS: Final = 100
-"""How often the plan is checked while a release waits for its target."""
+"""How often the plan is checked while a release waits for its target, and during `POLL_FOR_MS`."""
+POLL_FOR_MS: Final = 3_000
+"""The waits of a starting node, and the wait for a silent unknown owner, end without any input. So
+the plan is checked often for this long after they begin."""
 CHECK_INTERVAL_MS: Final = 400
 """How often the plan is checked when nothing happens, because time alone may allow a move."""
 STEADY_CHECK_INTERVAL_MS: Final = 1_000
@@ -87,6 +90,9 @@ class Gates:
         self._is_steady = False
         """The last plan moved no gate, and nothing that could change it has happened since."""
         self._next_ms = 0
+        self._waiting_ms: int | None = None
+        """When this node first had a lot, or last began to watch an unknown owner."""
+        self._is_polling = False
         self._seen_count = 0
         self.is_stopped = False
         """This node had a long pause, and serves nothing until it has exchanged with a member."""
@@ -351,7 +357,12 @@ class Gates:
             return
         live = self.live(now)
         self._sync(now)
-        self._claims.watch_owners(now)
+        if self._waiting_ms is None:
+            self._waiting_ms = now.mono_ms
+        self._waiting_ms = max([self._waiting_ms, *self._claims.watch_owners(now)])
+        self._is_polling = now.mono_ms - self._waiting_ms < POLL_FOR_MS and not self._is_steady
+        if self._is_polling:
+            self._next_ms = now.mono_ms + RETRY_MS
         self.has_changed |= self._claims.settle(now)
         view = frozenset(live.items())
         if view != self._view:
@@ -515,7 +526,9 @@ class Gates:
         """When the next `tick` is due, in monotonic milliseconds."""
         if self._is_due or self._claims.count != self._seen_count:
             return now_ms
-        return now_ms + RETRY_MS if self._released_ms or self.is_leaving else None
+        if self._released_ms or self.is_leaving:
+            return now_ms + RETRY_MS
+        return self._next_ms if self._is_polling else None
 
     # --- which nodes serve a gate ------------------------------------------------------------
 

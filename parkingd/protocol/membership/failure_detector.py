@@ -187,9 +187,10 @@ class FailureDetector:
         """Record a message from a node, or an incarnation, that is not a member here."""
         self._unknown_nodes.heard(sender, now)
 
-    def watch_owner(self, name: str, incarnation: int, now: Now) -> None:
-        """Track a gate owner that is not a member here. Its silence counts from the first call."""
-        self._unknown_nodes.owner(name, incarnation, now)
+    def watch_owner(self, name: str, incarnation: int, now: Now) -> int:
+        """Track a gate owner that is not a member here. Returns the time from which its silence
+        counts, in monotonic milliseconds."""
+        return self._unknown_nodes.owner(name, incarnation, now).since_ms
 
     def is_unknown_node_gone(self, name: str, incarnation: int, now: Now) -> bool:
         """Whether a watched owner is dead, by the same rules as a member. The suspicions of other

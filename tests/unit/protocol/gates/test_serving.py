@@ -436,3 +436,12 @@ def test_an_unmet_wait_for_gates_reports_how_many_are_served() -> None:
     assert isinstance(answer, Wait)
     assert not answer.met
     assert answer.conditions[0].value == "0 of 4"
+
+
+def test_a_node_that_restarts_in_a_partition_serves_every_gate_within_the_time_of_p5() -> None:
+    stage = Stage()
+    a, _, _ = stage.found("a", "b", "c")
+    stage.partition("a")
+    a.start()
+    stage.pass_ms(2_150)
+    assert serves(a) == {1, 2, 3, 4}
