@@ -29,17 +29,23 @@ YESTERDAY = (datetime.now(UTC) - timedelta(days=1)).strftime("%Y-%m-%dT%H:%M:%SZ
 
 
 @pytest.fixture(scope="module")
-def gary(shared_cluster: Cluster) -> Iterator[Daemon]:
+def own_cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
+    with Cluster(tmp_path_factory.mktemp("answers")) as cluster:
+        yield cluster
+
+
+@pytest.fixture(scope="module")
+def gary(own_cluster: Cluster) -> Iterator[Daemon]:
     """A node with a conflict, which comes from merging two records."""
-    mary = shared_cluster.start("mary")
+    mary = own_cluster.start("mary")
     mary.read("track", "ZQXTWICE", "1")
     mary.stop()
-    file = shared_cluster.root / "api.toml"
+    file = own_cluster.root / "api.toml"
     file.write_text(CAMERAS, encoding="utf-8")
-    flags = ("--api", 0, "--ops", 0, "--api-tokens", tokens(shared_cluster), "--config", file)
-    gary = shared_cluster.start("gary", *flags)
+    flags = ("--api", 0, "--ops", 0, "--api-tokens", tokens(own_cluster), "--config", file)
+    gary = own_cluster.start("gary", *flags)
     gary.read("track", "ZQXTWICE", "2")
-    shared_cluster.start("mary")
+    own_cluster.start("mary")
     until(lambda: gary.read("lot")["conflicts"], "the records have merged")
     gary.wait_for("gates=4", "synced")
     yield gary

@@ -279,7 +279,7 @@ def test_ctl_fails_at_once_when_no_daemon_runs(cluster: Cluster) -> None:
     answer = cluster.ctl_process("status", "--name", "nobody", "--json")
     assert answer.status == 3
     assert answer.error["code"] == "no_daemon"
-    assert "parkingd --name nobody" in answer.error["hint"]
+    assert "if nobody runs on another machine, run this command there" in answer.error["hint"]
 
 
 @pytest.mark.parametrize("tells_until", [True, False], ids=["today", "0.1.0"])

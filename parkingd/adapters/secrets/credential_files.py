@@ -96,16 +96,12 @@ class CredentialFiles:
         errors = (group.error for group in self._groups if group.error is not None)
         warnings = [WarningKind.RELOAD_FAILED.of(reason=error) for error in errors]
         for certificate, at_s in self._expiries_s.items():
-            left_s = at_s - time.time()
-            if left_s < EXPIRY_WARNING_S:
-                is_valid = left_s > 0
-                kind = (
-                    WarningKind.CERTIFICATE_EXPIRING
-                    if is_valid
-                    else WarningKind.CERTIFICATE_EXPIRED
-                )
-                date = time.strftime("%Y-%m-%d %H:%M UTC", time.gmtime(at_s))
-                warnings.append(kind.of(path=str(certificate.path), date=date))
+            path, left_s = str(certificate.path), at_s - time.time()
+            date = time.strftime("%Y-%m-%d %H:%M UTC", time.gmtime(at_s))
+            if left_s <= 0:
+                warnings.append(WarningKind.CERTIFICATE_EXPIRED.of(path=path, date=date))
+            elif left_s < EXPIRY_WARNING_S:
+                warnings.append(WarningKind.CERTIFICATE_EXPIRING.of(path=path, date=date))
         return warnings
 
     async def watch(self, observe: Callable[[MachineWarnings], None]) -> None:

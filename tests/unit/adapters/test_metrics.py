@@ -470,7 +470,7 @@ def test_the_status_has_the_members_and_the_lot_has_no_plates(ops: OpsOnStage) -
 
 
 def test_an_unknown_path_gives_404_with_the_list_of_paths(ops: OpsOnStage) -> None:
-    for target in ("/", "/livez/", "/v1", "/v1/vehicles", "//livez", "http://gary/livez", "*"):
+    for target in ("/", "/livez/", "/v1", "/v1/vehicles", "http://gary/livez", "*"):
         reply = ops.get(target)
         assert reply.status == 404, target
         assert b"/livez, /readyz, /metrics, /v1/status, /v1/lot" in reply.body

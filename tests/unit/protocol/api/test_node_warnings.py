@@ -12,8 +12,7 @@ from tests.docs.warning_table import placeholders
 PACKAGE = Path(parkingd.__file__).parent
 NODE = [
     ast.parse(path.read_text(encoding="utf-8"))
-    for folder in ("protocol", "adapters/storage")
-    for path in (PACKAGE / folder).rglob("*.py")
+    for path in PACKAGE.rglob("*.py")
     if path.name != "node_warnings.py"
 ]
 
@@ -50,9 +49,11 @@ def test_no_published_code_is_renamed_or_removed() -> None:
     assert set(PUBLISHED.split()) <= {kind.code for kind in WarningKind}
 
 
-def test_the_node_raises_every_kind_directly_or_through_a_lookup_table() -> None:
+def test_the_product_raises_every_kind() -> None:
     tables = [each for tree in NODE for each in ast.walk(tree) if isinstance(each, ast.Dict)]
     looked_up = {kind for table in tables for value in table.values if (kind := kind_of(value))}
+    assigned = [each for tree in NODE for each in ast.walk(tree) if isinstance(each, ast.Assign)]
+    looked_up |= {kind for each in assigned if (kind := kind_of(each.value))}
     assert {kind for kind, _ in raised()} | looked_up == set(WarningKind)
 
 
