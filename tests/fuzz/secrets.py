@@ -48,6 +48,7 @@ def _open_certificate() -> Iterator[Run]:
         """The input is the DER of a certificate, and also the text that follows it in the file."""
         data = expanded(data)
         pem = b"-----BEGIN CERTIFICATE-----\n%b-----END CERTIFICATE-----\n"
+        path.unlink(missing_ok=True)  # Truncating a file makes ext4 write it to the disk.
         path.write_bytes(pem % base64.encodebytes(data) + data)
         expiry_s(path)
 

@@ -10,6 +10,7 @@ from typing import Final
 
 from parkingd.errors import WireError
 from parkingd.protocol.wire import codec
+from parkingd.protocol.wire.messages import Heartbeat
 from tests.fuzz.target import Target, expanded
 
 GOLDEN: Final = Path(__file__).parents[1] / "golden" / "wire-1.txt"
@@ -37,15 +38,16 @@ def _decode(data: bytes) -> None:
         with suppress(WireError):
             decode(data)
     try:
-        name, replica, incarnation, message = decoded = codec.decode_untrusted(
-            data, cluster="default"
-        )
+        name, replica, incarnation, message = codec.decode_untrusted(data, cluster="default")
     except WireError:
         return
-    again = codec.encode(
+    if isinstance(message, Heartbeat) and message.every == 1:
+        message = message._replace(watchers=(), calls=0)  # See `heartbeat_array`.
+    frame = codec.encode(
         message, cluster="default", name=name, replica=replica, incarnation=incarnation
     )
-    assert codec.decode_untrusted(again, cluster="default") == decoded, "the round trip changes it"
+    again = codec.decode_untrusted(frame, cluster="default")
+    assert again == (name, replica, incarnation, message), "the round trip changes it"
 
 
 def _seeds() -> Iterator[bytes]:
