@@ -142,6 +142,13 @@ class Clones:
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
+        self._unbooted: list[Machine] = []
+        """The original of each copy that has not booted yet."""
+
+    def has_clone(self, origin: Machine) -> bool:
+        """Whether a copy of this machine runs, or is about to boot."""
+        running = (it.origin for it in self._cluster.clones if it.machine.node is not None)
+        return origin in (*self._unbooted, *running)
 
     def copy_disk(self, rng: random.Random) -> None:
         """Copy the disk of a running machine. The clone boots some time later."""
@@ -149,10 +156,12 @@ class Clones:
         origin = rng.choice(cluster.machines)
         if origin.node is not None and origin.node.is_synced() and not origin.settings.ephemeral:
             at_ms = min(FAULTS_MS, cluster.time_ms + rng.choice((0, 1_000, 15_000)))
+            self._unbooted.append(origin)
             cluster.at(at_ms, self._boot, origin, origin.disk.snapshot(), rng)
 
     def _boot(self, origin: Machine, image: Image, rng: random.Random) -> None:
         cluster = self._cluster
+        self._unbooted.remove(origin)
         clone = Clone(cluster, origin, image, rng)
         clone.start(clone.machine)
         alone_ms = rng.choice((0, 5_000, 15_000))
@@ -166,6 +175,17 @@ class Clones:
         found = Candidate(clone.machine.address, "mdns", clone.origin.name)
         for machine in self._cluster.running() if is_announced else ():
             self._cluster.observe(machine, machine.process, found)
+        self._cluster.at(max(FAULTS_MS, self._cluster.time_ms) + 1, self._discover, clone)
+
+    def _discover(self, clone: Clone) -> None:
+        """After the faults, let discovery report the original to a clone that knows no machine."""
+        machine = clone.machine
+        if machine.node is None:
+            return
+        known = {entry.address for entry in machine.node._peering.table.entries}
+        if known.isdisjoint(other.address for other in self._cluster.machines):
+            found = Candidate(clone.origin.address, "mdns", clone.origin.name)
+            clone.observe(machine, machine.process, found)
 
     def running(self) -> str | None:
         """Describe a clone that has not exited yet."""

@@ -83,12 +83,14 @@ class MergeChecker:
         states = {at: node.state for at, node in nodes.items() if node.state.metadata.founding()}
         if len({node.lot for node in nodes.values()}) != 1 or not states:
             return None
+        foundings = cluster.checkers.history.founded.items()
+        for at, state in states.items():
+            # A joiner that gets no record founds a lot, and merges it with the one that it joined.
+            founded = [lot for lot, event in foundings if state.context.contains(*event[:2])]
+            if founded != [nodes[at].lot]:
+                return None
         state = next(iter(states.values()))
         metadata, context = state.metadata, state.context
-        history = cluster.checkers.history
-        founded = [each for each in history.founded.values() if context.contains(*each[:2])]
-        if len(founded) != 1:
-            return None
         names = {join.name for join in metadata.names.values()}
         return Weight(len(names), sum(context.vector.values()), metadata.spaces, frozenset(states))
 

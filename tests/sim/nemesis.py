@@ -325,8 +325,10 @@ class Nemesis:
         cluster.at(cluster.time_ms + down_ms, self._start, machine)
 
     def _is_renaming_safe(self, machine: Machine) -> bool:
-        """Whether the node runs and its name is short enough to be extended."""
-        return machine.node is not None and len(machine.name) < 8
+        """Whether the node runs and its name is short enough to be extended. A clone would become
+        the only holder of the old name, and so a member that the checkers do not know."""
+        is_cloned = self.clones.has_clone(machine)
+        return machine.node is not None and len(machine.name) < 8 and not is_cloned
 
     def _crash_after_commit(self, rng: random.Random) -> None:
         """Crash the node just after its next own commit, before any client or peer learns of it."""
