@@ -187,6 +187,7 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
         """See `SnapshotListener`."""
         parts = self._parts
         parts.damage_repair.on_snapshot_ended(member)
+        parts.founding.on_snapshot_ended()
         behind_of, self._behind_of = self._behind_of, None
         if member is None:
             # Without a snapshot gates may have no owner, so pull at once to request another.

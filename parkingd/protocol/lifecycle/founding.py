@@ -131,6 +131,10 @@ class Founding:
             return
         self._found(now)
 
+    def on_snapshot_ended(self) -> None:
+        """Restart the wait for the lot's state, because `tick` does not run during a join."""
+        self._orphan_ms = None
+
     def wait_for_handshake(self, now: Now) -> None:
         """Extend the founding window, because a candidate may be about to respond."""
         if self._ready_ms is not None and self._shared.lot is None:

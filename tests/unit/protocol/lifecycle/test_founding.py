@@ -10,9 +10,15 @@ from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Entry, ErrorCode, Failure, Lot, Status
 from parkingd.protocol.facts import Candidate, ConnectionFailed, LinkFailure
 from parkingd.protocol.members import DEAD
-from parkingd.protocol.wire.messages import Hello, PullReply, SnapshotHeader
+from parkingd.protocol.wire.messages import (
+    Hello,
+    PullReply,
+    SnapshotChunk,
+    SnapshotHeader,
+    SnapshotTrailer,
+)
 from tests.unit.scripted import Box, Stage
-from tests.unit.watching import warns
+from tests.unit.watching import wait_until, warns
 
 # --- founding ----------------------------------------------------------------------------------
 
@@ -182,6 +188,25 @@ def test_a_joiner_that_never_receives_the_state_founds_a_lot_itself() -> None:
     stage.pass_ms(3_000)
     assert b.has_logged("lot_founded")
     b.track("KB1")
+
+
+def test_a_joiner_whose_snapshot_stalls_asks_again_instead_of_founding() -> None:
+    stage = Stage()
+    a, _ = stage.found("a", "b")
+    a.track("KB1")
+    stage.pass_ms(10_000)
+    stage.holds = (PullReply,)
+    c = stage.box("c", 10).start(knows=["a"])
+    stage.pass_ms(200)
+    stage.release(SnapshotChunk, SnapshotTrailer)
+    stage.pass_ms(100)
+    assert c.has_logged("snapshot_asked")
+    stage.holds += (PullReply,)
+    stage.pass_ms(12_000)
+    assert c.has_logged("snapshot_dropped")
+    assert not c.has_logged("lot_founded")
+    stage.release()
+    wait_until(stage, lambda: bool(c.shown("KB1")), 15_000)
 
 
 # --- two lots ----------------------------------------------------------------------------------
