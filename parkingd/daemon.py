@@ -631,6 +631,6 @@ class Daemon:
         if self._ops is not None:
             self._ops.tally.count_tick(now.mono_ms - self._timer_due_ms, self._node.members)
         if self._manager.tick(now.mono_ms):
-            self._node.submit(MANAGER_HANDLE, ReadStatus(), now.mono_ms, now)
+            self._node.submit(MANAGER_HANDLE, ReadStatus(), now.mono_ms + 1_000, now)
         self._pump()
         self._control.poll()

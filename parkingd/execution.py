@@ -134,7 +134,7 @@ class EffectExecutor:
         self._control.reply_all(client_replies)
         for reply in replies if len(client_replies) < len(replies) else ():
             if reply.handle == MANAGER_HANDLE:
-                assert isinstance(reply.outcome, Status)
-                self._manager.status(status_line(reply.outcome))
+                if isinstance(reply.outcome, Status):  # Otherwise the previous line stays.
+                    self._manager.status(status_line(reply.outcome))
             elif self._ops is not None and self._ops.owns_handle(reply.handle):
                 self._ops.reply(reply)

@@ -108,17 +108,29 @@ def start_too_early(
     )
 
 
+UNCHECKED = """
+import sys
+import parkingd.preflight
+parkingd.preflight.check_listeners = lambda _: None
+from parkingd.cli.parkingd import main
+sys.exit(main(sys.argv[1:]))
+"""
+"""A daemon whose address disappears between the checks of the start and the bind."""
+
+
 def test_a_start_that_waits_for_an_address_releases_its_other_ports(
     cluster: Cluster, notified: NotifySocket
 ) -> None:
-    gary = start_too_early(cluster, notified, "--ops", free_port())
+    gary = start_too_early(
+        cluster, notified, "--ops", free_port(), command=(COMMAND[0], "-c", UNCHECKED)
+    )
     gary.wait_for_events("ops_listening", 3)
     assert "192.0.2.99:9745" in gary.wait_for_events("waiting")[0]["reason"]
     gary.stop()
 
 
 SIGNALLED = """
-import os, signal, sys, time
+import os, signal, time
 import parkingd.daemon as module
 derive_keys = module.derive_keys
 def signalled(*words):
@@ -126,13 +138,11 @@ def signalled(*words):
     time.sleep(0.3)
     return derive_keys(*words)
 module.derive_keys = signalled
-from parkingd.cli.parkingd import main
-sys.exit(main(sys.argv[1:]))
 """
 
 
 def test_a_signal_during_a_start_attempt_ends_the_retries(
     cluster: Cluster, notified: NotifySocket
 ) -> None:
-    gary = start_too_early(cluster, notified, command=(COMMAND[0], "-c", SIGNALLED))
+    gary = start_too_early(cluster, notified, command=(COMMAND[0], "-c", SIGNALLED + UNCHECKED))
     assert gary.wait() == 0
