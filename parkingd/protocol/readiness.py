@@ -79,6 +79,16 @@ class Readiness:
         is_behind = not parts.replication.is_complete or not self.may_know_requests()
         return is_behind or bool(parts.peering.book.missing()) or self.may_be_catching_up()
 
+    def may_miss_cars(self) -> bool:
+        """Like `may_lack_events`, but it also counts nodes that need not be running: a member that
+        has said goodbye, and an address that has never answered."""
+        parts = self._parts
+        if parts.shared.is_strong:
+            return False
+        peering = parts.peering
+        is_any_absent = bool(peering.book.away(None)) or peering.table.is_any_unreached
+        return is_any_absent or self.may_lack_events()
+
     def is_ready(self) -> bool:
         """Whether discovery has ended a round, the node has caught up or no node has answered, and
         the node is not leaving.

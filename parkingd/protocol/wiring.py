@@ -108,7 +108,9 @@ def wire(shared: NodeContext, now: Now) -> tuple[Parts, Reactions, Readiness]:
     )
     parts.warning_monitor = WarningMonitor(shared, gate_rows, parts.reports, now)
     parts.roots = Roots(shared, attendance.states)
-    parts.rereads = Rereads(shared, readiness.may_mint, readiness.may_lack_events)
+    parts.rereads = Rereads(
+        shared, readiness.may_mint, readiness.may_lack_events, readiness.may_miss_cars
+    )
     parts.intake = Intake(
         shared,
         consensus=parts.consensus,

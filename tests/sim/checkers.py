@@ -45,6 +45,7 @@ from tests.sim.journal_checker import JournalChecker
 from tests.sim.lanes import LaneChecker
 from tests.sim.merges import MergeChecker
 from tests.sim.owners import OwnershipChecker
+from tests.sim.rereads import Rereads
 from tests.sim.trace import dot_text, event_text, short
 
 if TYPE_CHECKING:
@@ -90,6 +91,7 @@ class Checkers:
         self.journal = JournalChecker()
         self.hung_disks = HungDiskChecker(cluster)
         self.merges = MergeChecker(cluster)
+        self.rereads = Rereads(cluster)
 
     @property
     def acknowledged_entries(self) -> dict[bytes, list[Acknowledged]]:
@@ -245,6 +247,7 @@ class Checkers:
     def _check_minted(self, machine: Machine, event: Event) -> None:
         if self._cluster.trace is not None:
             self._cluster.trace_line(machine, "mint", event_text(event))
+        self.rereads.minted(machine, event)
         match event.body:
             case Claim() as claim:
                 self.owners.minted(machine, event, claim)

@@ -28,7 +28,7 @@ class Excuse(Enum):
     REPORTED_TIME = "the daemon must keep running too"
     LOST_RESTAMP = "its disk must survive until another node has the repaired times"
     READ_APART = "Two readings of one car are a conflict if neither node knew of the other reading"
-    UNMET_REREAD = "its passage in between was recorded by a node that this one has never met"
+    UNMET_REREAD = "in between was recorded by a node whose address this one does not know"
     UNUSED_ADMISSION = "A car that was admitted but did not drive in stays recorded"
 
     # P5

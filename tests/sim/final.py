@@ -153,7 +153,7 @@ class FinalChecker:
                 self.checkers.check_plate(machine, node, plate)
             for car in self.workload.cars:
                 excuse = self.cluster.boot_clocks.excuse_for(car.plate, node.state.context)
-                with self.checkers.excuses.under(excuse or self._unmet_excuse(car)):
+                with self.checkers.excuses.under(excuse or self.checkers.rereads.excuse_for(car)):
                     self._check_car(machine.name, node, car)
             self._check_acknowledged(machine.name, node)
             self._check_imports(machine.name, node)
@@ -205,17 +205,6 @@ class FinalChecker:
 
     def _surviving(self, event: GateEvent) -> list[Dot]:
         return [one.dot for one in event.acknowledged if self.survives(one)]
-
-    def _unmet_excuse(self, car: Car) -> Excuse | None:
-        """Whether one of the car's last two passages was taken for a second reading before the lots
-        had merged. Its node could not know of the passage in between."""
-        options = self.cluster.options
-        if not options.lots:
-            return None
-        apart = {event.request for event in car.events[-2:] if event.time_ms < options.apart_ms}
-        bodies = (event.body for event in self.history.events.values())
-        is_reread = any(isinstance(it, Removal) and it.request in apart for it in bodies)
-        return Excuse.UNMET_REREAD if is_reread else None
 
     def _check_car(self, name: str, node: Node, car: Car) -> None:
         """The car's last gate event, if certainly on record, decides whether it is inside."""

@@ -26,6 +26,7 @@ STATE_CONNECTED = "connected"
 STATE_SELF = "self"
 
 _SILENT = (SUSPECT, DEAD)
+_UNREACHED = (STATE_TRYING, LinkFailure.REFUSED.value, LinkFailure.TIMEOUT.value)
 
 TURN_HELLOS: Final = 5
 """The hellos that a candidate gets in its turn while others are queued; they take 8 s. Half: 2 s,
@@ -194,6 +195,15 @@ class Candidates:
     def is_any_silent(self) -> bool:
         """Whether some hello has neither been answered nor failed yet."""
         return any(g.state == STATE_TRYING and g.dialled for g in self._entries.values())
+
+    @property
+    def is_any_unreached(self) -> bool:
+        """Whether an address may hide a node of this cluster that is not a member."""
+        get, name = self._shared.members.get, self._shared.settings.name
+        return any(
+            it.dialled and it.state in _UNREACHED and it.name != name and not get(it.name or "")
+            for it in self._entries.values()
+        )
 
     @property
     def entries(self) -> Iterable[CandidateEntry]:

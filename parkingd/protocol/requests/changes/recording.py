@@ -249,18 +249,17 @@ class Recording:
         read = _read_at(command, at, now)
         if read is None:
             return None
-        stays, until = self._shared.replica.state.stays, HYBRID_MAX if at is None else at
-        earlier = (mark for mark in stays.marks_of(plate) if time_of(mark) <= until)
+        stays, plausible = self._shared.replica.state.stays, self._latest_plausible(command, now)
+        earlier = (mark for mark in stays.marks_of(plate) if is_before(mark, at, plausible))
         latest = max(earlier, key=time_of, default=None)
         is_read_again = self._rereads.is_duplicate(latest, command.gate, read, came=False)
         self._note_reading(command, plate, now)
-        plausible = self._latest_plausible(command, now)
         if any(is_before(stay, at, plausible) for stay in stays.visible(plate)):
             return None
         reread_ms = self._shared.replica.state.metadata.reread_ms
         if latest is not None and is_read_again:
             dot = self._rereads.left_again(latest, command.request, now, at)
-        elif reread_ms and (latest := _exit_of_stay_at(stays, plate, until)) is not None:
+        elif reread_ms and (latest := _exit_of_stay_at(stays, plate, at, plausible)) is not None:
             self._rereads.record_request_id(plate, command.request, now, came=False)
             dot = dot_of(latest)
         else:
@@ -532,12 +531,17 @@ def _read_at(command: Track | RecordExit, at: HybridTime | None, now: Now) -> No
     return Now(now.mono_ms - late_ms, now.wall_ms - late_ms)
 
 
-def _exit_of_stay_at(stays: Stays, plate: str, at: HybridTime) -> Mark | None:
+def _exit_of_stay_at(
+    stays: Stays, plate: str, at: HybridTime | None, latest: HybridTime
+) -> Mark | None:
     """The later exit that has ended the stay which the car had at this time. A client that gives up
-    may report the same exit elsewhere, under another request id."""
+    may report the same exit elsewhere, under another request id. ``latest``: see `is_before`."""
+    if at is None:
+        return None
     for mark in stays.marks_of(plate):
         since_ms = mark[SINCE]
-        if time_of(mark) > at and since_ms is not None and since_ms <= hybrid.physical_ms(at):
+        had_entered = since_ms is not None and since_ms <= hybrid.physical_ms(at)
+        if had_entered and not is_before(mark, at, latest):
             return mark
     return None
 

@@ -8,9 +8,10 @@ length of time.
 Only the request id of a duplicate is recorded, so that a retry of that request has no effect on any
 node either.
 
-A node that may lack events (`Readiness.may_lack_events`) does not know whether the car left, or
-came back, between two readings. It restamps the stay or the exit with the time of the second
-reading. Whatever a member recorded in between is then ordered before it, and cannot override it.
+A node cannot always tell whether the car left, or came back, between two readings: another node may
+have recorded that (`Readiness.may_miss_cars`), or the first reading has a future time. It then
+restamps the stay or the exit with the time of the second reading. Whatever was recorded in between
+is ordered before it, and cannot override it.
 """
 
 from __future__ import annotations
@@ -83,11 +84,13 @@ class Rereads:
         shared: NodeContext,
         may_mint: Callable[[Now], bool],
         may_lack_events: Callable[[], bool],
+        may_miss_cars: Callable[[], bool],
     ) -> None:
-        """``may_lack_events``: whether a member may have events that this node has not received."""
+        """The arguments are the methods of `Readiness` with these names."""
         self._shared = shared
         self._may_mint = may_mint
         self._may_lack_events = may_lack_events
+        self._may_miss_cars = may_miss_cars
         self._last: dict[tuple[str, int, bool], int] = {}
         """(plate, gate, is an entry) -> time of the last reading in monotonic milliseconds, oldest
         first."""
@@ -151,8 +154,8 @@ class Rereads:
         stays = replica.state.stays
         cause = None if request is None else _cause_of(request)
         is_recorded = cause is not None and stays.request_effect(cause) is not None
-        is_earlier = at is not None and at <= time_of(stay)
-        if is_recorded or is_earlier or not self._may_lack_events():
+        is_earlier = at is not None and at <= time_of(stay) and not self._is_future(stay, now)
+        if is_recorded or is_earlier or not self._is_in_doubt(stay, now):
             return dot_of(stay)
         earlier = requests_of(stays, (stay,))
         body = restamped_entry(stay)
@@ -166,10 +169,17 @@ class Rereads:
         """Handle a duplicate reading of an exit. Returns the dot of the event that represents it.
         ``at`` is as in `came_again`."""
         self.record_request_id(mark[PLATE], request, now, came=False)
-        if not self._may_lack_events():
+        if not self._is_in_doubt(mark, now):
             return dot_of(mark)
         event = self._record(restamped_exit(mark), now, at)
         return event.origin, event.seq
+
+    def _is_in_doubt(self, known: Stay | Mark, now: Now) -> bool:
+        """Whether the car may have passed in the other direction since this record."""
+        return self._may_miss_cars() or self._is_future(known, now)
+
+    def _is_future(self, known: Stay | Mark, now: Now) -> bool:
+        return time_of(known) > hybrid.latest_of(self._shared.event_time_ms(now))
 
     def _record(self, body: Enter | Exit, now: Now, at: HybridTime | None) -> Event:
         replica = self._shared.replica

@@ -26,6 +26,7 @@ from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.requests.changes.recording import LATE_MS
 from tests.rows import ROW_DOT, ROW_PLATE, ROW_TIME
 from tests.unit.scripted import WALL_MS, Box, Stage
+from tests.unit.watching import wait_until
 
 HOUR_MS = 3_600_000
 TEN_YEARS_MS = 3_650 * 24 * HOUR_MS
@@ -537,3 +538,25 @@ def test_any_node_restamps_a_future_exit_that_hides_the_next_visit(entered: str)
     heal_and_sync(stage)
     stage.pass_ms(5_000)
     assert a.shown("KA1") == b.shown("KA1") == (set() if entered == "never" else {came, *others})
+
+
+def test_a_late_exit_is_not_a_second_reading_of_a_future_exit() -> None:
+    """The node has the future exit, but neither its repair nor the next entry."""
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=1)
+    a.track("KA1")
+    stage.partition("b")
+    b.skew_ms = TEN_YEARS_MS
+    b.start()
+    stage.pass_ms(6_000)
+    b.exit("KA1")
+    stage.heal()
+    wait_until(stage, lambda: not a.shown("KA1"))
+    stage.partition("b")
+    b.skew_ms = 0
+    stage.pass_ms(12_000)
+    b.track("KA1")
+    stage.pass_ms(6_000)
+    a.ask(RecordExit("KA1", 1, None, asked_ms=stage.mono_ms - 2_000), Exit)
+    heal_and_sync(stage)
+    assert a.shown("KA1") == b.shown("KA1") == set()

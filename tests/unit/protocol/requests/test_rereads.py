@@ -11,6 +11,7 @@ from parkingd.protocol.api.commands import (
     Command,
     Correct,
     CorrectToExit,
+    Leave,
     ReadLot,
     ReadUnmatched,
     RecordExit,
@@ -27,6 +28,7 @@ from parkingd.protocol.api.outcomes import (
     Lot,
     UnmatchedList,
 )
+from parkingd.protocol.facts import ConnectionFailed, LinkFailure
 from parkingd.protocol.wire.messages import Delta
 from tests.rows import ROW_ALIKE, ROW_PLATE
 from tests.unit.scripted import Box, Stage
@@ -171,6 +173,32 @@ def test_a_car_that_came_back_elsewhere_and_left_during_a_partition_is_outside(
     stage.pass_ms(7_000)
     assert inside(a) == inside(b) == 0
     assert unmatched(a) == unmatched(b) == []
+
+
+@pytest.mark.parametrize("is_entry", [True, False])
+@pytest.mark.parametrize("other", ["unmet", "left"])
+def test_a_passage_at_a_node_that_need_not_run_does_not_override_the_second_reading(
+    stage: Stage, other: str, is_entry: bool
+) -> None:
+    if other == "left":
+        a, b = stage.found("a", "b")
+        b.submit(Leave())
+        stage.pass_ms(5_000)
+        stage.partition("b")
+    else:
+        a, b = stage.box("a", 1), stage.box("b", 2)
+        stage.partition("b")
+        a.start(knows=["b"])
+        a.observe(ConnectionFailed(b.address, LinkFailure.TIMEOUT))
+    b.start()
+    stage.pass_ms(15_000)
+    here, there = (a.track, b.exit) if is_entry else (a.exit, b.track)
+    for passage in (here, there, here):
+        passage("KA1")
+        stage.pass_ms(3_000)
+    stage.heal()
+    stage.pass_ms(15_000)
+    assert inside(a) == inside(b) == is_entry
 
 
 def test_a_car_that_is_read_again_during_a_partition_is_one_car(
