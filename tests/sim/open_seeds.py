@@ -21,12 +21,4 @@ class OpenSeed(NamedTuple):
     failure: str
 
 
-OPEN_SEEDS: Final[tuple[OpenSeed, ...]] = (
-    # Another node restamps a future-dated exit with the current time, which hides a later entry.
-    OpenSeed(
-        8113,
-        ("addresses", "new-ids", "lots"),
-        "53d3c88",
-        "P3: n0 does not show CAR99, which is inside",
-    ),
-)
+OPEN_SEEDS: Final[tuple[OpenSeed, ...]] = ()

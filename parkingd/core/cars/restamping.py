@@ -7,9 +7,20 @@ gets the same answer as before.
 
 from __future__ import annotations
 
+from parkingd.core.cars.stay_table import StayTable
 from parkingd.core.events.kinds import FLAG_IMPORTED, FLAG_REDATED, MATCHED_NONE, Enter, Exit
-from parkingd.core.events.records import Mark, Stay, dot_of, stay_cause
-from parkingd.core.time.ids import dot_cause
+from parkingd.core.events.records import (
+    CAUSES,
+    PLATE,
+    SINCE,
+    Mark,
+    Stay,
+    dot_of,
+    stay_cause,
+    time_of,
+)
+from parkingd.core.time.hybrid import from_ms
+from parkingd.core.time.ids import HybridTime, dot_cause
 
 
 def restamped_exit(mark: Mark, moved_ms: int = 0) -> Exit:
@@ -34,3 +45,13 @@ def restamped_entry(stay: Stay, moved_ms: int = 0) -> Enter:
     covers = (dot_of(stay),)
     flags |= FLAG_REDATED
     return Enter(plate, gate, stay_cause(stay), covers, raw, since, flags, tuple(later))
+
+
+def next_visit(stays: StayTable, mark: Mark, latest: HybridTime) -> HybridTime | None:
+    """For an exit whose time is unknown: the time of the latest entry that the exit did not know,
+    and that follows the stay which it ended. Times after ``latest`` are in the future."""
+    began = from_ms(mark[SINCE] or 0)
+    earliest = began if began <= latest else 0
+    known = stays.stays_of(mark[PLATE])
+    times = (time_of(stay) for stay in known if stay_cause(stay) not in mark[CAUSES])
+    return max((time for time in times if earliest < time <= latest), default=None)

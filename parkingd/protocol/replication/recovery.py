@@ -5,18 +5,24 @@ Replication identifies an event by its dot. That fails for the records of a node
 one history with the other (`snapshots`). Such records are compared by content instead. A record
 that is missing here is minted again with its time and its request id, so a car counts once even if
 its first record arrives later, and an exit that followed it still ends it.
+
+A record with a future time is minted with the current time. An exit then stays before a later visit
+of its car, as in `clock.repair.future_exits`.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 from hashlib import blake2b
+from typing import cast
 
+from parkingd.core.cars.restamping import next_visit
 from parkingd.core.cars.stays import is_corrected, stay_since_ms
 from parkingd.core.events.kinds import (
     ACCESS_NONE,
     FLAG_REDATED,
     FLAG_REREAD,
+    MATCHED_NONE,
     Body,
     Claim,
     Correction,
@@ -29,8 +35,11 @@ from parkingd.core.events.kinds import (
 )
 from parkingd.core.events.records import (
     CAUSE,
+    CAUSES,
+    EFFECT_PLATE,
     LISTED_FIELDS,
     MARK_FIELDS,
+    MATCHED,
     PLATE,
     STAY_FIELDS,
     TIME,
@@ -46,7 +55,7 @@ from parkingd.core.events.records import (
 )
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.hybrid import from_ms, latest_of
-from parkingd.core.time.ids import REQUEST_ID_BYTES, Dot, HybridTime, Now
+from parkingd.core.time.ids import REQUEST_ID_BYTES, Dot, HybridTime, Now, dot_cause
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.effects import Level
 from parkingd.protocol.node_context import NodeContext
@@ -65,15 +74,17 @@ def record_again(
     must be allowed to mint. ``source`` names the node that had them, for the journal."""
     replica, state = shared.replica, shared.replica.state
     now_ms, count = shared.event_time_ms(now), 0
-    known_since = from_ms(exits_known_since_ms(shared, now))
+    known_since, latest = from_ms(exits_known_since_ms(shared, now)), latest_of(now_ms)
     for record in records:
-        body, time = _event_of(state, record)
+        body, time = _event_of(state, record, latest)
         if body is None or (time < known_since and state.context.contains(*dot_of(record))):
             continue  # The mark that ended so old a stay may have been collected.
-        if time > latest_of(now_ms):
-            replica.mint(body, now_ms)
-        else:
+        if time <= latest:
             replica.mint_at(body, time)
+        elif (came := _next_visit(state, record, latest)) is not None:
+            replica.mint_at(body, came - 1)
+        else:
+            replica.mint(body, now_ms)
         count += 1
     for event in events:
         if (body := _body_of(state, event)) is not None:
@@ -109,10 +120,21 @@ def displaced(
     return kept
 
 
-def _event_of(state: LotState, record: Record) -> tuple[Body | None, HybridTime]:
+def _next_visit(state: LotState, record: Record, latest: HybridTime) -> HybridTime | None:
+    """When the car entered again, if this record is an exit that has matched a stay."""
+    if len(record) != MARK_FIELDS:
+        return None
+    mark = cast("Mark", record)
+    is_matched = not is_of_removal(mark) and mark[MATCHED] != MATCHED_NONE
+    return next_visit(state.stays, mark, latest) if is_matched else None
+
+
+def _event_of(
+    state: LotState, record: Record, latest: HybridTime
+) -> tuple[Body | None, HybridTime]:
     """The event that recreates this record, and its time. None: the record is not missing."""
     if len(record) == STAY_FIELDS:
-        return _entry(state, record), record[TIME]
+        return _entry(state, record, latest), record[TIME]
     if len(record) == LISTED_FIELDS:
         return _listing(state, record), record[TIME]
     if len(record) == UNREAD_FIELDS:
@@ -120,7 +142,7 @@ def _event_of(state: LotState, record: Record) -> tuple[Body | None, HybridTime]
     return _exit(state, record), marked_at(record)
 
 
-def _entry(state: LotState, stay: Stay) -> Enter | Correction | None:
+def _entry(state: LotState, stay: Stay, latest: HybridTime) -> Enter | Correction | None:
     _, _, time, plate, gate, own_cause, extra = stay
     stays, is_dot_used = state.stays, state.context.contains(*dot_of(stay))
     if stays.latest_mark_time(plate) >= time:
@@ -133,7 +155,9 @@ def _entry(state: LotState, stay: Stay) -> Enter | Correction | None:
     entry = Enter(plate, gate, cause, (), raw, since, flags, tuple(later))
     same_car = stays.stays_of_cause(cause)
     if own_cause is None and is_dot_used:  # The dot may be the cause of another car.
-        return None if any(it[TIME] == time for it in same_car) else entry._replace(cause=None)
+        is_here = any(it[TIME] == time for it in same_car)
+        is_restamped = time > latest and _has_cause(state, plate, cause)
+        return None if is_here or is_restamped else entry._replace(cause=None)
     if stays.is_settled(cause):
         return None
     if same_car and is_corrected(stay):
@@ -142,6 +166,25 @@ def _entry(state: LotState, stay: Stay) -> Enter | Correction | None:
         since = stay_since_ms(stay)
         return Correction(old, covers, plate, gate, cause, None, since, raw, later=tuple(later))
     return entry if stays.request_effect(cause) is None else None
+
+
+def _has_cause(state: LotState, plate: str, cause: bytes) -> bool:
+    """Whether a stay of this plate has this cause, or a mark of this plate has closed it."""
+    stays = state.stays
+    is_closed = any(cause in mark[CAUSES] for mark in stays.marks_of(plate))
+    return is_closed or cause in map(stay_cause, stays.stays_of(plate))
+
+
+def _was_restamped(state: LotState, mark: Mark) -> bool:
+    """Whether this node has had this exit, and now has it or a later one under another dot. The
+    time of the mark may then be that of a wrong clock."""
+    _, _, _, plate, _, request, causes, _, _ = mark
+    if not state.context.contains(*dot_of(mark)):
+        return False
+    effect = state.stays.request_effect(request or dot_cause(dot_of(mark)))
+    if effect is not None:
+        return effect[EFFECT_PLATE] == plate
+    return not request and bool(causes) and all(_has_cause(state, plate, it) for it in causes)
 
 
 def _exit(state: LotState, mark: Mark) -> Exit | Removal | None:
@@ -156,7 +199,8 @@ def _exit(state: LotState, mark: Mark) -> Exit | Removal | None:
     covers = tuple(dot_of(stay) for stay in stays.stays_of(plate) if stay_cause(stay) in causes)
     if is_of_removal(mark):
         return Removal(plate, None, covers, causes) if covers else None
-    if not covers and stays.latest_mark_time(plate) >= min(time, state.clock.last):
+    is_outdated = stays.latest_mark_time(plate) >= min(time, state.clock.last)
+    if not covers and (is_outdated or _was_restamped(state, mark)):
         return None
     return Exit(plate, gate, request, covers, causes, matched, since)
 

@@ -17,21 +17,18 @@ from collections.abc import Callable
 from typing import Final
 
 from parkingd.core.cars.mark_collection import marks_of_origin
-from parkingd.core.cars.restamping import restamped_exit
+from parkingd.core.cars.restamping import next_visit, restamped_exit
 from parkingd.core.cars.stay_table import find_by_dot
 from parkingd.core.events.kinds import MATCHED_NONE
 from parkingd.core.events.records import (
-    CAUSES,
     MATCHED,
     PLATE,
     SEQ,
-    SINCE,
     Mark,
     dot_of,
-    stay_cause,
     time_of,
 )
-from parkingd.core.time.hybrid import from_ms, latest_of
+from parkingd.core.time.hybrid import latest_of
 from parkingd.core.time.ids import Dot, HybridTime, Now, ReplicaId
 from parkingd.protocol.node_context import NodeContext
 
@@ -91,8 +88,4 @@ class FutureExits:
         stays = self._shared.replica.state.stays
         if mark[MATCHED] == MATCHED_NONE and not stays.visible(mark[PLATE]):
             return None
-        began = from_ms(mark[SINCE] or 0)
-        earliest = began if began <= latest else 0
-        known = stays.stays_of(mark[PLATE])
-        times = (time_of(stay) for stay in known if stay_cause(stay) not in mark[CAUSES])
-        return max((time for time in times if earliest < time <= latest), default=None)
+        return next_visit(stays, mark, latest)

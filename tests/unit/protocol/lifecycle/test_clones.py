@@ -147,6 +147,51 @@ def test_a_handover_corrects_the_times_of_a_wrong_clock(skew_ms) -> None:
     assert inside(a) == inside(b) == ["BACK1", "BACK2"]
 
 
+@pytest.mark.parametrize("has_ids", [True, False])
+def test_a_handover_does_not_repeat_what_the_original_has_restamped(has_ids: bool) -> None:
+    stage = Stage()
+    a = stage.box("a", 1)
+    a.skew_ms = HOUR_MS
+    a.start()
+    stage.pass_ms(5_000)
+    a.track("BACK1", b"1" * 16 if has_ids else None)
+    a.exit("BACK1", b"2" * 16 if has_ids else None)
+    a.exit("BACK2", b"3" * 16 if has_ids else None)
+    a.track("GONE", b"4" * 16 if has_ids else None)
+    clone = clone_of(a)
+    a.skew_ms = 0
+    stage.pass_ms(20_000)
+    track(a, "BACK1", "BACK2")
+    a.exit("GONE")
+    stage.pass_ms(3_000)
+    clone.start(knows=["a"])
+    wait_until(stage, lambda: has_exited(clone))
+    assert inside(a) == ["BACK1", "BACK2"]
+    assert not recoveries(a)
+
+
+def test_a_future_exit_in_a_handover_does_not_hide_the_next_visit() -> None:
+    """The clone has rebooted since the exit, so the true time is unknown."""
+    stage = Stage()
+    a, b = stage.found("a", "b")
+    a.track("BACK1")
+    clone = clone_of(a)
+    stage.partition("clone")
+    clone.skew_ms = HOUR_MS
+    clone.start()
+    stage.pass_ms(6_000)
+    clone.exit("BACK1")
+    clone.stop()
+    stage.pass_ms(12_000)
+    track(a, "BACK1")
+    clone.skew_ms = 0
+    clone.start()
+    stage.heal()
+    wait_until(stage, lambda: has_exited(clone))
+    assert inside(a) == inside(b) == ["BACK1"]
+    assert recoveries(a) or recoveries(b)
+
+
 def test_a_handover_includes_settings_and_the_list_and_waits_for_the_disk() -> None:
     stage = Stage()
     a, b = stage.found("a", "b", spaces=999)
