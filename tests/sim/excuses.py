@@ -34,6 +34,7 @@ class Excuse(Enum):
     # P5
     HEAVY_LOSS = "A network that loses more than one message in twenty can move gates needlessly"
     LOSS = "Every lost message can add a retry to that time"
+    LASTING_FAULT = "The time of P5 starts only when such a fault has ended"
     LOST_HELLOS = "Nodes may also take longer to connect"
     UNANSWERED_CAR = "a node takes a gate over if its owner has not answered a car for 2.4 s"
     UNDISCOVERED = "A node that knows no address of the owner may claim its gates"
@@ -47,6 +48,7 @@ class Excuse(Enum):
     # P13 and P14
     NOT_SERVING = "A node is healthy if it may serve gates"
     NO_HEALTHY_MEMBER = "The members that the node hears must be healthy and hear it too"
+    NO_REQUEST_ID = "Until the node has noticed the failure, a request needs a request id"
     LOST_DELEGATION = "and no lost message"
     CLOCK_SET_BACK = "Requests may fail for some seconds after the clock of the node is set back"
     SLOW_COMMIT = "The time assumes commits of at most 0.15 s"

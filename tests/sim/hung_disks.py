@@ -1,7 +1,6 @@
 """Hung disk checker: a disk that neither completes nor fails a write counts as failed.
 
-Its node can admit no car, so it must soon give up its gates (P5), unless no other node is
-reachable.
+Its node can admit no car, so it must soon give up its gates (P5).
 """
 
 from __future__ import annotations
@@ -41,19 +40,10 @@ class HungDiskChecker:
         if machine.node is None or machine.paused or awake_ms < HUNG_MS:
             return
         served = machine.node._gates.served()
-        others = [other for other in self._cluster.running() if other is not machine]
-        if served and any(self._is_reachable(machine, other) for other in others):
+        if served:
             raise Violation(
                 "P5",
                 f"{machine.name} keeps the gates {served}, though its disk has hung"
                 f" for {hung_ms} ms",
                 machine.name,
             )
-
-    def _is_reachable(self, machine: Machine, other: Machine) -> bool:
-        """Whether the other node has been healthy and reachable for longer than `HUNG_MS`."""
-        up_ms = self._cluster.network.up_ms
-        linked_ms = min(up_ms(machine.index, other.index), up_ms(other.index, machine.index))
-        awake_ms = self._cluster.time_ms - other.awake_ms
-        is_healthy = not other.is_degraded(self._cluster.time_ms)
-        return is_healthy and other.is_up and min(linked_ms, awake_ms) > HUNG_MS

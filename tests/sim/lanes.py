@@ -30,6 +30,14 @@ SAMPLE_MS: Final = 250
 SET_BACK_MS: Final = 500
 
 UNDECIDED: Final = (Denial.NO_OWNER, Denial.NOT_READY, Denial.DRAINING)
+UNRECORDED: Final = (
+    ErrorCode.STORAGE_FAILED,
+    ErrorCode.NOT_READY,
+    ErrorCode.OVERLOADED,
+    ErrorCode.TIMED_OUT,
+    ErrorCode.DRAINING,
+)
+"""The failures that are not the fault of the request."""
 
 
 @dataclass(slots=True)
@@ -67,7 +75,7 @@ class LaneChecker:
         if isinstance(request.command, AskToEnter):
             is_served = isinstance(outcome, Decision) and outcome.reason not in UNDECIDED
         else:
-            is_served = not isinstance(outcome, Failure) or outcome.code != ErrorCode.STORAGE_FAILED
+            is_served = not isinstance(outcome, Failure) or outcome.code not in UNRECORDED
         self._judge(request, None if is_served else str(outcome))
 
     def _sample(self, handle: int) -> None:
@@ -99,8 +107,12 @@ class LaneChecker:
         if isinstance(request.command, AskToEnter):
             if not self._is_healthy(machine):
                 return Excuse.NOT_SERVING
+        elif not _is_in_service(machine):
+            return Excuse.NOT_SERVING
         elif not self._has_healthy_members(machine):
             return Excuse.NO_HEALTHY_MEMBER
+        elif request.command.request is None and not machine.storage_failing:
+            return Excuse.NO_REQUEST_ID
         elif self._was_set_back(machine):
             return Excuse.CLOCK_SET_BACK
         elif cluster.options.loss:
@@ -129,11 +141,11 @@ class LaneChecker:
         return node._gates.can_serve(machine.clock.now(time_ms))
 
     def _has_healthy_members(self, machine: Machine) -> bool:
-        """Whether the node is in service, and all the members that it hears can help it."""
+        """Whether the node hears members, and all of them can help it."""
         cluster, node = self._cluster, machine.node
         assert node is not None
         peers = node._shared.peers_in_lot()
-        if not peers or node.is_leaving or not node.is_ready() or node._gates.is_stopped:
+        if not peers:
             return False
         running = {(other.name, other.incarnation): other for other in cluster.machines}
         for peer in peers:
@@ -149,3 +161,9 @@ class LaneChecker:
             ):
                 return False
         return True
+
+
+def _is_in_service(machine: Machine) -> bool:
+    """Whether the node has caught up after its start or a pause, and is not leaving."""
+    assert machine.node is not None
+    return machine.node.is_ready() and not machine.node._gates.is_stopped

@@ -9,7 +9,8 @@ claim or must stop serving. The invariants:
   - P5: no node claims a gate from a live owner that serves it and that all nodes can hear.
   - P6: no fencing token belongs to two incarnations, and a node shows the greatest claim in its
   context, so the token that it shows never decreases.
-  - P5: a gate moves at most once in 5 s, and never to a node that has just started.
+  - P5: a gate moves at most once in 5 s, and never to a node whose recent start the owner can know
+  of.
 """
 
 from __future__ import annotations
@@ -418,6 +419,9 @@ class OwnershipChecker:
         commit_ms = cluster.checkers.commits.longest_ms(from_ms - DETECTION_MS)
         due_ms = max(stable_ms + DETECTION_MS, from_ms) + 4 * delay_ms + 4 * commit_ms
         if cluster.time_ms <= due_ms:
+            if self._views.has_lasting_fault(view):  # Then ``stable_ms`` is the current time.
+                is_late = cluster.time_ms - from_ms > due_ms - stable_ms
+                cluster.checkers.excuses.grant(Excuse.LASTING_FAULT, is_needed=is_late)
             return
         excuse = None
         if not owners and (self._is_owner_heard(view, gate) or self._is_witness_deaf(view)):
@@ -509,16 +513,18 @@ class OwnershipChecker:
                         raise Violation("P5", what, f"gate={gate}")
 
     def _is_handed_to(self, machine: Machine, gate: int) -> bool:
-        """Whether another node has just released this gate to the machine, unaware that it was
-        leaving. The release need not be the greatest claim, because that claim may come from a node
-        outside the view.
+        """Whether another node has just released this gate to the machine, which has not accepted
+        it. The gate is then not the machine's to hand over, and `_check_views` judges how soon the
+        other node takes it back. The release need not be the greatest claim, because that claim may
+        come from a node outside the view.
         """
-        return any(
-            made.claim.phase == PHASE_RELEASED
-            and made.claim.target == machine.name != made.claim.owner
-            and self._cluster.time_ms - made.time_ms <= self._slack_ms
-            for made in self._made.get(gate, ())
-        )
+        for made in reversed(self._made.get(gate, ())):
+            claim = made.claim
+            if self._cluster.time_ms - made.time_ms > self._slack_ms or claim.owner == machine.name:
+                break
+            if claim.phase == PHASE_RELEASED and claim.target == machine.name:
+                return True
+        return False
 
     def _is_leaving(self, index: int) -> bool:
         node = self._cluster.machines[index].node

@@ -51,21 +51,27 @@ class Views:
             self._shared = _shared_of(own)
         return self._shared
 
+    def has_lasting_fault(self, view: SharedView) -> bool:
+        """Whether a member is slow or has a failing disk, or large messages are being dropped."""
+        cluster = self._cluster
+        machines = (cluster.machines[index] for index in view.members)
+        is_degraded = any(machine.is_degraded(cluster.time_ms) for machine in machines)
+        return is_degraded or bool(cluster.network.without_events)
+
     def stable_since_ms(self, view: SharedView) -> int:
         """When the last member resumed, the last link came up, or a node outside the view was last
-        heard; now, if a fault is active."""
+        heard, if only with a refusal of a member's name; now, if a fault is active."""
         cluster = self._cluster
-        network, machines = cluster.network, cluster.machines
-        since_ms = network.linked_since_ms(view.members)
-        if since_ms is None or network.without_events:
+        since_ms = cluster.network.linked_since_ms(view.members)
+        if since_ms is None or self.has_lasting_fault(view):
             return cluster.time_ms
         for index in view.members:
-            machine = machines[index]
-            if machine.is_degraded(cluster.time_ms):
-                return cluster.time_ms
+            machine = cluster.machines[index]
             assert machine.node is not None
             since_ms = max(since_ms, machine.awake_ms)
             now_ms = machine.clock.mono_ms(cluster.time_ms)
+            for refused_ms in machine.node._shared.name_refusals.values():
+                since_ms = max(since_ms, cluster.time_ms - (now_ms - refused_ms))
             for peer in machine.node.members:
                 if peer.lot == view.lot and (peer.name, peer.incarnation) not in view.incarnations:
                     since_ms = max(since_ms, cluster.time_ms - (now_ms - peer.last_heard_ms))

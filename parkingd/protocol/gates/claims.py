@@ -124,38 +124,36 @@ class Claims:
             if (state is ALIVE or state is SUSPECT) and member.lot == lot:
                 yield member
 
-    def is_gone(self, name: str, incarnation: int, now: Now) -> bool | None:
-        """Whether this incarnation of an owner has ended; None if that is not known yet."""
-        has_ended = self._has_ended(name, incarnation)
-        if has_ended is None and self._failure_detector.is_unknown_node_gone(
-            name, incarnation, now
-        ):
+    def is_gone(self, claim: Claim, now: Now) -> bool | None:
+        """Whether the incarnation that made this claim has ended; None if that is not known yet."""
+        has_ended = self._has_ended(claim)
+        if has_ended is None and self._failure_detector.is_unknown_node_gone(*claimant(claim), now):
             return True
         return has_ended
 
     def watch_owners(self, now: Now) -> list[int]:
         """Let the failure detector track every owner about which the membership table is silent.
         Returns since when each is tracked."""
-        claims = filter(None, map(self.greatest, self.gates()))
         return [
-            self._failure_detector.watch_owner(name, incarnation, now)
-            for name, incarnation in dict.fromkeys(map(claimant, claims))
-            if self._has_ended(name, incarnation) is None
+            self._failure_detector.watch_owner(*claimant(claim), now)
+            for claim in filter(None, map(self.greatest, self.gates()))
+            if self._has_ended(claim) is None
         ]
 
-    def _has_ended(self, name: str, incarnation: int) -> bool | None:
-        """What the membership table says about this incarnation; None if it does not know it."""
+    def _has_ended(self, claim: Claim) -> bool | None:
+        """What the membership table says about the claimant; None if it does not know it."""
         shared = self._shared
-        if name == shared.settings.name and not shared.has_name_conflict:
-            return incarnation != shared.incarnation
-        member = shared.members.get(name)
-        has_ended = member is not None and member.state in GONE
-        if member is not None and member.incarnation == incarnation:
-            return has_ended
-        if member is not None and member.incarnation > incarnation and not has_ended:
-            return True
-        # If the known incarnation has ended, this one may be its successor with an earlier clock.
-        return None
+        if claim.owner == shared.settings.name and not shared.has_name_conflict:
+            return claim.incarnation != shared.incarnation
+        member = shared.members.get(claim.owner)
+        if member is None or member.incarnation < claim.incarnation:
+            return None
+        if member.incarnation == claim.incarnation:
+            return member.state in GONE
+        # A claim that arrived after the member's end may be from a successor with an earlier clock.
+        is_known = claim is self._known.get(claim.gate)
+        is_earlier = is_known and self._known_ms[claim.gate] <= member.last_heard_ms
+        return True if is_earlier or member.state not in GONE else None
 
     def are_all_named(self) -> bool:
         """Whether heartbeats and claims agree: owners name their gates, and no claim is unseen."""

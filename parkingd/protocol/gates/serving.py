@@ -159,7 +159,7 @@ class Gates:
         claim = self._claims.greatest(gate)
         if claim is None or claim.phase != PHASE_OWNED or self._claims.is_own(claim):
             return None
-        gone = self._claims.is_gone(claim.owner, claim.incarnation, now)
+        gone = self._claims.is_gone(claim, now)
         return claim.owner if gone is False else None
 
     def served(self) -> list[int]:
@@ -288,7 +288,7 @@ class Gates:
         is_served = claim.phase == PHASE_OWNED and live.get(claim.owner) == claim.incarnation
         if is_served and self._claims.is_named(gate):
             return claim.owner, False  # Nearly always.
-        gone = self._claims.is_gone(claim.owner, claim.incarnation, now)
+        gone = self._claims.is_gone(claim, now)
         if claim.phase == PHASE_OWNED:
             if gone is None:
                 return None, False
@@ -559,7 +559,7 @@ class Gates:
             return self.served_under(gate) is not None
         if claim.phase != PHASE_OWNED:
             return False
-        gone = self._claims.is_gone(claim.owner, claim.incarnation, now)
+        gone = self._claims.is_gone(claim, now)
         return gone is False and not self._claims.is_unnamed(gate, claim, UNSERVED_MS, now)
 
     def _record_disputes(self, now: Now) -> None:

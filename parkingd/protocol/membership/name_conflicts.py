@@ -39,6 +39,11 @@ CONFLICT_EXPIRY_MS: Final = 15_000
 IN_FLIGHT_MS: Final = 500
 """A heartbeat that arrives within this time of a refusal may be from a holder that has died."""
 
+TENTATIVE_MS: Final = 1_200
+"""A refusal on behalf of a holder that may have died expires after this long, which allows for two
+retries. Double: a node that restarts at another address and is then cut off misses the time of P5.
+"""
+
 
 class Defeat(NamedTuple):
     """The refusal that makes this node exit."""
@@ -62,7 +67,7 @@ class NameConflicts:
         self._started_ms = now.mono_ms
         self._yielding_since_ms = 0
         self._refusers: dict[Address, tuple[str, int]] = {}
-        """The nodes to which this node yields: their names, and when they last refused it."""
+        """The nodes to which this node yields: their names, and when their refusals expire."""
         self._rivals_ms: dict[tuple[str, int], tuple[int, int]] = {}
         """Name and incarnation of the processes that were refused here: the first and last time."""
         self._seen_ms: dict[tuple[str, ReplicaId], int] = {}
@@ -174,7 +179,8 @@ class NameConflicts:
         shared = self._shared
         if not self._refusers:
             self._yielding_since_ms = now.mono_ms
-        self._refusers[defeat.refuser] = sender.name, now.mono_ms
+        valid_ms = shared.settings.name_taken_ms if is_final else TENTATIVE_MS
+        self._refusers[defeat.refuser] = sender.name, now.mono_ms + valid_ms
         shared.is_yielding = True
         is_due = now.mono_ms - self._yielding_since_ms >= shared.settings.name_taken_ms
         if is_final and is_due and (self.defeat is None or self.defeat.held is None):
@@ -210,12 +216,11 @@ class NameConflicts:
         shared = self._shared
         if not (shared.name_refusals or self._seen_ms or self._rivals_ms or self._refusers):
             return
-        silent_ms = now.mono_ms - shared.settings.name_taken_ms
-        for address, (name, at_ms) in self._refusers.items():
+        for address, (name, until_ms) in self._refusers.items():
             self._dial(address, name, now)
-            if at_ms <= silent_ms:
+            if until_ms <= now.mono_ms:
                 shared.name_refusals.pop(name, None)
-        self._keep_refusers(lambda _, at_ms: at_ms > silent_ms)
+        self._keep_refusers(lambda _, until_ms: until_ms > now.mono_ms)
         expired_ms = now.mono_ms - CONFLICT_EXPIRY_MS
         for name, at_ms in list(shared.name_refusals.items()):
             member = shared.members.get(name)

@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+import pytest
+
 from parkingd.protocol.api.commands import Leave, SetGates, Track, WaitFor
 from parkingd.protocol.api.list_arguments import Condition
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Change, Wait
 from parkingd.protocol.wire.messages import (
+    Address,
     Delta,
     Goodbye,
     Heartbeat,
@@ -444,4 +447,35 @@ def test_a_node_that_restarts_in_a_partition_serves_every_gate_within_the_time_o
     stage.partition("a")
     a.start()
     stage.pass_ms(2_150)
+    assert serves(a) == {1, 2, 3, 4}
+
+
+def test_gates_of_an_earlier_incarnation_are_claimed_when_its_successor_dies() -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b")
+    stage.holds, b.commits = (Heartbeat,), False  # The new claims of b never reach its disk.
+    b.start(knows=["a"])
+    stage.pass_ms(400)
+    b.stop()
+    stage.packets = [it for it in stage.packets if it.source == "b"][-1:]
+    stage.release()
+    stage.pass_ms(1_500)
+    assert serves(a) != {1, 2, 3, 4}
+    stage.pass_ms(800)
+    assert serves(a) == {1, 2, 3, 4}
+
+
+@pytest.mark.parametrize("connected_ms", [600, 1_600])
+def test_a_node_that_restarts_at_another_address_serves_soon_after_a_partition(
+    connected_ms,
+) -> None:
+    stage = Stage()
+    a, _ = stage.found("a", "b")
+    a.stop()
+    a.address = Address("10.0.9.9", a.address.port)
+    a.start(knows=["b"])
+    stage.pass_ms(connected_ms)
+    assert not serves(a)  # For b, the name still belongs to the previous process.
+    stage.partition("a")
+    stage.pass_ms(2_300)
     assert serves(a) == {1, 2, 3, 4}
