@@ -519,6 +519,11 @@ class Replica:
         return self.durable_token >= self.covering_token
 
     @property
+    def is_commit_pending(self) -> bool:
+        """The disk has a batch that it could commit."""
+        return self.durable_token < self._token and not self._open_ended
+
+    @property
     def covering_token(self) -> int:
         """Token of the batch that covers everything applied so far, taken or not."""
         unsaved = self.state.stays.unsaved

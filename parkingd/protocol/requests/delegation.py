@@ -161,7 +161,9 @@ class Delegation:
     def tick(self, now: Now) -> None:
         """Delegate the requests that wait for a hung disk, and retry those that got no response."""
         replica = self._shared.replica
-        if replica.durable_token != self._token or not self._shared.replies.is_any_held:
+        # A queued request has no held reply, but may wait for a commit too: see `OwnId`.
+        is_busy = self._shared.replies.is_any_held or replica.is_commit_pending
+        if replica.durable_token != self._token or not is_busy:
             self._token, self._progress_ms = replica.durable_token, now.mono_ms
         elif now.mono_ms - self._progress_ms >= STALL_MS:
             for handle, command, deadline_ms in self._open.values():

@@ -155,3 +155,17 @@ def test_a_denial_is_not_final_while_the_local_disk_may_store_the_admission(stag
     admitted = a.answer(handle)
     assert isinstance(admitted, Decision)
     assert admitted.decision == "admitted"
+
+
+def test_a_request_that_is_queued_behind_a_hung_disk_is_delegated(stage: Stage) -> None:
+    a, b, c = stage.found("a", "b", "c")
+    c.stop()
+    a.start(knows=["b"])  # Without c, the node needs a new replica id, and so its disk.
+    stage.pass_ms(300)
+    a.commits = False
+    b.track("KB2")
+    handle = a.submit(Track("KA1", 1, REQUEST))
+    wait_until(stage, lambda: a.answer(handle) is not None, 1_600)
+    recover(stage, a)
+    assert isinstance(a.answer(handle), Entry)
+    assert len(a.shown("KA1")) == len(b.shown("KA1")) == 1
