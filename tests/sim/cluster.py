@@ -554,9 +554,8 @@ class Cluster:
         if machine.crash_after_commit is not None and machine.durable_seq > own_seq:
             crash, machine.crash_after_commit = machine.crash_after_commit, None
             crash()
-        elif machine.disk.queued:
-            done = any(isinstance(fact, Persisted) for fact in facts)
-            self._commit_soon(machine, 0 if done else RETRY_MS)
+        elif machine.disk.has_transaction:  # An open transaction waits for its last batch.
+            self._commit_soon(machine, RETRY_MS)
 
     def _time_out_disk(self, machine: Machine, process: int) -> None:
         """The store's timeout for the disk has expired, which counts as a storage failure."""

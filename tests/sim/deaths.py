@@ -104,6 +104,8 @@ class DeathChecker:
         silence_ms = by.clock.mono_ms(cluster.time_ms) - (known.last_heard_ms if known else 0)
         if silence_ms >= by.settings.suspect_after_ms:
             return False  # After a few lost messages, `by` cannot consult this witness.
+        if known is not None and by.node.lot is not None and known.lot not in (None, by.node.lot):
+            return False  # A member of another lot is not a witness.
         member = witness.node._shared.members.get(accused.name)
         if member is None or member.incarnation != accused.incarnation:
             return False

@@ -122,6 +122,11 @@ class FakeDisk:
         return len(self._queue)
 
     @property
+    def has_transaction(self) -> bool:
+        """Whether a complete transaction waits for its commit."""
+        return self._committable() > 0
+
+    @property
     def journal_seq(self) -> int:
         """The highest committed journal sequence number."""
         return self._image.journal_seq
