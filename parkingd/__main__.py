@@ -1,10 +1,19 @@
-"""``python -m parkingd`` is the command `parkingd`."""
+"""The entry point of the command `parkingd`, and of ``python -m parkingd``."""
 
 from __future__ import annotations
 
 import sys
 
-from parkingd.cli.parkingd import main
+from parkingd.adapters.system.hangup import ignore_reload_requests
+
+
+def main() -> int:
+    """Run the command and return its exit status."""
+    ignore_reload_requests()  # First: the imports take seconds on a small machine.
+    from parkingd.cli import parkingd
+
+    return parkingd.main()
+
 
 if __name__ == "__main__":
     sys.exit(main())

@@ -14,11 +14,12 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import logging
-import os
 import signal
 import threading
 from collections.abc import Callable, Iterator
 from typing import Any
+
+from parkingd.adapters.system.hangup import is_in_terminal
 
 _log = logging.getLogger("parkingd")
 
@@ -39,9 +40,7 @@ class Shutdown:
         loop.set_exception_handler(self._callback_failed)
         for number in (signal.SIGTERM, signal.SIGINT):
             loop.add_signal_handler(number, self._signalled)
-        is_nohup = signal.getsignal(signal.SIGHUP) is signal.SIG_IGN
-        is_in_terminal = not is_nohup and any(map(os.isatty, range(3)))
-        loop.add_signal_handler(signal.SIGHUP, self._hung_up if is_in_terminal else reload)
+        loop.add_signal_handler(signal.SIGHUP, self._hung_up if is_in_terminal() else reload)
 
     @property
     def is_requested(self) -> bool:

@@ -171,6 +171,9 @@ class Persist(NamedTuple):
     needs_scrub: bool = False
     """No row holds an erased plate after this batch: the store removes their traces from its files.
     ``floors`` then has every floor."""
+    may_lack_cars: bool = False
+    """Damage has taken records that no repair has brought back, so a damaged file may hold their
+    only copy."""
     own_seq: int = 0
     """The highest local seq that this batch makes durable; echoed in `facts.Persisted`."""
     token: int = 0

@@ -716,5 +716,7 @@ class Node:
             return None
         lines, moved, erased, before_ms = journal.take()
         batch = replica.take_batch(lines, moved, erased, before_ms)
+        if self._damage_repair.may_lack_cars:
+            batch = batch._replace(may_lack_cars=True)
         journal.submitted(batch.token, lines)
         return batch

@@ -28,6 +28,7 @@ from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.parts import Parts
 from parkingd.protocol.reactions import Reactions
 from parkingd.protocol.readiness import Readiness
+from parkingd.protocol.replica.log_replay import LogReplay
 from parkingd.protocol.replication.damage_repair import DamageRepair
 from parkingd.protocol.replication.decommissioning import Decommissioning
 from parkingd.protocol.replication.exit_marks import ExitMarks
@@ -66,7 +67,8 @@ def wire(shared: NodeContext, now: Now) -> tuple[Parts, Reactions, Readiness]:
     parts.exit_marks = ExitMarks(shared, readiness.may_mint_unprompted)
     parts.restamping = Restamping(shared, readiness.may_mint_unprompted)
     parts.snapshots = Snapshots(shared, reactions, readiness.may_mint)
-    parts.damage_repair = DamageRepair(shared, parts.snapshots)
+    replay = LogReplay(shared.replica)
+    parts.damage_repair = DamageRepair(shared, parts.snapshots, replay)
     parts.future_exits = FutureExits(
         shared, lambda now: readiness.may_mint_unprompted(now) and not readiness.may_lack_events()
     )
@@ -80,7 +82,12 @@ def wire(shared: NodeContext, now: Now) -> tuple[Parts, Reactions, Readiness]:
         shared, parts.failure_detector, parts.claims, parts.gates, parts.leaving, now
     )
     parts.consensus = Consensus(
-        shared, parts.founding, parts.replication, lambda: not parts.snapshots.is_joining, now
+        shared,
+        parts.founding,
+        parts.replication,
+        replay,
+        lambda: not parts.snapshots.is_joining,
+        now,
     )
     parts.open_spaces = OpenSpaces(shared, parts.consensus, readiness.may_mint_unprompted)
     parts.recounting = Recounting(

@@ -317,7 +317,7 @@ def test_a_value_that_cannot_be_decoded_is_damage(cluster: Cluster) -> None:
         old.execute("UPDATE record SET packed = x'c1' WHERE instr(packed, CAST('LOST1' AS BLOB))")
     gary = cluster.start("gary")
     assert "KEPT1" in gary.plates()
-    assert "database_damaged" in gary.read("status")["warning_codes"]
+    assert "record_incomplete" in gary.read("status")["warning_codes"]
 
 
 def test_a_missing_database_comes_back_from_the_others_under_a_new_replica_id(

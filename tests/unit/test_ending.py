@@ -10,6 +10,7 @@ from collections.abc import Awaitable, Callable, Iterator
 
 import pytest
 
+from parkingd.__main__ import main
 from parkingd.ending import Shutdown
 
 NUMBERS = (signal.SIGTERM, signal.SIGINT, signal.SIGHUP)
@@ -86,6 +87,13 @@ def test_sighup_reloads_under_nohup_or_without_a_terminal(is_nohup, monkeypatch)
     reloads = []
     assert ended_by(lambda _: sent(signal.SIGHUP), reload=lambda: reloads.append(1)) == (False, 0)
     assert reloads == [1]
+
+
+@pytest.mark.parametrize("has_terminal", [False, True])
+def test_sighup_is_ignored_during_the_start_without_a_terminal(has_terminal, monkeypatch) -> None:
+    monkeypatch.setattr(os, "isatty", lambda _: has_terminal)
+    monkeypatch.setattr("parkingd.cli.parkingd.main", lambda: signal.getsignal(signal.SIGHUP))
+    assert main() is (signal.SIG_DFL if has_terminal else signal.SIG_IGN)
 
 
 def fail() -> None:

@@ -189,6 +189,12 @@ def _members(scrape: MetricsInput) -> Iterator[Metric]:
         [((peer.name,), float(peer.state == MemberState.DEAD.value)) for peer in peers],
     )
     yield _gauges(
+        "peer_left",
+        "1 if this member was stopped cleanly and has not returned.",
+        ("peer",),
+        [((row.name,), float(row.state == MemberState.LEFT.value)) for row in scrape.members[1:]],
+    )
+    yield _gauges(
         "peer_last_heard_seconds",
         "Time since the last message from this member.",
         ("peer",),

@@ -60,7 +60,11 @@ from parkingd.adapters.storage.counts_table import (
     read_counts,
 )
 from parkingd.adapters.storage.damage import decoding
-from parkingd.adapters.storage.database_format import create_or_migrate, require_level
+from parkingd.adapters.storage.database_format import (
+    create_or_migrate,
+    require_level,
+    set_incomplete,
+)
 from parkingd.adapters.storage.integrity import (
     check_in_steps,
     check_structure,
@@ -82,6 +86,7 @@ from parkingd.adapters.storage.statements import Value, insert_rows, row_capacit
 from parkingd.core.time.ids import ReplicaId
 from parkingd.errors import StorageError
 from parkingd.protocol.effects import Occurrence, Persist
+from parkingd.protocol.replica.saved_values import META_INCOMPLETE
 from parkingd.protocol.wire.messages import Run
 
 ROWS_WAITING_MAX: Final = 1_024
@@ -319,6 +324,8 @@ class Database:
             self._write_lines(len(self._lines))
         if self._pending_done:
             self._delete("pending", self._pending_done)
+        if META_INCOMPLETE in self._meta:
+            set_incomplete(self.connection, is_incomplete=bool(self._meta[META_INCOMPLETE]))
         for key, value in self._meta.items():
             self._checksums.meta[key] = crc_of_meta(key, value)
 

@@ -4,6 +4,9 @@ Format 3 has the tables of format 2. A file gets that number when it first store
 *previous version* would misread, so that this version refuses it: see `core.state.stored_level`.
 The previous version is 0.2.0 if that has opened the file, and otherwise 0.1.0. Both accept the same
 numbers, so no number shuts out only the older one.
+
+A file also has format 3 while its state is incomplete after damage, because an older version would
+take that state for a whole one. The repair restores the earlier number.
 """
 
 from __future__ import annotations
@@ -12,8 +15,10 @@ import sqlite3
 from pathlib import Path
 from typing import Final
 
+from parkingd.adapters.storage.checksums import Row
 from parkingd.adapters.storage.counts_table import COUNTS_SCHEMA
 from parkingd.adapters.storage.journal_table import JOURNAL_SCHEMA
+from parkingd.adapters.storage.pages import read_tables
 from parkingd.core.lot.levels import FIRST_LEVEL
 from parkingd.core.state.stored_level import LEVEL_OF_0_2_0
 from parkingd.errors import ConfigError
@@ -25,12 +30,12 @@ SHARED_FORMAT: Final = 2
 """The format of a new file, which versions 0.1.0 and 0.2.0 open. A file of format 1, which has no
 journal, is migrated to it."""
 
-FORMAT_MAX: Final = 127
-"""A larger number is damage of the header, and not a later format."""
-
 OVERWRITES: Final = 0x706B6431
 """The ``application_id`` of a file in which every deleted row was overwritten. A file of version
 0.1.0 has none."""
+
+_UNTIL_REPAIRED: Final = 0
+"""A row of ``previous_version`` while the file has format 3 only because it is incomplete."""
 
 _SCHEMA: Final = (
     "CREATE TABLE run (origin INTEGER NOT NULL, first INTEGER NOT NULL, last INTEGER NOT NULL,"
@@ -54,7 +59,7 @@ def create_or_migrate(connection: sqlite3.Connection, path: Path) -> None:
     """Create the tables in an empty file, or migrate an older format, in one transaction. Raises
     ConfigError for a newer format."""
     (version,) = connection.execute("PRAGMA user_version").fetchone()
-    if not 0 <= version <= FORMAT_MAX:
+    if version < 0:
         raise sqlite3.DatabaseError("the format number is malformed")
     refuse_newer_format(path, version)
     tables = {name for (name,) in connection.execute("SELECT name FROM sqlite_master")}
@@ -69,7 +74,9 @@ def create_or_migrate(connection: sqlite3.Connection, path: Path) -> None:
         statements += _SCHEMA
     if "previous_version" not in tables:
         level = LEVEL_OF_0_2_0 if "lot_count" in tables else FIRST_LEVEL  # 0.1.0 has no counts.
-        statements.append(f"CREATE TABLE previous_version AS SELECT {level} AS level")
+        # `rebuild` recognises a row by the types of its columns.
+        columns = f"NULL AS id, 'parkingd' AS program, {level} AS level"
+        statements.append(f"CREATE TABLE previous_version AS SELECT {columns}")
     connection.execute("BEGIN IMMEDIATE")
     for statement in (*statements, *COUNTS_SCHEMA):
         connection.execute(statement)
@@ -89,4 +96,26 @@ def require_level(connection: sqlite3.Connection, level: int) -> None:
     """Raise the format in the open transaction, if the previous version is below this level."""
     sql = "SELECT 1 FROM previous_version WHERE level >= ?"
     if level and connection.execute(sql, (level,)).fetchone() is None:
+        connection.execute("DELETE FROM previous_version WHERE level = ?", (_UNTIL_REPAIRED,))
         connection.execute(f"PRAGMA user_version = {FORMAT}")
+
+
+def set_incomplete(connection: sqlite3.Connection, *, is_incomplete: bool) -> None:
+    """Raise the format for an incomplete state, or undo that, in the open transaction."""
+    if not is_incomplete:
+        sql = "DELETE FROM previous_version WHERE level = ?"
+        if connection.execute(sql, (_UNTIL_REPAIRED,)).rowcount:
+            connection.execute(f"PRAGMA user_version = {SHARED_FORMAT}")
+    elif connection.execute("PRAGMA user_version").fetchone() == (SHARED_FORMAT,):
+        connection.execute("INSERT INTO previous_version (level) VALUES (?)", (_UNTIL_REPAIRED,))
+        connection.execute(f"PRAGMA user_version = {FORMAT}")
+
+
+def inherit_previous_version(
+    connection: sqlite3.Connection, damaged: Path, rows: list[Row]
+) -> None:
+    """Give a replacement the previous version of the damaged file, in the open transaction.
+    ``rows``: what is readable of that file's ``previous_version``."""
+    _, tables = read_tables(damaged, ("previous_version", "lot_count"))
+    if any(row[-1] == LEVEL_OF_0_2_0 for row in rows) or list(tables) == ["lot_count"]:
+        connection.execute("UPDATE previous_version SET level = ?", (LEVEL_OF_0_2_0,))

@@ -64,17 +64,9 @@ def replace_damaged(path: Path, aside: Path) -> None:
     recover_replacement(path)
 
 
-def remove_set_aside(path: Path) -> list[Path]:
-    """Remove the databases that were set aside: damaged ones, and the lots that version 0.1.0
-    abandoned. Returns their paths."""
-    found = [
-        _aside(path, label, number)
-        for label in ("corrupt", "set-aside")
-        for number in _numbers(path, label)
-    ]
-    for aside in found:
-        remove_database(aside)
-    return found
+def set_aside_databases(path: Path, label: str) -> list[Path]:
+    """The databases that were set aside under this label, oldest first."""
+    return [_aside(path, label, number) for number in _numbers(path, label)]
 
 
 def _aside(path: Path, label: str, number: int) -> Path:

@@ -1,6 +1,7 @@
-"""Schedules the background work of the writer thread: scrubbing and the periodic integrity check.
+"""Schedules the background work of the writer thread: scrubbing, the periodic integrity check, and
+the files that were set aside.
 
-Both run in steps of a few milliseconds between commits.
+All run in steps of a few milliseconds between commits.
 """
 
 from __future__ import annotations
@@ -8,13 +9,15 @@ from __future__ import annotations
 import logging
 import sqlite3
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Final
 
+from parkingd.adapters.storage import set_aside
 from parkingd.adapters.storage.damage import is_damage
 from parkingd.adapters.storage.database import Database
-from parkingd.adapters.storage.files import remove_set_aside
 from parkingd.adapters.storage.scrub import scrub_in_steps
+from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
+from parkingd.protocol.facts import MachineWarnings
 
 SCRUB_DELAY_S: Final = 1.5
 """A scrub begins when nothing was erased for this long, so that a series of erasures shares it."""
@@ -26,13 +29,21 @@ CHECK_PAUSE_FACTOR: Final = 1_000
 """The pause after a check is this many times the CPU time that the check took."""
 CHECK_STEP_PAUSE_S: Final = 0.02
 
+FILES_POLL_S: Final = 2.0
+"""The interval at which a warning about a file that was set aside is checked for its end."""
+
 _log = logging.getLogger("parkingd")
 
 
 class Maintenance:
     """The background work of one store. Only the writer thread uses it."""
 
-    def __init__(self) -> None:
+    def __init__(self, report: Callable[[MachineWarnings], None]) -> None:
+        self._report = report
+        self._warnings: tuple[NodeWarning, ...] = ()
+        self._files_due_s: float | None = None
+        self._may_lack_cars: bool | None = None
+        """`Persist.may_lack_cars` of the last commit; None before the first."""
         self._scrub: Iterator[None] | None = None
         self._scrub_due_s: float | None = None
         self._scrub_latest_s = 0.0
@@ -46,8 +57,16 @@ class Maintenance:
         """The time until the next step is due."""
         if self._scrub is not None:
             return 0.0
-        due_s = min(self._check_due_s, self._scrub_due_s or self._check_due_s)
+        due_s = min(filter(None, (self._check_due_s, self._scrub_due_s, self._files_due_s)))
         return max(0.0, due_s - time.monotonic())
+
+    def on_commit(self, *, may_lack_cars: bool) -> None:
+        """Look at the files after the first commit, and erase those that waited for a repair."""
+        if self._may_lack_cars is None:
+            self._files_due_s = time.monotonic()
+        elif self._may_lack_cars and not may_lack_cars:
+            self.request_scrub(is_new_erasure=False)
+        self._may_lack_cars = may_lack_cars
 
     def request_scrub(self, *, is_new_erasure: bool) -> None:
         """A commit has erased plates. ``is_new_erasure``: the node has just learned of a plate, so
@@ -63,6 +82,7 @@ class Maintenance:
         if self._scrub is not None:
             self.request_scrub(is_new_erasure=False)
         self._scrub = self._check = None
+        self._files_due_s = time.monotonic()
 
     def step(self, database: Database) -> None:
         """Run the step that is due, if any. Raises sqlite3.Error if the database is damaged."""
@@ -73,6 +93,8 @@ class Maintenance:
             if self._scrub is not None:
                 if next(self._scrub, True):
                     self._scrub = None
+            elif self._files_due_s is not None and self._files_due_s <= now_s:
+                self._report_files(database)
             elif self._check_due_s <= now_s:
                 self._step_check(database)
         except (sqlite3.Error, OSError) as error:
@@ -95,10 +117,28 @@ class Maintenance:
 
     def _scrub_files(self, database: Database) -> Iterator[None]:
         if self._has_new_erasure:
-            for path in remove_set_aside(database.path):
-                _log.warning("set_aside_file_erased", extra={"values": {"file": str(path)}})
+            set_aside.mark_for_erasure(database.path)
             self._has_new_erasure = False
+        deleted = []
+        if not self._may_lack_cars:
+            for path in set_aside.erase_in_steps(database):
+                if path is not None:
+                    deleted.append(str(path))
+                yield
+        if deleted:
+            notice = WarningKind.FILE_ERASED.of(file=", ".join(deleted))
+            self._report(MachineWarnings((notice.kind,), (notice,)))
+        self._report_files(database)
         yield from scrub_in_steps(database)
+
+    def _report_files(self, database: Database) -> None:
+        self._files_due_s = time.monotonic() + FILES_POLL_S
+        warnings = set_aside.warnings(database.path)
+        if warnings != self._warnings:
+            self._warnings = warnings
+            self._report(MachineWarnings(set_aside.KINDS, warnings))
+        if not warnings:
+            self._files_due_s = None
 
     def _step_check(self, database: Database) -> None:
         if self._check is None:

@@ -50,20 +50,21 @@ def readable_rows(path: Path, is_wanted: Callable[[Row], bool] = bool) -> Iterat
 
 
 def read_tables(path: Path, names: tuple[str, ...]) -> tuple[int, dict[str, list[Row]]]:
-    """The ``user_version`` of this database, and the readable rows of these tables. Takes no lock
-    and writes nothing. Raises OSError if a file cannot be opened."""
+    """The ``user_version`` of this database, and the readable rows of those of these tables that
+    its schema names. Takes no lock and writes nothing.
+    Raises OSError if a file cannot be opened."""
     with _open_pages(path) as (_, read):
         first = read(1)
         is_sqlite = first.startswith(_MAGIC)
-        version = int.from_bytes(first[60:64], "big") if is_sqlite else 0
+        version = int.from_bytes(first[60:64], "big", signed=True) if is_sqlite else 0
         # Cell offsets count from the start of the page, but its header follows that of the file.
         content = max(int.from_bytes(first[105:107], "big"), _FILE_HEADER_BYTES)
         schema = first[_FILE_HEADER_BYTES:content] + bytes(_FILE_HEADER_BYTES) + first[content:]
-        tables: dict[str, list[Row]] = {name: [] for name in names}
+        tables: dict[str, list[Row]] = {}
         for row in _rows_of_tree(schema, read):
             match row:
-                case (_, str(name), _, int(root), _) if name in tables:
-                    tables[name] += _rows_of_tree(read(root), read)
+                case (_, str(name), _, int(root), _) if name in names:
+                    tables[name] = list(_rows_of_tree(read(root), read))
         return version, tables
 
 

@@ -131,7 +131,7 @@ class SqliteStore:
         self._applied = 0
         self._jobs: deque[_Job] = deque()
         self._ended = False
-        self._maintenance = Maintenance()
+        self._maintenance = Maintenance(on_fact)
         self._backups = Backups(lambda source, reason: self._queue.put(_Damage(source, reason)))
         self._damage: str | None = None
         """What is wrong with the database, until it is replaced."""
@@ -399,6 +399,7 @@ class SqliteStore:
             if batch.journal_erased or batch.needs_scrub:
                 self._maintenance.request_scrub(is_new_erasure=bool(batch.journal_erased))
         newest = self._taken[self._applied - 1]
+        self._maintenance.on_commit(may_lack_cars=newest.may_lack_cars)
         del self._taken[: self._applied]
         self._committed += self._applied
         self._applied = 0

@@ -9,7 +9,7 @@ from __future__ import annotations
 from pathlib import Path
 
 from parkingd.adapters.storage.data_dir import DATABASE_FILE, check_owner
-from parkingd.adapters.storage.database_format import FORMAT_MAX, refuse_newer_format
+from parkingd.adapters.storage.database_format import refuse_newer_format
 from parkingd.adapters.storage.pages import read_tables
 from parkingd.core.lot.metadata import LotMetadata
 from parkingd.core.state.lot_state import LotState
@@ -28,9 +28,8 @@ def stored_lot(data_dir: Path, *, cluster: str, name: str) -> LotMetadata | None
         version, tables = read_tables(path, ("store", "meta"))
     except OSError:
         return None
-    if version <= FORMAT_MAX:
-        refuse_newer_format(path, version)
-    own, meta = ({row[0]: row[1] for row in tables[table]} for table in ("store", "meta"))
+    refuse_newer_format(path, version)
+    own, meta = ({row[0]: row[1] for row in tables.get(table, ())} for table in ("store", "meta"))
     owner = str(own.get("cluster", cluster)), str(own.get("name", name))
     check_owner(data_dir, owner, (cluster, name))
     packed, state = meta.get(META_LOT_METADATA), LotState()

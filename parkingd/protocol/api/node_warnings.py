@@ -168,15 +168,27 @@ class WarningKind(Enum):
         "slow disk: a commit takes {commit_ms} ms, entries wait as long",
         "Replace the disk or the memory card.",
         "Commits are fast again.")
-    DATABASE_DAMAGED = (_WARNING,
-        "the database was damaged ({reason}) and has been rebuilt: check the disk. The damaged "
-        "file is {file}",
-        "Check the disk or the memory card, and replace it if this happens again.",
-        "The node restarts.")
+    DATABASE_DAMAGED = (_INFO,
+        "the database was damaged ({reason}) and has been rebuilt. The damaged file is {file}",
+        "Missing records and repeated damage get their own warnings.")
+    DAMAGE_REPEATED = (_WARNING,
+        "the database was damaged more than once within a week: replace the disk. The last "
+        "damaged file is {file}",
+        "Replace the disk or the memory card. If the cause was another, delete the damaged files.",
+        "The damaged files are deleted, or at most one of them is from the last week.")
+    FILE_NOT_ERASED = (_WARNING,
+        "{file} may hold a forgotten plate, and was kept because it may be the only copy of some "
+        "cars: delete it when you no longer need it",
+        "Compare `parkingd-ctl vehicles` with the car park, record the missing cars, and delete "
+        "the file.",
+        "The file is deleted.")
+    FILE_ERASED = (_INFO,
+        "deleted because a plate was forgotten: {file}",
+        "The node's own database has all records that were readable there.")
     AWAITING_REPAIR = (_CRITICAL,
         "a part of this node's record was unreadable, so cars may be missing until it is repaired "
         "from {names}",
-        "Start one of those nodes. If none will return, run `parkingd-ctl members forget joe` for "
+        "Start one of those nodes. If none will return, run `parkingd-ctl members forget NAME` for "
         "each.",
         "The record is repaired, or those members are forgotten.")
     RECORD_INCOMPLETE = (_WARNING,

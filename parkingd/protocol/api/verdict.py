@@ -23,8 +23,10 @@ def verdict_of(
     synced: bool,
     silent: Sequence[str],
     are_gates_served: bool,
+    stopped: Sequence[str] = (),
 ) -> Verdict:
-    """``warnings``: the severity and text of each. ``silent``: the members that do not respond."""
+    """``warnings``: the severity and text of each. ``silent``: the members that do not respond.
+    ``stopped``: the members that have left, and for which the record waits."""
     if warnings:
         severity, text = max(warnings, key=lambda warning: warning[0])
         more = f" (and {len(warnings) - 1} more)" if len(warnings) > 1 else ""
@@ -37,4 +39,5 @@ def verdict_of(
         return Verdict(WAITING, "a gate is changing its owner")
     if not synced:
         return Verdict(WAITING, "this node is catching up")
-    return Verdict(OK, "nothing needs attention")
+    note = f"; stopped: {', '.join(stopped)}" if stopped else ""
+    return Verdict(OK, "nothing needs attention" + note)

@@ -43,6 +43,7 @@ from parkingd.protocol.facts import Consulted, ConsultFailed, LogRun
 from parkingd.protocol.late_requests import IsLate, late_deadline_ms
 from parkingd.protocol.lifecycle.founding import Founding
 from parkingd.protocol.node_context import NodeContext
+from parkingd.protocol.replica.log_replay import LogReplay
 from parkingd.protocol.replica.replica import head_after
 from parkingd.protocol.replication.replication import Replication
 from parkingd.protocol.wire.codec import pack_event
@@ -95,6 +96,8 @@ class Round:
     decided: dict[Request, Decided]
     founds: bytes | None
     """The lot that the run founds."""
+    is_replay: bool = False
+    """The round reads events for `LogReplay`."""
 
 
 class Consensus:
@@ -105,6 +108,7 @@ class Consensus:
         shared: NodeContext,
         founding: Founding,
         replication: Replication,
+        replay: LogReplay,
         is_available: Callable[[], bool],
         now: Now,
     ) -> None:
@@ -112,6 +116,7 @@ class Consensus:
         self._shared = shared
         self._founding = founding
         self._replication = replication
+        self._replay = replay
         self._is_available = is_available
         self.waiting: dict[Request, None] = {}
         """The pending requests, in order of arrival; read only."""
@@ -187,6 +192,10 @@ class Consensus:
         self._shared.is_quorum_wanted = False
         replica = self._shared.replica
         self._expire(now)
+        if self._replay.is_running:
+            number, position = self._shared.next_nonce(), self._replay.position
+            self._round = Round(number, now.mono_ms, None, position, None, (), {}, None, True)
+            return Consult(number, None, position, None, "")
         batch = tuple(islice(self.waiting, REQUESTS_MAX))
         head, position = replica.agreed_head, replica.agreed_position
         drafts: list[Event] = []
@@ -267,7 +276,11 @@ class Consensus:
         self._note_response(round_, now)
         if not self._is_available():
             return  # A snapshot is being joined. A later round returns the same events.
-        if fact.is_agreed:
+        if round_.is_replay:
+            self._poll_ms = now.mono_ms
+            if self._replay.is_running:
+                self._replay.take(fact)
+        elif fact.is_agreed:
             if round_.run is not None or not self._is_full:
                 self._set_failure(None)
             self.behind = 0

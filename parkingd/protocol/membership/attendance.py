@@ -2,9 +2,12 @@
 
 The membership table starts empty in every process, but the record names every node that has joined
 and was not forgotten. Such a member is listed even if this process has never reached it: as
-suspect at first, and as dead after `CONNECT_MS`. A dead member that the record waits for is
-*missing*, which is a warning. A silent member whose goodbye is in the record has left, whether or
-not this process heard the goodbye. A forgotten member is not listed unless it returns.
+suspect at first, and as dead after `CONNECT_MS`. A silent member whose goodbye is in the record has
+left, whether or not this process heard the goodbye. A forgotten member is not listed unless it
+returns.
+
+A member that the record waits for is *missing*, which is a warning, once it has been silent for
+`CONNECT_MS`, or for `STOPPED_MS` after a goodbye.
 """
 
 from __future__ import annotations
@@ -19,7 +22,11 @@ from parkingd.protocol.wire.messages import Whereabouts
 
 CONNECT_MS: Final = 10_000
 """Nodes that start together need a few seconds to connect. Half: a member that boots a little
-later, or whose next hello is delayed by the backoff, causes a warning."""
+later, or whose cable is moved to another port, causes a warning."""
+
+STOPPED_MS: Final = 3_600_000
+"""A member that was stopped cleanly and stays away for this long is missing: a UPS also stops a
+machine cleanly. Half: the replacement of a machine causes a warning."""
 
 
 class Unreached(NamedTuple):
@@ -72,9 +79,32 @@ class Attendance:
         return dict(sorted(states.items()))
 
     def missing(self, now: Now) -> list[str]:
-        """The names of the dead members that the record waits for."""
+        """The names of the awaited members that have been dead or stopped for too long."""
+        limits_ms = {DEAD: CONNECT_MS, LEFT: STOPPED_MS}
+        return [
+            name
+            for name, state in self.states(now).items()
+            if name in self._since_ms
+            and state in limits_ms
+            and self._silent_ms(name, now) >= limits_ms[state]
+        ]
+
+    def silent(self, now: Now) -> list[str]:
+        """The names of the suspect members, and of the dead ones that the record waits for."""
+        return [
+            name
+            for name, state in self.states(now).items()
+            if state is SUSPECT or (state is DEAD and name in self._since_ms)
+        ]
+
+    def stopped(self, now: Now) -> list[str]:
+        """The names of the awaited members that have left."""
         states = self.states(now)
-        return [name for name in states if states[name] is DEAD and name in self._since_ms]
+        return [name for name in states if states[name] is LEFT and name in self._since_ms]
+
+    def _silent_ms(self, name: str, now: Now) -> int:
+        member = self._shared.members.get(name)
+        return now.mono_ms - (self._since_ms[name] if member is None else member.last_heard_ms)
 
     def _awaited(self) -> dict[str, ReplicaId]:
         """Name -> replica id of the other nodes that the record waits for."""

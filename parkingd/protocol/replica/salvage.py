@@ -17,7 +17,6 @@ from typing import Final, NamedTuple, TypeVar, TypeVarTuple
 from parkingd.core.events.kinds import Event, Exit
 from parkingd.core.events.records import Record, dot_of
 from parkingd.core.lot.agreed_log import AGREED, head_of
-from parkingd.core.lot.levels import LEVEL
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.state.stored_level import stored_level
 from parkingd.core.time.ids import Dot, ReplicaId
@@ -118,8 +117,7 @@ def salvage(found: Readable) -> Persist | None:
         records=tuple((*dot, packed) for dot, packed in rows),
         requests=tuple(requests.items()),
         meta=tuple(meta.items()),
-        # An older version would take an incomplete state for a whole one.
-        level=LEVEL if meta.get(META_INCOMPLETE) else stored_level(state, records.values()),
+        level=stored_level(state, records.values()),
     )
 
 

@@ -7,19 +7,22 @@ the repair it serves snapshots only to empty nodes, because any other receiver w
 records that are missing here.
 
 If every donor is incomplete too, the node with the greatest name adds the records of all others to
-its own, and then repairs them.
+its own, and then repairs them. In the mode `strong`, the log in etcd is a donor too: see
+`replica.log_replay`.
 """
 
 from __future__ import annotations
 
 from typing import Final
 
+from parkingd.core.lot.agreed_log import AGREED_NAME
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.effects import Level
 from parkingd.protocol.facts import StorageDamaged, StorageRebuilt
 from parkingd.protocol.members import Member
 from parkingd.protocol.node_context import NodeContext, from_wire
+from parkingd.protocol.replica.log_replay import LogReplay
 from parkingd.protocol.replica.saved_values import META_INCOMPLETE
 from parkingd.protocol.replication.snapshots import Receiving, Repair, Snapshots
 from parkingd.protocol.wire.messages import Sender, SnapshotAbort, SnapshotRequest
@@ -33,7 +36,8 @@ RETRY_MS: Final = 500
 class DamageRepair:
     """Restores this node's database and state after damage."""
 
-    def __init__(self, shared: NodeContext, snapshots: Snapshots) -> None:
+    def __init__(self, shared: NodeContext, snapshots: Snapshots, replay: LogReplay) -> None:
+        self._replay = replay
         self._shared = shared
         self._snapshots = snapshots
         self._repair: Receiving | None = None
@@ -54,7 +58,8 @@ class DamageRepair:
             not shared.replica.state.context.replicas()
         )
         """Nothing was readable, so this node joins like a new one, if it finds a member."""
-        if self._has_lost_all or (shared.replica.is_incomplete and not self._donors()):
+        has_donor = replay.is_running or self._donors()
+        if self._has_lost_all or (shared.replica.is_incomplete and not has_donor):
             shared.warn(WarningKind.RECORD_INCOMPLETE.of())
             if self._knows_members:
                 shared.replica.saved_values[META_INCOMPLETE] = b""
@@ -75,6 +80,12 @@ class DamageRepair:
         return self._shared.replica.is_incomplete and any(
             member.name not in self._incomplete for member in self._reachable()
         )
+
+    @property
+    def may_lack_cars(self) -> bool:
+        """Whether damage has taken records that no repair has brought back."""
+        shared = self._shared
+        return shared.replica.is_incomplete or WarningKind.RECORD_INCOMPLETE in shared.warnings
 
     def _donors(self) -> set[str]:
         """The names of the members that may have what is missing here."""
@@ -97,8 +108,13 @@ class DamageRepair:
             self._finish()
         if not shared.replica.is_incomplete or self._snapshots.is_receiving:
             return
+        if self._replay.has_restored_all:
+            self._finish()
+            shared.outbox.notice(Level.INFO, "record_repaired", member=AGREED_NAME)
+            return
         donors = self._donors()
-        if donors <= self._added and (donors or self._knows_members):
+        is_last_resort = donors <= self._added and (donors or self._knows_members)
+        if is_last_resort and not self._replay.is_running:
             self._finish()
             shared.warn(WarningKind.RECORD_INCOMPLETE.of())
             return
@@ -151,5 +167,6 @@ class DamageRepair:
             self._shared.outbox.notice(Level.INFO, "record_repaired", member=member.name)
 
     def _finish(self) -> None:
+        self._replay.stop()
         self._shared.replica.saved_values[META_INCOMPLETE] = b""
         self._shared.clear_warnings(WarningKind.AWAITING_REPAIR, WarningKind.RECORD_INCOMPLETE)

@@ -16,7 +16,7 @@ from parkingd.adapters.storage.files import DAMAGED_FILES_MAX
 from parkingd.adapters.storage.journal_table import LineQuery, LineSlice
 from parkingd.adapters.storage.pages import readable_rows
 from parkingd.errors import StorageError
-from parkingd.protocol.api.commands import ForgetMember, LineFilter, Track
+from parkingd.protocol.api.commands import ForgetMember, ForgetPlate, LineFilter, RecordExit, Track
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Change
 from parkingd.protocol.effects import Persist, StoredState
@@ -38,7 +38,7 @@ from tests.adapters.storage.damage_scene import (
     zeroed,
 )
 from tests.unit.scripted import Box, Stage
-from tests.unit.watching import warns
+from tests.unit.watching import status, warns
 
 DATABASE = "parkingd.db"
 Damage = Callable[[int], Callable[[bytes], bytes]]
@@ -148,6 +148,7 @@ def test_an_incomplete_node_warns_until_its_members_are_forgotten(saved: Path) -
     a.start()
     a.stage.pass_ms(8_000)
     assert warns(a, WarningKind.AWAITING_REPAIR)
+    assert a.batches[-1].may_lack_cars
     assert inside(a) >= INSIDE - {"SHARED05"}
     a.ask(ForgetMember("b"), Change)
     a.stage.pass_ms(1_000)
@@ -169,6 +170,7 @@ def test_a_node_that_is_alone_keeps_what_it_can_read(tmp_path: Path, table: str)
     assert len(inside(a)) >= (20 if table == "record" else 40)
     assert warns(a, WarningKind.RECORD_INCOMPLETE)
     a.track("NEXT1")
+    assert a.batches[-1].may_lack_cars
     b = a.stage.box("b", a.replica + 1).start(knows=["a"])
     a.stage.pass_ms(8_000)
     assert inside(b) == inside(a)
@@ -186,6 +188,28 @@ def test_a_strong_node_that_has_lost_its_lot_takes_the_record_from_etcd(tmp_path
     a.stage.pass_ms(8_000)
     assert inside(a) == {"CAR0", "CAR1", "CAR2"}
     assert a.node.is_synced()
+
+
+@pytest.mark.parametrize("log", ["whole", "trimmed", "deleted"])
+def test_a_strong_node_that_is_alone_takes_lost_records_from_etcd(tmp_path: Path, log: str) -> None:
+    (a,) = Stage().found("a", admission="strong")
+    for number in range(70):
+        a.submit(Track(f"CAR{number}", 1, bytes([number]) * 16))
+        a.stage.pass_ms(50)
+    for command in (RecordExit("CAR7", 1, b"x" * 16), ForgetPlate("CAR7")):
+        a.submit(command)
+        a.stage.pass_ms(2_000)
+    records = set(a.node.state.records())
+    assert len(inside(a)) == 69
+    alone = save(a, tmp_path)
+    del a.stage.etcd.runs[: {"whole": 0, "trimmed": 1, "deleted": 1_000}[log]]
+    restart_from(a, damaged_copy(alone, DATABASE, lambda old: old.replace(b"CAR33", b"XAR33")))
+    a.stage.pass_ms(8_000)
+    assert warns(a, WarningKind.RECORD_INCOMPLETE) == (log != "whole")
+    assert (set(a.node.state.records()) == records) == (log != "deleted")
+    a.submit(Track("NEXT1", 1, b"y" * 16))
+    a.stage.pass_ms(1_000)
+    assert "NEXT1" in inside(a)
 
 
 def test_two_damaged_nodes_complete_each_other(tmp_path: Path) -> None:
@@ -263,7 +287,8 @@ def require_rebuild(a: Box, disk: Disk) -> None:
     while not isinstance(fact := disk.facts.get(timeout=PATIENCE_S), StorageRebuilt):
         pass
     a.observe(fact)
-    assert warns(a, WarningKind.DATABASE_DAMAGED)
+    assert a.has_logged("database_rebuilt")
+    assert "database_damaged" not in status(a).warning_codes
     assert Path(fact.file).exists()
     assert back_up(disk, disk.data_dir.path / "after.db") is None
     disk.close()

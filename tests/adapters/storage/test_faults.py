@@ -665,13 +665,14 @@ def test_a_locked_database_is_an_error_and_not_corruption(
     assert started(path).replica == before.replica
 
 
-def test_a_newer_format_is_refused_and_left_alone(tmp_path: Path) -> None:
+@pytest.mark.parametrize("number", [4, 999, 2**31 - 1])
+def test_a_newer_format_is_refused_and_left_alone(tmp_path: Path, number: int) -> None:
     path = tmp_path / "n"
     started(path)
     with closing(sqlite3.connect(path / "parkingd.db")) as other:
-        other.execute("PRAGMA user_version = 4")
+        other.execute(f"PRAGMA user_version = {number}")
     content = (path / "parkingd.db").read_bytes()
-    with pytest.raises(ConfigError, match=r"newer parkingd \(format 4\)"):
+    with pytest.raises(ConfigError, match=rf"newer parkingd \(format {number}\)"):
         Node(path)
     assert (path / "parkingd.db").read_bytes() == content
 

@@ -42,6 +42,7 @@ LABELS = {
     "group_spaces": {"group"},
     "group_vehicles": {"group"},
     "peer_dead": {"peer"},
+    "peer_left": {"peer"},
     "peer_last_heard_seconds": {"peer"},
     "peer_rtt_seconds": {"peer"},
     "clock_offset_seconds": {"peer"},

@@ -43,7 +43,7 @@ from parkingd.protocol.api.outcomes import (
 )
 from parkingd.protocol.api.verdict import verdict_of
 from parkingd.protocol.car_events.plate_keys import key_of
-from parkingd.protocol.members import ALIVE, GONE, SUSPECT, Member, MemberState
+from parkingd.protocol.members import ALIVE, GONE, Member, MemberState
 from parkingd.protocol.membership.attendance import Attendance, Unreached
 from parkingd.protocol.membership.failure_detector import FailureDetector
 from parkingd.protocol.node_context import NodeContext
@@ -120,8 +120,9 @@ class Reports:
             [(warning.kind.severity, warning.text) for warning in warnings],
             ready=ready,
             synced=synced,
-            silent=[name for name in states if states[name] is SUSPECT],
+            silent=self._attendance.silent(now),
             are_gates_served=not any(row.state in (UNOWNED, CONTESTED) for row in rows),
+            stopped=self._attendance.stopped(now),
         )
         return Status(
             shared.replica_id,

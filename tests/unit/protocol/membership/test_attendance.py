@@ -2,14 +2,18 @@
 
 from __future__ import annotations
 
+import pytest
+
 from parkingd.protocol.api.commands import ForgetMember, Leave, ReadDigest, ReadMembers
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Change, Digest, MemberList, Verdict
+from parkingd.protocol.membership import attendance
 from parkingd.protocol.membership.attendance import CONNECT_MS
 from tests.unit.scripted import Box, Stage
 from tests.unit.watching import status, warnings
 
 OK = Verdict("ok", "nothing needs attention")
+STOPPED = Verdict("ok", "nothing needs attention; stopped: c")
 
 
 def listed(box: Box) -> dict[str, str]:
@@ -48,7 +52,9 @@ def test_a_dead_member_is_a_warning_until_it_is_forgotten() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     c.kill()
-    stage.pass_ms(5_000)
+    stage.pass_ms(CONNECT_MS - 1_000)
+    assert (listed(a)["c"], status(a).verdict) == ("dead", Verdict("waiting", "no response from c"))
+    stage.pass_ms(3_000)
     assert_c_is_missing(stage, a)
     assert_c_is_forgotten(stage, a, b)
 
@@ -90,16 +96,31 @@ def test_a_member_that_said_goodbye_is_listed_as_left_and_is_no_warning() -> Non
     c.submit(Leave())
     stage.pass_ms(CONNECT_MS + 2_000)
     assert listed(a)["c"] == "left"
-    assert status(a).verdict == OK
+    assert status(a).verdict == STOPPED
     a.stop()
     a.start()
     stage.pass_ms(CONNECT_MS + 2_000)
-    assert (listed(a)["c"], status(a).verdict) == ("left", OK)
+    assert (listed(a)["c"], status(a).verdict) == ("left", STOPPED)
     d = stage.box("d", 9).start(knows=["a"])
     stage.pass_ms(CONNECT_MS + 2_000)
-    assert (listed(d)["c"], status(d).verdict) == ("left", OK)
+    assert (listed(d)["c"], status(d).verdict) == ("left", STOPPED)
     assert unreachable(stage, d) == ()
     assert_c_is_forgotten(stage, a, d)
+
+
+def test_a_stopped_member_that_stays_away_is_missing(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(attendance, "STOPPED_MS", 15_000)
+    stage = Stage()
+    a, c = stage.found("a", "c")
+    stage.pass_ms(2_000)
+    c.submit(Leave())
+    for _ in range(2):
+        stage.pass_ms(13_000)
+        assert status(a).verdict == STOPPED
+        stage.pass_ms(5_000)
+        assert warnings(a, WarningKind.MEMBER_MISSING) == [{"name": "c"}]
+        a.stop()
+        a.start()
 
 
 def test_a_member_that_returned_after_its_goodbye_and_then_died_is_missing() -> None:
