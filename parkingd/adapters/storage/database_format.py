@@ -2,8 +2,8 @@
 
 Format 3 has the tables of format 2. A file gets that number when it first stores data that the
 *previous version* would misread, so that this version refuses it: see `core.state.stored_level`.
-The previous version is 0.2.0 if that has opened the file, and otherwise 0.1.0. Both accept the same
-numbers, so no number shuts out only the older one.
+The previous version is 0.2.0 if that opened the file first, and otherwise 0.1.0. Both
+accept the same numbers, so no number shuts out only the older one.
 
 A file also has format 3 while its state is incomplete after damage, because an older version would
 take that state for a whole one. The repair restores the earlier number.
