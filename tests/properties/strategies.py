@@ -50,6 +50,7 @@ gates = below(GATES_MAX)
 incarnations = below(INCARNATION_MAX)
 nonces = below(NONCE_MAX)
 ids16 = st.binary(min_size=16, max_size=16)
+checksums = st.none() | st.integers(0, 2**64 - 1)
 roots = st.binary(min_size=1, max_size=32)
 ports = below(65_535)
 plates = st.one_of(
@@ -363,6 +364,7 @@ messages: dict[type, st.SearchStrategy[msg.Message]] = {
         st.none() | contexts,
         st.none() | roots,
         shares,
+        checksums,
     ),
     msg.Want: st.builds(
         msg.Want,
@@ -388,7 +390,7 @@ messages: dict[type, st.SearchStrategy[msg.Message]] = {
     msg.SnapshotTrailer: st.builds(msg.SnapshotTrailer, nonces, below(2**20), below(2**40), roots),
     msg.SnapshotAbort: st.builds(msg.SnapshotAbort, nonces, texts),
     msg.RootQuery: st.builds(msg.RootQuery, nonces),
-    msg.RootAnswer: st.builds(msg.RootAnswer, nonces, roots, contexts),
+    msg.RootAnswer: st.builds(msg.RootAnswer, nonces, roots, contexts, checksums),
     msg.FreezeReport: st.builds(msg.FreezeReport, parts(), several_replicas, several_replicas),
 }
 any_message = st.one_of(*messages.values())

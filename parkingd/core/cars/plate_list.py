@@ -7,14 +7,21 @@ one plate concurrently, both entries are kept, and the later one takes effect.
 
 An entry is stored under the key of its plate. It applies to every key that may be the same car: the
 same text, unless the two keys name different regions.
+
+Two machines may have used one dot, so the list also has a checksum. A repair then brings back the
+entries that only one side had, including those that the other side has removed. Fingerprints of the
+latest removed entries, kept in memory, identify those.
 """
 
 from __future__ import annotations
 
+from collections import OrderedDict
 from collections.abc import Callable, Mapping, Set
+from hashlib import blake2b
+from typing import Final
 
 from parkingd.core.cars.stay_table import UnsavedChanges
-from parkingd.core.events.erased import erased_among, erased_key
+from parkingd.core.events.erased import erased_among, erased_key, is_erased
 from parkingd.core.events.kinds import ACCESS_DENIED, ACCESS_NONE, Event, Listing
 from parkingd.core.events.records import (
     ACCESS,
@@ -28,6 +35,11 @@ from parkingd.core.events.records import (
 )
 from parkingd.core.plates.normalization import may_be_same_car, without_region
 from parkingd.core.time.ids import Dot, HybridTime, ReplicaId
+
+CHECKSUM_MODULUS: Final = 2**64
+
+REMOVED_MAX: Final = 10_000
+"""How many removed entries a node recognises. Their fingerprints take about 1 MB."""
 
 
 def listed_by(event: Event) -> Listed | None:
@@ -53,6 +65,17 @@ def _recency(entry: Listed) -> tuple[HybridTime, ReplicaId, int]:
     return entry[TIME], entry[ORIGIN], entry[SEQ]
 
 
+def _fingerprint(entry: Listed) -> int:
+    """A hash of the entry without its dot."""
+    text = "\0".join(map(str, entry[TIME:])).encode(errors="surrogatepass")
+    return int.from_bytes(blake2b(text, digest_size=8).digest(), "big")
+
+
+def _summand(dot: Dot, fingerprint: int) -> int:
+    """The contribution of an entry to the checksum."""
+    return fingerprint * (2 * sum(dot) + 1)
+
+
 class PlateList:
     """The list of one lot. ``unsaved`` is shared with `Stays`."""
 
@@ -61,6 +84,12 @@ class PlateList:
         """Read only."""
         self._by_plate: dict[str, tuple[Listed, ...]] = {}
         """Bare key -> the entries of that text, of all regions."""
+        self.checksum = 0
+        """Equal for equal lists; read only."""
+        self._removed: OrderedDict[int, None] = OrderedDict()
+        """The fingerprints of the entries that changes have covered, the oldest first."""
+        self.returned: dict[Dot, Listed] = {}
+        """The entries that were added again after their removal; read only."""
         self._unsaved = unsaved
         self.on_change: Callable[[str], None] | None = None
         """Called with the bare key of each entry that is added or dropped."""
@@ -72,6 +101,10 @@ class PlateList:
         dot = dot_of(entry)
         self.drop(dot)
         self.entries[dot] = entry
+        fingerprint = _fingerprint(entry)
+        self.checksum = (self.checksum + _summand(dot, fingerprint)) % CHECKSUM_MODULUS
+        if fingerprint in self._removed:
+            self.returned[dot] = entry
         text = without_region(entry[PLATE])
         self._by_plate[text] = (*self._by_plate.get(text, ()), entry)
         if self.on_change is not None:
@@ -85,6 +118,8 @@ class PlateList:
         entry = self.entries.pop(dot, None)
         if entry is None:
             return
+        self.checksum = (self.checksum - _summand(dot, _fingerprint(entry))) % CHECKSUM_MODULUS
+        self.returned.pop(dot, None)
         text = without_region(entry[PLATE])
         rest = tuple([other for other in self._by_plate[text] if other is not entry])
         if rest:
@@ -94,6 +129,16 @@ class PlateList:
         if self.on_change is not None:
             self.on_change(text)
         self._unsaved.dropped[dot] = None
+
+    def cover(self, plate: str, dot: Dot) -> None:
+        """Drop an entry that a change of this plate replaces or removes. If two machines have used
+        the dot, the entry here may be of another plate, and then it stays."""
+        entry = self.entries.get(dot)
+        if entry is not None and (is_erased(plate) or may_be_same_car(entry[PLATE], plate)):
+            self._removed[_fingerprint(entry)] = None
+            if len(self._removed) > REMOVED_MAX:
+                self._removed.popitem(last=False)
+            self.drop(dot)
 
     def erase(self, until: Mapping[str, HybridTime]) -> None:
         """Drop the entries of the plates with these erased keys, up to these times."""

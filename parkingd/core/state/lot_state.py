@@ -22,7 +22,7 @@ from parkingd.core.cars.stays import (
     VERB_SET,
     Stays,
 )
-from parkingd.core.events.erased import erased_by, erased_record, is_entry_erased
+from parkingd.core.events.erased import erased_by, erased_record, is_entry_erased, is_erased
 from parkingd.core.events.kinds import (
     FLAG_REDATED,
     MATCHED_NONE,
@@ -100,6 +100,8 @@ class LotState:
         self._group_counts = GroupCounts(self.stays, self.plate_list, self.metadata)
         self._capped_erasures: dict[str, Event] = {}
         """Erased key -> its register, if that was later than the local clock."""
+        self._awaited_erasures: set[str] = set()
+        """The erased keys of changes to the list that arrived before their registers."""
         self._root = b""
         self._root_inputs: tuple[int, bytes] | None = None
         """The input of the cached `_root`: the sum of the stays and the digest of the metadata."""
@@ -261,7 +263,9 @@ class LotState:
     def _list(self, event: Event, body: Listing, covered: bool) -> None:
         self._cover(body.plate, body.covers)
         for dot in body.covers:
-            self.plate_list.drop(dot)
+            self.plate_list.cover(body.plate, dot)
+        if is_erased(body.plate) and body.plate not in self.stays.erased:
+            self._awaited_erasures.add(body.plate)
         entry = listed_by(event)
         if entry is not None and not covered:
             self.plate_list.add(entry)
@@ -354,6 +358,12 @@ class LotState:
             self._root_inputs = inputs
             self._root = blake2b(stays_sum.to_bytes(16, "big") + digest, digest_size=16).digest()
         return self._root
+
+    def list_checksum(self) -> int | None:
+        """The checksum of the list of known plates, which the root does not cover. None while an
+        erasure may have dropped entries elsewhere that it has not dropped here, or the reverse."""
+        is_pending = self._capped_erasures or self._awaited_erasures.difference(self.stays.erased)
+        return None if is_pending else self.plate_list.checksum
 
     # --- snapshots -----------------------------------------------------------------------
 

@@ -96,6 +96,13 @@ def record_again(
         shared.outbox.notice(Level.WARNING, notice.kind.code, reason=notice.text)
 
 
+def remove_returned(shared: NodeContext, now: Now) -> None:
+    """Remove again the list entries that a repair or a handover has brought back. The node must be
+    allowed to mint."""
+    for dot, entry in list(shared.replica.state.plate_list.returned.items()):
+        shared.replica.mint(Listing(entry[PLATE], ACCESS_NONE, (dot,)), shared.event_time_ms(now))
+
+
 def displaced(
     dropped: Iterable[Record], sent: Mapping[Dot, Record], *, is_outvoted: bool
 ) -> list[Record]:

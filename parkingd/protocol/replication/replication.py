@@ -311,6 +311,8 @@ class Replication:
         root = self._root_for(shared.members.get(sender.name))
         shares = self._listener.shares_for(sender.name)
         reply = PullReply(pull.nonce, shared.lot, (), False, False, context, durable, root, shares)
+        if root is not None and theirs == shown:
+            reply = reply._replace(list_checksum=shared.replica.state.list_checksum())
         if not self.is_paused and not theirs.covers(shown):
             runs, more, behind = shared.replica.log.missing_runs(shown, theirs, _run_bytes(reply))
             reply = reply._replace(runs=runs, more=more or behind, behind=behind)
@@ -419,7 +421,8 @@ class Replication:
             return
         if theirs != self._shared.replica.state.context:
             return
-        if reply.root == own:
+        lists = {reply.list_checksum, self._shared.replica.state.list_checksum()} - {None}
+        if reply.root == own and len(lists) <= 1:
             had_differed = self._differing.pop(member.name, None) is not None
             if had_differed and self._shared.none_alive(self._differing)(now):
                 self._shared.clear_warnings(WarningKind.REPLICAS_DIFFER)

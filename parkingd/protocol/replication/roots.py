@@ -4,9 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import dataclass, field
-from typing import Final
+from typing import Final, TypeVar
 
-from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.outcomes import Digest, DigestGroup
 from parkingd.protocol.members import LEFT, Member, MemberState
@@ -17,6 +16,8 @@ from parkingd.protocol.wire.messages import RootAnswer, RootQuery, Sender
 LEVEL_OF_TIES: Final = 3
 """Members of a lower level repair nothing without a majority."""
 
+Checksum = TypeVar("Checksum", bytes, int)
+
 
 @dataclass(slots=True)
 class Round:
@@ -26,7 +27,7 @@ class Round:
     waiting: set[str]
     unreachable: list[str]
     finish: Callable[[Round], None]
-    answers: dict[str, tuple[bytes, CausalContext]] = field(default_factory=dict)
+    answers: dict[str, RootAnswer] = field(default_factory=dict)
 
 
 class Roots:
@@ -47,7 +48,8 @@ class Roots:
 
     def repair(self, take: Callable[[Member, Now, Repair], None], now: Now) -> None:
         """Query all members for their roots. If most nodes with this node's context have another
-        root, or another root wins a tie, call ``take`` with a member that has it."""
+        root, or another root wins a tie, call ``take`` with a member that has it. The nodes with
+        the winning root vote on the list of known plates in the same way."""
         if not self.rounds:
             self._start(lambda done: self._vote(done, take, now), now)
 
@@ -66,7 +68,8 @@ class Roots:
         """Answer a root query with the root of the events that are on disk."""
         root = self._shared.replica.shown_root()
         if sender.link is not None and root is not None:
-            answer = RootAnswer(query.nonce, root, self._shared.context_wire())
+            listed = self._shared.replica.state.list_checksum()
+            answer = RootAnswer(query.nonce, root, self._shared.context_wire(), listed)
             self._shared.outbox.send(sender.link, answer)
 
     def receive_answer(self, sender: Sender, answer: RootAnswer) -> None:
@@ -74,7 +77,7 @@ class Roots:
         asked = self.rounds.get(answer.nonce)
         if asked is not None and sender.name in asked.waiting:
             asked.waiting.discard(sender.name)
-            asked.answers[sender.name] = (answer.root, from_wire(answer.context))
+            asked.answers[sender.name] = answer
 
     def tick(self, now: Now) -> None:
         """Finish the rounds that are complete or have timed out."""
@@ -92,28 +95,44 @@ class Roots:
     def _reply(self, handle: int, done: Round) -> None:
         shared = self._shared
         groups = {shared.replica.state.root().hex(): [shared.settings.name]}
-        for name, (root, _) in sorted(done.answers.items()):
-            groups.setdefault(root.hex(), []).append(name)
+        for name, answer in sorted(done.answers.items()):
+            groups.setdefault(answer.root.hex(), []).append(name)
         unreachable = tuple(sorted([*done.unreachable, *done.waiting]))
         items = tuple(DigestGroup(root, tuple(sorted(names))) for root, names in groups.items())
         shared.replies.answer(handle, Digest(items, unreachable), is_read=True)
 
     def _vote(self, done: Round, take: Callable[[Member, Now, Repair], None], now: Now) -> None:
         shared = self._shared
-        state = shared.replica.state
-        votes: dict[bytes, list[str]] = {state.root(): [shared.settings.name]}
-        for name, (root, context) in sorted(done.answers.items()):
-            if context == state.context:
-                votes.setdefault(root, []).append(name)
-
-        def rank(root: bytes) -> tuple[int, bool, bytes]:
-            members = filter(None, map(shared.members.get, votes[root]))
-            return len(votes[root]), any(it.level < LEVEL_OF_TIES for it in members), root
-
-        best = max(votes, key=rank)
-        is_tie = any(len(votes[root]) == len(votes[best]) for root in votes if root != best)
-        if is_tie and sum(map(len, votes.values())) <= len(shared.peers_in_lot()):
+        state, own_name = shared.replica.state, shared.settings.name
+        answers = {
+            name: answer
+            for name, answer in sorted(done.answers.items())
+            if from_wire(answer.context) == state.context
+        }
+        roots = {own_name: state.root()} | {name: it.root for name, it in answers.items()}
+        winners, is_tie = self._count(roots)
+        if own_name in winners and (own_list := state.list_checksum()) is not None:
+            lists = {
+                name: it.list_checksum
+                for name, it in answers.items()
+                if name in winners and it.list_checksum is not None
+            }
+            winners, is_tie = self._count({own_name: own_list} | lists)
+        if is_tie and len(answers) < len(shared.peers_in_lot()):
             return  # A member that did not vote may decide the next round.
-        member = shared.members.get(votes[best][0])
-        if member is not None and best != state.root():
+        member = shared.members.get(winners[0])
+        if member is not None and own_name not in winners:
             take(member, now, Repair.TIED if is_tie else Repair.OUTVOTED)
+
+    def _count(self, checksums: dict[str, Checksum]) -> tuple[list[str], bool]:
+        """The nodes that have the winning checksum, and whether the vote was tied."""
+        votes: dict[Checksum, list[str]] = {}
+        for name, checksum in checksums.items():
+            votes.setdefault(checksum, []).append(name)
+
+        def rank(checksum: Checksum) -> tuple[int, bool, Checksum]:
+            members = filter(None, map(self._shared.members.get, votes[checksum]))
+            return len(votes[checksum]), any(it.level < LEVEL_OF_TIES for it in members), checksum
+
+        winners = votes.pop(max(votes, key=rank))
+        return winners, any(len(names) == len(winners) for names in votes.values())

@@ -26,7 +26,12 @@ from parkingd.protocol.effects import Level
 from parkingd.protocol.limits import CHUNK_RECORDS_MAX
 from parkingd.protocol.members import ALIVE, GONE, Member
 from parkingd.protocol.node_context import NodeContext, from_wire
-from parkingd.protocol.replication.recovery import displaced, exits_first, record_again
+from parkingd.protocol.replication.recovery import (
+    displaced,
+    exits_first,
+    record_again,
+    remove_returned,
+)
 from parkingd.protocol.replication.snapshot_serving import SnapshotServer
 from parkingd.protocol.wire.codec import (
     unpack_metadata_chunk_untrusted,
@@ -320,11 +325,14 @@ class Snapshots:
             yield
 
     def recover(self, now: Now) -> None:
-        """Record again what only this node had before a repair."""
+        """Record again what only this node had before a repair, also its list removals."""
         if (self._displaced or self._unshared) and self._may_mint(now):
             records, name = exits_first(self._displaced), self._shared.settings.name
             record_again(self._shared, records, self._unshared, name, now)
             self._displaced, self._unshared = [], []
+        has_returned = self._shared.replica.state.plate_list.returned and not self._shared.is_strong
+        if has_returned and self._may_mint(now):
+            remove_returned(self._shared, now)
 
     @staticmethod
     def _checked(receiving: Receiving, announced: int) -> Iterator[None]:

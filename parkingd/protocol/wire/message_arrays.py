@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from typing import Final, cast
 
+from parkingd.core.cars.plate_list import CHECKSUM_MODULUS
 from parkingd.core.lot.levels import LEVEL_MAX
 from parkingd.core.time.ids import SEQ_MAX
 from parkingd.protocol.limits import (
@@ -57,6 +58,7 @@ RECORD_COUNT: Final = integer(0, 2**40)
 CODE: Final = text(NAME_LENGTH_MAX)
 PORT: Final = checked(parts.port)
 ROOT: Final = checked(parts.root)
+CHECKSUM: Final = optional(integer(0, CHECKSUM_MODULUS - 1))
 OWNER: Final = checked(parts.owner)
 CONTEXT: Final = checked(parts.context_of, parts.context_fields)
 SHARES: Final = optional(checked(parts.shares))
@@ -90,7 +92,7 @@ LAYOUTS: Final[dict[int, Layout[messages.Message]]] = {
     KIND_PULL_REPLY: layout(
         messages.PullReply, 8,
         nonce=NONCE, lot=LOT, runs=RUNS, more=BOOLEAN, behind=BOOLEAN, context=CONTEXT,
-        durable=optional(CONTEXT), root=optional(ROOT), shares=SHARES,
+        durable=optional(CONTEXT), root=optional(ROOT), shares=SHARES, list_checksum=CHECKSUM,
     ),
     8: layout(messages.Want, 1, spans=checked(parts.gaps, parts.gap_fields)),
     9: layout(messages.SnapshotRequest, 3, nonce=NONCE, lot=LOT, join_seq=SEQ),
@@ -111,7 +113,9 @@ LAYOUTS: Final[dict[int, Layout[messages.Message]]] = {
     ),
     14: layout(messages.SnapshotAbort, 2, nonce=NONCE, reason=PROSE),
     15: layout(messages.RootQuery, 1, nonce=NONCE),
-    16: layout(messages.RootAnswer, 3, nonce=NONCE, root=ROOT, context=CONTEXT),
+    16: layout(
+        messages.RootAnswer, 3, nonce=NONCE, root=ROOT, context=CONTEXT, list_checksum=CHECKSUM,
+    ),
     17: layout(
         messages.FreezeReport, 3,
         held=checked(parts.part, parts.part_fields), waited=REPLICAS, gone=REPLICAS,

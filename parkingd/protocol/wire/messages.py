@@ -294,6 +294,8 @@ class PullReply(NamedTuple):
     durable: ContextWire | None
     root: bytes | None
     shares: Shares | None = None
+    list_checksum: int | None = None
+    """The checksum of the list of known plates. None: not comparable now, or below level 3."""
 
 
 class Want(NamedTuple):
@@ -385,6 +387,8 @@ class RootAnswer:
     root: bytes
     context: ContextWire
     """The events that the root covers."""
+    list_checksum: int | None = None
+    """See `PullReply`."""
 
 
 class FreezeReport(NamedTuple):

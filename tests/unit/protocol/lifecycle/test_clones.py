@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import random
+from collections.abc import Iterator
+from contextlib import contextmanager
 from dataclasses import replace
 
 import pytest
@@ -281,28 +283,35 @@ def test_a_disk_that_moves_to_another_machine_at_once_keeps_the_name(ending, ske
     assert not warns(b, WarningKind.NAME_CONFLICT)
 
 
+@contextmanager
+def clone_in_place_of(box: Box) -> Iterator[Box]:
+    """Run a clone at the address of its original, so that the members take it for a restart. The
+    original then resumes behind a partition."""
+    stage, clone = box.stage, clone_of(box)
+    stage.partition(box.name)
+    box.pause()
+    address, box.address = box.address, replace(box.address, host="10.9.9.9")
+    clone.address = address
+    clone.start(knows=["a"])
+    stage.pass_ms(1_000)
+    yield clone
+    assert clone.replica == box.replica
+    stage.pass_ms(1_000)
+    clone.stop()
+    clone.address, box.address = box.address, address
+    box.wake(sockets_first=False)
+    stage.pass_ms(5_000)
+
+
 @pytest.mark.parametrize("names", ["ab", "abc"])
 def test_a_repair_keeps_both_histories_of_one_replica_id(names) -> None:
-    """The clone has the address of its original, so the members take it for a restart."""
     stage = Stage()
     a, *others = stage.found(*names, gates=1)
     last = others.pop()
     track(last, "LEFT1")
-    clone = clone_of(last)
-    stage.partition(last.name)
-    last.pause()
-    address, last.address = last.address, replace(last.address, host="10.9.9.9")
-    clone.address = address
-    clone.start(knows=["a"])
-    stage.pass_ms(1_000)
-    track(clone, "COPY1", "COPY2")
-    clone.ask(SetSpaces(55, None), Change)
-    assert clone.replica == last.replica
-    stage.pass_ms(1_000)
-    clone.stop()
-    clone.address, last.address = last.address, address
-    last.wake(sockets_first=False)
-    stage.pass_ms(5_000)
+    with clone_in_place_of(last) as clone:
+        track(clone, "COPY1", "COPY2")
+        clone.ask(SetSpaces(55, None), Change)
     track(last, "FIRST1", "FIRST2")
     last.exit("LEFT1")
     last.ask(SetSpaces(66, None), Change)
@@ -315,3 +324,58 @@ def test_a_repair_keeps_both_histories_of_one_replica_id(names) -> None:
         assert box.node.state.root() == a.node.state.root()
         assert not warns(box, WarningKind.REPLICAS_DIFFER)
     assert any(map(recoveries, boxes))
+
+
+@pytest.mark.parametrize("names", ["ab", "abc"])
+@pytest.mark.parametrize(
+    ("at_clone", "at_original", "listed"),
+    [
+        ("COPY1", "FIRST1", {"COPY1", "FIRST1", "OLD1", "OLD2"}),
+        ("OLD1", "FIRST1", {"FIRST1", "OLD2"}),
+        ("COPY1", "OLD1", {"COPY1", "OLD2"}),
+        ("OLD1", "OLD2", set()),
+    ],
+)
+def test_a_repair_keeps_two_histories_that_differ_only_in_the_list(
+    names, at_clone, at_original, listed
+) -> None:
+    """Each machine removes an old plate or adds a new one, under the same dot."""
+
+    def change(box: Box, plate: str) -> None:
+        is_old = plate.startswith("OLD")
+        box.ask(UnlistPlate(plate) if is_old else ListPlate(ListRow(1, plate)), Change)
+
+    stage = Stage()
+    boxes = stage.found(*names, gates=1)
+    a, last = boxes[0], boxes[-1]
+    for plate in ("OLD1", "OLD2"):
+        a.ask(ListPlate(ListRow(1, plate)), Change)
+    stage.pass_ms(100)
+    with clone_in_place_of(last) as clone:
+        change(clone, at_clone)
+        stage.partition(last.name)
+        last.wake(sockets_first=False)
+        change(last, at_original)
+        assert last.node.own_seq == clone.node.own_seq
+        last.pause()
+    stage.heal()
+    stage.pass_ms(30_000)
+    for box in boxes:
+        assert set(box.node.state.plate_list.texts) == listed
+        assert box.node.state.plate_list.entries == a.node.state.plate_list.entries
+        assert not warns(box, WarningKind.REPLICAS_DIFFER)
+
+
+def test_a_removal_from_the_list_spares_another_plate_with_the_same_dot() -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=1)
+    with clone_in_place_of(b) as clone:
+        clone.ask(ListPlate(ListRow(1, "COPY1")), Change)
+        b.wake(sockets_first=False)
+        b.ask(ListPlate(ListRow(1, "FIRST1")), Change)
+        assert b.node.own_seq == clone.node.own_seq
+        b.pause()
+    b.ask(UnlistPlate("FIRST1"), Change)
+    stage.heal()
+    stage.pass_ms(30_000)
+    assert set(a.node.state.plate_list.texts) == set(b.node.state.plate_list.texts) == {"COPY1"}
