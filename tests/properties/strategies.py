@@ -261,15 +261,23 @@ messages: dict[type, st.SearchStrategy[msg.Message]] = {
         st.tuples(replicas, numbers),
         texts,
         st.booleans(),
+        incarnations,
+        walls,
+        st.booleans(),
+        st.booleans(),
     ),
-    msg.Unreachable: st.builds(msg.Unreachable, texts, st.tuples(ports), st.booleans()),
+    msg.Unreachable: st.builds(
+        msg.Unreachable, texts, st.tuples(ports), st.booleans(), st.just(()) | st.tuples(names)
+    ),
     msg.Refused: st.builds(msg.Refused, names, texts, contexts, st.none() | st.booleans()),
     msg.Handover: st.builds(
         msg.Handover,
         nonces,
-        requests,
+        ids16,
         st.binary(max_size=40),
         st.lists(st.binary(min_size=1, max_size=20), max_size=3).map(tuple),
+        walls,
+        times,
     ),
     msg.HandoverAck: st.builds(msg.HandoverAck, nonces),
     msg.Heartbeat: st.builds(

@@ -174,7 +174,7 @@ def test_another_cluster_is_refused_whatever_its_body_is(
     assert refusal(msgpack.packb(envelope)) == "other_cluster"
 
 
-@pytest.mark.parametrize("kind", [0, 20, 127, 2**32])
+@pytest.mark.parametrize("kind", [0, max(LAYOUTS) + 1, 127, 2**32])
 def test_an_unknown_kind_is_refused_whatever_its_body_is(kind: int) -> None:
     for body in ([], [1, 2], {"a": 1}, 1.5):
         frame = msgpack.packb([1, kind, "default", "gary", 7, 8, body])
@@ -249,7 +249,7 @@ def test_an_oversized_message_cannot_be_encoded() -> None:
     with pytest.raises(OversizeError, match="limit"):
         framed(msg.SnapshotChunk(1, 0, noise))
     with pytest.raises(OversizeError, match="limit"):
-        framed(msg.Refused("r", "", tuple((2**63 + i, 2**40, ()) for i in range(4_096))))
+        framed(msg.Want(tuple((2**63 + i, 2**40, 2**41) for i in range(4_096))))
 
 
 def test_compressible_records_are_accepted_up_to_exactly_one_mebibyte() -> None:
