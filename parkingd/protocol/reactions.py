@@ -118,6 +118,7 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
             elif isinstance(body, Correction):
                 parts.shared.clock_offsets.note_inherited((event.origin, event.seq), body.covers)
             elif isinstance(body, Claim):
+                parts.failure_detector.on_claim(body.owner, body.incarnation)
                 parts.gates.on_claim(body)
                 parts.entering.should_retry = True
             elif isinstance(body, Setting):

@@ -10,6 +10,8 @@ computes the same plan from the same claims and live members, and carries out it
                    not accepted after 2 s, the owner reclaims the gate, two epochs above the release
     takeover       a client has waited 2.4 s for an owner that its node cannot reach on any path:
                    that node claims the gate (`admission.forwarding`)
+    back off       an owner that counts as dead here has twice outbid this node's claim, so it runs
+                   out of sight: this node leaves the gate to it for a minute
     step down      the owner stops serving as soon as a greater claim arrives, or a live member's
                    heartbeat names a greater claim that is still in transit
 
@@ -48,6 +50,9 @@ GIVEN_UP_MS: Final = 2_000
 """A live owner whose heartbeats have not named its gate for this long has given it up, for example
 because of a name conflict. An owner that reports a failing disk loses its gates at once. Half: an
 owner that is only resynchronising loses gates."""
+BACK_OFF_MS: Final = 60_000
+"""Half: two nodes that take each other for dead swap a gate more often. Double: when the other node
+has died after all, the gate waits longer for a claim, unless a car asks."""
 UNSERVED_MS: Final = 600
 """A gate that its owner's heartbeats have not named for this long (more than two heartbeats) is
 shown as unowned, and no gate moves to a member that was not heard for this long."""
@@ -81,6 +86,8 @@ class Gates:
         self._view_ms = 0
         self._released_ms: dict[int, int] = {}
         """By gate: when this node released it. Removed once the release is resolved."""
+        self._outbid: dict[int, tuple[int, int]] = {}
+        """By gate: how often, in the present view, a dead owner has outbid this node, and when."""
         self._recovered_ms = -UNSERVED_MS
         """When the disk or the quorum last recovered. Other nodes may have claimed gates before
         they learned of the recovery."""
@@ -205,6 +212,10 @@ class Gates:
                 continue
             if before.phase == PHASE_OWNED and self._claims.is_own(before):
                 self._note_lost(claim, now)
+                is_response = claim.epoch - before.epoch <= 1
+                if is_response and self._claims.is_gone(claim, now):
+                    count, _ = self._outbid.get(claim.gate, (0, 0))
+                    self._outbid[claim.gate] = count + 1, now.mono_ms
 
     def _note_lost(self, claim: Claim, now: Now) -> None:
         """Record that another node has claimed one of this node's gates."""
@@ -228,6 +239,7 @@ class Gates:
         """Restart the wait for a stable view before gates move. Called when a member changes its
         state, and after a pause of this node, whose view is then stale."""
         self._view_ms = now.mono_ms
+        self._outbid.clear()
         self._is_due = True
 
     def stop(self) -> None:
@@ -290,7 +302,8 @@ class Gates:
             return claim.owner, False  # Nearly always.
         gone = self._claims.is_gone(claim, now)
         if claim.phase == PHASE_OWNED:
-            if gone is None:
+            count, outbid_ms = self._outbid.get(gate, (0, 0))
+            if gone is None or (gone and count > 1 and now.mono_ms - outbid_ms < BACK_OFF_MS):
                 return None, False
             owner = self._shared.members.get(claim.owner)
             wait_ms = 0 if owner is not None and owner.is_disk_failing else GIVEN_UP_MS
@@ -367,6 +380,7 @@ class Gates:
         view = frozenset(live.items())
         if view != self._view:
             self._view, self._view_ms = view, now.mono_ms
+            self._outbid.clear()
             self._is_steady = False
         if has_changes:
             self._is_steady = False

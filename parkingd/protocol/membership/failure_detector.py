@@ -10,6 +10,8 @@ Each node decides for itself, and never copies a death from another node:
     suspect -> dead     at once, when the connections of all witnesses were refused too
     suspect -> alive    a message from the member arrives
     dead -> alive       a message from the same incarnation, or a hello, arrives
+    dead -> suspect     a claim of the same incarnation arrives, and the witnesses do not confirm
+                        the death: it was declared while they were out of reach
 
 Witnesses are the other live members, except those of another lot.
 
@@ -62,6 +64,8 @@ class FailureDetector:
         self._roll_call_ms = 0
         """When that roll call began here."""
         self._deaths: dict[str, list[int]] = {}
+        self._claimants: set[str] = set()
+        """The dead members of which a claim has arrived since the last check."""
         self._quiet_until_ms = now.mono_ms
         self._is_due = False
         self._next_ms: int | None = None
@@ -169,6 +173,13 @@ class FailureDetector:
         member.refused_ms = now.mono_ms
         self._is_due = True
 
+    def on_claim(self, owner: str, incarnation: int) -> None:
+        """Record that a claim has arrived. Its owner may run, although it counts as dead here."""
+        member = self._shared.members.get(owner)
+        if member is not None and member.state is DEAD and member.incarnation == incarnation:
+            self._claimants.add(owner)
+            self._is_due = True
+
     def admitted(self, member: Member, known: Member | None, now: Now) -> None:
         """Start to track a member that a hello has admitted in place of ``known``."""
         self._unknown_nodes.admitted(member)
@@ -211,8 +222,9 @@ class FailureDetector:
         """Update the state of every member. Yields (member, old state) for each change."""
         self._is_due = False
         members = self._shared.members.all()
-        if not self._are_unchanged(members, now):
+        if self._claimants or not self._are_unchanged(members, now):
             yield from self._update_each(members, now)
+            self._claimants.clear()
         self._unknown_nodes.forget(now)
         self._next_ms = self._next_check_ms(now.mono_ms)
 
@@ -224,6 +236,11 @@ class FailureDetector:
             if member.state is LEFT:
                 continue
             state = self._next_state(member, now)
+            is_doubted = state is DEAD and member.name in self._claimants
+            if is_doubted and not self._is_confirmed(
+                member.name, member.incarnation, member.refutation, now
+            ):
+                state, member.refused_ms = SUSPECT, None
             if state is member.state:
                 continue
             before, member.state = member.state, state

@@ -165,3 +165,34 @@ def test_a_paused_node_takes_no_gate_for_the_time_of_its_pause(stage: Stage) -> 
     a.wake(sockets_first=False)
     stage.pass_ms(100)
     assert not takeovers(stage)
+
+
+@pytest.mark.parametrize("gates", [1, 7])
+@pytest.mark.parametrize("outage", ["pause", "restart"])
+def test_gates_settle_when_the_only_relay_of_a_broken_link_returns(
+    stage: Stage, outage: str, gates: int
+) -> None:
+    a, b, c = stage.found("a", "b", "c", gates=gates)
+    keep_links(stage, "ab", "bc")
+    stage.pass_ms(3_000)
+    b.pause() if outage == "pause" else b.stop()
+    stage.pass_ms(5_000)  # Now a and c take each other for dead, and both serve every gate.
+    b.wake(sockets_first=True) if outage == "pause" else b.start()
+    stage.pass_ms(15_000)
+    claims = b.node.state.metadata.claims_changed
+    stage.pass_ms(8_000)
+    assert b.node.state.metadata.claims_changed == claims
+    assert sorted(gate for box in (a, b, c) for gate in serves(box)) == [*range(1, gates + 1)]
+
+
+def test_gates_settle_in_a_chain_whose_ends_take_each_other_for_dead(stage: Stage) -> None:
+    boxes = stage.found(*"abcd", gates=4)
+    keep_links(stage, "ab", "bc", "cd")
+    stage.pass_ms(20_000)
+    metadata = boxes[1].node.state.metadata
+    claims = metadata.claims_changed
+    stage.pass_ms(8_000)
+    assert metadata.claims_changed == claims
+    for box in (boxes[0], boxes[-1]):
+        for gate in range(1, 5):
+            assert decide(stage, box, f"K{box.name}{gate}", gate).decision == "admitted"
