@@ -79,14 +79,16 @@ class Attendance:
         return dict(sorted(states.items()))
 
     def missing(self, now: Now) -> list[str]:
-        """The names of the awaited members that have been dead or stopped for too long."""
+        """The names of the awaited members that have been dead or stopped for too long. A member
+        that stopped with a failing disk cannot start again, so it counts as dead."""
         limits_ms = {DEAD: CONNECT_MS, LEFT: STOPPED_MS}
+        failing = {m.name for m in self._shared.members.all() if m.is_disk_failing}
         return [
             name
             for name, state in self.states(now).items()
             if name in self._since_ms
             and state in limits_ms
-            and self._silent_ms(name, now) >= limits_ms[state]
+            and self._silent_ms(name, now) >= limits_ms[DEAD if name in failing else state]
         ]
 
     def silent(self, now: Now) -> list[str]:

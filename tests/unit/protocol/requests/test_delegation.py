@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from parkingd.protocol.api.commands import AskToEnter, ReadLot, RecordExit, SetSpaces, Track
+from parkingd.protocol.api.commands import AskToEnter, Leave, ReadLot, RecordExit, SetSpaces, Track
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Change, Decision, Entry, ErrorCode, Exit, Failure, Lot
 from parkingd.protocol.wire.messages import DelegatedAnswer, DelegatedRequest, Heartbeat
@@ -169,3 +169,13 @@ def test_a_request_that_is_queued_behind_a_hung_disk_is_delegated(stage: Stage) 
     recover(stage, a)
     assert isinstance(a.answer(handle), Entry)
     assert len(a.shown("KA1")) == len(b.shown("KA1")) == 1
+
+
+def test_a_node_that_is_stopped_with_a_failing_disk_is_missing(pair: tuple[Box, Box]) -> None:
+    a, b = pair
+    a.disk.fail("disk full")
+    a.track("KA1", REQUEST)
+    a.submit(Leave())
+    wait_until(a.stage, lambda: a.has_logged("left"))
+    a.stage.pass_ms(10_000)
+    assert warns(b, WarningKind.MEMBER_MISSING, name="a")
