@@ -56,7 +56,6 @@ def wire(shared: NodeContext, now: Now) -> tuple[Parts, Reactions, Readiness]:
     parts.founding = Founding(shared)
     parts.lot_merge = LotMerge(shared, readiness.may_mint_unprompted)
     parts.own_id = OwnId(shared)
-    parts.handovers = Handovers(shared, readiness.may_mint_unprompted)
     parts.failure_detector = FailureDetector(shared, now)
     parts.claims = Claims(shared, parts.failure_detector)
     parts.gates = Gates(shared, parts.failure_detector, parts.claims, readiness.may_claim)
@@ -108,7 +107,7 @@ def wire(shared: NodeContext, now: Now) -> tuple[Parts, Reactions, Readiness]:
         parts.failure_detector,
         attendance,
         gate_rows,
-        local.fair_shares.listed,
+        local.fair_shares,
         readiness.may_be_catching_up,
         lambda: parts.consensus.majority(parts.intake.late_exits.count),
         now,
@@ -131,6 +130,7 @@ def wire(shared: NodeContext, now: Now) -> tuple[Parts, Reactions, Readiness]:
         may_mint=readiness.may_mint,
         may_know_requests=readiness.may_know_requests,
     )
+    parts.handovers = Handovers(shared, parts.intake.late_exits, readiness.may_mint_unprompted)
     parts.delegation = Delegation(shared, now)
     parts.spelling_erasure = SpellingErasure(shared, readiness.may_mint_unprompted)
     parts.waits = Waits(shared, gate_rows, readiness.is_synced, readiness.is_ready)

@@ -582,7 +582,7 @@ def clone_taken_for_a_restart() -> Iterator[None]:
 def clone_exits_without_a_handover() -> Iterator[None]:
     """A clone that has lost its name takes the cars that it has acknowledged with it."""
 
-    def nothing(self: Handovers, defeat: Any) -> Iterator[Any]:
+    def nothing(self: Handovers, defeat: Any, now: Any) -> Iterator[Any]:
         return iter(())
 
     with replaced(Handovers, "_messages", nothing):

@@ -14,11 +14,12 @@ and members compare them in every exchange. See docs/protocol-admission.md#fair-
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Set
+from collections.abc import Callable, Iterator, Set
 from typing import Final
 
 from parkingd.core.lot.registers import SHARE
 from parkingd.core.time.ids import Now
+from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
 from parkingd.protocol.lifecycle.own_goodbye import OwnGoodbye
 from parkingd.protocol.limits import HELLO_PEERS_MAX
 from parkingd.protocol.members import ALIVE, Member
@@ -31,6 +32,8 @@ LEVEL_OF_SHARE_REPORTS: Final = 3
 EXCHANGE_MS: Final = 500
 """Interval between exchange requests to a member that is reachable again. Its share stays reserved
 until this node knows which cars the member has admitted meanwhile."""
+SHARE_WAIT_MS: Final = 3_000
+"""A node that reaches a member has its share well within this time of its start."""
 
 
 class FairShares:
@@ -73,6 +76,17 @@ class FairShares:
     def listed(self) -> tuple[tuple[str, int], ...]:
         """The reservations as (member, spaces), sorted by name."""
         return tuple((name, spaces) for name, spaces in sorted(self._reserved.items()) if spaces)
+
+    def warnings(self, uptime_ms: int) -> Iterator[NodeWarning]:
+        """The reservations on which an operator has to act."""
+        if self._own_goodbye.is_in_force:
+            if self._reserved and uptime_ms >= SHARE_WAIT_MS:
+                yield WarningKind.AWAITING_SHARE.of(names=", ".join(sorted(self._reserved)))
+            return
+        for name, count in self.listed():
+            if name not in self._shared.heard_by_others:
+                words = "space is" if count == 1 else "spaces are"
+                yield WarningKind.SPACES_RESERVED.of(count=count, spaces_are=words, name=name)
 
     def has_reservation(self, member: Member) -> bool:
         """Whether this member counts as silent."""
@@ -215,7 +229,11 @@ class FairShares:
         theirs = {} if shares is None else dict(shares.spaces)
         if not self._own_goodbye.is_in_force:
             own = self._reserved
-            self._replace({each: max(own[each], theirs.get(each, 0)) for each in own})
+            aligned = {each: max(own[each], theirs.get(each, 0)) for each in own}
+            if is_synced:  # A member that only the sender hears has its present share there.
+                current = self._shared.heard_by_others & own.keys() & theirs.keys()
+                aligned |= {each: theirs[each] for each in current}
+            self._replace(aligned)
         elif is_synced:
             self._own_goodbye.is_in_force = False
             self._replace(theirs)

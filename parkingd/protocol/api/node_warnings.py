@@ -256,6 +256,12 @@ class WarningKind(Enum):
         "{name} belongs to a different lot: all nodes need the same --etcd",
         "Give all nodes of one car park the same `--etcd` and `--cluster`.",
         "That node stops, or joins this lot.")
+    AWAITING_SHARE = (_CRITICAL,
+        "this node admits no car: when it was stopped, it left its share of the spaces to {names}. "
+        "Start one of them, or run `parkingd-ctl members forget NAME` for each",
+        "Start one of those nodes, or check the network. Forget them only if they admit no cars. "
+        "`parkingd-ctl set apart admit` also ends the wait.",
+        "This node reaches a member that has a share, or those members are forgotten.")
     NO_QUORUM = (_CRITICAL,
         "no quorum ({reason}): requests about cars are refused, except exits",
         "[Restore the quorum of etcd](howto-strong.md#when-something-fails).",

@@ -3,14 +3,15 @@
 A clone that starts behind a partition acknowledges cars like any node. When it meets the others it
 is not admitted (`membership.name_conflicts`), so it cannot replicate. It sends its records to the
 node that refused it instead, one `Handover` at a time. That node records the missing ones again
-(`replication.recovery`), and acknowledges each message when its disk has them.
+(`replication.recovery`), and acknowledges each message when its disk has them. In the mode
+`strong`, etcd has every record, and the handover consists of the exits that wait for a quorum.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from functools import partial
-from typing import Final, cast
+from typing import Final, Protocol, cast
 
 from parkingd.core.events.kinds import ACCESS_NONE, Event, Listing, Setting
 from parkingd.core.events.records import LISTED_FIELDS, ORIGIN, TIME, UNREAD_FIELDS, Record, dot_of
@@ -41,11 +42,24 @@ CLOCK_ERROR_MS: Final = 5_000
 difference may be the delay of the message."""
 
 
+class ExitQueue(Protocol):
+    """What a handover needs of `requests.changes.late_exits`."""
+
+    def as_events(self, now: Now) -> Iterator[Event]:
+        """The exits that wait for a quorum."""
+
+    def adopt(self, events: Iterable[Event], now: Now) -> bool:
+        """Queue these exits. Returns False if the queue is full."""
+
+
 class Handovers:
     """Sends this node's handover, and receives those of other nodes."""
 
-    def __init__(self, shared: NodeContext, may_mint: Callable[[Now], bool]) -> None:
+    def __init__(
+        self, shared: NodeContext, late_exits: ExitQueue, may_mint: Callable[[Now], bool]
+    ) -> None:
         self._shared = shared
+        self._late_exits = late_exits
         self._may_mint = may_mint
         self._start_id, self._start_seq = shared.replica_id, shared.replica.own_seq
         self._started = shared.replica.state.clock.last
@@ -61,7 +75,7 @@ class Handovers:
         """Send the next message, again if necessary, or exit. ``defeat`` is None unless this node
         has finally lost its name."""
         if defeat is not None and defeat is not self._defeat:
-            self._unsent = list(self._messages(defeat))[::-1]
+            self._unsent = list(self._messages(defeat, now))[::-1]
         self._defeat = defeat
         self._proceed(now)
 
@@ -86,7 +100,7 @@ class Handovers:
             message = self._unsent[-1]._replace(now_ms=now_ms, started=self._started)
             shared.outbox.send(defeat.refuser, message)
 
-    def _messages(self, defeat: Defeat) -> Iterator[Handover]:
+    def _messages(self, defeat: Defeat, now: Now) -> Iterator[Handover]:
         """Everything that this node has recorded and that may exist on no other disk."""
         shared = self._shared
         replica, state = shared.replica, shared.replica.state
@@ -112,6 +126,8 @@ class Handovers:
 
         records = exits_first(filter(is_due, state.cut()))
         events = [it for it in self._events(own, held) if is_new(it.origin, it.seq)]
+        if shared.is_strong:
+            records, events = [], list(self._late_exits.as_events(now))
         for start in range(0, len(records), ITEMS_MAX):
             packed = pack_records(records[start : start + ITEMS_MAX])
             yield Handover(shared.next_nonce(), shared.lot, packed, ())
@@ -139,7 +155,7 @@ class Handovers:
     def receive(self, sender: Sender, handover: Handover, now: Now) -> None:
         """Record what is missing here. The sender retries until it has an acknowledgement."""
         shared = self._shared
-        if not isinstance(sender.link, Route) or shared.is_strong or not self._may_mint(now):
+        if not isinstance(sender.link, Route) or not self._may_mint(now):
             return
         if self._received is None or self._received[:2] != (sender, handover.nonce):
             try:
@@ -156,8 +172,11 @@ class Handovers:
                 correct = partial(_corrected, error_ms=error_ms, started=handover.started)
                 records = [_with_time(it, correct) for it in records]
                 events = [it._replace(time=correct(it.time)) for it in events]
-            source = f"a second {sender.name} at {sender.link.host}"
-            record_again(shared, records, events, source, now)
+            if not shared.is_strong:
+                source = f"a second {sender.name} at {sender.link.host}"
+                record_again(shared, records, events, source, now)
+            elif not self._late_exits.adopt(events, now):
+                return
             self._received = (sender, handover.nonce, shared.replica.covering_token)
         if shared.replica.durable_token >= self._received[-1]:
             shared.outbox.send(sender.link, HandoverAck(handover.nonce))

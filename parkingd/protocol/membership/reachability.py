@@ -18,12 +18,13 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Final
 
+from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
 from parkingd.protocol.effects import Level
 from parkingd.protocol.limits import HELLO_PEERS_MAX
 from parkingd.protocol.members import LEFT, Member
-from parkingd.protocol.node_context import NodeContext
+from parkingd.protocol.node_context import NodeContext, from_wire, to_wire
 from parkingd.protocol.wire.messages import Address, Route, Unreachable
 
 LEVEL_OF_REVERSAL: Final = 3
@@ -85,6 +86,10 @@ class Reachability:
         is_new = member.name not in self._leases
         self._leases[member.name] = (report, now.mono_ms)
         self._apply_leases(now)
+        shared = self._shared
+        is_of_lot = shared.has_lot and member.lot == shared.lot
+        if is_of_lot and report.replica is not None and report.replica != shared.replica_id:
+            shared.replica.state.roster.heard(report.replica, from_wire(report.durable).vector)
         return is_new
 
     def tick(self, now: Now) -> None:
@@ -120,13 +125,25 @@ class Reachability:
         if member.level >= LEVEL_OF_REVERSAL and now_ms >= reach.renew_ms:
             reach.renew_ms = now_ms + RENEW_MS
             route = reach.route if reach.is_dial_failing else None
-            alive = self._shared.members.alive()
-            others = [m.name for m in alive if m.reach.return_route and m is not member]
-            full = report._replace(others=tuple(others[:HELLO_PEERS_MAX]))
-            self._shared.outbox.send(route or member.address, full)
+            self._shared.outbox.send(
+                route or member.address, self._with_others(report, member, now)
+            )
         if not report.is_lasting or member.dials_out_only:
             return None
         return WarningKind.PORT_UNREACHABLE.of(name=member.name, addresses=_addresses(report))
+
+    def _with_others(self, report: Unreachable, member: Member, now: Now) -> Unreachable:
+        """Add the members to which the receiver may have no link. It could never discard a
+        tombstone without knowing what they have on disk."""
+        shared = self._shared
+        others = [m for m in shared.members.alive() if m.reach.return_route and m is not member]
+        report = report._replace(others=tuple(m.name for m in others[:HELLO_PEERS_MAX]))
+        rows = shared.replica.state.roster.durable
+        known = [m.replica for m in others if m.replica in rows and m.lot == shared.lot]
+        if not known:
+            return report
+        replica = known[now.mono_ms // RENEW_MS % len(known)]
+        return report._replace(replica=replica, durable=to_wire(CausalContext(rows[replica])))
 
     def _is_subscription_silent(self, member: Member, now_ms: int) -> bool:
         reach, settings = member.reach, self._shared.settings

@@ -136,7 +136,8 @@ LAYOUTS: Final[dict[int, Layout[messages.Message]]] = {
     20: layout(
         messages.Unreachable, 3,
         host=TEXT, ports=array(parts.port, 2), is_lasting=BOOLEAN,
-        others=array(checks.name, HELLO_PEERS_MAX),
+        others=array(checks.name, HELLO_PEERS_MAX), replica=optional(checked(checks.replica_id)),
+        durable=CONTEXT,
     ),
     21: layout(
         messages.Handover, 4,

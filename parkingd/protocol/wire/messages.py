@@ -163,7 +163,8 @@ class Handover(NamedTuple):
     records: bytes
     """Packed as in a snapshot chunk."""
     events: tuple[bytes, ...]
-    """Settings and removals from the list of known plates, each with its dot in front."""
+    """Settings and removals from the list of known plates, each with its dot in front. In the mode
+    `strong`: the exits that wait for a quorum."""
     now_ms: int = 0
     """The sender's cluster time. No member has corrected that clock."""
     started: int = 0
@@ -244,6 +245,10 @@ class Unreachable(NamedTuple):
     others: tuple[str, ...] = ()
     """The other live members that the sender cannot reach at their address. The receiver may have
     no link to them."""
+    replica: ReplicaId | None = None
+    """The replica of one of ``others``. They take turns."""
+    durable: ContextWire = ()
+    """What that replica has reported to have on disk."""
 
 
 class Delta(NamedTuple):

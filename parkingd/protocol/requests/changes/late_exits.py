@@ -11,6 +11,7 @@ confirm its wall clock.
 
 from __future__ import annotations
 
+from collections.abc import Iterable, Iterator
 from hashlib import blake2b
 from typing import Final
 
@@ -95,6 +96,25 @@ class LateExits:
         self._save()
         dot = (self._shared.replica_id, 0)
         return Exit(plate, command.gate, MATCHED_LATER, None, dot, (WARNING_LATER,))
+
+    def as_events(self, now: Now) -> Iterator[Event]:
+        """The queued exits with their present times, for the handover of a node that must exit."""
+        for packed in self._queued.values():
+            event = unpack_event_untrusted(AGREED, 1, packed)
+            body = event.body
+            assert isinstance(body, ExitEvent)
+            left_ms = self._left_ms(physical_ms(event.time), body, now)
+            yield event._replace(time=from_ms(left_ms), body=body._replace(causes=(), since=None))
+
+    def adopt(self, events: Iterable[Event], now: Now) -> bool:
+        """Queue the exits among the events of a handover. Returns False if the queue is full."""
+        for event in events:
+            body = event.body
+            if isinstance(body, ExitEvent) and body.request is not None:
+                plate, left_ms = body.raw or body.plate, physical_ms(event.time)
+                if self.enqueue(RecordExit(plate, body.gate, body.request, left_ms), now) is None:
+                    return False
+        return True
 
     def tick(self, now: Now) -> None:
         """Submit the queued exits as soon as there is a quorum."""

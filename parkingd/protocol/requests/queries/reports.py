@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
-from typing import Final
+from typing import Final, Protocol
 
 from parkingd.core.cars.mark_collection import oldest_marks
 from parkingd.core.cars.stays import stay_since_ms
@@ -68,6 +68,16 @@ OVERDUE_MS: Final = 24 * 3600 * 1000
 """An exit mark that outlives its retention by this long is waiting for a member."""
 
 
+class Reservations(Protocol):
+    """What the reports need of `admission.fair_shares`."""
+
+    def listed(self) -> tuple[tuple[str, int], ...]:
+        """The reservations as (member, spaces)."""
+
+    def warnings(self, uptime_ms: int) -> Iterator[NodeWarning]:
+        """The reservations on which an operator has to act."""
+
+
 class Reports:
     """Builds the responses to read requests."""
 
@@ -77,13 +87,12 @@ class Reports:
         failure_detector: FailureDetector,
         attendance: Attendance,
         gates: GateRows,
-        fair_shares: Callable[[], tuple[tuple[str, int], ...]],
+        fair_shares: Reservations,
         may_be_catching_up: Callable[[], bool],
         majority: Callable[[], Majority | None],
         now: Now,
     ) -> None:
-        """``fair_shares``: the unreachable members, and the spaces that are reserved for each.
-        ``may_be_catching_up``: see `Readiness.may_be_catching_up`."""
+        """``may_be_catching_up``: see `Readiness.may_be_catching_up`."""
         self._shared = shared
         self._failure_detector = failure_detector
         self._attendance = attendance
@@ -181,7 +190,7 @@ class Reports:
             warnings=self._read_warnings(),
             thresholds=record.thresholds,
             gate_names=tuple(record.gate_names().items()),
-            kept=self._fair_shares(),
+            kept=self._fair_shares.listed(),
             groups=groups.rows,
             free_for_all=groups.room() if groups.reserved else None,
             listed=stays.visible_count,
@@ -321,7 +330,7 @@ class Reports:
         yield from self._member_warnings(now)
         if shared.has_lot:
             yield from self._gates.warnings(rows, now)
-            yield from self._lot_warnings()
+            yield from self._lot_warnings(now)
             yield from self._configuration_warnings()
             yield from self._dropped.warnings(now)
         if state.has_later_records:
@@ -350,14 +359,12 @@ class Reports:
                     penalty_s=settings.flap_penalty_ms // 1000,
                 )
 
-    def _lot_warnings(self) -> Iterator[NodeWarning]:
+    def _lot_warnings(self, now: Now) -> Iterator[NodeWarning]:
         shared = self._shared
         state, record = shared.replica.state, shared.replica.state.metadata
         if state.free < 0:
             yield WarningKind.OVERBOOKED.of(cars=-state.free)
-        for name, count in self._fair_shares():
-            words = "space is" if count == 1 else "spaces are"
-            yield WarningKind.SPACES_RESERVED.of(count=count, spaces_are=words, name=name)
+        yield from self._fair_shares.warnings(now.mono_ms - self._started_ms)
         if count := len(state.stays.conflicts):
             words = "plate is" if count == 1 else "plates are"
             yield WarningKind.PLATE_CONFLICT.of(count=count, plates_are=words)

@@ -9,7 +9,8 @@ import pytest
 from parkingd.protocol.api.commands import ForgetMember, Leave, ReadLot, SetRule, SetSpaces
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Change, Lot
-from tests.unit.scripted import Box, Stage
+from parkingd.protocol.facts import LinkFailure
+from tests.unit.scripted import PORT, PUB_PORT, Box, Stage
 from tests.unit.watching import ask_in, decision, serves, wait_until, warns
 
 SPACES = 30
@@ -244,3 +245,52 @@ def test_the_rule_can_be_disabled_while_a_member_is_silent() -> None:
     assert reserved(a) == {}
     a.ask(SetSpaces(40, None), Change)
     assert arrive(stage, a, cars=45) == 40
+
+
+def with_dial_out_lanes(stage: Stage) -> list[Box]:
+    """An office with the rule `share`, and two lanes that have no link to each other."""
+    (office,) = sharing(stage, "office")
+    lanes = [stage.box(name, place, dials_out_only=True) for place, name in enumerate("ab", 2)]
+    for lane in lanes:
+        lane.blocked_ports = dict.fromkeys((PORT, PUB_PORT), LinkFailure.TIMEOUT)
+        lane.start(knows=["office"], has_peers=True)
+    stage.pass_ms(15_000)
+    return [office, *lanes]
+
+
+def test_lanes_that_only_dial_out_fill_the_lot_without_a_warning() -> None:
+    stage = Stage()
+    _, a, b = with_dial_out_lanes(stage)
+    assert not warns(a, WarningKind.SPACES_RESERVED)
+    inside = 0
+    for _ in range(6):
+        inside += arrive(stage, a, b, cars=10)
+        stage.pass_ms(3_000)
+    assert SPACES - 1 <= inside <= SPACES + 2
+
+
+@pytest.mark.parametrize("cars", [0, 7])
+def test_the_shares_of_lanes_that_only_dial_out_add_up_without_their_office(cars: int) -> None:
+    stage = Stage()
+    office, a, b = with_dial_out_lanes(stage)
+    inside = arrive(stage, a, b, cars=cars)
+    stage.pass_ms(3_000)
+    stage.partition("office")
+    stage.pass_ms(4_000)
+    assert warns(a, WarningKind.SPACES_RESERVED, name="b")
+    assert SPACES - 3 <= inside + arrive(stage, office, a, b, cars=20) <= SPACES + 3
+
+
+def test_a_node_without_a_share_is_critical_until_the_last_member_is_forgotten() -> None:
+    stage = Stage()
+    a, b, c = sharing(stage, "a", "b", "c")
+    for box in (a, b, c):
+        leave(stage, box)
+    restart_apart(stage, [a, b])
+    assert warns(a, WarningKind.AWAITING_SHARE, names="c")
+    assert not warns(a, WarningKind.SPACES_RESERVED)
+    a.ask(ForgetMember("c"), Change)
+    stage.pass_ms(3_000)
+    assert not warns(a, WarningKind.AWAITING_SHARE)
+    assert not warns(b, WarningKind.AWAITING_SHARE)
+    assert arrive(stage, a, b, cars=2) == 4

@@ -14,13 +14,14 @@ from parkingd.protocol.api.commands import (
     Correct,
     ListPlate,
     ListRow,
+    RecordExit,
     Remove,
     SetSpaces,
     Track,
     UnlistPlate,
 )
 from parkingd.protocol.api.node_warnings import WarningKind
-from parkingd.protocol.api.outcomes import Change, Entry
+from parkingd.protocol.api.outcomes import Change, Entry, Exit
 from parkingd.protocol.facts import Candidate
 from parkingd.protocol.lifecycle.handover import ITEMS_MAX
 from parkingd.protocol.wire.messages import HandoverAck
@@ -379,3 +380,30 @@ def test_a_removal_from_the_list_spares_another_plate_with_the_same_dot() -> Non
     stage.heal()
     stage.pass_ms(30_000)
     assert set(a.node.state.plate_list.texts) == set(b.node.state.plate_list.texts) == {"COPY1"}
+
+
+@pytest.mark.parametrize("names", ["a", "ab"])
+@pytest.mark.parametrize("skew_ms", [0, HOUR_MS])
+def test_a_clone_hands_over_the_exits_that_wait_for_a_quorum(names: str, skew_ms: int) -> None:
+    stage = Stage()
+    boxes = stage.found(*names, admission="strong")
+    a = boxes[0]
+    track(a, "STAYS1", "LEFT1", "BACK22")
+    stage.pass_ms(3_000)
+    clone = clone_of(a)
+    stage.partition("clone")
+    clone.reaches_etcd, clone.skew_ms = False, skew_ms
+    clone.start(knows=names)
+    for plate in ("LEFT1", "BACK22"):
+        stage.pass_ms(3_000)
+        handle = clone.submit(RecordExit(plate, 1, None))
+        wait_until(stage, lambda: clone.answer(handle) is not None)  # noqa: B023
+        assert isinstance(clone.answer(handle), Exit)
+    stage.pass_ms(3_000)
+    a.exit("BACK22")
+    stage.pass_ms(3_000)
+    a.track("BACK22", gate=2)
+    stage.heal()
+    wait_until(stage, lambda: has_exited(clone), 60_000)
+    stage.pass_ms(12_000)
+    assert all(inside(box) == ["BACK22", "STAYS1"] for box in boxes)

@@ -183,3 +183,16 @@ def test_members_dial_and_gossip_the_advertised_address() -> None:
     a_lane(stage, "other", {})
     stage.pass_ms(100)
     assert any(outer in hello.peers for hello in office.has_sent(Hello))
+
+
+def test_lanes_without_a_link_to_each_other_learn_what_the_others_have_on_disk() -> None:
+    stage, _ = an_office()
+    lanes = [a_lane(stage, name, BOTH, dials_out_only=True) for name in ("one", "two", "three")]
+    stage.pass_ms(8_000)
+    lanes[0].track("KA1")
+    origin, seq = lanes[1].exit("KA1")
+    stage.pass_ms(15_000)
+    for lane in lanes:
+        state = lane.node.state
+        settled = state.roster.settled(state.context.vector, state.metadata.released)
+        assert settled.get(origin, 0) >= seq, lane.name
