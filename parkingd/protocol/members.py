@@ -15,7 +15,9 @@ from parkingd.core.time.ids import Dot, Now, ReplicaId, is_later_replica_id
 from parkingd.protocol.wire.messages import Address, Route, Sender, Suspicion
 
 CLOCK_LOWER_AFTER_MS: Final = 3_000
-BACKLOG_READ_MS: Final = 500
+CLOCK_STEP_MS: Final = 250
+"""A sample that is lower than the previous ones by more than this is not just jitter."""
+BACKLOG_READ_MS: Final = 400
 """A node reads the messages that queued up during a pause or a partition within this time. Half:
 old requests in a long backlog count as new. Double: two attempts fail after a clock is set back."""
 
@@ -143,6 +145,7 @@ class Member:
     reach: Reach = field(default_factory=Reach)
     _lower_since_ms: int | None = None
     _lower_offset_ms: int = 0
+    _sampled_ms: int = 0
 
     @property
     def link(self) -> Address | Route:
@@ -176,12 +179,13 @@ class Member:
 
         A higher offset is therefore accepted at once, and a lower one only if nothing higher
         arrives for `CLOCK_LOWER_AFTER_MS`. A node that was paused finds a minute of old heartbeats
-        in its sockets, and must not conclude that its own clock is wrong.
+        in its sockets, and must not conclude that its own clock is wrong. A step down
+        restarts that wait, so that the samples from before the step do not prolong it.
         """
-        offset_ms = wall_ms - now.mono_ms
+        offset_ms, self._sampled_ms = wall_ms - now.mono_ms, now.mono_ms
         if offset_ms >= self.clock_offset_ms:
             self.clock_offset_ms, self._lower_since_ms = offset_ms, None
-        elif self._lower_since_ms is None:
+        elif self._lower_since_ms is None or offset_ms < self._lower_offset_ms - CLOCK_STEP_MS:
             self._lower_since_ms, self._lower_offset_ms = now.mono_ms, offset_ms
         else:
             if offset_ms > self._lower_offset_ms:
@@ -191,10 +195,10 @@ class Member:
 
     def age_ms(self, wall_ms: int, now: Now) -> int:
         """The age of a message that the member sent at ``wall_ms`` by its clock. If that clock may
-        have been set back since, the lower estimate is returned. A backlog of old heartbeats also
-        lowers the estimate, but only until it has been read."""
+        have been set back since, the lower estimate is returned. A backlog of old heartbeats does
+        not lower the estimate, because it is read faster than that takes."""
         since_ms = self._lower_since_ms
-        is_lower = since_ms is not None and now.mono_ms - since_ms >= BACKLOG_READ_MS
+        is_lower = since_ms is not None and self._sampled_ms - since_ms >= BACKLOG_READ_MS
         offset_ms = self._lower_offset_ms if is_lower else self.clock_offset_ms
         return now.mono_ms + offset_ms - wall_ms
 

@@ -318,6 +318,18 @@ def test_a_request_from_a_node_whose_clock_was_set_back_is_still_decided() -> No
     assert decision(a, handle).decision == "admitted"
 
 
+@pytest.mark.parametrize("before_ms", [300, 1_000, 2_000])
+def test_a_clock_that_is_set_back_after_a_delayed_heartbeat_costs_no_gate(before_ms: int) -> None:
+    stage = Stage()
+    a, b, _ = stage.found("a", "b", "c")
+    a.skew_ms = -5  # For b, this looks like a slightly longer delay.
+    stage.pass_ms(before_ms)
+    a.skew_ms = -3_600_000
+    handle = ask_in(a, "KA1", gate_of(b), REQUEST)
+    stage.pass_ms(1_500)
+    assert (decision(a, handle).decision, decision(a, handle).owner) == ("admitted", "b")
+
+
 def test_a_denial_that_waits_for_the_disk_is_dropped_if_a_retry_was_admitted() -> None:
     """b has not received the car's exit yet, and its disk is slow; the client retries."""
     stage = Stage()
