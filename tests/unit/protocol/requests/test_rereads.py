@@ -382,3 +382,19 @@ def test_the_duplicate_window_shrinks_while_events_may_be_missing(
     assert inside(a) == inside(b) == 0
     for box in pair:
         assert len(box.lines("unmatched_exit")) == 1
+
+
+@pytest.mark.parametrize("gap_ms", [3_000, 7_000, 9_900])
+def test_a_reading_that_is_a_duplicate_here_and_an_entry_there_leaves_one_stay(
+    stage: Stage, pair: tuple[Box, Box], gap_ms: int
+) -> None:
+    a, b = pair
+    a.track("KA1", b"1" * 16)
+    stage.pass_ms(gap_ms)
+    stage.partition("a")
+    assert a.ask(Track("KA1", 1, REQUEST), Entry).warnings == ("read_again",)
+    stage.pass_ms(3_000)  # The response is lost, and the client retries at the other node.
+    assert b.ask(Track("KA1", 1, REQUEST), Entry).warnings == ("missed_exit",)
+    stage.heal()
+    stage.pass_ms(8_000)
+    assert len(a.shown("KA1")) == len(b.shown("KA1")) == 1
