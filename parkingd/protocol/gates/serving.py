@@ -348,6 +348,7 @@ class Gates:
         epoch = max(known, self._claims.unseen.epoch(gate), 0 if seen is None else seen.epoch)
         self._shared.outbox.notice(Level.WARNING, "gate_taken_over", gate=gate)
         self._shared.counters["gates_taken_over"] += 1
+        self._claims.note_moved(gate, now)  # The owner's claim may not have arrived here.
         self._mint(gate, epoch + 1, now)
         self._claims.settle(now)
         self._failure_detector.beat_wanted = True

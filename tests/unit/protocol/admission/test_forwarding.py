@@ -10,7 +10,7 @@ from parkingd.core.lot.levels import LEVEL_MAX
 from parkingd.protocol.admission import forwarding
 from parkingd.protocol.api.outcomes import Decision
 from parkingd.protocol.facts import LinkFailure
-from parkingd.protocol.wire.messages import EnterAsk
+from parkingd.protocol.wire.messages import Delta, EnterAsk, PullReply
 from tests.unit.scripted import PORT, PUB_PORT, Box, Stage
 from tests.unit.watching import REQUEST, ask_in, decision, serves, wait_until
 
@@ -196,3 +196,17 @@ def test_gates_settle_in_a_chain_whose_ends_take_each_other_for_dead(stage: Stag
     for box in (boxes[0], boxes[-1]):
         for gate in range(1, 5):
             assert decide(stage, box, f"K{box.name}{gate}", gate).decision == "admitted"
+
+
+def test_a_takeover_counts_as_a_move_although_the_owners_claim_has_not_arrived(
+    stage: Stage,
+) -> None:
+    a, b = stage.found("a", "b", gates=1)
+    stage.pass_ms(10_000)
+    stage.holds = (Delta, PullReply, EnterAsk)
+    assert b.node._gates.take_over(1, None, b.now)
+    b.take()
+    stage.pass_ms(500)
+    assert decide(stage, a, "KA1", 1).owner == "a"
+    assert takeovers(stage) == 2
+    assert not a.node._claims.is_unmoved(1, a.settings.move_pause_ms, a.now)
