@@ -451,21 +451,15 @@ class OwnershipChecker:
     def _is_owner_heard(self, view: SharedView, gate: int) -> bool:
         """Whether the owner is outside this view, because its replies to hellos are lost, but has
         recently sent a request to a node of the view. The owner is then known to be alive, so no
-        node may claim its gate. That holds even if it has released the gate and the release was
-        lost.
+        node may claim its gate. That holds even if it has since released the gate or died.
         """
         machines = self._cluster.machines
-        there = (machines[index] for index in self._owners(gate))
-        owners = {(machine.name, machine.incarnation) for machine in there}
-        made = max(self._made.get(gate, ()), key=_rank, default=None)
-        if made is not None and made.claim.phase == PHASE_RELEASED:
-            owners.add((made.claim.owner, made.claim.incarnation))
-        for name, incarnation in owners:
-            for machine in (machines[index] for index in view.members):
-                assert machine.node is not None
-                known = machine.node._failure_detector._unknown_nodes.get(name, incarnation)
-                now = machine.clock.now(self._cluster.time_ms)
-                if known is not None and was_heard(known, now):
+        for machine in (machines[index] for index in view.members):
+            assert machine.node is not None
+            claim = machine.node.state.metadata.claim(gate)
+            if claim is not None:
+                known = machine.node._failure_detector._unknown_nodes.get(*_claimant_of(claim))
+                if known is not None and was_heard(known, machine.clock.now(self._cluster.time_ms)):
                     return True
         return False
 

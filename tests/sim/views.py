@@ -12,6 +12,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, NamedTuple, TypeAlias
 
 if TYPE_CHECKING:
+    from parkingd.protocol.members import Member
     from tests.sim.cluster import Cluster
     from tests.sim.machine import Machine
 
@@ -75,7 +76,20 @@ class Views:
             for peer in machine.node.members:
                 if peer.lot == view.lot and (peer.name, peer.incarnation) not in view.incarnations:
                     since_ms = max(since_ms, cluster.time_ms - (now_ms - peer.last_heard_ms))
+                elif peer.lot is None:
+                    since_ms = max(since_ms, self._newcomer_ms(machine, peer))
         return since_ms
+
+    def _newcomer_ms(self, machine: Machine, peer: Member) -> int:
+        """When the connection to a member without a lot last began or ended. That member is outside
+        the view, but it is a witness."""
+        cluster = self._cluster
+        start_ms = cluster.time_ms - machine.clock.mono_ms(cluster.time_ms)
+        there = cluster.at_host(peer.address.host)
+        if there is None or not there.is_up or cluster.network.is_cut(there.index, machine.index):
+            return start_ms + peer.last_heard_ms
+        up_ms = cluster.network.up_ms(machine.index, there.index)
+        return max(start_ms + peer.alive_since_ms, cluster.time_ms - up_ms if up_ms else 0)
 
 
 def _own_view(cluster: Cluster, machine: Machine) -> LocalView:

@@ -80,6 +80,7 @@ class Peering:
         self.first_contact = FirstContact(shared, self.book, self.table)
         self._warnings = SearchWarnings(shared, self.book, self.table, self.first_contact)
         self._next_gossip_ms = now.mono_ms + GOSSIP_INTERVAL_MS
+        self._next_lot_query_ms = 0
         for candidate in self.book.candidates():
             self.table.propose(candidate, now)
 
@@ -94,6 +95,18 @@ class Peering:
         if now.mono_ms >= self._next_gossip_ms:
             self._next_gossip_ms = now.mono_ms + GOSSIP_INTERVAL_MS
             self._gossip_addresses(now)
+        if now.mono_ms >= self._next_lot_query_ms:
+            self._next_lot_query_ms = now.mono_ms + self._shared.settings.hello_retry_ms
+            self._query_lots(now)
+
+    def _query_lots(self, now: Now) -> None:
+        """Repeat the hello to each member that has not named a lot. Such a member is a witness, and
+        blocks every failover for as long as it has not heard of this node."""
+        shared = self._shared
+        admitted_ms = now.mono_ms - shared.settings.hello_retry_ms
+        for member in shared.members.alive() if shared.has_lot else ():
+            if member.lot is None and member.alive_since_ms <= admitted_ms:
+                self.send_hello(member.address, now)
 
     def _gossip_addresses(self, now: Now) -> None:
         """Gossip the addresses of the members to one member, chosen at random."""

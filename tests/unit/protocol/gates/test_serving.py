@@ -479,3 +479,18 @@ def test_a_node_that_restarts_at_another_address_serves_soon_after_a_partition(
     stage.partition("a")
     stage.pass_ms(2_300)
     assert serves(a) == {1, 2, 3, 4}
+
+
+def test_a_newcomer_that_could_not_hear_delays_no_failover_once_the_link_works() -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b")
+    c = stage.box("c", 3)
+    stage.partition_one_way(a, c)
+    b.stop()
+    c.start(knows=["a"], has_peers=True)
+    stage.pass_ms(5_300)
+    assert serves(a) != {1, 2, 3, 4}  # For a, c is a witness that does not confirm.
+    stage.heal()
+    stage.pass_ms(2_300)
+    assert c.node.lot == a.node.lot
+    assert serves(a) | serves(c) == {1, 2, 3, 4}
