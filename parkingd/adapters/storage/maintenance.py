@@ -6,6 +6,7 @@ All run in steps of a few milliseconds between commits.
 
 from __future__ import annotations
 
+import contextlib
 import logging
 import sqlite3
 import time
@@ -44,6 +45,7 @@ class Maintenance:
         self._files_due_s: float | None = None
         self._may_lack_cars: bool | None = None
         """`Persist.may_lack_cars` of the last commit; None before the first."""
+        self._was_repaired = False
         self._scrub: Iterator[None] | None = None
         self._scrub_due_s: float | None = None
         self._scrub_latest_s = 0.0
@@ -62,9 +64,10 @@ class Maintenance:
 
     def on_commit(self, *, may_lack_cars: bool) -> None:
         """Look at the files after the first commit, and erase those that waited for a repair."""
-        if self._may_lack_cars is None:
+        if may_lack_cars != self._may_lack_cars:
             self._files_due_s = time.monotonic()
-        elif self._may_lack_cars and not may_lack_cars:
+        if self._may_lack_cars and not may_lack_cars:
+            self._was_repaired = True
             self.request_scrub(is_new_erasure=False)
         self._may_lack_cars = may_lack_cars
 
@@ -108,6 +111,8 @@ class Maintenance:
 
     def finish(self, database: Database) -> None:
         """Before the database is closed, complete a scrub that is due or under way."""
+        with contextlib.suppress(OSError):
+            self._mark_files(database)
         if self._scrub is not None or self._scrub_due_s is not None:
             try:
                 for _ in self._scrub_files(database):
@@ -119,20 +124,28 @@ class Maintenance:
         if self._has_new_erasure:
             set_aside.mark_for_erasure(database.path)
             self._has_new_erasure = False
+        self._mark_files(database)
         deleted = []
-        if not self._may_lack_cars:
-            for path in set_aside.erase_in_steps(database):
-                if path is not None:
-                    deleted.append(str(path))
-                yield
+        for path in set_aside.erase_in_steps(database):
+            if path is not None:
+                deleted.append(str(path))
+            yield
         if deleted:
             notice = WarningKind.FILE_ERASED.of(file=", ".join(deleted))
             self._report(MachineWarnings((notice.kind,), (notice,)))
         self._report_files(database)
         yield from scrub_in_steps(database)
 
+    def _mark_files(self, database: Database) -> None:
+        if self._may_lack_cars:
+            set_aside.mark_unrepaired(database.path)
+        elif self._was_repaired:
+            set_aside.mark_repaired(database.path)
+            self._was_repaired = False
+
     def _report_files(self, database: Database) -> None:
         self._files_due_s = time.monotonic() + FILES_POLL_S
+        self._mark_files(database)
         warnings = set_aside.warnings(database.path)
         if warnings != self._warnings:
             self._warnings = warnings

@@ -194,7 +194,8 @@ class WarningKind(Enum):
     RECORD_INCOMPLETE = (_WARNING,
         "a part of the record was unreadable, and no other node is known to have it: compare "
         "`parkingd-ctl vehicles` and `settings` with the car park, or restore a backup",
-        "Record the missing cars with `track` or `import`, or [restore a backup](howto-backup.md).",
+        "Record the missing cars with `track` or `import`, or [restore a backup](howto-backup.md). "
+        "Then restart this node.",
         "Another node repairs the record, or this node restarts.")
     NEW_REPLICA_ID = (_INFO,
         "new replica id: {reason}",

@@ -71,6 +71,21 @@ def test_a_damaged_file_is_kept_until_the_record_is_repaired(
     assert not list(tmp_path.glob("*corrupt*"))
 
 
+def test_a_damaged_file_that_was_never_repaired_outlives_a_restart_and_an_erasure(
+    saved: dict[str, Path], tmp_path: Path
+) -> None:
+    disk = beside(saved["a"], saved["a"], tmp_path)
+    disk.store.submit(Persist(may_lack_cars=True, token=1))
+    disk.close()
+    disk = Disk(tmp_path)
+    disk.store.submit(ERASURE)
+    assert next_codes(disk) == ["file_not_erased"]
+    (tmp_path / ASIDE).unlink()
+    assert next_codes(disk) == []
+    disk.close()
+    assert not list(tmp_path.glob("*corrupt*"))
+
+
 def test_a_review_file_is_kept_with_a_warning(tmp_path: Path) -> None:
     (tmp_path / "review-17.csv").write_text("plate,gate\nKA314,1\n")
     disk = Disk(tmp_path)
