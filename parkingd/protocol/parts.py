@@ -28,6 +28,7 @@ from parkingd.protocol.replication.exit_marks import ExitMarks
 from parkingd.protocol.replication.replication import Replication
 from parkingd.protocol.replication.roots import Roots
 from parkingd.protocol.replication.snapshots import Snapshots
+from parkingd.protocol.requests.changes.disputed_rereads import DisputedRereads
 from parkingd.protocol.requests.changes.erasure import SpellingErasure
 from parkingd.protocol.requests.changes.open_spaces import OpenSpaces
 from parkingd.protocol.requests.changes.recounting import Recounting
@@ -75,5 +76,6 @@ class Parts:
     open_spaces: OpenSpaces
     recounting: Recounting
     rereads: Rereads
+    disputed_rereads: DisputedRereads
     waits: Waits
     spelling_erasure: SpellingErasure

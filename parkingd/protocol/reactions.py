@@ -7,7 +7,7 @@ document when each notification is sent.
 
 from __future__ import annotations
 
-from parkingd.core.events.kinds import FLAG_REDATED, Claim, Correction, Enter, Setting
+from parkingd.core.events.kinds import FLAG_REDATED, Claim, Correction, Enter, Removal, Setting
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.ids import Now
 from parkingd.protocol.effects import Level
@@ -115,6 +115,8 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
                     parts.rereads.on_entered(event, now)
                 if body.flags & FLAG_REDATED:
                     parts.restamping.corrected.on_entered(event)
+            elif isinstance(body, Removal):
+                parts.disputed_rereads.on_removal(body)
             elif isinstance(body, Correction):
                 parts.shared.clock_offsets.note_inherited((event.origin, event.seq), body.covers)
             elif isinstance(body, Claim):

@@ -35,6 +35,7 @@ from parkingd.protocol.replication.exit_marks import ExitMarks
 from parkingd.protocol.replication.replication import Replication
 from parkingd.protocol.replication.roots import Roots
 from parkingd.protocol.replication.snapshots import Snapshots
+from parkingd.protocol.requests.changes.disputed_rereads import DisputedRereads
 from parkingd.protocol.requests.changes.erasure import SpellingErasure
 from parkingd.protocol.requests.changes.open_spaces import OpenSpaces
 from parkingd.protocol.requests.changes.recounting import Recounting
@@ -117,6 +118,7 @@ def wire(shared: NodeContext, now: Now) -> tuple[Parts, Reactions, Readiness]:
     parts.rereads = Rereads(
         shared, readiness.may_mint, readiness.may_lack_events, readiness.may_miss_cars
     )
+    parts.disputed_rereads = DisputedRereads(shared, readiness.may_mint_unprompted)
     parts.intake = Intake(
         shared,
         consensus=parts.consensus,

@@ -63,10 +63,16 @@ READINGS_MAX: Final = 1_000
 """Upper bound of the cars that one node reads within the duplicate window."""
 
 
-def _cause_of(request: bytes) -> bytes:
+def restamp_cause(request: bytes) -> bytes:
     """The cause of a restamped stay. It is derived from the request id, so nodes that receive the
     same reading record one stay. The request id itself closes any other stay that it creates."""
     return blake2b(request, digest_size=REQUEST_ID_BYTES, person=b"again").digest()
+
+
+def reread_entry(stay: Stay, cause: bytes | None) -> Enter:
+    """The body of the event that replaces this stay after a second reading."""
+    body = restamped_entry(stay)
+    return body._replace(cause=cause, flags=body.flags & ~FLAG_REDATED | FLAG_REREAD)
 
 
 def _read_ms(known: Stay | Mark) -> int:
@@ -152,7 +158,7 @@ class Rereads:
         self.record_request_id(stay[PLATE], request, now, came=True)
         replica, physical_ms = self._shared.replica, self._shared.event_time_ms(now)
         stays = replica.state.stays
-        cause = None if request is None else _cause_of(request)
+        cause = None if request is None else restamp_cause(request)
         is_recorded = cause is not None and stays.request_effect(cause) is not None
         is_earlier = at is not None and at <= time_of(stay) and not self._is_future(stay, now)
         read_ms = physical_ms if at is None else hybrid.physical_ms(at)
@@ -162,9 +168,7 @@ class Rereads:
         if is_recorded or is_earlier or not is_needed:
             return dot_of(stay)
         earlier = requests_of(stays, (stay,))
-        body = restamped_entry(stay)
-        flags = body.flags & ~FLAG_REDATED | FLAG_REREAD
-        event = self._record(body._replace(cause=cause, flags=flags), now, at)
+        event = self._record(reread_entry(stay, cause), now, at)
         if earlier:
             replica.mint(Removal(stay[PLATE], None, (), earlier), physical_ms)
         return event.origin, event.seq

@@ -216,6 +216,31 @@ def test_a_car_that_is_read_again_during_a_partition_is_one_car(
     assert inside(a) == inside(b) == 0
 
 
+@pytest.mark.parametrize("then", ["nothing", "exit", "remove", "correct"])
+def test_a_retry_that_is_a_second_reading_at_one_node_and_an_entry_at_another_is_one_car(
+    stage: Stage, pair: tuple[Box, Box], then: str
+) -> None:
+    a, b = pair
+    a.track("KA1", b"1" * 16)
+    stage.pass_ms(8_000)
+    stage.partition("b")
+    assert a.ask(Track("KA1", 1, REQUEST), Entry).warnings == ("read_again",)
+    stage.pass_ms(2_000)
+    if then == "exit":
+        a.exit("KA1")
+    elif then != "nothing":
+        a.ask(
+            Remove("KA1", None, None) if then == "remove" else Correct("KA1", "KA2", None), Change
+        )
+    stage.pass_ms(2_000)
+    assert b.ask(Track("KA1", 1, REQUEST), Entry).warnings == ("missed_exit",)
+    stage.heal()
+    stage.pass_ms(7_000)
+    assert a.shown("KA1") == b.shown("KA1")
+    assert len(a.shown("KA1")) == (then == "nothing")
+    assert inside(a) == inside(b) == (then in ("nothing", "correct"))
+
+
 def test_a_retried_reading_is_not_restamped_on_a_node_that_got_its_correction_first(
     stage: Stage,
 ) -> None:
