@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import string
+from inspect import signature
 
 import msgpack
 from hypothesis import strategies as st
@@ -11,14 +12,25 @@ from parkingd.core.events import kinds as ev
 from parkingd.core.events.records import Record, RequestEffect
 from parkingd.core.lot.gates import SCORE_MAX, FencingToken
 from parkingd.core.lot.groups import GROUP_LENGTH_MAX
+from parkingd.core.lot.levels import LEVEL_MAX
 from parkingd.core.lot.registers import KEY_LENGTH_MAX
 from parkingd.core.time.causal import Part
 from parkingd.core.time.ids import REPLICA_MAX, SEQ_MAX
-from parkingd.protocol.limits import BEATS_EVERY_MAX, EPOCH_SEEN_MAX, GATES_MAX, SPACES_MAX
+from parkingd.protocol.limits import (
+    BEATS_EVERY_MAX,
+    EPOCH_SEEN_MAX,
+    GATES_MAX,
+    HELLO_PEERS_MAX,
+    HOPS_MAX,
+    NAME_LENGTH_MAX,
+    SPACES_MAX,
+    TEXT_LENGTH_MAX,
+)
 from parkingd.protocol.wire import messages as msg
 from parkingd.protocol.wire.checks import INCARNATION_MAX, NONCE_MAX, TIME_MAX, WALL_MS_MAX
 from parkingd.protocol.wire.codec import pack_rows
 from parkingd.protocol.wire.event_arrays import KIND_ENTER, KIND_MAX, LAYOUTS
+from parkingd.protocol.wire.message_arrays import REMAINING_MS_MAX, WARNINGS_MAX
 
 NAME_LETTERS = string.ascii_letters + string.digits
 
@@ -33,12 +45,28 @@ def upwards(limit: int) -> st.SearchStrategy[int]:
     return st.one_of(st.sampled_from((1, limit)), st.integers(1, limit))
 
 
+def up_to(count_max: int, items: st.SearchStrategy) -> st.SearchStrategy[tuple]:
+    """Tuples of a few items, or of one item ``count_max`` times."""
+    few = st.lists(items, max_size=min(3, count_max)).map(tuple)
+    return few | items.map(lambda item: (item,) * count_max)
+
+
+def every_field(cls: type, *fields: st.SearchStrategy) -> st.SearchStrategy:
+    """As `st.builds`, which would guess a missing strategy or leave that field at its default."""
+    missing = list(signature(cls).parameters)[len(fields) :]
+    assert not missing, f"{cls.__name__} needs a strategy for {missing}"
+    return st.builds(cls, *fields)
+
+
 names = st.builds(
     str.__add__,
     st.sampled_from(NAME_LETTERS),
     st.text(NAME_LETTERS + "._-", max_size=62),
 )
-texts = st.text(max_size=60)
+texts = st.text(max_size=60) | st.just("ü" * TEXT_LENGTH_MAX)
+codes = st.text(max_size=NAME_LENGTH_MAX)
+owners = names | st.just("")
+levels = upwards(LEVEL_MAX)
 setting_values = st.integers(-(2**63) + 1, 2**63 - 1) | texts
 replicas = upwards(REPLICA_MAX)
 several_replicas = st.lists(replicas, max_size=4).map(tuple)
@@ -50,7 +78,7 @@ gates = below(GATES_MAX)
 incarnations = below(INCARNATION_MAX)
 nonces = below(NONCE_MAX)
 ids16 = st.binary(min_size=16, max_size=16)
-checksums = st.none() | st.integers(0, 2**64 - 1)
+checksums = st.none() | below(2**64 - 1)
 roots = st.binary(min_size=1, max_size=32)
 ports = below(65_535)
 plates = st.one_of(
@@ -59,6 +87,8 @@ plates = st.one_of(
 )
 raws = st.none() | st.text(max_size=64)
 dots = st.tuples(replicas, seqs)
+last_dots = st.none() | st.tuples(replicas, numbers)
+free_spaces = st.integers(-SEQ_MAX, SEQ_MAX)
 covers = st.lists(dots, max_size=4).map(tuple)
 flags = below(255)
 
@@ -105,14 +135,14 @@ later_fields = st.just(()) | st.lists(later_values, max_size=3).map(tuple)
 requests = st.none() | ids16
 
 bodies: dict[type, st.SearchStrategy[ev.Body]] = {
-    ev.Join: st.builds(ev.Join, names, st.booleans(), st.none() | st.integers(1, 9)),
-    ev.Found: st.builds(
+    ev.Join: every_field(ev.Join, names, st.booleans(), st.none() | levels),
+    ev.Found: every_field(
         ev.Found, ids16, below(SPACES_MAX), upwards(GATES_MAX), st.sampled_from(("local", "escrow"))
     ),
-    ev.Enter: st.builds(
+    ev.Enter: every_field(
         ev.Enter, plates, gates, requests, covers, raws, optional_walls, flags, later_fields
     ),
-    ev.Exit: st.builds(
+    ev.Exit: every_field(
         ev.Exit,
         plates,
         gates,
@@ -124,7 +154,7 @@ bodies: dict[type, st.SearchStrategy[ev.Body]] = {
         raws,
         flags,
     ),
-    ev.Removal: st.builds(
+    ev.Removal: every_field(
         ev.Removal,
         plates,
         requests,
@@ -132,7 +162,7 @@ bodies: dict[type, st.SearchStrategy[ev.Body]] = {
         st.lists(ids16, max_size=3).map(tuple),
         st.sampled_from(("", "why")),
     ),
-    ev.Correction: st.builds(
+    ev.Correction: every_field(
         ev.Correction,
         plates,
         covers,
@@ -146,10 +176,10 @@ bodies: dict[type, st.SearchStrategy[ev.Body]] = {
         st.none() | walls,
         later_fields,
     ),
-    ev.Claim: st.builds(
+    ev.Claim: every_field(
         ev.Claim, gates, numbers, names, incarnations, st.integers(0, 1), st.none() | names
     ),
-    ev.Setting: st.builds(
+    ev.Setting: every_field(
         ev.Setting,
         st.text(NAME_LETTERS, min_size=1, max_size=KEY_LENGTH_MAX),
         setting_values,
@@ -157,11 +187,11 @@ bodies: dict[type, st.SearchStrategy[ev.Body]] = {
         texts,
         st.none() | setting_values,
     ),
-    ev.Capacity: st.builds(ev.Capacity, st.integers(-SPACES_MAX, SPACES_MAX)),
-    ev.Transfer: st.builds(ev.Transfer, replicas, numbers),
-    ev.Freeze: st.builds(ev.Freeze, replicas),
+    ev.Capacity: every_field(ev.Capacity, st.integers(-SPACES_MAX, SPACES_MAX)),
+    ev.Transfer: every_field(ev.Transfer, replicas, numbers),
+    ev.Freeze: every_field(ev.Freeze, replicas),
     ev.Seal: seals(),
-    ev.Listing: st.builds(
+    ev.Listing: every_field(
         ev.Listing,
         plates,
         st.integers(ev.ACCESS_NONE, ev.ACCESS_DENIED),
@@ -171,7 +201,7 @@ bodies: dict[type, st.SearchStrategy[ev.Body]] = {
         texts,
     ),
 }
-events = st.builds(ev.Event, replicas, seqs, times, st.one_of(*bodies.values()))
+events = every_field(ev.Event, replicas, seqs, times, st.one_of(*bodies.values()))
 
 
 UNKNOWN_KINDS = sorted(set(range(1, KIND_MAX + 1)) - {KIND_ENTER, *LAYOUTS})
@@ -231,17 +261,17 @@ many_packed = st.builds(
     lambda one, count: (one,) * count, st.binary(min_size=20, max_size=60), st.integers(1, 60)
 )
 event_lists = st.lists(packed, min_size=1, max_size=4).map(tuple) | many_packed
-runs = st.lists(st.builds(msg.Run, replicas, st.integers(1, 2**40), event_lists), max_size=3).map(
+runs = st.lists(every_field(msg.Run, replicas, st.integers(1, 2**40), event_lists), max_size=3).map(
     tuple
 )
 
 fences = st.none() | st.builds(FencingToken, below(EPOCH_SEEN_MAX), below(SCORE_MAX), names)
-shares = st.none() | st.builds(
+shares = st.none() | every_field(
     msg.Shares, st.booleans(), st.lists(st.tuples(names, numbers), max_size=3).map(tuple)
 )
 
 messages: dict[type, st.SearchStrategy[msg.Message]] = {
-    msg.Hello: st.builds(
+    msg.Hello: every_field(
         msg.Hello,
         st.booleans(),
         requests,
@@ -252,13 +282,13 @@ messages: dict[type, st.SearchStrategy[msg.Message]] = {
         st.booleans(),
         texts,
         st.booleans(),
-        st.lists(st.builds(msg.Address, texts, ports), max_size=4).map(tuple),
-        st.integers(2, 9),
+        st.lists(every_field(msg.Address, texts, ports), max_size=4).map(tuple),
+        levels,
         st.lists(
-            st.builds(msg.Whereabouts, names, replicas, incarnations, texts, ports),
+            every_field(msg.Whereabouts, names, replicas, incarnations, texts, ports),
             max_size=3,
         ).map(tuple),
-        st.tuples(replicas, numbers),
+        last_dots,
         texts,
         st.booleans(),
         incarnations,
@@ -266,11 +296,17 @@ messages: dict[type, st.SearchStrategy[msg.Message]] = {
         st.booleans(),
         st.booleans(),
     ),
-    msg.Unreachable: st.builds(
-        msg.Unreachable, texts, st.tuples(ports), st.booleans(), st.just(()) | st.tuples(names)
+    msg.Unreachable: every_field(
+        msg.Unreachable,
+        texts,
+        up_to(2, ports),
+        st.booleans(),
+        up_to(HELLO_PEERS_MAX, names),
+        st.none() | replicas,
+        contexts,
     ),
-    msg.Refused: st.builds(msg.Refused, names, texts, contexts, st.none() | st.booleans()),
-    msg.Handover: st.builds(
+    msg.Refused: every_field(msg.Refused, names, texts, contexts, st.none() | st.booleans()),
+    msg.Handover: every_field(
         msg.Handover,
         nonces,
         ids16,
@@ -279,7 +315,7 @@ messages: dict[type, st.SearchStrategy[msg.Message]] = {
         walls,
         times,
     ),
-    msg.HandoverAck: st.builds(msg.HandoverAck, nonces),
+    msg.HandoverAck: every_field(msg.HandoverAck, nonces),
     msg.Heartbeat: st.builds(
         lambda *fields: msg.Heartbeat(*fields[:-2], *fields[-2], fields[-1]),
         numbers,
@@ -288,7 +324,7 @@ messages: dict[type, st.SearchStrategy[msg.Message]] = {
         numbers,
         st.booleans(),
         st.lists(
-            st.builds(msg.Suspicion, names, incarnations, numbers, st.booleans()), max_size=3
+            every_field(msg.Suspicion, names, incarnations, numbers, st.booleans()), max_size=3
         ).map(tuple),
         st.none() | st.lists(st.tuples(upwards(GATES_MAX), numbers), max_size=4).map(tuple),
         st.lists(st.tuples(upwards(GATES_MAX), names), max_size=3).map(tuple),
@@ -299,69 +335,70 @@ messages: dict[type, st.SearchStrategy[msg.Message]] = {
         ),
         st.booleans(),
     ),
-    msg.EnterAsk: st.builds(
+    msg.EnterAsk: every_field(
         msg.EnterAsk,
         nonces,
         st.text(max_size=64),
         upwards(GATES_MAX),
         ids16,
         numbers,
-        names | st.just(""),
-        st.integers(0, 86_400_000),
+        owners,
+        below(REMAINING_MS_MAX),
         fences,
         optional_walls,
-        st.lists(names, max_size=3).map(tuple),
+        up_to(HOPS_MAX, names),
     ),
-    msg.DelegatedRequest: st.builds(
+    msg.DelegatedRequest: every_field(
         msg.DelegatedRequest,
         nonces,
         st.sampled_from(("track", "exit", "enter")),
         st.text(max_size=64),
-        upwards(2**31 - 1),
+        below(2**31 - 1),
         ids16,
-        st.integers(0, 86_400_000),
+        below(REMAINING_MS_MAX),
         walls,
         walls,
         optional_walls,
         fences,
     ),
-    msg.DelegatedAnswer: st.builds(
+    msg.DelegatedAnswer: every_field(
         msg.DelegatedAnswer,
         nonces,
-        names,
+        codes,
         texts,
         below(2**31 - 1),
-        st.lists(texts, max_size=2).map(tuple),
-        st.none() | st.tuples(replicas, numbers),
+        up_to(WARNINGS_MAX, texts),
+        last_dots,
         optional_walls,
-        names,
+        codes,
         texts,
         texts,
         st.none() | numbers,
-        st.none() | names,
-        st.none() | numbers,
+        st.none() | owners,
+        st.none() | free_spaces,
         fences,
+        st.text(max_size=GROUP_LENGTH_MAX),
     ),
-    msg.EnterAnswer: st.builds(
+    msg.EnterAnswer: every_field(
         msg.EnterAnswer,
         nonces,
-        st.text(max_size=60),
-        st.text(max_size=60),
+        codes,
+        codes,
         numbers,
-        names | st.just(""),
+        owners,
         incarnations,
-        st.integers(-SEQ_MAX, SEQ_MAX),
+        free_spaces,
         texts,
         texts,
         st.lists(texts, max_size=3).map(tuple),
         st.text(max_size=GROUP_LENGTH_MAX),
     ),
-    msg.Goodbye: st.builds(msg.Goodbye, numbers),
-    msg.Delta: st.builds(msg.Delta, runs),
-    msg.Pull: st.builds(
+    msg.Goodbye: every_field(msg.Goodbye, numbers),
+    msg.Delta: every_field(msg.Delta, runs),
+    msg.Pull: every_field(
         msg.Pull, nonces, ids16, contexts, st.none() | contexts, st.none() | roots, shares
     ),
-    msg.PullReply: st.builds(
+    msg.PullReply: every_field(
         msg.PullReply,
         nonces,
         ids16,
@@ -374,7 +411,7 @@ messages: dict[type, st.SearchStrategy[msg.Message]] = {
         shares,
         checksums,
     ),
-    msg.Want: st.builds(
+    msg.Want: every_field(
         msg.Want,
         st.lists(
             st.builds(
@@ -383,23 +420,33 @@ messages: dict[type, st.SearchStrategy[msg.Message]] = {
             max_size=4,
         ).map(tuple),
     ),
-    msg.SnapshotRequest: st.builds(msg.SnapshotRequest, nonces, ids16, numbers),
-    msg.SnapshotHeader: st.builds(
-        msg.SnapshotHeader, nonces, ids16, contexts, covers, times, event_lists, below(2**40)
+    msg.SnapshotRequest: every_field(msg.SnapshotRequest, nonces, ids16, numbers),
+    msg.SnapshotHeader: every_field(
+        msg.SnapshotHeader,
+        nonces,
+        ids16,
+        contexts,
+        covers,
+        times,
+        event_lists,
+        below(2**40),
+        below(2**20),
     ),
-    msg.SnapshotChunk: st.builds(
+    msg.SnapshotChunk: every_field(
         msg.SnapshotChunk,
         nonces,
         below(2**20),
         st.binary(max_size=80)
         | st.builds(bytes.__mul__, st.binary(min_size=1, max_size=60), st.integers(1, 3_000)),
     ),
-    msg.SnapshotAck: st.builds(msg.SnapshotAck, nonces, below(2**20)),
-    msg.SnapshotTrailer: st.builds(msg.SnapshotTrailer, nonces, below(2**20), below(2**40), roots),
-    msg.SnapshotAbort: st.builds(msg.SnapshotAbort, nonces, texts),
-    msg.RootQuery: st.builds(msg.RootQuery, nonces),
-    msg.RootAnswer: st.builds(msg.RootAnswer, nonces, roots, contexts, checksums),
-    msg.FreezeReport: st.builds(msg.FreezeReport, parts(), several_replicas, several_replicas),
+    msg.SnapshotAck: every_field(msg.SnapshotAck, nonces, below(2**20)),
+    msg.SnapshotTrailer: every_field(
+        msg.SnapshotTrailer, nonces, below(2**20), below(2**40), roots
+    ),
+    msg.SnapshotAbort: every_field(msg.SnapshotAbort, nonces, texts),
+    msg.RootQuery: every_field(msg.RootQuery, nonces),
+    msg.RootAnswer: every_field(msg.RootAnswer, nonces, roots, contexts, checksums),
+    msg.FreezeReport: every_field(msg.FreezeReport, parts(), several_replicas, several_replicas),
 }
 any_message = st.one_of(*messages.values())
 

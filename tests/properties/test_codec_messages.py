@@ -105,7 +105,7 @@ anything = st.recursive(
 
 
 @settings(max_examples=250)
-@given(st.integers(1, 17), st.lists(anything, max_size=9))
+@given(st.sampled_from(sorted(LAYOUTS)), st.lists(anything, max_size=12))
 def test_an_arbitrary_body_is_refused_or_decodes_to_a_message(
     kind: int, body: list[object]
 ) -> None:

@@ -172,6 +172,9 @@ LATER: dict[str, msg.Message] = {
     ),
     "message/RootAnswer/list": msg.RootAnswer(14, ROOT, CONTEXT, 0),
     "message/Unreachable/others": msg.Unreachable("10.0.0.2", (7744,), False, ("larry",)),
+    "message/Unreachable/durable": msg.Unreachable(
+        "10.0.0.2", (7744,), False, ("larry",), OTHER, CONTEXT
+    ),
     "message/Refused/heard": msg.Refused(msg.REFUSED_NAME_TAKEN, "10.0.0.1:7744", CONTEXT, True),
     "message/Hello/process": MESSAGES[0]._replace(
         level=3, process=77, uptime_ms=5_000, is_welcomed=True, is_id_shared=True

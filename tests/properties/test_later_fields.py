@@ -7,12 +7,14 @@ This rule lets every message, event and record grow without a new wire version.
 from __future__ import annotations
 
 from collections.abc import Sequence
+from inspect import signature
 from typing import Any, get_args
 
 import msgpack
 import pytest
 
 from parkingd.core.events import kinds as ev
+from parkingd.errors import WireError
 from parkingd.protocol.wire import codec
 from parkingd.protocol.wire import messages as msg
 from tests.properties.strategies import pack_record
@@ -33,7 +35,12 @@ from tests.properties.test_golden_wire import (
 
 NEW = ["a field", 7]
 
-FULL_MESSAGES = {type(message): message for message in (*MESSAGES, *LATER.values())}
+
+def field_count(message: msg.Message) -> int:
+    return len(msgpack.unpackb(frame_of(message))[6])
+
+
+FULL_MESSAGES = {type(it): it for it in sorted((*MESSAGES, *LATER.values()), key=field_count)}
 """Messages with all optional fields, so that an appended field follows them."""
 FULL_BODIES = {type(body): body for body in (*BODIES, *LATER_BODIES.values())}
 
@@ -59,6 +66,17 @@ def decoded(frame: bytes) -> msg.Message:
 def test_a_message_with_an_extra_field_is_read(kind: type) -> None:
     message = FULL_MESSAGES[kind]
     assert decoded(longer(frame_of(message), 6)) == message
+
+
+@pytest.mark.parametrize("kind", get_args(msg.Message), ids=lambda kind: kind.__name__)
+def test_every_field_of_a_message_has_a_golden_frame_and_is_validated(kind: type) -> None:
+    assert field_count(FULL_MESSAGES[kind]) == len(signature(kind).parameters)
+    for place in range(field_count(FULL_MESSAGES[kind])):
+        for invalid in (1.5, [1.5], -(2**63), "x" * 201):
+            envelope = unpacked(frame_of(FULL_MESSAGES[kind]))
+            envelope[6][place] = invalid
+            with pytest.raises(WireError, match="malformed"):
+                decoded(msgpack.packb(envelope))
 
 
 def test_an_envelope_with_an_extra_field_is_read() -> None:

@@ -20,7 +20,7 @@ from parkingd.core.events.records import ORIGIN, PLATE, SEQ
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.ids import Dot, ReplicaId, dot_cause
-from parkingd.protocol.replica.event_log import EVENT_OVERHEAD_BYTES, EventLog
+from parkingd.protocol.replica.event_log import EVENT_OVERHEAD_BYTES, RUN_OVERHEAD_BYTES, EventLog
 from tests.unit.sites import Site, dot, sites
 
 PLATES = ("P", "Q", "R")
@@ -323,10 +323,12 @@ def packed(origin: int, seq: int) -> bytes:
     return b"%d.%d" % (origin, seq) + b"x" * (seq * 7 % 11)
 
 
-EVENT_BYTES_MAX = max(len(packed(origin, 12)) for origin in range(1, 5)) + 10 + EVENT_OVERHEAD_BYTES
+LONGEST_EVENT = max(len(packed(4, seq)) for seq in range(1, 13))
+BUDGET_MIN = RUN_OVERHEAD_BYTES + EVENT_OVERHEAD_BYTES + LONGEST_EVENT
+"""A run with one event. A node never has a smaller budget."""
 
 
-@given(held_dots, held_dots, st.integers(EVENT_BYTES_MAX, 40 * EVENT_BYTES_MAX))
+@given(held_dots, held_dots, st.integers(BUDGET_MIN, 40 * BUDGET_MIN))
 def test_with_any_budget_repeated_replies_bring_a_peer_to_the_holders_context(
     holder_dots: list[Dot], peer_dots: list[Dot], budget: int
 ) -> None:
@@ -341,7 +343,7 @@ def test_with_any_budget_repeated_replies_bring_a_peer_to_the_holders_context(
     for _ in range(len(holder_dots) + len(peer_dots) + 1):
         runs, more, behind = log.missing_runs(holder, peer, budget)
         assert not behind
-        size = 0
+        size = len(runs) * RUN_OVERHEAD_BYTES
         for run in runs:
             for place, event in enumerate(run.events):
                 assert event == packed(run.origin, run.first + place)
