@@ -6,7 +6,8 @@ Client requests, commits, etcd responses and the timer do not wait for the next 
 an iteration costs as much as a small request. The daemon makes no parking decisions; it owns the
 sockets, the store, discovery, startup and shutdown.
 
-`ending` handles shutdown, and `execution` executes the effects.
+`preflight` checks the configuration, `machine_monitor` watches the machine, `execution` executes
+the effects, and `ending` handles shutdown.
 """
 
 from __future__ import annotations
@@ -23,7 +24,6 @@ from typing import TYPE_CHECKING, Final
 
 from parkingd.adapters.control.daemon_verbs import DaemonVerbs
 from parkingd.adapters.control.server import ControlServer
-from parkingd.adapters.discovery.addresses import own_network
 from parkingd.adapters.discovery.search import Search
 from parkingd.adapters.ops.scrape import DaemonView
 from parkingd.adapters.request_errors import fail_request
@@ -34,7 +34,6 @@ from parkingd.adapters.storage.current_store import BATCH_DELAY_S, CurrentStore
 from parkingd.adapters.storage.data_dir import DataDir
 from parkingd.adapters.storage.journal import JournalReader
 from parkingd.adapters.system.clock import read_now
-from parkingd.adapters.system.descriptors import are_descriptors_scarce
 from parkingd.adapters.system.rundir import ControlLock
 from parkingd.adapters.system.sdnotify import ServiceManager
 from parkingd.adapters.transport.curve import KeyPair
@@ -53,22 +52,15 @@ from parkingd.assembly import (
     wire_cluster_name,
 )
 from parkingd.config import Config
-from parkingd.config.camera_checks import camera_faults
 from parkingd.core.time.ids import Now
 from parkingd.ending import Shutdown
 from parkingd.errors import ConfigError, WireError
 from parkingd.execution import MANAGER_HANDLE, OWN_HANDLE, EffectExecutor, Show
+from parkingd.machine_monitor import MachineMonitor
 from parkingd.preflight import check_machine, check_stored_admission, cookie_sources
 from parkingd.protocol.api.commands import Command, Leave, ReadStatus, Track
-from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
 from parkingd.protocol.effects import Reply, StoredState
-from parkingd.protocol.facts import (
-    ConnectionFailed,
-    Fact,
-    LinkFailure,
-    MachineWarnings,
-    OwnAddressChanged,
-)
+from parkingd.protocol.facts import ConnectionFailed, Fact, LinkFailure
 from parkingd.protocol.members import MemberState
 from parkingd.protocol.node import Node
 from parkingd.protocol.replication.push_pace import is_batched
@@ -84,9 +76,6 @@ if TYPE_CHECKING:
 COLLECTOR_THRESHOLDS: Final = (50_000, 20, 100)
 """The daemon makes few reference cycles, so the garbage collector can run 100 times less often."""
 
-MACHINE_CHECK_S: Final = 2.0
-"""The interval at which the daemon checks its addresses, network adapters, descriptors and lock
-file. A check takes a millisecond."""
 FOUND_WAIT_S: Final = 0.4
 """The time allowed for hellos after the first discovery round, before the daemon reports the nodes
 that it has found."""
@@ -136,7 +125,6 @@ class Daemon:
         self._timer_due_ms = 0
         self._manager = ServiceManager.from_environment(os.environ)
         self._files = CredentialFiles()
-        self._camera_warnings: tuple[NodeWarning, ...] = ()
         self._ops: OpsService | None = None
         self._api: ApiService | None = None
         self._etcd: Etcd | None = None
@@ -199,9 +187,10 @@ class Daemon:
 
     async def _serve(self, keys: KeyPair) -> None:
         """Run discovery and serve until shutdown; then stop the background tasks."""
+        tokens = None if self._credentials is None else self._credentials.tokens
         tasks = {
             self._loop.create_task(self._discover(keys), name="discover"),
-            self._loop.create_task(self._monitor_machine(), name="machine"),
+            self._loop.create_task(self._machine.watch(self._node, tokens), name="machine"),
             self._loop.create_task(self._files.watch(self._observe), name="credentials"),
         }
         for task in tasks:
@@ -224,17 +213,6 @@ class Daemon:
         for warning in (*(f"{fault}; {fault.hint}" for fault in checked.faults), *checked.warnings):
             extra = {"values": {"warning": warning}, "limit_key": warning}
             _log.warning("configuration_warning", extra=extra)
-
-    def _check_cameras(self) -> None:
-        """Warn of the cameras that cannot work with the present gates and tokens."""
-        tokens = None if self._credentials is None else self._credentials.tokens
-        size = self._node.size
-        faults = [] if size is None else camera_faults(self._config, tokens, size[1])
-        kind = WarningKind.CAMERA_MISCONFIGURED
-        warnings = tuple(kind.of(reason=str(fault), hint=fault.hint) for fault in faults)
-        if warnings != self._camera_warnings:
-            self._camera_warnings = warnings
-            self._observe(MachineWarnings((kind,), warnings))
 
     def _open_store(self, cleanup: contextlib.AsyncExitStack) -> StoredState:
         config = self._config
@@ -260,7 +238,7 @@ class Daemon:
         )
         cleanup.callback(self._transport.close)
         self._port, self._pub_port = self._transport.bind(config.host, config.port)
-        self._network = own_network(config.host)
+        self._machine = MachineMonitor(config, self._port, self._lock, self._observe)
 
     def _open_control(self, stored: StoredState, cleanup: contextlib.AsyncExitStack) -> None:
         """Open the control socket and the journal reader that serves it."""
@@ -362,7 +340,7 @@ class Daemon:
             stored,
             now=read_now(),
             seed=secrets.randbits(63),
-            advertised=self._advertised,
+            advertised=self._machine.advertised,
             configured=configured_lot_keys(config),
         )
         check_stored_admission(config, self._node.admission)
@@ -385,7 +363,7 @@ class Daemon:
 
     def _endpoint(self, keys: KeyPair) -> Endpoint:
         return Endpoint(
-            self._network.addresses,
+            self._machine.network.addresses,
             self._port,
             self._pub_port,
             self._node.replica_id,
@@ -397,7 +375,7 @@ class Daemon:
         sources = make_sources(
             self._config,
             self._endpoint(keys),
-            network=lambda: self._network,
+            network=lambda: self._machine.network,
             is_alone=self._is_alone,
             needs_discovery=lambda: self._node.needs_discovery,
         )
@@ -405,36 +383,11 @@ class Daemon:
         await asyncio.sleep(FOUND_WAIT_S)
         self._announce_found([f"{m.name} at {m.address}" for m in self._node.members])
 
-    async def _monitor_machine(self) -> None:
-        """Report changes of this machine's addresses and network adapters, report a shortage of
-        descriptors and unusable cameras, and restore the lock file if it was removed."""
-        is_scarce = False
-        while True:
-            self._check_cameras()
-            await asyncio.sleep(MACHINE_CHECK_S)
-            with contextlib.suppress(ConfigError, OSError):  # Retried at the next check.
-                self._lock.refresh()
-            if are_descriptors_scarce() != is_scarce:
-                is_scarce = not is_scarce
-                kind = WarningKind.FEW_DESCRIPTORS
-                self._observe(MachineWarnings((kind,), (kind.of(),) if is_scarce else ()))
-            before = self._network
-            self._network = own_network(self._config.host, before)
-            if self._network.addresses != before.addresses:
-                values = {"addresses": self._network.addresses, "before": before.addresses}
-                _log.warning("addresses_changed", extra={"values": values})
-                self._observe(OwnAddressChanged(self._advertised))
-
-    @property
-    def _advertised(self) -> str:
-        """This node's address, for display."""
-        return str(advertised_at(self._config, self._network, self._port)[0])
-
     def _invite(self, valid_s: int) -> Invitation:
         """Create an invitation with which another machine can join."""
         return Invitation(
             self._config.cluster,
-            advertised_at(self._config, self._network, self._port)[:ADDRESSES_MAX],
+            advertised_at(self._config, self._machine.network, self._port)[:ADDRESSES_MAX],
             self._cookie.text,
             int(time.time()) + valid_s,
         )

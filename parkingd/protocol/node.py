@@ -138,18 +138,17 @@ class Node:
             parts.leaving,
             parts.heartbeat_sender,
         )
-        self._entering, self._kept_spaces = parts.entering, parts.fair_shares
+        self._entering, self._fair_shares = parts.entering, parts.fair_shares
         self._consensus = parts.consensus
         self._reports, self._warning_monitor = parts.reports, parts.warning_monitor
         self._intake, self._waits = parts.intake, parts.waits
-        self._handovers = parts.handovers
+        self._handovers, self._lot_announcement = parts.handovers, parts.lot_announcement
         self._future_exits, self._disputed_rereads = parts.future_exits, parts.disputed_rereads
         self._delegation = parts.delegation
-        self._late_requests = LateRequests()
         self._damage_repair, self._spelling_erasure = parts.damage_repair, parts.spelling_erasure
+        self._late_requests = LateRequests()
         self._schedule = Schedule(parts, now)
         self._next_housekeeping_ms = now.mono_ms + HOUSEKEEPING_MS
-        self._announced_lot = self._lot_shown()
 
     # --- inspection ----------------------------------------------------------------------
 
@@ -339,7 +338,7 @@ class Node:
         member.is_clock_wrong = beat.is_clock_wrong
         if self._failure_detector.heartbeat(member, beat, now):
             self._schedule.wake()
-        self._kept_spaces.heard(member)
+        self._fair_shares.heard(member)
         if member.lot is not None and member.lot == self._shared.replica.lot:
             news = self._claims.on_heartbeat(member, now)
             if news is not None:
@@ -524,27 +523,6 @@ class Node:
             case StorageSlow(commit_ms=commit_ms):
                 shared.note_commit_latency(commit_ms)
 
-    # --- announcing the lot --------------------------------------------------------------
-
-    def _lot_shown(self) -> tuple[bytes | None, bool]:
-        shown_lot, replica = self._shared.shown_lot, self._shared.replica
-        return shown_lot, replica.lot is not None and replica.is_founding_durable
-
-    def _is_lot_announced(self) -> bool:
-        lot, is_founding_announced = self._announced_lot
-        replica = self._shared.replica
-        if is_founding_announced and lot is not None and lot is replica.lot:
-            # The founding is on disk and stays there, unless an aborted snapshot removed it.
-            return replica.state.metadata.founding() is not None
-        return self._announced_lot == self._lot_shown()
-
-    def _announce_lot(self) -> None:
-        """Send a hello to the live members, which may have connected before this node had a lot."""
-        self._announced_lot = self._lot_shown()
-        self._gates.check_soon()
-        for member in self._shared.members.alive():
-            self._peering.send_hello(member.address, self._now)
-
     # --- tick ----------------------------------------------------------------------------
 
     def tick(self, now: Now) -> None:
@@ -570,7 +548,7 @@ class Node:
             self._record_pending(now)
         if not self._snapshots.is_joining:
             self._tick_gates(now)
-        self._kept_spaces.tick(now)
+        self._fair_shares.tick(now)
         self._consensus.tick(now)
         if self._entering.waiting:
             self._entering.retry_pending(now)
@@ -692,8 +670,8 @@ class Node:
         if not (self._schedule.may_have_effects or self._intake.waiting or self._waits.waiting):
             return NOTHING
         self._schedule.may_have_effects = False
-        if not self._is_lot_announced():
-            self._announce_lot()
+        if not self._lot_announcement.is_current():
+            self._lot_announcement.send(self._now)
         if self._intake.waiting:
             self._intake.retry(self._now)
         if self._entering.should_retry:

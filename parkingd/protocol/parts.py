@@ -14,6 +14,7 @@ from parkingd.protocol.lifecycle.founding import Founding
 from parkingd.protocol.lifecycle.handover import Handovers
 from parkingd.protocol.lifecycle.heartbeat_sender import HeartbeatSender
 from parkingd.protocol.lifecycle.leaving import Leaving
+from parkingd.protocol.lifecycle.lot_announcement import LotAnnouncement
 from parkingd.protocol.lifecycle.merging import LotMerge
 from parkingd.protocol.lifecycle.own_goodbye import OwnGoodbye
 from parkingd.protocol.lifecycle.own_id import OwnId
@@ -46,6 +47,7 @@ class Parts:
     shared: NodeContext
     founding: Founding
     lot_merge: LotMerge
+    lot_announcement: LotAnnouncement
     own_id: OwnId
     handovers: Handovers
     failure_detector: FailureDetector

@@ -16,6 +16,7 @@ from parkingd.protocol.lifecycle.founding import Founding
 from parkingd.protocol.lifecycle.handover import Handovers
 from parkingd.protocol.lifecycle.heartbeat_sender import HeartbeatSender
 from parkingd.protocol.lifecycle.leaving import Leaving
+from parkingd.protocol.lifecycle.lot_announcement import LotAnnouncement
 from parkingd.protocol.lifecycle.merging import LotMerge
 from parkingd.protocol.lifecycle.own_goodbye import OwnGoodbye
 from parkingd.protocol.lifecycle.own_id import OwnId
@@ -62,6 +63,7 @@ def wire(shared: NodeContext, now: Now) -> tuple[Parts, Reactions, Readiness]:
     parts.gates = Gates(shared, parts.failure_detector, parts.claims, readiness.may_claim)
     gate_rows = GateRows(shared, parts.claims, parts.gates)
     parts.peering = Peering(shared, reactions, now)
+    parts.lot_announcement = LotAnnouncement(shared, parts.peering, parts.gates)
     parts.replication = Replication(shared, reactions)
     parts.decommissioning = Decommissioning(shared, readiness.may_mint_unprompted)
     parts.exit_marks = ExitMarks(shared, readiness.may_mint_unprompted)

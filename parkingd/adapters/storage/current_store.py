@@ -16,7 +16,8 @@ from collections.abc import Callable
 from typing import Final, TypeVar
 
 from parkingd.adapters.storage.data_dir import DataDir
-from parkingd.adapters.storage.store import EphemeralStore, SqliteStore
+from parkingd.adapters.storage.ephemeral_store import EphemeralStore
+from parkingd.adapters.storage.store import SqliteStore
 from parkingd.adapters.system.clock import wall_ms
 from parkingd.errors import LocalError
 from parkingd.protocol.effects import Persist, StoredState

@@ -18,8 +18,9 @@ from parkingd.adapters.storage import counts_table
 from parkingd.adapters.storage.counts_table import KEPT_LONGER_MS, READ_MS_MAX, Counts
 from parkingd.adapters.storage.data_dir import DataDir
 from parkingd.adapters.storage.database import Database
+from parkingd.adapters.storage.ephemeral_store import EphemeralStore
 from parkingd.adapters.storage.journal import line_document
-from parkingd.adapters.storage.store import EphemeralStore, SqliteStore
+from parkingd.adapters.storage.store import SqliteStore
 from parkingd.errors import StorageError
 from parkingd.protocol.effects import MovedLines, Occurrence, Persist
 

@@ -24,8 +24,9 @@ from parkingd.adapters.storage import pace
 from parkingd.adapters.storage import store as store_module
 from parkingd.adapters.storage.data_dir import FS_IOC_GETVERSION, DataDir
 from parkingd.adapters.storage.database import Database
+from parkingd.adapters.storage.ephemeral_store import EphemeralStore
 from parkingd.adapters.storage.journal_table import LineQuery, LineSlice
-from parkingd.adapters.storage.store import EphemeralStore, SqliteStore
+from parkingd.adapters.storage.store import SqliteStore
 from parkingd.errors import ConfigError, StorageError
 from parkingd.protocol.api.commands import LineFilter
 from parkingd.protocol.effects import Persist, StoredState

@@ -14,8 +14,9 @@ from parkingd.adapters.documents.document_values import rfc3339
 from parkingd.adapters.documents.time_corrections import corrected_events
 from parkingd.adapters.storage import journal, journal_table
 from parkingd.adapters.storage.data_dir import DataDir
+from parkingd.adapters.storage.ephemeral_store import EphemeralStore
 from parkingd.adapters.storage.journal import JournalReader, line_document
-from parkingd.adapters.storage.store import EphemeralStore, SqliteStore
+from parkingd.adapters.storage.store import SqliteStore
 from parkingd.core.time.ids import REPLICA_MAX
 from parkingd.protocol.api.commands import LineFilter, ReadJournal
 from parkingd.protocol.api.outcomes import ErrorCode, Failure
