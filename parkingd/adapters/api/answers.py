@@ -10,13 +10,13 @@ from pathlib import Path
 from typing import Final
 
 from parkingd.adapters.api.openapi import STATUS_OF_CODE
-from parkingd.adapters.api.packing import JSON, LONG_LISTS, PackedItems
+from parkingd.adapters.api.packing import LONG_LISTS, PackedItems
 from parkingd.adapters.client import ControlClient, Trouble
 from parkingd.adapters.ctl_client.conventions import LONGER_TIMEOUTS_S
 from parkingd.adapters.documents.disclosure import without_other_plates
 from parkingd.adapters.documents.document_values import Document, envelope
 from parkingd.adapters.http.arrival import Arrival
-from parkingd.adapters.http.messages import CLOSE, TRY_AGAIN, Response
+from parkingd.adapters.http.messages import CLOSE, JSON, TRY_AGAIN, Response
 from parkingd.core.time.ids import REQUEST_ID_BYTES
 from parkingd.errors import UsageError
 from parkingd.protocol.api.commands import VERBS

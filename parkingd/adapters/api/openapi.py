@@ -9,6 +9,8 @@ from parkingd.adapters.api.answer_schemas import AnswerSchemas, reference
 from parkingd.adapters.api.arguments import Parameter, parameters_of
 from parkingd.adapters.api.tokens import CAMERA_ROLES
 from parkingd.adapters.api.verbs import CSV_ANSWER, EVENTS, PATH_VERBS
+from parkingd.adapters.documents.document_values import ENVELOPE
+from parkingd.adapters.http.messages import JSON
 from parkingd.protocol.api.commands import LANE, Verb
 from parkingd.protocol.api.node_warnings import SEVERITIES
 
@@ -118,7 +120,7 @@ def _text_response(about: str, content_type: str) -> dict[str, Any]:
 def _camera_operation(schemas: AnswerSchemas) -> dict[str, Any]:
     kinds = [schemas.answer(kind) for kind in ("Decision", "Entry", "Exit")]
     cars = {"cars": {"type": "array", "items": {"oneOf": [*kinds, reference("Error")]}}}
-    forms = ("application/json", "application/xml", "application/x-www-form-urlencoded")
+    forms = (JSON, "application/xml", "application/x-www-form-urlencoded")
     return {
         "operationId": "camera_message",
         "summary": "Accept a camera message in a vendor-specific format",
@@ -211,7 +213,7 @@ def _body(verb: Verb) -> dict[str, Any]:
         "required": needed,
         "additionalProperties": False,
     }
-    return {"required": True, "content": {"application/json": {"schema": schema}}}
+    return {"required": True, "content": {JSON: {"schema": schema}}}
 
 
 def _field(argument: Parameter) -> dict[str, Any]:
@@ -222,7 +224,7 @@ def _field(argument: Parameter) -> dict[str, Any]:
 
 
 def _response(about: str, schema: dict[str, Any]) -> dict[str, Any]:
-    return {"description": about, "content": {"application/json": {"schema": schema}}}
+    return {"description": about, "content": {JSON: {"schema": schema}}}
 
 
 def _answer() -> dict[str, Any]:
@@ -235,7 +237,7 @@ def _answer() -> dict[str, Any]:
             "node": {"type": ["string", "null"]},
             "at": {"type": "string", "format": "date-time"},
         },
-        "required": ["api", "kind", "node", "at"],
+        "required": list(ENVELOPE),
     }
 
 

@@ -13,9 +13,8 @@ from functools import partial
 from typing import Final
 
 from parkingd.adapters.documents.document_values import Document
-from parkingd.adapters.http.messages import Response
+from parkingd.adapters.http.messages import JSON, Response
 
-JSON: Final = "application/json"
 CSV: Final = "text/csv; charset=utf-8"
 PIECE_BYTES: Final = 64 * 1024
 """A list up to this size is not compressed; a longer one is sent in pieces of this size."""

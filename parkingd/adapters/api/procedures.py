@@ -17,7 +17,7 @@ from parkingd.adapters.ctl_client.bulk_removal import remove_all
 from parkingd.adapters.ctl_client.export import export
 from parkingd.adapters.ctl_client.journal_pages import JournalPages, Selection
 from parkingd.adapters.ctl_client.traffic_report import report
-from parkingd.adapters.documents.document_values import Document, envelope
+from parkingd.adapters.documents.document_values import ENVELOPE, Document, envelope
 from parkingd.adapters.http.arrival import Arrival
 from parkingd.adapters.http.messages import Response
 from parkingd.adapters.system.clock import boot_ms, wall_ms
@@ -28,8 +28,6 @@ from parkingd.protocol.late_requests import UNATTENDED_MS
 
 REPORT_ROWS_MAX: Final = 20_000
 """More than two years by the hour. Such a report takes some 30 MB."""
-
-_ENVELOPE: Final = ("api", "kind", "node", "at")
 
 
 def is_procedure(verb: str, query: Mapping[str, list[str]]) -> bool:
@@ -109,7 +107,7 @@ def _newest(control: Path, args: dict[str, Any]) -> Document | Trouble:
         reader.close()
     if isinstance(page, Trouble):
         return page
-    events = [{key: it[key] for key in it if key not in _ENVELOPE} for it in page.events]
+    events = [{key: it[key] for key in it if key not in ENVELOPE} for it in page.events]
     body = {"items": events, "next": last, "last": last, "missed": 0, "journal": page.journal}
     return envelope("EventList", control.stem, wall_ms(), body)
 

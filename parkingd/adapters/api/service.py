@@ -24,7 +24,7 @@ from parkingd.adapters.api.cameras import Camera
 from parkingd.adapters.api.capacity import Capacity, Pool, SharedReads
 from parkingd.adapters.api.long_poll import LongPolls
 from parkingd.adapters.api.openapi import CAMERAS_PATH, PATH, openapi
-from parkingd.adapters.api.packing import JSON, PackedItems
+from parkingd.adapters.api.packing import PackedItems
 from parkingd.adapters.api.procedures import is_procedure, perform
 from parkingd.adapters.api.request_arguments import read_arguments
 from parkingd.adapters.api.stream import COMMENT, CONTENT_TYPE, UNBUFFERED, EventStream
@@ -33,7 +33,15 @@ from parkingd.adapters.api.verbs import EVENTS, PATH_VERBS
 from parkingd.adapters.client import Trouble
 from parkingd.adapters.discovery.addresses import is_loopback
 from parkingd.adapters.documents.document_values import Document
-from parkingd.adapters.http.messages import CLOSE, READ_METHODS, Request, Response, allow, options
+from parkingd.adapters.http.messages import (
+    CLOSE,
+    JSON,
+    READ_METHODS,
+    Request,
+    Response,
+    allow,
+    options,
+)
 from parkingd.adapters.http.server import HttpServer, Route
 from parkingd.errors import UsageError
 from parkingd.protocol.api.commands import LANE, Verb

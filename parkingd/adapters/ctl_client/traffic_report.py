@@ -13,7 +13,7 @@ from typing import Final
 
 from parkingd.adapters.client import Trouble
 from parkingd.adapters.ctl_client.asking import Ask
-from parkingd.adapters.documents.car_events import QUARTER_MS, RECOUNTED
+from parkingd.adapters.documents.car_events import DAY_MS, HOUR_MS, QUARTER_MS, RECOUNTED
 from parkingd.adapters.documents.document_values import WALL_MS_MAX, Document, envelope, rfc3339
 from parkingd.adapters.documents.quarters import GateCount, LotCount, Quarters, quarters_of
 from parkingd.adapters.documents.time_corrections import corrected_events
@@ -22,8 +22,6 @@ from parkingd.adapters.system.clock import wall_ms
 from parkingd.errors import UsageError
 from parkingd.protocol.api.outcomes import ErrorCode
 
-HOUR_MS: Final = 3_600_000
-DAY_MS: Final = 24 * HOUR_MS
 DEFAULT_DAYS: Final = 30
 
 COUNTS_PER_ROW: Final = 10

@@ -10,6 +10,8 @@ EXITS: Final = ("exited", "unmatched_exit")
 DENIED: Final = "denied"
 QUARTER_MS: Final = 900_000
 """Cars are counted for each quarter of an hour: see `quarters`."""
+HOUR_MS: Final = 4 * QUARTER_MS
+DAY_MS: Final = 24 * HOUR_MS
 RECOUNTED: Final = "recounted"
 """Version 0.1.0 lacks this event type, and rejects it as a filter."""
 MOVES: Final = (*ENTRIES, *EXITS, "removed", RECOUNTED)

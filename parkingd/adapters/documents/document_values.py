@@ -19,6 +19,9 @@ from parkingd.core.time.ids import replica_hex
 
 API: Final = "parkingd/v1"
 
+ENVELOPE: Final = ("api", "kind", "node", "at")
+"""The fields that every document has besides its body."""
+
 Document: TypeAlias = dict[str, Any]
 """One JSON object."""
 

@@ -18,10 +18,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any, Final
 
-from parkingd.adapters.documents.car_events import ENTRIES, EXITS, MOVES, count_change
+from parkingd.adapters.documents.car_events import DAY_MS, ENTRIES, EXITS, MOVES, count_change
 from parkingd.adapters.documents.time_corrections import corrected_events, wall_ms_of
-
-DAY_MS: Final = 24 * 3_600 * 1_000
 
 JOINED: Final = "snapshot_joined"
 

@@ -13,6 +13,7 @@ from parkingd.adapters.http.arrival import Arrival, arrival_now
 READ_METHODS: Final = ("GET", "HEAD")
 CLOSE: Final = ("Connection", "close")
 TRY_AGAIN: Final = ("Retry-After", "1")
+JSON: Final = "application/json"
 TEXT: Final = "text/plain; charset=utf-8"
 
 Headers = tuple[tuple[str, str], ...]

@@ -17,7 +17,7 @@ from typing import Final, Protocol, TypeVar
 from parkingd.adapters.documents.disclosure import without_other_plates
 from parkingd.adapters.documents.document_values import Document, envelope
 from parkingd.adapters.documents.documents import to_document
-from parkingd.adapters.http.messages import Request, Response
+from parkingd.adapters.http.messages import JSON, Request, Response
 from parkingd.adapters.ops.day import Day
 from parkingd.adapters.ops.health import Check, degradations, live_checks, ready_checks, report
 from parkingd.adapters.ops.metrics import CONTENT_TYPE, exposition
@@ -41,7 +41,6 @@ from parkingd.protocol.api.outcomes import (
     Status,
 )
 
-JSON: Final = "application/json"
 DEGRADED_HEADER: Final = "X-Parkingd-Degraded"
 
 ANY_ORIGIN: Final = ("Access-Control-Allow-Origin", "*")

@@ -6,11 +6,12 @@ from collections.abc import Mapping
 from typing import Any, Final
 
 from parkingd.adapters.documents.car_events import RECOUNTED
+from parkingd.adapters.documents.document_values import ENVELOPE
 from parkingd.adapters.documents.printable import printable
 
 _FIELDS: Final = frozenset(
     {"seq", "type", "time", "plate", "gate", "member"}
-    | {"request", "dot", "replica", "fence", "code", "api", "kind", "node", "at"}
+    | {"request", "dot", "replica", "fence", "code", *ENVELOPE}
 )
 """Fields that have their own column, or that are only useful to programs."""
 

@@ -16,13 +16,11 @@ import unicodedata
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Any, Final
 
-from parkingd.adapters.documents.document_values import Document
+from parkingd.adapters.documents.document_values import ENVELOPE, Document
 from parkingd.adapters.documents.printable import printable
 from parkingd.adapters.documents.spreadsheet import escape_formula
 from parkingd.cli.text.times import local_time
 from parkingd.protocol.api.denials import Denial
-
-_ENVELOPE: Final = ("api", "kind", "node", "at")
 
 _COLUMNS: Final[Mapping[str, str]] = {
     "VehicleList": "plate since gate entered_at_node dot conflict",
@@ -132,7 +130,7 @@ def as_jsonl(document: Document) -> Iterator[str]:
     if kind == document["kind"]:
         yield as_json(document)
         return
-    shared = {key: document[key] for key in _ENVELOPE} | {"kind": kind}
+    shared = {key: document[key] for key in ENVELOPE} | {"kind": kind}
     for item in document["items"]:
         yield as_json(shared | item)
 
@@ -407,7 +405,7 @@ def _flat(
     """The fields with their paths, such as ``gates.owned``. The fields in ``whole`` are not
     flattened."""
     for field, value in document.items():
-        if not prefix and field in _ENVELOPE:
+        if not prefix and field in ENVELOPE:
             continue
         if field == "listed" and value == document.get("inside"):
             continue  # As many cars are inside as `vehicles` lists.

@@ -10,8 +10,9 @@ import time
 from itertools import pairwise
 from typing import Any, Final
 
+from parkingd.adapters.documents.car_events import DAY_MS, HOUR_MS
 from parkingd.adapters.documents.document_values import Document, envelope, rfc3339
-from parkingd.adapters.documents.last_day import DAY_MS, LastDay
+from parkingd.adapters.documents.last_day import LastDay
 from parkingd.cli.top.model import (
     BUCKET_S,
     BUCKETS,
@@ -44,7 +45,6 @@ _ARRIVALS: Final = (0, 1, 0, 1, 2, 1, 3, 2, 4, 3, 5, 4, 6, 5, 7, 6, 5, 6, 4, 5, 
 _DEPARTURES: Final = (1, 0, 0, 1, 0, 0, 1, 0, 1, 0, 0, 1, 0, 1, 1, 0, 2, 1, 2, 1, 2, 3, 2, 1, 2, 3)
 """The number of cars in each ten seconds, until half a minute ago."""
 
-HOUR_MS: Final = 60 * MINUTE_MS
 _LEVELS: Final = (
     *(88, 93, 97, 99, 94, 78, 61, 48, 36, 27, 21, 17, 15),
     *(14, 14, 14, 15, 18, 27, 42, 59, 76, 90, 99, INSIDE),
