@@ -39,8 +39,10 @@ TEXT_LENGTH_MAX: Final = 200
 
 GATES_MAX: Final = registers.GATES_MAX
 EPOCH_SEEN_MAX: Final = 2**48
-"""The highest epoch that a barrier may report: one claim a second for nine million years. It keeps
-clients from pushing epochs near the limit of the wire format (2**63)."""
+"""The highest epoch that a barrier may report."""
+EPOCH_UNKNOWN_MAX: Final = 2**47
+"""The highest reported epoch that a node outbids if it knows no such claim. The epochs of the wire
+format end at 2**48 - 1, which leaves one claim a second for four million years."""
 SPACES_MAX: Final = registers.SPACES_MAX
 
 REPLICAS_MAX: Final = 4_096

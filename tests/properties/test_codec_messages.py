@@ -13,7 +13,13 @@ from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
 from parkingd.errors import OversizeError, WireError
-from parkingd.protocol.limits import CHUNK_BYTES_MAX, CHUNK_FRAME_BYTES_MAX, FRAME_BYTES_MAX
+from parkingd.protocol.limits import (
+    CHUNK_BYTES_MAX,
+    CHUNK_FRAME_BYTES_MAX,
+    FRAME_BYTES_MAX,
+    HELLO_PEERS_MAX,
+    REPLICAS_MAX,
+)
 from parkingd.protocol.wire import messages as msg
 from parkingd.protocol.wire.codec import Decoded, decode_untrusted, encode
 from parkingd.protocol.wire.message_arrays import KIND_OF, LAYOUTS
@@ -316,3 +322,9 @@ def test_a_heartbeat_is_small() -> None:
         beat, cluster="default", name="north", replica=2**64 - 1, incarnation=1_790_000_000_000
     )
     assert len(frame) < 75
+
+
+def test_an_unreachable_report_fits_with_the_longest_vector() -> None:
+    durable = tuple((2**63 + place, 2**40, ()) for place in range(REPLICAS_MAX))
+    report = msg.Unreachable("::1", (1, 2), True, ("n" * 63,) * HELLO_PEERS_MAX, 7, durable)
+    assert decode_untrusted(framed(report), cluster="default").message == report

@@ -45,7 +45,7 @@ from parkingd.protocol.consensus.requests import Request
 from parkingd.protocol.consensus.rounds import Consensus, drafted_entries
 from parkingd.protocol.gates.serving import Gates
 from parkingd.protocol.late_requests import IsLate
-from parkingd.protocol.limits import GATES_MAX
+from parkingd.protocol.limits import EPOCH_UNKNOWN_MAX, GATES_MAX
 from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.outbox import draining, storage_failure
 from parkingd.protocol.requests.changes.recounting import Recounting
@@ -183,6 +183,11 @@ class Entering:
         shared = self._shared
         if not self._resolve_plate(car):
             return self._deny(car, Denial.INVALID_PLATE, now)
+        if car.seen is not None and car.seen.epoch > EPOCH_UNKNOWN_MAX and self._is_fenced_out(car):
+            reason = f"the epoch {car.seen.epoch} is too high for a claim above it"
+            hint = "give a fencing token from an answer of this lot"
+            self._respond(car, Failure(ErrorCode.USAGE, reason, hint))
+            return True
         if shared.is_strong:
             return self._propose(car, now)
         if not shared.has_lot:

@@ -20,7 +20,7 @@ FAILED = "failed"
 def request_of(nonce: int, command: LaneCommand, deadline_ms: int, now: Now) -> DelegatedRequest:
     """One attempt to delegate this command, which must have a request id."""
     assert command.request is not None
-    remaining_ms = min(deadline_ms - now.mono_ms, REMAINING_MS_MAX)
+    remaining_ms = min(max(0, deadline_ms - now.mono_ms), REMAINING_MS_MAX)
     fields = (command.plate, command.gate, command.request, remaining_ms, now.wall_ms)
     if isinstance(command, AskToEnter):
         return DelegatedRequest(nonce, ENTER, *fields, seen=command.seen)

@@ -174,6 +174,7 @@ LARGE_KINDS: Final = frozenset(
         messages.PullReply,
         messages.SnapshotHeader,
         messages.RootAnswer,
+        messages.Unreachable,
     )
 )
 """The kinds whose frames may have `limits.CHUNK_FRAME_BYTES_MAX`: chunks, and the messages with a

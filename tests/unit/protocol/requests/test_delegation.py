@@ -7,8 +7,9 @@ import pytest
 from parkingd.protocol.api.commands import AskToEnter, Leave, ReadLot, RecordExit, SetSpaces, Track
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Change, Decision, Entry, ErrorCode, Exit, Failure, Lot
+from parkingd.protocol.requests.delegated_forms import request_of
 from parkingd.protocol.wire.messages import DelegatedAnswer, DelegatedRequest, Heartbeat
-from tests.unit.scripted import Box, Stage
+from tests.unit.scripted import Box, Stage, decoded
 from tests.unit.watching import REQUEST, serves, wait_until, warns
 
 OTHER = b"o" * 16
@@ -179,3 +180,10 @@ def test_a_node_that_is_stopped_with_a_failing_disk_is_missing(pair: tuple[Box, 
     wait_until(a.stage, lambda: a.has_logged("left"))
     a.stage.pass_ms(10_000)
     assert warns(b, WarningKind.MEMBER_MISSING, name="a")
+
+
+def test_a_retry_after_the_deadline_has_no_negative_time_left(pair: tuple[Box, Box]) -> None:
+    """A member's failure may arrive after the deadline, but before the tick that notices it."""
+    a, _ = pair
+    request = request_of(1, Track("KA1", 1, REQUEST), a.now.mono_ms - 1, a.now)
+    assert decoded(a.encode(request)).remaining_ms == 0
