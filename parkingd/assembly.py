@@ -122,7 +122,7 @@ def make_sources(
     """Create the discovery sources. The mDNS and SRV libraries are imported only if they are used.
 
     ``network`` returns the current network configuration, ``is_alone`` whether no other member is
-    alive, and ``is_anybody_missing`` whether the node should search for other nodes.
+    alive, and ``needs_discovery`` whether the node should search for other nodes.
     """
     here = config.host if config.host is not None else LOOPBACK
     fingerprint = own.keys.fingerprint

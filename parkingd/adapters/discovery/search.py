@@ -44,8 +44,8 @@ class Search:
         return self._ready is not None
 
     async def start(self, sources: Iterable[Source], *, has_peers: bool) -> None:
-        """Start the sources, and wait until all have finished their first round. For ``patient``
-        see `DiscoveryReady`."""
+        """Start the sources, and wait until all have finished their first round. For
+        ``has_peers`` see `DiscoveryReady`."""
         first = list(sources)
         self._sources += first
         await asyncio.gather(*(source.start(self._found) for source in first))

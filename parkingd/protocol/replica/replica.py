@@ -13,7 +13,7 @@ each with the context that covers it and the highest hybrid time seen.
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Collection, Sequence
+from collections.abc import Sequence
 from operator import itemgetter
 from typing import Final, cast
 
@@ -35,13 +35,8 @@ from parkingd.core.time.hybrid import from_ms, latest_of, physical_ms
 from parkingd.core.time.ids import DOT_ORIGIN, DOT_SEQ, Dot, HybridTime, ReplicaId, Vector
 from parkingd.errors import WireError
 from parkingd.protocol.effects import ErasedLines, MovedLines, Occurrence, Persist, StoredState
-from parkingd.protocol.limits import (
-    INTERVALS_MAX,
-    INTERVALS_TOTAL_MAX,
-    ORIGINS_MAX,
-    REQUEST_MEMORY_MS,
-    RUN_BYTES_MAX,
-)
+from parkingd.protocol.limits import REQUEST_MEMORY_MS, RUN_BYTES_MAX
+from parkingd.protocol.replica.context_limits import exceeds_gap_limit, has_room_for
 from parkingd.protocol.replica.event_log import BLOCK_EVENTS, EventLog
 from parkingd.protocol.replica.log_erasure import LogErasure
 from parkingd.protocol.replica.saved_values import (
@@ -332,7 +327,7 @@ class Replica:
         Raises:
             WireError: an event is not valid; all events before it have been applied.
         """
-        if not self.has_room_for((run.origin,)):
+        if not has_room_for(self.state.context, (run.origin,)):
             raise WireError("replica_limit", "an event of one replica too many")
         if len(run.events) >= FAST_PATH_EVENTS_MIN and (entered := self._apply_entries(run)):
             return entered
@@ -343,7 +338,7 @@ class Replica:
         for seq, packed in enumerate(run.events, start=run.first):
             if contains(origin, seq):
                 continue
-            if intervals and self._exceeds_gap_limit(origin, seq):
+            if intervals and exceeds_gap_limit(self.state.context, origin, seq):
                 continue
             if origin == AGREED and seq != self.state.context.upto(AGREED) + 1:
                 break  # Agreed events take effect in the order of their log.
@@ -409,27 +404,6 @@ class Replica:
         """Set the head of the local copy of the agreed log."""
         assert head.position == self.agreed_position
         self._head = head
-
-    def _exceeds_gap_limit(self, origin: ReplicaId, seq: int) -> bool:
-        """Whether this event would give the context too many gaps to fit a message or to be read
-        back from disk.
-
-        A refused event is sent again when the gaps below it have been filled.
-        """
-        context = self.state.context
-        if seq == 1 or context.contains(origin, seq - 1):
-            return False
-        is_full = sum(map(len, context.intervals.values())) >= INTERVALS_TOTAL_MAX
-        return is_full or len(context.intervals.get(origin, ())) >= INTERVALS_MAX
-
-    def has_room_for(self, origins: Collection[ReplicaId]) -> bool:
-        """Whether the context still fits a message, and can be read back from disk, with events of
-        these replicas."""
-        held = self.state.context.vector
-        if len(held) + len(origins) <= ORIGINS_MAX:
-            return True
-        added = sum(origin not in held for origin in origins)
-        return not added or len(held) + added <= ORIGINS_MAX
 
     # --- what others may see -------------------------------------------------------------
 

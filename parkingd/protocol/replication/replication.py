@@ -29,6 +29,7 @@ from parkingd.protocol.effects import Level
 from parkingd.protocol.limits import EVENT_BYTES_MAX, ORIGINS_MAX, RUN_BYTES_MAX
 from parkingd.protocol.members import Member
 from parkingd.protocol.node_context import NodeContext, from_wire, to_wire
+from parkingd.protocol.replica.context_limits import has_room_for
 from parkingd.protocol.replication.push_pace import PushPace
 from parkingd.protocol.wire.codec import spare_bytes
 from parkingd.protocol.wire.messages import (
@@ -333,10 +334,11 @@ class Replication:
         self._note_held(sender, theirs, reply.root)
         if self.is_paused:
             return
-        if shared.replica.is_empty and not shared.replica.has_room_for(theirs.vector):
+        replica = shared.replica
+        if replica.is_empty and not has_room_for(replica.state.context, theirs.vector):
             shared.warn(WarningKind.REPLICA_IDS_EXHAUSTED.of(count=ORIGINS_MAX))
             return
-        if reply.behind and shared.replica.is_empty:
+        if reply.behind and replica.is_empty:
             self._listener.on_log_too_short(member, now)
             return
         fresh = self.take(reply.runs, now)

@@ -1,0 +1,29 @@
+"""Keeps the causal context small enough to fit a message, and to be read back from disk."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+
+from parkingd.core.time.causal import CausalContext
+from parkingd.core.time.ids import ReplicaId
+from parkingd.protocol.limits import INTERVALS_MAX, INTERVALS_TOTAL_MAX, ORIGINS_MAX
+
+
+def exceeds_gap_limit(context: CausalContext, origin: ReplicaId, seq: int) -> bool:
+    """Whether this event would give the context too many gaps.
+
+    A refused event is sent again when the gaps below it have been filled.
+    """
+    if seq == 1 or context.contains(origin, seq - 1):
+        return False
+    is_full = sum(map(len, context.intervals.values())) >= INTERVALS_TOTAL_MAX
+    return is_full or len(context.intervals.get(origin, ())) >= INTERVALS_MAX
+
+
+def has_room_for(context: CausalContext, origins: Collection[ReplicaId]) -> bool:
+    """Whether the context may take events of these replicas."""
+    held = context.vector
+    if len(held) + len(origins) <= ORIGINS_MAX:
+        return True
+    added = sum(origin not in held for origin in origins)
+    return not added or len(held) + added <= ORIGINS_MAX
