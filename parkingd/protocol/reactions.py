@@ -202,6 +202,7 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
             parts.snapshots.recover(now)
             parts.claims.on_snapshot_joined()
             parts.restamping.corrected.check_all()
+            parts.disputed_rereads.check_all()
             parts.lot_merge.reconcile(now)
             parts.replication.snapshot_joined()
             self._source.on_joined()

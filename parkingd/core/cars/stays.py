@@ -312,6 +312,12 @@ class Stays(StayTable):
             return []
         return [cause for cause, entry in self._by_cause.items() if not isinstance(entry[SEQ], int)]
 
+    def removed_stays(self) -> list[Stay]:
+        """The stays whose cause a removal has closed without covering them."""
+        if self.visible_count == self.stay_count:
+            return []
+        return [stay for cause in self._removed for stay in self.stays_of_cause(cause)]
+
     def is_outside(self, plate: str, request: bytes, time: HybridTime) -> bool:
         """Whether an entry can take the fast path: the plate has no stay, no exit at or after
         ``time``, no other spelling and no erasure, and the request is new."""

@@ -40,6 +40,11 @@ class DisputedRereads:
         self._may_mint = may_mint
         self._due: dict[str, None] = {}
         """The plates to check."""
+        self._is_all_due = True
+
+    def check_all(self) -> None:
+        """Check all plates, because a snapshot may have brought the decisions."""
+        self._is_all_due = True
 
     def on_removal(self, removal: Removal) -> None:
         """Note a removal of another node. Each decision includes one that only closes requests."""
@@ -48,10 +53,12 @@ class DisputedRereads:
 
     def tick(self, now: Now) -> None:
         """Call this once a second."""
-        if not self._due or not self._may_mint(now):
+        if not (self._due or self._is_all_due) or not self._may_mint(now):
             return
         stays = self._shared.replica.state.stays
-        due, self._due = self._due, {}
+        if self._is_all_due:
+            self._due |= {stay[PLATE]: None for stay in stays.removed_stays()}
+        due, self._due, self._is_all_due = self._due, {}, False
         for plate in due:
             for stay in stays.stays_of(plate):
                 if not stays.visible(plate):

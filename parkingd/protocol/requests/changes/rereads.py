@@ -161,11 +161,7 @@ class Rereads:
         cause = None if request is None else restamp_cause(request)
         is_recorded = cause is not None and stays.request_effect(cause) is not None
         is_earlier = at is not None and at <= time_of(stay) and not self._is_future(stay, now)
-        read_ms = physical_ms if at is None else hybrid.physical_ms(at)
-        is_needed = self._is_in_doubt(stay, now) or (
-            request is not None and self._may_be_replaced(stay, read_ms)
-        )
-        if is_recorded or is_earlier or not is_needed:
+        if is_recorded or is_earlier or not self._is_in_doubt(stay, now):
             return dot_of(stay)
         earlier = requests_of(stays, (stay,))
         event = self._record(reread_entry(stay, cause), now, at)
@@ -185,15 +181,6 @@ class Rereads:
     def _is_in_doubt(self, known: Stay | Mark, now: Now) -> bool:
         """Whether the car may have passed in the other direction since this record."""
         return self._may_miss_cars() or self._is_future(known, now)
-
-    def _may_be_replaced(self, stay: Stay, read_ms: int) -> bool:
-        """Whether another node may take a retry of this reading for a new entry. That entry would
-        end this stay, and the recorded request id would end that entry."""
-        shared = self._shared
-        if shared.is_strong or not shared.members.all():
-            return False
-        window_ms = min(shared.replica.state.metadata.reread_ms, PARTITION_WINDOW_MS)
-        return 2 * (read_ms - _read_ms(stay)) >= window_ms
 
     def _is_future(self, known: Stay | Mark, now: Now) -> bool:
         return time_of(known) > hybrid.latest_of(self._shared.event_time_ms(now))

@@ -64,6 +64,17 @@ def test_a_car_that_waits_at_the_barrier_has_entered_once(
     assert a.ask(Track("KA1", 1, None), Entry).warnings == ("missed_exit",)
 
 
+def test_a_second_reading_with_a_request_id_keeps_the_stay_in_a_connected_cluster(
+    stage: Stage, pair: tuple[Box, Box]
+) -> None:
+    a, _ = pair
+    first = a.track("KA1", b"1" * 16)
+    stage.pass_ms(7_000)
+    assert a.track("KA1", REQUEST) == first
+    stage.pass_ms(3_000)
+    assert a.shown("KA1") == {first}
+
+
 def test_a_retry_restarts_the_duplicate_window(stage: Stage, pair: tuple[Box, Box]) -> None:
     a, _ = pair
     first = a.track("KA1", REQUEST)
@@ -409,7 +420,7 @@ def test_the_duplicate_window_shrinks_while_events_may_be_missing(
         assert len(box.lines("unmatched_exit")) == 1
 
 
-@pytest.mark.parametrize("gap_ms", [3_000, 7_000, 9_900])
+@pytest.mark.parametrize("gap_ms", [2_000, 7_000, 9_900])
 def test_a_reading_that_is_a_duplicate_here_and_an_entry_there_leaves_one_stay(
     stage: Stage, pair: tuple[Box, Box], gap_ms: int
 ) -> None:
