@@ -244,9 +244,10 @@ class FinalChecker:
             raise Violation("P3", f"{name} shows {car.plate} {len(causes)} times", car.plate)
 
     def _admissions(self, event: GateEvent) -> list[Dot]:
-        """The entries that were first recorded for this request."""
-        stays = self.history.by_cause.get(event.request, ())
-        dots = [(stay.origin, stay.seq) for stay in stays]
+        """The entries that were first recorded for this request. An entry that is recovered from a
+        clone or in a repair keeps its time, and is the same admission."""
+        first = {it.time: it for it in reversed(self.history.by_cause.get(event.request, ()))}
+        dots = [(stay.origin, stay.seq) for stay in first.values()]
         return [dot for dot in dots if not self._is_replacement(dot)]
 
     def _check_no_late_admission(self, car: Car) -> None:
