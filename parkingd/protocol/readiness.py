@@ -80,14 +80,18 @@ class Readiness:
         return is_behind or bool(parts.peering.book.missing()) or self.may_be_catching_up()
 
     def may_miss_cars(self) -> bool:
-        """Like `may_lack_events`, but it also counts nodes that need not be running: a member that
-        has said goodbye, and an address that has never answered."""
-        parts = self._parts
-        if parts.shared.is_strong:
+        """Like `may_lack_events`, but it also counts a member that has said goodbye, an address
+        that has never answered, and a member without a full exchange since it was found or since
+        this node was paused."""
+        shared, peering = self._parts.shared, self._parts.peering
+        if shared.is_strong:
             return False
-        peering = parts.peering
         is_any_absent = bool(peering.book.away(None)) or peering.table.is_any_unreached
-        return is_any_absent or self.may_lack_events()
+        is_any_unasked = any(
+            it.synced_ms is None or it.synced_ms < max(it.alive_since_ms, shared.resumed_ms or 0)
+            for it in shared.members.alive()
+        )
+        return is_any_absent or is_any_unasked or self.may_lack_events()
 
     def is_ready(self) -> bool:
         """Whether discovery has ended a round, the node has caught up or no node has answered, and

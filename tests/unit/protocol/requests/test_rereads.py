@@ -212,6 +212,25 @@ def test_a_passage_at_a_node_that_need_not_run_does_not_override_the_second_read
     assert inside(a) == inside(b) == is_entry
 
 
+def test_a_resumed_node_restamps_a_second_reading_until_it_has_asked_every_member(
+    stage: Stage,
+) -> None:
+    a, b, c = stage.found("a", "b", "c")
+    stage.pass_ms(5_000)
+    a.track("KA1")
+    a.pause()
+    stage.pass_ms(3_000)
+    stage.partition("c")
+    c.exit("KA1")
+    stage.pass_ms(200)
+    a.wake(sockets_first=True)
+    stage.pass_ms(100)
+    assert a.ask(Track("KA1", 1, None), Entry).warnings == ("read_again",)
+    stage.heal()
+    stage.pass_ms(7_000)
+    assert inside(a) == inside(b) == inside(c) == 1
+
+
 def test_a_car_that_is_read_again_during_a_partition_is_one_car(
     stage: Stage, pair: tuple[Box, Box]
 ) -> None:
