@@ -143,6 +143,8 @@ class Member:
     """The address that it was configured to advertise."""
     dials_out_only: bool = False
     reach: Reach = field(default_factory=Reach)
+    rival_links: tuple[Address | Route, ...] = ()
+    """The latest links of refused processes that have this member's name and incarnation."""
     _lower_since_ms: int | None = None
     _lower_offset_ms: int = 0
     _sampled_ms: int = 0
@@ -152,10 +154,14 @@ class Member:
         """Where to send a message for this member."""
         return self.reach.return_route or self.address
 
+    def is_at(self, link: Address | Route) -> bool:
+        """Whether this link leads to the member's address, or comes from its host."""
+        return link.host == self.address.host if isinstance(link, Route) else link == self.address
+
     def move(self, address: Address, pub_port: int, now: Now) -> None:
         """Use these ports from now on."""
         if address != self.address:
-            self.reach = Reach(now.mono_ms)
+            self.reach, self.rival_links = Reach(now.mono_ms), ()
         self.address, self.pub_port = address, pub_port
 
     @property
@@ -241,13 +247,16 @@ class Members:
     def hear(self, sender: Sender, now: Now) -> Member | None:
         """Record the arrival of a message, and return its sender; None if that is not a member.
 
-        A message from an earlier incarnation, or from a member that has left, is ignored.
+        A message from an earlier incarnation, or from a member that has left, is ignored. So is one
+        from a clone whose incarnation equals the member's, as it may if both clocks are behind.
         """
         member = self._members.get(sender.name)
         if member is None or member.incarnation != sender.incarnation or member.state is LEFT:
             return None
+        if sender.link in member.rival_links:
+            return None
         if member.replica != sender.replica:
-            if isinstance(sender.link, Route) and sender.link.host != member.address.host:
+            if sender.link is not None and not member.is_at(sender.link):
                 return None  # It may be a clone with the same incarnation: a hello will show.
             member.renew(sender.replica)
         member.last_heard_ms = now.mono_ms

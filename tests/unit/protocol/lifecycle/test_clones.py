@@ -24,7 +24,7 @@ from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Change, Entry, Exit
 from parkingd.protocol.facts import Candidate
 from parkingd.protocol.lifecycle.handover import ITEMS_MAX
-from parkingd.protocol.wire.messages import HandoverAck
+from parkingd.protocol.wire.messages import HandoverAck, Pull, PullReply, RootQuery
 from tests.sim.disk import FakeDisk
 from tests.unit.scripted import Box, Stage
 from tests.unit.watching import gates_are_settled, member, serves, wait_until, warns
@@ -128,6 +128,35 @@ def test_a_clone_that_ran_behind_a_partition_hands_its_records_over(names, resta
     assert any(map(recoveries, survivors))
     assert [line.plate for line in winner.lines("corrected")] == ["RIGHT1"]
     assert gates_are_settled(survivors)
+
+
+@pytest.mark.parametrize("has_new_id", [False, True])
+def test_a_clone_with_the_incarnation_of_its_original_is_not_heard_as_the_member(
+    has_new_id,
+) -> None:
+    """Two clocks that are behind give both machines the incarnation that follows the disk's."""
+    stage = Stage()
+    a, b = stage.found("a", "b")
+    clone = clone_of(a)
+    a.skew_ms = clone.skew_ms = -HOUR_MS
+    a.start(knows=["b"])
+    stage.partition("clone")
+    stage.pass_ms(1_000)
+    clone.start()
+    stage.pass_ms(3_000 if has_new_id else 100)
+    assert clone.incarnation == a.incarnation
+    assert (clone.replica != a.replica) == has_new_id
+    if has_new_id:  # This message arrives before any hello.
+        b.receive(clone.sender(clone.address), RootQuery(1))
+        assert member(b, "a").replica == a.replica
+    stage.heal()
+    b.observe(Candidate(clone.address, "mdns", "a"))
+    stage.pass_ms(1_000)
+    stage.auto_deliver = False
+    for link in (clone.address, clone.route):
+        b.receive(clone.sender(link), Pull(1, b.node.lot, (), None, None))
+    assert not stage.waiting(PullReply, clone)
+    assert member(b, "a").replica == a.replica
 
 
 @pytest.mark.parametrize("skew_ms", [-HOUR_MS, HOUR_MS])
