@@ -34,7 +34,7 @@ from parkingd.protocol.wire.codec import (
 )
 from parkingd.protocol.wire.messages import Handover, HandoverAck, Route, Sender
 
-ITEMS_MAX: Final = 200
+ITEMS_MAX: Final = 100
 """The records or events in one message. With the longest plates and reasons they fit a frame."""
 
 CLOCK_ERROR_MS: Final = 5_000
