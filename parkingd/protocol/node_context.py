@@ -20,7 +20,7 @@ from parkingd.protocol.members import ALIVE, Member, Members
 from parkingd.protocol.outbox import Outbox, Replies
 from parkingd.protocol.replica.replica import Replica
 from parkingd.protocol.settings import ADMISSION_MODES, STRONG, NodeSettings
-from parkingd.protocol.wire.messages import ContextWire, Sender
+from parkingd.protocol.wire.messages import ContextWire, Sender, Whereabouts
 
 STALL_MS = 1_000
 """Reads stop waiting for the disk when a commit takes this long."""
@@ -77,6 +77,8 @@ class NodeContext:
         """Another process holds this node's name, so it records nothing: see `name_conflicts`."""
         self.process = 0
         """See `Hello.process`."""
+        self.whereabouts: dict[str, Whereabouts] = {}
+        """The entries of `AddressBook`, which alone changes them."""
         self.heard_by_others: set[str] = set()
         """Live nodes to which this node has no link, because neither can be dialled."""
         self._nonce = 0
@@ -150,16 +152,17 @@ class NodeContext:
 
     def goodbyes(self) -> dict[str, RecordedGoodbye]:
         """The nodes that were stopped on purpose and have not returned, by name. The record keeps
-        their goodbyes across restarts. A node that was downgraded cannot withdraw its goodbye, so
-        that one does not count."""
+        their goodbyes across restarts, and the address book keeps a return that precedes the
+        withdrawal. A node that was downgraded cannot withdraw its goodbye, so that one does not
+        count."""
         metadata = self.replica.state.metadata
         found: dict[str, RecordedGoodbye] = {}
         for replica, join in metadata.names.items():
             goodbye = goodbye_of(metadata, replica)
             if goodbye is None or metadata.is_forgotten(replica):
                 continue
-            member = self.members.get(join.name)
-            is_back = member is not None and member.incarnation > goodbye.incarnation
+            seen = self.whereabouts.get(join.name)
+            is_back = seen is not None and seen.incarnation > goodbye.incarnation
             if not is_back and (registered_level(metadata, replica) or LEVEL) >= LEVEL_OF_GOODBYES:
                 found[join.name] = goodbye
         return found

@@ -459,7 +459,11 @@ class OwnershipChecker:
             claim = machine.node.state.metadata.claim(gate)
             if claim is not None:
                 known = machine.node._failure_detector._unknown_nodes.get(*_claimant_of(claim))
-                if known is not None and was_heard(known, machine.clock.now(self._cluster.time_ms)):
+                # The time of P5 starts when the owner no longer counts as heard.
+                now = machine.clock.now(self._cluster.time_ms)
+                if known is not None and was_heard(
+                    known, now._replace(mono_ms=now.mono_ms - DETECTION_MS)
+                ):
                     return True
         return False
 

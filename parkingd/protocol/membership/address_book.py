@@ -7,7 +7,9 @@ removed when its member is forgotten, or when it turns out to be this node's own
 Members gossip the addresses of absent members. So two members that were never up at the same time
 find each other, even if the member that knew both is down by then.
 
-The book holds only hints: an unreadable value is dropped, and discovery finds the members.
+The book also shows that a member has returned after its goodbye: see `NodeContext.goodbyes`.
+
+The addresses are only hints: an unreadable value is dropped, and discovery finds the members.
 """
 
 from __future__ import annotations
@@ -36,7 +38,8 @@ class AddressBook:
 
     def __init__(self, shared: NodeContext) -> None:
         self._shared = shared
-        self._entries = _unpack(shared.replica.saved_values[META_ADDRESS_BOOK])
+        self._entries = shared.whereabouts
+        self._entries |= _unpack(shared.replica.saved_values[META_ADDRESS_BOOK])
         self._released: frozenset[ReplicaId] = frozenset()
         """The replicas that were not being waited for at the last `tick`."""
 
@@ -121,7 +124,7 @@ class AddressBook:
 
     def _keep(self, entries: dict[str, Whereabouts]) -> None:
         if len(entries) < len(self._entries):
-            self._entries = entries
+            self._entries = self._shared.whereabouts = entries
             self._save()
 
     def _save(self) -> None:

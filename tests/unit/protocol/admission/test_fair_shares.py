@@ -294,3 +294,19 @@ def test_a_node_without_a_share_is_critical_until_the_last_member_is_forgotten()
     assert not warns(a, WarningKind.AWAITING_SHARE)
     assert not warns(b, WarningKind.AWAITING_SHARE)
     assert arrive(stage, a, b, cars=2) == 4
+
+
+@pytest.mark.parametrize("is_killed", [False, True])
+def test_a_restart_does_not_forget_a_member_that_has_just_returned(is_killed: bool) -> None:
+    stage = Stage()
+    a, b, c = sharing(stage, "a", "b", "c")
+    leave(stage, a)
+    leave(stage, b)
+    a.start()  # Without b, it needs 2 s before it can withdraw its goodbye.
+    stage.pass_ms(800)
+    if is_killed:
+        c.stop()
+    else:
+        leave(stage, c)
+    restart_apart(stage, [c])
+    assert SPACES - 2 <= arrive(stage, a, c, cars=35) <= SPACES + 2
