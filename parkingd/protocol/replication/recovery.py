@@ -20,6 +20,7 @@ from parkingd.core.cars.restamping import next_visit
 from parkingd.core.cars.stays import is_corrected, stay_since_ms
 from parkingd.core.events.kinds import (
     ACCESS_NONE,
+    FLAG_MERGED,
     FLAG_REDATED,
     FLAG_REREAD,
     MATCHED_NONE,
@@ -141,7 +142,9 @@ def _event_of(
 ) -> tuple[Body | None, HybridTime]:
     """The event that recreates this record, and its time. None: the record is not missing."""
     if len(record) == STAY_FIELDS:
-        return _entry(state, record, latest), record[TIME]
+        body = _entry(state, record, latest)
+        # An entry in place of a correction must outrank the misread entry, which may still arrive.
+        return body, record[TIME] + (isinstance(body, Enter) and is_corrected(record))
     if len(record) == LISTED_FIELDS:
         return _listing(state, record), record[TIME]
     if len(record) == UNREAD_FIELDS:
@@ -159,6 +162,9 @@ def _entry(state: LotState, stay: Stay, latest: HybridTime) -> Enter | Correctio
     cause = stay_cause(stay)
     raw, since, flags, *later = extra or (None, None, 0)
     flags &= ~(FLAG_REDATED | FLAG_REREAD)
+    if is_corrected(stay):
+        # As a corrected stay, the copy would survive a removal of the original that is on its way.
+        flags |= FLAG_MERGED
     entry = Enter(plate, gate, cause, (), raw, since, flags, tuple(later))
     same_car = stays.stays_of_cause(cause)
     if own_cause is None and is_dot_used:  # The dot may be the cause of another car.
@@ -167,7 +173,7 @@ def _entry(state: LotState, stay: Stay, latest: HybridTime) -> Enter | Correctio
         return None if is_here or is_restamped else entry._replace(cause=None)
     if stays.is_settled(cause):
         return None
-    if same_car and is_corrected(stay):
+    if same_car and is_corrected(stay) and all(it[PLATE] != plate for it in same_car):
         old = same_car[0][PLATE]
         covers = tuple(dot_of(it) for it in same_car if it[PLATE] == old)
         since = stay_since_ms(stay)

@@ -9,7 +9,8 @@ from dataclasses import replace
 
 import pytest
 
-from parkingd.core.events.records import PLATE
+from parkingd.core.cars.stays import stay_since_ms
+from parkingd.core.events.records import CAUSE, PLATE, TIME
 from parkingd.protocol.api.commands import (
     Correct,
     ListPlate,
@@ -24,6 +25,7 @@ from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Change, Entry, Exit
 from parkingd.protocol.facts import Candidate
 from parkingd.protocol.lifecycle.handover import ITEMS_MAX
+from parkingd.protocol.replication.recovery import record_again
 from parkingd.protocol.wire.messages import HandoverAck, Pull, PullReply, RootQuery
 from tests.sim.disk import FakeDisk
 from tests.unit.scripted import Box, Stage
@@ -222,6 +224,29 @@ def test_a_future_exit_in_a_handover_does_not_hide_the_next_visit() -> None:
     wait_until(stage, lambda: has_exited(clone))
     assert inside(a) == inside(b) == ["BACK1"]
     assert recoveries(a) or recoveries(b)
+
+
+@pytest.mark.parametrize("where", ["original", "clone"])
+def test_a_corrected_stay_that_reaches_a_node_by_handover_first_follows_the_original(where) -> None:
+    """The original has removed the stay that it corrected, or has only the misread entry."""
+    stage = Stage()
+    a, b = stage.found("a", "b")
+    stage.partition("b")
+    track(a, "WRONG1")
+    if where == "original":
+        a.ask(Correct("WRONG1", "RIGHT1", None), Change)
+    records = a.node.state.cut()
+    if where == "original":
+        a.ask(Remove("RIGHT1", None, None), Change)
+    else:
+        (stay,) = a.node.state.stays.visible("WRONG1")
+        records = [(1, 99, stay[TIME], "RIGHT1", 1, stay[CAUSE], (None, stay_since_ms(stay), 0))]
+    for _ in range(2):
+        record_again(b.node._shared, records, (), "a second a", b.now)
+    assert inside(b) == ["RIGHT1"]
+    stage.heal()
+    stage.pass_ms(7_000)
+    assert inside(a) == inside(b) == ([] if where == "original" else ["RIGHT1"])
 
 
 def test_a_handover_includes_settings_and_the_list_and_waits_for_the_disk() -> None:
