@@ -81,7 +81,8 @@ class Checkers:
         """Machines whose disk was rolled back and that have not started since."""
         self._views: dict[int, View] = {}
         self.minted_ms: dict[tuple[ReplicaId, int], int] = {}
-        """The dot of each entry and exit -> when it was minted."""
+        """The dot of each entry and exit -> when it was minted, unless it only stands in for a
+        record with a future time."""
         self.checked = 0
         self.commits = CommitTimes(cluster)
         self.lanes = LaneChecker(cluster)
@@ -254,7 +255,9 @@ class Checkers:
             case Enter() | Exit():
                 self._cluster.boot_clocks.recorded(machine, event)
                 self.admissions.minted(machine, event)
-                self.minted_ms[event.origin, event.seq] = self._cluster.time_ms
+                assert machine.node is not None
+                if event[:2] not in machine.node._shared.replica.intended_times_ms:
+                    self.minted_ms[event.origin, event.seq] = self._cluster.time_ms
             case Correction():
                 self._cluster.boot_clocks.recorded(machine, event)
             case _:

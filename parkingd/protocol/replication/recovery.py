@@ -7,7 +7,8 @@ that is missing here is minted again with its time and its request id, so a car 
 its first record arrives later, and an exit that followed it still ends it.
 
 A record with a future time is minted with the current time. An exit then stays before a later visit
-of its car, as in `clock.repair.future_exits`.
+of its car, as in `clock.repair.future_exits`. If the clock of this node turns out to be the wrong
+one, the record gets its own time back.
 """
 
 from __future__ import annotations
@@ -55,7 +56,7 @@ from parkingd.core.events.records import (
     stay_cause,
 )
 from parkingd.core.state.lot_state import LotState
-from parkingd.core.time.hybrid import from_ms, latest_of
+from parkingd.core.time.hybrid import from_ms, latest_of, physical_ms
 from parkingd.core.time.ids import REQUEST_ID_BYTES, Dot, HybridTime, Now, dot_cause
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.effects import Level
@@ -82,10 +83,10 @@ def record_again(
             continue  # The mark that ended so old a stay may have been collected.
         if time <= latest:
             replica.mint_at(body, time)
-        elif (came := _next_visit(state, record, latest)) is not None:
-            replica.mint_at(body, came - 1)
         else:
-            replica.mint(body, now_ms)
+            came = _next_visit(state, record, latest)
+            made = replica.mint(body, now_ms) if came is None else replica.mint_at(body, came - 1)
+            replica.intended_times_ms[made.origin, made.seq] = physical_ms(time)
         count += 1
     for event in events:
         if (body := _body_of(state, event)) is not None:

@@ -25,7 +25,7 @@ from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Change, Entry, Exit
 from parkingd.protocol.facts import Candidate
 from parkingd.protocol.lifecycle.handover import ITEMS_MAX
-from parkingd.protocol.replication.recovery import record_again
+from parkingd.protocol.replication.recovery import exits_first, record_again
 from parkingd.protocol.wire.messages import HandoverAck, Pull, PullReply, RootQuery
 from tests.sim.disk import FakeDisk
 from tests.unit.scripted import Box, Stage
@@ -247,6 +247,29 @@ def test_a_corrected_stay_that_reaches_a_node_by_handover_first_follows_the_orig
     stage.heal()
     stage.pass_ms(7_000)
     assert inside(a) == inside(b) == ([] if where == "original" else ["RIGHT1"])
+
+
+def test_records_that_were_recovered_with_a_slow_clock_get_their_times_back() -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b")
+    slow = stage.box("slow", 9)
+    stage.partition("slow")
+    slow.skew_ms = -HOUR_MS
+    slow.start()
+    a.exit("BACK1")
+    track(a, "GONE1")
+    records = exits_first(a.node.state.cut())
+    stage.pass_ms(15_000)
+    track(a, "BACK1")
+    b.exit("GONE1")
+    stage.pass_ms(5_000)
+    record_again(slow.node._shared, records, (), "a second a", slow.now)
+    slow.skew_ms = 0
+    stage.pass_ms(5_000)
+    stage.heal()
+    slow.observe(Candidate(a.address, "static", "a"))
+    stage.pass_ms(15_000)
+    assert inside(a) == inside(slow) == ["BACK1"]
 
 
 def test_a_handover_includes_settings_and_the_list_and_waits_for_the_disk() -> None:
