@@ -232,7 +232,7 @@ class Entering:
             self._forwarding.send(car, now)
         if self._forwarding.await_owner(car, now):
             self._forwarding.cancel(car)
-            return self._decide(car, now)
+            return self._replay_if_repeated(car) or self._decide(car, now)
         if self._mode is None and not car.attempts and (is_due or not shared.peers_in_lot()):
             return self._deny_in_unknown_mode(car, now)
         return self._expire(car, Denial.NO_OWNER, now)

@@ -8,6 +8,7 @@ import pytest
 
 from parkingd.core.lot.levels import LEVEL_MAX
 from parkingd.protocol.admission import forwarding
+from parkingd.protocol.api.commands import AskToEnter
 from parkingd.protocol.api.outcomes import Decision
 from parkingd.protocol.facts import LinkFailure
 from parkingd.protocol.wire.messages import Delta, EnterAsk, PullReply
@@ -105,6 +106,20 @@ def test_a_node_that_nobody_hears_takes_the_gate_over(stage: Stage) -> None:
     stage.pass_ms(5_000)
     assert [gate in serves(box) for box in (a, b, c)].count(True) == 1
     assert len(c.shown("KA1")) == 1
+
+
+def test_a_retry_that_takes_the_gate_over_has_no_second_effect(stage: Stage) -> None:
+    a, b, c = stage.found("a", "b", "c")
+    gate = min(serves(c))
+    fence = decision(a, ask_in(a, "KA1", gate, REQUEST)).fence
+    assert fence is not None
+    a.exit("KA1")
+    stage.partition_one_way(a, b, c)
+    handle = a.submit(AskToEnter("KA1", gate, REQUEST, fence._replace(epoch=fence.epoch + 1)))
+    wait_until(stage, lambda: a.answer(handle) is not None, PROMISED_MS)
+    again = decision(a, handle)
+    assert (again.decision, again.owner, takeovers(stage)) == ("admitted", "a", 1)
+    assert len(a.lines("admitted")) == 1
 
 
 def test_beside_members_that_cannot_relay_the_gate_is_taken_over(
