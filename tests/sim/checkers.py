@@ -323,7 +323,9 @@ class Checkers:
             case _:
                 return
         for origin, seq in dots:
-            if origin == machine.replica:
+            # A cloned disk that is full keeps the replica id under which its original records.
+            is_minter = self.history.owner.get(origin, machine.name) == machine.name
+            if origin == machine.replica and is_minter:
                 self._must_be_durable(machine, seq, f"a {type(outcome).__name__}")
             if (origin, seq) not in self.history.events:
                 raise Violation(
