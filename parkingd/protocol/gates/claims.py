@@ -66,7 +66,9 @@ class Claims:
         self._owned: tuple[object, list[tuple[Dot, Claim]]] = (None, [])
         """A cache: the state that it is valid for, and this node's claims as (dot, claim)."""
         self._changes = 0
-        """Incremented when a greatest claim changes or an unseen claim is dropped."""
+        """Incremented when a greatest claim or the number of gates changes, or an unseen claim is
+        dropped."""
+        self._known_count = 0
         self._checked_at: dict[str, int] = {}
         """By member: the value of `_changes` when its heartbeat was last checked."""
 
@@ -208,6 +210,7 @@ class Claims:
 
     def notice_changes(self, now: Now) -> list[tuple[Claim | None, Claim]]:
         """(old claim, new claim) of each gate whose greatest claim changed since the last call."""
+        self._notice_count()
         changes: list[tuple[Claim | None, Claim]] = []
         known, greatest = self._known.get, self._shared.replica.state.metadata.claim
         for gate in self.gates():
@@ -223,6 +226,13 @@ class Claims:
             if gate in self._unnamed and self._unnamed[gate][0] != fence_of(claim):
                 del self._unnamed[gate]
         return changes
+
+    def _notice_count(self) -> None:
+        """Handle a new number of gates. No heartbeat names a removed gate, but its claim is valid
+        again when the gate returns."""
+        if (count := self.count) != self._known_count:
+            self._known_count, self._changes = count, self._changes + 1
+            self._unnamed = {gate: it for gate, it in self._unnamed.items() if gate <= count}
 
     def _note_new_owner(self, before: Claim, claim: Claim, now: Now) -> None:
         """Record that a gate has changed its owner."""
@@ -247,6 +257,7 @@ class Claims:
         changed since the member's last heartbeat."""
         if member.lost_beat is not None:
             self._detect_past_disputes(member, now)
+        self._notice_count()
         reported = (member.gates, member.leaving)
         has_changed = self._heard.get(member.name) != reported
         if has_changed:

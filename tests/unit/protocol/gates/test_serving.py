@@ -257,6 +257,24 @@ def test_orphans_are_claimed_the_moment_their_owner_is_dead() -> None:
 # --- the number of gates ---------------------------------------------------------------------
 
 
+def test_a_gate_that_is_removed_and_added_again_does_not_count_as_given_up() -> None:
+    stage = Stage()
+    boxes = stage.found("a", "b", gates=2)
+    wait_until(stage, lambda: shares(boxes) == [1, 1], 10_000)
+    owner, other = boxes if serves(boxes[0]) == {2} else boxes[::-1]
+    before = claims(other)
+    stage.holds = (Delta, PullReply)  # The owner's heartbeat overtakes the setting.
+    owner.ask(SetGates(1, None), Change)
+    stage.pass_ms(300)
+    assert not other.node._gates._claims.is_named(2)
+    stage.release()
+    stage.pass_ms(10_000)
+    other.ask(SetGates(2, None), Change)
+    assert other.node._gates._claims.is_named(2)
+    stage.pass_ms(1_000)
+    assert claims(other) == before
+
+
 def test_with_fewer_gates_than_nodes_each_is_served_once_and_nothing_moves() -> None:
     stage = Stage()
     boxes = stage.found("a", "b", "c", gates=1)
