@@ -154,15 +154,18 @@ def mint_exit(
     since_ms: int | None = None,
     misread: Stay | None = None,
     latest: HybridTime = HYBRID_MAX,
+    is_provisional: bool = False,
 ) -> tuple[Event, Exit]:
     """Record that this car left, which ends every earlier stay. ``text``, ``at`` and ``latest`` are
     as for an entry; ``since_ms``: when the car came, if that was reported together with the exit.
-    ``misread``: a stay that was recorded as an entry but was really this exit."""
+    ``misread``: a stay that was recorded as an entry but was really this exit.
+    ``is_provisional``: clock repair may move this exit before other exits, so it replaces none."""
     stays = replica.state.stays
     visible = [stay for stay in stays.visible(plate) if stay is not misread]
     inside = [stay for stay in visible if is_before(stay, at, latest)]
     known = tuple(stay for stay in stays.stays_of(plate) if is_before(stay, at, latest))
-    marks = [m for m in stays.marks_of(plate) if not is_of_removal(m) and is_before(m, at, latest)]
+    replaceable = () if is_provisional else stays.marks_of(plate)
+    marks = [m for m in replaceable if not is_of_removal(m) and is_before(m, at, latest)]
     causes = dict.fromkeys(stays.causes_of(known))
     for _, _, _, _, _, _, known_causes, _, _ in sorted(marks, key=time_of, reverse=True):
         causes.update(dict.fromkeys(known_causes))

@@ -192,6 +192,7 @@ class Importer:
             physical_ms=physical_ms,
             at=at,
             since_ms=row.since_ms,
+            is_provisional=is_future or is_doubtful,
         )
         if is_doubtful or row.left_ms > physical_ms:
             replica.intended_times_ms[event.origin, event.seq] = row.left_ms

@@ -560,3 +560,23 @@ def test_a_late_exit_is_not_a_second_reading_of_a_future_exit() -> None:
     a.ask(RecordExit("KA1", 1, None, asked_ms=stage.mono_ms - 2_000), Exit)
     heal_and_sync(stage)
     assert a.shown("KA1") == b.shown("KA1") == set()
+
+
+def test_an_exit_that_a_slow_clock_imports_does_not_replace_a_later_exit() -> None:
+    """The list has an earlier visit of the car, and the entry of the visit that has just ended."""
+    stage = Stage()
+    a, b = wrong_from_boot(stage, -HOUR_MS)
+    came_ms = wall_ms(stage) - 10_000
+    b.ask(ImportRows((ImportRow(1, "KB1", 1, came_ms, REQUEST, None),)), ImportResult)
+    stage.pass_ms(1_000)
+    b.exit("KB1")
+    stage.pass_ms(1_000)
+    rows = (
+        ImportRow(1, "KB1", 1, came_ms - 60_000, b"1" * 16, came_ms - 30_000),
+        ImportRow(2, "KB1", 1, came_ms, b"2" * 16, None),
+    )
+    b.ask(ImportRows(rows), ImportResult)
+    b.skew_ms = 0
+    stage.pass_ms(5_000)
+    heal_and_sync(stage)
+    assert a.shown("KB1") == b.shown("KB1") == set()
