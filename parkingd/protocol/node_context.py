@@ -60,6 +60,8 @@ class NodeContext:
         """The admission modes that this node supports."""
         self.resumed_ms: int | None = None
         """When the last pause of this process ended, in monotonic milliseconds."""
+        self.paused_for_ms = 0
+        """How long that pause lasted."""
         self.is_quorum_lost = False
         """The quorum has been unreachable for so long that this node must not serve gates."""
         self.quorum_confirmed_ms = 0

@@ -19,7 +19,7 @@ from parkingd.protocol.effects import (
 )
 from parkingd.protocol.facts import Candidate
 from parkingd.protocol.limits import HELLO_PEERS_MAX
-from parkingd.protocol.members import ALIVE, LEFT, Member, Reach
+from parkingd.protocol.members import ALIVE, BACKLOG_READ_MS, LEFT, Member, Reach
 from parkingd.protocol.membership.address_book import AddressBook
 from parkingd.protocol.membership.candidates import STATE_SELF, Candidates
 from parkingd.protocol.membership.first_contact import FirstContact
@@ -316,7 +316,7 @@ class Peering:
                 lot,
                 hello.ephemeral,
                 now.mono_ms,
-                hello.wall_ms - now.mono_ms,
+                self._first_clock_offset_ms(hello, now),
                 hello.level,
                 advertised=Address(hello.host, hello.port) if hello.host else None,
                 dials_out_only=hello.dials_out_only,
@@ -347,6 +347,14 @@ class Peering:
         if has_changed:
             self._announce_newer_members(member, now)
             self._listener.on_member_joined(member, now)
+
+    def _first_clock_offset_ms(self, hello: Hello, now: Now) -> int:
+        """The clock offset of a new member. A hello that is read just after a pause may have waited
+        through it, so a lag of up to that length is no evidence against the cluster time."""
+        shared, offset_ms = self._shared, hello.wall_ms - now.mono_ms
+        if shared.resumed_ms is None or now.mono_ms - shared.resumed_ms > BACKLOG_READ_MS:
+            return offset_ms
+        return max(offset_ms, min(shared.clock.offset_ms(now), offset_ms + shared.paused_for_ms))
 
     def _lot_of(self, hello: Hello) -> bytes | None:
         """The lot of the sender. Versions up to 0.2.0 name none until their disk has their current

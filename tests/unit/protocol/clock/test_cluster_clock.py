@@ -339,3 +339,18 @@ def test_reading_an_imported_car_stamped_by_a_slow_clock_is_a_new_entry(behind: 
     import_row(behind, left=False)
     behind.stage.pass_ms(500)
     assert behind.ask(Track("KA1", 1, None), Entry).warnings == ("missed_exit",)
+
+
+def test_hellos_that_waited_through_a_pause_do_not_outvote_the_clock() -> None:
+    stage = Stage()
+    (a,) = stage.found("a")
+    a.pause()
+    others = [stage.box(name, place).start(knows=["a"]) for place, name in enumerate("bc", 2)]
+    stage.pass_ms(1_000)
+    for box in others:
+        box.stop()
+    stage.pass_ms(30_000)
+    a.wake(sockets_first=True)
+    assert len(a.node._shared.members.all()) == 2
+    stage.pass_ms(5_000)
+    assert minted_ms(a, "KA1") == wall_ms(stage)
