@@ -60,7 +60,9 @@ def wire(shared: NodeContext, now: Now) -> tuple[Parts, Reactions, Readiness]:
     parts.own_id = OwnId(shared)
     parts.failure_detector = FailureDetector(shared, now)
     parts.claims = Claims(shared, parts.failure_detector)
-    parts.gates = Gates(shared, parts.failure_detector, parts.claims, readiness.may_claim)
+    parts.gates = Gates(
+        shared, parts.failure_detector, parts.claims, readiness.may_mint, readiness.may_claim
+    )
     gate_rows = GateRows(shared, parts.claims, parts.gates)
     parts.peering = Peering(shared, reactions, now)
     parts.lot_announcement = LotAnnouncement(shared, parts.peering, parts.gates)

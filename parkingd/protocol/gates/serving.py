@@ -75,12 +75,14 @@ class Gates:
         shared: NodeContext,
         failure_detector: FailureDetector,
         claims: Claims,
+        may_mint: Callable[[Now], bool],
         may_claim: Callable[[Now], bool],
     ) -> None:
         """``may_claim`` is true once this node has exchanged with a member or is surely alone."""
         self._shared = shared
         self._failure_detector = failure_detector
         self._claims = claims
+        self._may_mint = may_mint
         self._may_claim = may_claim
         self._view: frozenset[tuple[str, int]] = frozenset()
         self._view_ms = 0
@@ -271,10 +273,12 @@ class Gates:
         self._is_due = self._failure_detector.beat_wanted = True
 
     def leave(self, now: Now) -> None:
-        """Stop serving: hand over every gate, and accept no more."""
+        """Stop serving: accept no more gates, and hand over each one as soon as this node can
+        record that."""
         self.is_leaving = self._is_due = True
         self._failure_detector.beat_wanted = True
-        self.tick(now)
+        if self._may_mint(now):
+            self.tick(now)
 
     # --- owners --------------------------------------------------------------------------
 
@@ -387,7 +391,8 @@ class Gates:
             self._is_steady = False
             self._record_disputes(now)
         if self.is_leaving:
-            self._hand_over(live, now)
+            if self._may_mint(now) and not self._shared.replica.failing:
+                self._hand_over(live, now)
         elif self._shared.settings.name in live:
             self._accept(now)
             self._reclaim(live, now)

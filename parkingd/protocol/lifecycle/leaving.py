@@ -58,7 +58,7 @@ class Leaving:
         shared.outbox.notice(Level.INFO, "leaving")
         if may_mint and not shared.replica.failing:
             self._own_goodbye.record(now)
-            self._gates.leave(now)
+        self._gates.leave(now)
         self._must_decommission = shared.settings.ephemeral and may_mint
         self._decommission_ms = now.mono_ms + shared.settings.release_timeout_ms
 

@@ -512,3 +512,21 @@ def test_a_newcomer_that_could_not_hear_delays_no_failover_once_the_link_works()
     stage.pass_ms(2_300)
     assert c.node.lot == a.node.lot
     assert serves(a) | serves(c) == {1, 2, 3, 4}
+
+
+def test_a_node_that_began_to_leave_with_a_failing_disk_claims_nothing_when_it_recovers() -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b")
+    a.disk.fail("disk full")
+    a.submit(Track("KA1", 1, None))
+    stage.pass_ms(500)
+    b.stop()
+    stage.pass_ms(700)
+    a.submit(Leave(), 10_000)
+    a.disk.recover()
+    a.persist()
+    assert a.runs
+    claimed = a.node.counters["gates_claimed"]
+    assert not a.node._gates.can_serve(a.now)
+    wait_until(stage, lambda: not a.runs)
+    assert a.node.counters["gates_claimed"] == claimed
