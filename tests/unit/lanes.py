@@ -54,7 +54,12 @@ class Lane:
         self.shared.configured = frozenset(configured)
         self.founding = Founding(self.shared)
         self.lot_merge = LotMerge(self.shared, may_write=lambda _: True)
-        rereads = Rereads(self.shared, may_mint=lambda _: True, may_lack_events=lambda: False)
+        rereads = Rereads(
+            self.shared,
+            may_mint=lambda _: True,
+            may_lack_events=lambda: False,
+            may_miss_cars=lambda: False,
+        )
         # Recounting is never ticked here, so it needs no quorum.
         recounting = Recounting(self.shared, None, lambda _: True, lambda: False)
         self._recording = Recording(self.shared, rereads, recounting)
