@@ -77,19 +77,29 @@ class Views:
                 if peer.lot == view.lot and (peer.name, peer.incarnation) not in view.incarnations:
                     since_ms = max(since_ms, cluster.time_ms - (now_ms - peer.last_heard_ms))
                 elif peer.lot is None:
-                    since_ms = max(since_ms, self._newcomer_ms(machine, peer))
+                    since_ms = max(since_ms, self._newcomer_ms(view, machine, peer))
         return since_ms
 
-    def _newcomer_ms(self, machine: Machine, peer: Member) -> int:
-        """When the connection to a member without a lot last began or ended. That member is outside
-        the view, but it is a witness."""
+    def _newcomer_ms(self, view: SharedView, machine: Machine, peer: Member) -> int:
+        """When the connection to a member without a lot last began or ended, or when that member
+        last heard a node outside the view. It is outside the view too, but it is a witness."""
         cluster = self._cluster
         start_ms = cluster.time_ms - machine.clock.mono_ms(cluster.time_ms)
         there = cluster.at_host(peer.address.host)
         if there is None or not there.is_up or cluster.network.is_cut(there.index, machine.index):
             return start_ms + peer.last_heard_ms
         up_ms = cluster.network.up_ms(machine.index, there.index)
-        return max(start_ms + peer.alive_since_ms, cluster.time_ms - up_ms if up_ms else 0)
+        linked_ms = max(start_ms + peer.alive_since_ms, cluster.time_ms - up_ms if up_ms else 0)
+        return max(linked_ms, self._outsider_heard_ms(view, there))
+
+    def _outsider_heard_ms(self, view: SharedView, witness: Machine) -> int:
+        """When the witness last heard a node of the view's lot that is outside the view."""
+        assert witness.node is not None
+        time_ms = self._cluster.time_ms
+        start_ms = time_ms - witness.clock.mono_ms(time_ms)
+        peers = (peer for peer in witness.node.members if peer.lot == view.lot)
+        outside = (it for it in peers if (it.name, it.incarnation) not in view.incarnations)
+        return max((start_ms + peer.last_heard_ms for peer in outside), default=0)
 
 
 def _own_view(cluster: Cluster, machine: Machine) -> LocalView:
