@@ -190,7 +190,9 @@ class AdmissionChecker:
         """A new entry must be later than every exit that its node knows, even one in the future."""
         assert machine.node is not None
         is_late = physical_ms(event.time) < physical_ms(machine.node.state.clock.last)
-        if is_late or enter.flags & (FLAG_REDATED | FLAG_IMPORTED):
+        # The clock may have been set back since the entry was minted, in the same turn.
+        is_delayed = event[:2] in machine.node._shared.clock_offsets.delayed
+        if is_late or is_delayed or enter.flags & (FLAG_REDATED | FLAG_IMPORTED):
             return  # A backdated entry: the car may have left since.
         checkers, context = self._cluster.checkers, machine.node.state.context
         for left in checkers.history.exits.get(enter.plate, ()):
