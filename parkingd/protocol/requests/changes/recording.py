@@ -224,6 +224,7 @@ class Recording:
             physical_ms=physical_ms,
             at=at,
             latest=self._latest_plausible(command, now),
+            is_provisional=command.time_ms is not None and command.time_ms > physical_ms,
         )
         self._note_time_source(command, event, physical_ms, at)
         warnings = [*unread] if self._is_gate(command.gate) else [*unread, WARNING_UNKNOWN_GATE]

@@ -580,3 +580,20 @@ def test_an_exit_that_a_slow_clock_imports_does_not_replace_a_later_exit() -> No
     stage.pass_ms(5_000)
     heal_and_sync(stage)
     assert a.shown("KB1") == b.shown("KB1") == set()
+
+
+def test_an_exit_with_a_time_ahead_of_a_slow_clock_does_not_replace_a_later_exit() -> None:
+    """An operator reports the end of an earlier visit, after the car has come and left again."""
+    stage = Stage()
+    a, b = wrong_from_boot(stage, -50_000)
+    left_ms = wall_ms(stage)
+    stage.pass_ms(5_000)
+    a.track("KB1")
+    stage.pass_ms(5_000)
+    b.exit("KB1")
+    stage.pass_ms(20_000)  # Too late for a second reading.
+    b.ask(RecordExit("KB1", 1, REQUEST, left_ms), Exit)
+    b.skew_ms = 0
+    stage.pass_ms(5_000)
+    heal_and_sync(stage)
+    assert a.shown("KB1") == b.shown("KB1") == set()
