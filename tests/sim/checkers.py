@@ -323,9 +323,11 @@ class Checkers:
             case _:
                 return
         for origin, seq in dots:
-            # A cloned disk that is full keeps the replica id under which its original records.
+            # A full disk keeps its replica id, even if it was cloned or rolled back. So a member's
+            # reply may name an event of that id which this process has not minted.
             is_minter = self.history.owner.get(origin, machine.name) == machine.name
-            if origin == machine.replica and is_minter:
+            is_rolled_back = (origin, seq) in self.history.events and seq > machine.head_of(origin)
+            if origin == machine.replica and is_minter and not is_rolled_back:
                 self._must_be_durable(machine, seq, f"a {type(outcome).__name__}")
             if (origin, seq) not in self.history.events:
                 raise Violation(
