@@ -597,3 +597,28 @@ def test_an_exit_with_a_time_ahead_of_a_slow_clock_does_not_replace_a_later_exit
     stage.pass_ms(5_000)
     heal_and_sync(stage)
     assert a.shown("KB1") == b.shown("KB1") == set()
+
+
+def test_a_retried_entry_restamps_a_future_exit_to_before_its_first_attempt() -> None:
+    """Another node has recorded that attempt, and the earliest record gives the time of entry."""
+    stage = Stage()
+    a, b, c = stage.found("a", "b", "c", gates=1)
+    a.track("KA1")
+    stage.pass_ms(1_000)
+    stage.partition("b")
+    b.skew_ms = TEN_YEARS_MS
+    b.start()
+    stage.pass_ms(6_000)
+    b.exit("KA1")
+    stage.heal()
+    wait_until(stage, lambda: not a.shown("KA1"))
+    b.stop()
+    stage.partition("c")
+    stage.pass_ms(6_000)
+    asked_ms = stage.mono_ms
+    c.ask(Track("KA1", 1, REQUEST, asked_ms=asked_ms), Entry)
+    stage.pass_ms(3_000)
+    a.ask(Track("KA1", 1, REQUEST, asked_ms=asked_ms), Entry)
+    heal_and_sync(stage)
+    assert len(a.shown("KA1")) == 1
+    assert a.shown("KA1") == c.shown("KA1")
