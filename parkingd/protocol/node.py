@@ -274,7 +274,9 @@ class Node:
             case _ if member.lot is None or member.lot != self.lot:
                 self._shared.counters["refused_other_lot"] += 1
             case Delta():
+                free = self.state.free
                 self._replication.receive_delta(message, now)
+                self._fair_shares.on_delta(member, self.state.free - free)
             case Pull():
                 self._replication.receive_pull(sender, message, now)
                 self._entering.should_retry = True

@@ -5,6 +5,8 @@ for each silent member a fair share of the spaces that were free when it was las
 cars only to the rest. The silent member does the same on its side. Admissions then exceed the
 capacity by at most one car for each owner of a gate.
 
+A member that is heard, but hears nobody on this side, counts as silent: it acts as in a partition.
+
 A member that was killed keeps its share, because it may restart in a partition. A member that said
 goodbye has handed its share to the others, and admits no car until it has a new one. Reservations
 are on disk, so that a node that restarts in a partition does not give the same spaces away again,
@@ -99,6 +101,14 @@ class FairShares:
         if self.is_on and member.name not in self._reserved and member.lot == self._shared.lot:
             self._shares[member.name] = self._share_of(member)
 
+    def on_delta(self, member: Member, freed: int) -> None:
+        """Account for a member's push, which has freed this many spaces (or filled them, if it is
+        negative). A member that is heard but cannot hear this node takes them as its own."""
+        if not freed or member.name not in self._reserved or self._own_goodbye.is_in_force:
+            return
+        if not self._is_relayed_to(member):
+            self._reserve(member.name, max(0, self._reserved[member.name] + freed))
+
     def fell_silent(self, member: Member, now: Now) -> None:
         """Reserve the share of a member that has not acknowledged admissions in time."""
         if self.is_on:
@@ -125,7 +135,7 @@ class FairShares:
         name = member.name
         if member.replica in self._shared.replica.state.metadata.released:
             self._release(name)
-        elif member.state is ALIVE:
+        elif self._shared.is_linked(member) or self._is_relayed_to(member):
             if name in self._reserved and self._has_synced(name, [member], now):
                 self._release(name)
         else:
@@ -134,6 +144,14 @@ class FairShares:
                 self._waiting_ms.pop(name, None)
             if name not in self._reserved and not (has_departed and share is None):
                 self._reserve(name, self._share_of(member) if share is None else share)
+
+    def _is_relayed_to(self, member: Member) -> bool:
+        """Whether a live member cannot hear this node, but hears another member that can."""
+        shared = self._shared
+        if member.state is not ALIVE or shared.is_linked(member):
+            return False
+        linked = filter(shared.is_linked, shared.peers_in_lot())
+        return any((m.name, m.incarnation) not in member.suspicions for m in linked)
 
     def _has_synced(self, name: str, members: list[Member], now: Now) -> bool:
         """Whether an exchange with each of these members has completed since the reservation for

@@ -107,10 +107,13 @@ class LocalAdmission:
             self._blocked_ms is not None and now.mono_ms - self._blocked_ms >= settings.owner_ack_ms
         )
         claimants = self._claimants()
+        # A member without gates has a share too, and claims them all in a partition.
+        is_sharing = self.fair_shares.is_on
         others = [
             m
             for m in self._shared.peers_in_lot()
-            if (m.gates or m.name in claimants) and not self.fair_shares.has_reservation(m)
+            if (m.gates or m.name in claimants or (is_sharing and m.gates is not None))
+            and not self.fair_shares.has_reservation(m)
         ]
         if not is_late:
             return others

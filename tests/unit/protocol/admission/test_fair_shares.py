@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+from functools import partial
 from hashlib import blake2b
+from itertools import count
 
 import pytest
 
@@ -310,3 +312,65 @@ def test_a_restart_does_not_forget_a_member_that_has_just_returned(is_killed: bo
         leave(stage, c)
     restart_apart(stage, [c])
     assert SPACES - 2 <= arrive(stage, a, c, cars=35) <= SPACES + 2
+
+
+def one_gate(stage: Stage) -> tuple[Box, Box]:
+    """Start two nodes that share a lot with one gate. Returns its owner and the other node."""
+    a, b = stage.found("a", "b", spaces=SPACES, gates=1)
+    a.ask(SetRule("apart", "share", None), Change)
+    stage.pass_ms(10_000)
+    return (a, b) if serves(a) else (b, a)
+
+
+def fill(stage: Stage, box: Box) -> int:
+    """Send cars to gate 1 of this node until one is denied; return how many were admitted."""
+    for number in count():
+        plate = f"{box.name}{stage.mono_ms}X{number}"
+        handle = ask_in(box, plate, 1, blake2b(plate.encode()).digest()[:16])
+        wait_until(stage, partial(box.answer, handle))
+        if decision(box, handle).decision != "admitted":
+            break
+    return number
+
+
+def test_a_rush_at_the_only_owner_leaves_a_member_without_gates_its_share() -> None:
+    stage = Stage()
+    owner, other = one_gate(stage)
+    stage.partition(owner.name)
+    inside = fill(stage, owner)
+    stage.pass_ms(4_000)
+    assert SPACES - 2 <= inside + fill(stage, other) <= SPACES + 2
+
+
+@pytest.mark.parametrize("is_other_first", [False, True])
+def test_spaces_freed_behind_a_one_way_link_are_given_away_once(is_other_first: bool) -> None:
+    stage = Stage()
+    owner, other = one_gate(stage)
+    for number in range(SPACES):
+        other.track(f"KC{number}")
+    stage.pass_ms(10_000)
+    stage.partition_one_way(owner, other)
+    stage.pass_ms(4_000)
+    for number in range(20):
+        other.exit(f"KC{number}")
+    stage.pass_ms(1_000)
+    for number in range(5):
+        owner.exit(f"KC{20 + number}")
+    boxes = (other, owner) if is_other_first else (owner, other)
+    assert {box.name: fill(stage, box) for box in boxes} == {owner.name: 5, other.name: 20}
+    stage.heal()
+    wait_until(stage, lambda: not any(map(reserved, boxes)))
+
+
+def test_spaces_freed_by_a_member_that_hears_this_side_indirectly_are_not_reserved() -> None:
+    stage = Stage()
+    a, b, _ = sharing(stage, "a", "b", "c")
+    for number in range(SPACES):
+        b.track(f"KC{number}")
+    stage.pass_ms(10_000)
+    stage.partition_one_way(a, b)
+    stage.pass_ms(4_000)
+    for number in range(20):
+        b.exit(f"KC{number}")
+    stage.pass_ms(1_000)
+    assert reserved(a) == {}
