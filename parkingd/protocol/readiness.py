@@ -132,4 +132,5 @@ class Readiness:
             return False
         if parts.replication.full_exchanges or parts.founding.founded_here or self._is_needed:
             return True
-        return parts.founding.has_waited(now) and not parts.shared.peers_in_lot()
+        is_alone = not (parts.shared.peers_in_lot() or parts.peering.awaits_original(now))
+        return parts.founding.has_waited(now) and is_alone

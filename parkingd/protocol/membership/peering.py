@@ -81,6 +81,9 @@ class Peering:
         self._warnings = SearchWarnings(shared, self.book, self.table, self.first_contact)
         self._next_gossip_ms = now.mono_ms + GOSSIP_INTERVAL_MS
         self._next_lot_query_ms = 0
+        self._original: tuple[ReplicaId, Address] | None = None
+        """The id that this node is giving up, and the address of the node that keeps it."""
+        self._original_due_ms = now.mono_ms
         for candidate in self.book.candidates():
             self.table.propose(candidate, now)
 
@@ -92,12 +95,25 @@ class Peering:
         self.book.tick()
         self.first_contact.tick(now)
         self._warnings.tick(now)
+        if self._original is not None:
+            self._greet_original(*self._original, now)
         if now.mono_ms >= self._next_gossip_ms:
             self._next_gossip_ms = now.mono_ms + GOSSIP_INTERVAL_MS
             self._gossip_addresses(now)
         if now.mono_ms >= self._next_lot_query_ms:
             self._next_lot_query_ms = now.mono_ms + self._shared.settings.hello_retry_ms
             self._query_lots(now)
+
+    def _greet_original(self, shared_id: ReplicaId, address: Address, now: Now) -> None:
+        if self._shared.replica_id != shared_id:
+            self._original = None
+            self._original_due_ms = now.mono_ms + self._shared.settings.suspect_after_ms
+            self.send_hello(address, now)
+
+    def awaits_original(self, now: Now) -> bool:
+        """Whether a node that had this node's replica id may be about to become a member. It could
+        not be admitted before this node had a new id."""
+        return self._original is not None or now.mono_ms < self._original_due_ms
 
     def _query_lots(self, now: Now) -> None:
         """Repeat the hello to each member that has not named a lot. Such a member is a witness, and
@@ -261,6 +277,7 @@ class Peering:
                 self.send_hello(_address_of(sender.link, hello), now)
         elif sender.link is not None and is_newer:
             # Two running nodes have one replica id: the newer node gives the id up.
+            self._original = sender.replica, sender.link
             self._listener.on_own_id_refused(RUNS_TWICE)
 
     def receive_refused(self, sender: Sender, refused: Refused, now: Now) -> None:

@@ -87,3 +87,24 @@ def test_a_node_that_serves_gates_without_an_exchange_claims_its_share_of_new_ga
     b.submit(SetGates(20, None))
     stage.pass_ms(2 * FIRST_EXCHANGE_TIMEOUT_MS)
     assert sorted(a.node._gates.served() + b.node._gates.served()) == list(range(1, 21))
+
+
+@pytest.mark.parametrize("full_ms", range(8_000, 14_000, 1_500))
+@pytest.mark.parametrize("is_owner_alive", [True, False])
+def test_a_clone_that_gets_its_own_id_late_claims_only_the_gates_of_a_dead_original(
+    full_ms: int, is_owner_alive: bool
+) -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=1)
+    b.stop()
+    b.disk.restore(a.disk.snapshot(), noticed=False)
+    b.disk.fail("disk full")
+    b.start(knows=["a"])
+    stage.pass_ms(full_ms)
+    if not is_owner_alive:
+        a.stop()
+    b.disk.recover()
+    b.persist()
+    stage.pass_ms(2_300)
+    assert b.has_logged("replica_renewed")
+    assert b.has_logged("gate_claimed") is not is_owner_alive
