@@ -107,6 +107,7 @@ class Restamping:
         if not wrong:
             return
         self._repaired |= wrong.keys()
+        resumed = wrong.keys() & shared.clock_offsets.moved  # An earlier process began these.
         for each, last_line in wrong.items():
             by_ms = offset_ms - each.offset_ms
             if each not in shared.clock_offsets.moved:
@@ -128,6 +129,8 @@ class Restamping:
             period = shared.clock_offsets.of(record)
             if period is None:
                 continue
+            if period in resumed and shared.clock_offsets.minted_in(dot_of(record)) != period:
+                continue  # It is newer than the wrong clock, and its time was given or repaired.
             if not time_of(record):  # A removal's mark uses its time only for expiry.
                 if period in wrong and period.offset_ms < offset_ms:
                     found.append((record, period))

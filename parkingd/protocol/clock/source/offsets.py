@@ -173,8 +173,8 @@ class ClockOffsets:
     def note_inherited(self, corrected: Dot, covers: Iterable[Dot]) -> None:
         """Note that a corrected stay has inherited the time of the entries that it covers."""
         for origin, seq in covers:
-            known = [it for it in self.periods if it.replica == origin and it.first <= seq]
-            if known and not known[-1].is_trusted:
+            period = self.minted_in((origin, seq))
+            if period is not None and not period.is_trusted:
                 self._inherited[corrected] = origin, seq
                 if (origin, seq) in self.delayed or self.is_restamped((origin, seq)):
                     self.delayed.add(corrected)  # It is older than its period, as that entry was.
@@ -194,6 +194,12 @@ class ClockOffsets:
             )
             and len(record) in (STAY_FIELDS, MARK_FIELDS)
         ]
+
+    def minted_in(self, dot: Dot) -> Period | None:
+        """The period in which this event was minted, whatever its time."""
+        origin, seq = dot
+        begun = (it for it in reversed(self.periods) if it.replica == origin and it.first <= seq)
+        return next(begun, None)
 
     def of(self, record: Stay | Mark) -> Period | None:
         """The period whose offset stamped this record; None: it was not stamped since this boot.

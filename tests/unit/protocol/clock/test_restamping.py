@@ -622,3 +622,19 @@ def test_a_retried_entry_restamps_a_future_exit_to_before_its_first_attempt() ->
     heal_and_sync(stage)
     assert len(a.shown("KA1")) == 1
     assert a.shown("KA1") == c.shown("KA1")
+
+
+def test_a_restart_after_the_repair_does_not_move_a_reported_time() -> None:
+    """The reported time is one that the wrong clock has shown, too."""
+    stage = Stage()
+    left_ms = wall_ms(stage) - 10_000
+    _, b = wrong_from_boot(stage, -30_000, boot="b")
+    b.track("KB2")
+    stage.pass_ms(30_000)
+    b.skew_ms = 0
+    stage.pass_ms(5_000)
+    b.ask(RecordExit("KB1", 1, REQUEST, left_ms), Exit)
+    b.stop()
+    b.start()
+    stage.pass_ms(15_000)
+    assert physical_ms(b.node.state.stays.latest_mark_time("KB1")) == left_ms
