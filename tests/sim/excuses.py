@@ -48,7 +48,6 @@ class Excuse(Enum):
     # P13 and P14
     NOT_SERVING = "A node is healthy if it may serve gates"
     NO_HEALTHY_MEMBER = "The members that the node hears must be healthy and hear it too"
-    NO_REQUEST_ID = "Until the node has noticed the failure, a request needs a request id"
     LOST_DELEGATION = "and no lost message"
     CLOCK_SET_BACK = "Requests may fail for some seconds after the clock of the node is set back"
     SLOW_COMMIT = "The time assumes commits of at most 0.15 s"

@@ -111,8 +111,6 @@ class LaneChecker:
             return Excuse.NOT_SERVING
         elif not self._has_healthy_members(machine):
             return Excuse.NO_HEALTHY_MEMBER
-        elif request.command.request is None and not machine.storage_failing:
-            return Excuse.NO_REQUEST_ID
         elif self._was_set_back(machine):
             return Excuse.CLOCK_SET_BACK
         elif cluster.options.loss:

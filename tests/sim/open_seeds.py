@@ -50,4 +50,10 @@ OPEN_SEEDS: Final[tuple[OpenSeed, ...]] = (
         "commit first: n0 names its own 11 in a Unreachable, its disk is at 10",
     ),
     OpenSeed(730785, (), "40da1821", "P3: CAR3 is admitted 2104 ms after its driver gave up"),
+    OpenSeed(
+        710233,
+        ("batches",),
+        "dcd72eb0",
+        "P14: n0 refuses a Track without a request id when its disk begins to fail",
+    ),
 )
