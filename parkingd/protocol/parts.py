@@ -43,10 +43,13 @@ from parkingd.protocol.requests.changes.disputed_passages import DisputedPassage
 from parkingd.protocol.requests.changes.disputed_rereads import DisputedRereads
 from parkingd.protocol.requests.changes.erasure import SpellingErasure
 from parkingd.protocol.requests.changes.passage_recording import PassageRecording
+from parkingd.protocol.requests.changes.recording import Recording
 from parkingd.protocol.requests.changes.recounting import Recounting
 from parkingd.protocol.requests.changes.rereads import Rereads
+from parkingd.protocol.requests.changes.waiting_cars import WaitingCars
 from parkingd.protocol.requests.delegation import Delegation
 from parkingd.protocol.requests.intake import Intake
+from parkingd.protocol.requests.queries.gate_rows import GateRows
 from parkingd.protocol.requests.queries.office import OfficeQueries
 from parkingd.protocol.requests.queries.reports import Reports
 from parkingd.protocol.requests.queries.waits import Waits
@@ -92,6 +95,7 @@ class Parts:
     endpoints: Endpoints
     lanes: Lanes
     signs: Signs
+    gate_rows: GateRows
     reports: Reports
     office: OfficeQueries
     warning_monitor: WarningMonitor
@@ -100,6 +104,8 @@ class Parts:
     derived_registers: DerivedRegisters
     recounting: Recounting
     rereads: Rereads
+    waiting_cars: WaitingCars
+    recording: Recording
     passages: PassageRecording
     disputed_passages: DisputedPassages
     disputed_rereads: DisputedRereads

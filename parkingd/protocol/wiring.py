@@ -70,6 +70,18 @@ def wire(shared: NodeContext, now: Now) -> tuple[Parts, Reactions, Readiness]:
     parts = Parts()
     parts.shared = shared
     reactions, readiness = Reactions(parts), Readiness(parts)
+    _wire_membership(parts, reactions, readiness, now)
+    _wire_replication(parts, reactions, readiness, now)
+    _wire_lifecycle(parts, readiness, now)
+    _wire_recording(parts, readiness)
+    _wire_admission(parts, readiness)
+    _wire_reports(parts, readiness, now)
+    _wire_requests(parts, readiness, now)
+    return parts, reactions, readiness
+
+
+def _wire_membership(parts: Parts, reactions: Reactions, readiness: Readiness, now: Now) -> None:
+    shared = parts.shared
     parts.founding = Founding(shared)
     parts.lot_merge = LotMerge(shared, readiness.may_mint_unprompted)
     parts.own_id = OwnId(shared)
@@ -78,9 +90,12 @@ def wire(shared: NodeContext, now: Now) -> tuple[Parts, Reactions, Readiness]:
     parts.gates = Gates(
         shared, parts.failure_detector, parts.claims, readiness.may_mint, readiness.may_claim
     )
-    gate_rows = GateRows(shared, parts.claims, parts.gates)
     parts.peering = Peering(shared, reactions, now)
     parts.lot_announcement = LotAnnouncement(shared, parts.peering, parts.gates)
+
+
+def _wire_replication(parts: Parts, reactions: Reactions, readiness: Readiness, now: Now) -> None:
+    shared = parts.shared
     parts.replication = Replication(shared, reactions)
     parts.decommissioning = Decommissioning(shared, readiness.may_mint_unprompted)
     parts.exit_marks = ExitMarks(shared, readiness.may_mint_unprompted)
@@ -91,6 +106,18 @@ def wire(shared: NodeContext, now: Now) -> tuple[Parts, Reactions, Readiness]:
     parts.future_exits = FutureExits(
         shared, readiness.may_mint_unprompted, readiness.may_lack_events
     )
+    parts.consensus = Consensus(
+        shared,
+        parts.founding,
+        parts.replication,
+        replay,
+        lambda: not parts.snapshots.is_joining,
+        now,
+    )
+
+
+def _wire_lifecycle(parts: Parts, readiness: Readiness, now: Now) -> None:
+    shared = parts.shared
     parts.pausing = Pausing(shared, parts.failure_detector, parts.gates, parts.replication)
     parts.own_level = OwnLevel(shared, readiness.may_mint_unprompted, now)
     parts.own_goodbye = OwnGoodbye(shared, readiness.may_mint_unprompted)
@@ -100,14 +127,10 @@ def wire(shared: NodeContext, now: Now) -> tuple[Parts, Reactions, Readiness]:
     parts.heartbeat_sender = HeartbeatSender(
         shared, parts.failure_detector, parts.claims, parts.gates, parts.leaving, now
     )
-    parts.consensus = Consensus(
-        shared,
-        parts.founding,
-        parts.replication,
-        replay,
-        lambda: not parts.snapshots.is_joining,
-        now,
-    )
+
+
+def _wire_recording(parts: Parts, readiness: Readiness) -> None:
+    shared = parts.shared
     parts.derived_registers = DerivedRegisters(
         shared, parts.consensus, readiness.may_mint_unprompted
     )
@@ -120,15 +143,21 @@ def wire(shared: NodeContext, now: Now) -> tuple[Parts, Reactions, Readiness]:
     parts.rereads = Rereads(
         shared, readiness.may_mint, readiness.may_lack_events, readiness.may_miss_cars
     )
-    waiting_cars = WaitingCars(shared, parts.rereads, parts.recounting)
+    parts.waiting_cars = WaitingCars(shared, parts.rereads, parts.recounting)
     parts.late_readings = LateReadings(
         shared, readiness.may_mint_unprompted, readiness.may_lack_events
     )
-    recording = Recording(
-        shared, parts.rereads, waiting_cars, parts.recounting, parts.late_readings
+    parts.recording = Recording(
+        shared, parts.rereads, parts.waiting_cars, parts.recounting, parts.late_readings
     )
-    parts.passages = PassageRecording(shared, recording, waiting_cars)
-    arrivals = Arrivals(shared, parts.rereads, waiting_cars)
+    parts.passages = PassageRecording(shared, parts.recording, parts.waiting_cars)
+    parts.disputed_passages = DisputedPassages(shared, readiness.may_mint_unprompted)
+    parts.disputed_rereads = DisputedRereads(shared, readiness.may_mint_unprompted)
+
+
+def _wire_admission(parts: Parts, readiness: Readiness) -> None:
+    shared = parts.shared
+    arrivals = Arrivals(shared, parts.rereads, parts.waiting_cars)
     local = LocalAdmission(shared, parts.replication.pull, parts.gates.claimants, parts.own_goodbye)
     parts.local_admission, parts.fair_shares = local, local.fair_shares
     modes: dict[str, AdmissionMode] = {LOCAL: local, STRONG: StrongAdmission(shared)}
@@ -145,6 +174,11 @@ def wire(shared: NodeContext, now: Now) -> tuple[Parts, Reactions, Readiness]:
         arrivals,
         parts.lanes.requests,
     )
+
+
+def _wire_reports(parts: Parts, readiness: Readiness, now: Now) -> None:
+    shared = parts.shared
+    parts.gate_rows = GateRows(shared, parts.claims, parts.gates)
     parts.device_contacts = Contacts(shared, parts.device_exchange)
     parts.device_overview = Overview(shared, parts.device_exchange, parts.endpoints)
     attendance = Attendance(shared, parts.peering.book, now)
@@ -152,8 +186,8 @@ def wire(shared: NodeContext, now: Now) -> tuple[Parts, Reactions, Readiness]:
         shared,
         parts.failure_detector,
         attendance,
-        gate_rows,
-        local.fair_shares,
+        parts.gate_rows,
+        parts.fair_shares,
         parts.device_overview,
         readiness.may_be_catching_up,
         lambda: parts.consensus.majority(parts.intake.late_exits.count),
@@ -162,7 +196,7 @@ def wire(shared: NodeContext, now: Now) -> tuple[Parts, Reactions, Readiness]:
     parts.office = OfficeQueries(
         shared,
         parts.reports,
-        gate_rows,
+        parts.gate_rows,
         parts.device_overview,
         parts.device_exchange,
         parts.lanes.relays.exists,
@@ -174,10 +208,12 @@ def wire(shared: NodeContext, now: Now) -> tuple[Parts, Reactions, Readiness]:
         lambda gate: parts.gates.served_under(gate) is not None,
         parts.reports.lot,
     )
-    parts.warning_monitor = WarningMonitor(shared, gate_rows, parts.reports, now)
+    parts.warning_monitor = WarningMonitor(shared, parts.gate_rows, parts.reports, now)
     parts.roots = Roots(shared, attendance.states)
-    parts.disputed_passages = DisputedPassages(shared, readiness.may_mint_unprompted)
-    parts.disputed_rereads = DisputedRereads(shared, readiness.may_mint_unprompted)
+
+
+def _wire_requests(parts: Parts, readiness: Readiness, now: Now) -> None:
+    shared = parts.shared
     parts.access = AccessControl(
         shared,
         parts.peering,
@@ -193,7 +229,7 @@ def wire(shared: NodeContext, now: Now) -> tuple[Parts, Reactions, Readiness]:
         lanes=parts.lanes.requests,
         decommissioning=parts.decommissioning,
         leaving=parts.leaving,
-        recording=recording,
+        recording=parts.recording,
         passages=parts.passages,
         reports=parts.reports,
         rereads=parts.rereads,
@@ -210,6 +246,5 @@ def wire(shared: NodeContext, now: Now) -> tuple[Parts, Reactions, Readiness]:
         shared, lambda: parts.snapshots.is_joining, parts.replication.pull_soon, now
     )
     parts.waits = Waits(
-        shared, gate_rows, readiness.is_synced, readiness.is_ready, parts.past.copying.state
+        shared, parts.gate_rows, readiness.is_synced, readiness.is_ready, parts.past.copying.state
     )
-    return parts, reactions, readiness
