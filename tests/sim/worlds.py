@@ -18,7 +18,9 @@ from tests.sim.options import Options, Streams
 
 PASSED: Final[frozenset[str]] = frozenset(
     {
+        "access",
         "addresses",
+        "attendants",
         "barriers",
         "batches",
         "cameras",
