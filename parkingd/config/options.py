@@ -102,9 +102,6 @@ OPTIONS: Final = (
            "etcd, for --admission strong",
            "Private key of that certificate, as a PEM file without a password.",
            "in the certificate file"),
-    Option("office", "--office", "PARKINGD_OFFICE", "[ADDR:]PORT", "HTTP API",
-           "HTTPS port for the attendants' page, on loopback unless an address is given. It makes "
-           "its own certificate unless --api-cert is given. Needs the extra [ops].", "off"),
     Option("etcd_user", "--etcd-user", "PARKINGD_ETCD_USER", "NAME",
            "etcd, for --admission strong",
            "User name for etcd. Needs --etcd-password-file.", "none"),
@@ -136,6 +133,9 @@ OPTIONS: Final = (
     Option("api", "--api", "PARKINGD_API", "[ADDR:]PORT", "HTTP API",
            "HTTP port for cameras, barriers and other programs, on loopback unless an address is "
            "given. Needs the extra [ops].", "off"),
+    Option("office", "--office", "PARKINGD_OFFICE", "[ADDR:]PORT", "HTTP API",
+           "HTTPS port for the attendants' page, on loopback unless an address is given. It makes "
+           "its own certificate unless --api-cert is given. Needs the extra [ops].", "off"),
     Option("api_tokens", "--api-tokens", "PARKINGD_API_TOKENS", "FILE", "HTTP API",
            "File with tokens for this node alone: a role, a token and perhaps a name on each line. "
            "The roles are read, lane, attendant and operator.",
