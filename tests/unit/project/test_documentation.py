@@ -326,8 +326,9 @@ def test_every_folder_of_tests_is_explained() -> None:
 def test_the_changelog_names_the_current_version_and_formats() -> None:
     """A release that changes one format lists all four again."""
     text = text_of(CHANGELOG)
-    heading = "Unreleased" if ".dev" in __version__ else __version__
-    assert f"\n## [{heading}]" in text
+    release, is_development, _ = __version__.partition(".dev")
+    heading = re.findall(r"^## \[(.*?)\]", text, re.MULTILINE)[0]
+    assert heading == release or (is_development and heading == "Unreleased")
     newest = BLANK.sub(" ", text[text.index("Wire protocol") :])
     assert newest.startswith(
         f"Wire protocol {WIRE_VERSION}, control protocol {CONTROL_VERSION}, "
