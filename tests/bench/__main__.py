@@ -18,6 +18,7 @@ from typing import Any, Final
 
 from tests.bench import (
     arrivals,
+    cost,
     dashboard,
     failover,
     growth,
@@ -60,6 +61,7 @@ ROWS: Final[dict[str, Measure]] = {
     "growth": growth.measure,
     "repair": repair.measure,
     "idle": idle.measure,
+    "cost": cost.measure,
     "heartbeats": heartbeats.measure,
     "crowd": large_cluster.measure,
     "kill": failover.measure_kill,

@@ -65,8 +65,11 @@ class Lane:
 
 
 @contextmanager
-def lane(machines: Mapping[str, Machine] | None = None) -> Iterator[Lane]:
-    """Start the lane on loopback; or on ``machines``: one for each node, and one named `relay`."""
+def lane(
+    machines: Mapping[str, Machine] | None = None, flags: tuple[str, ...] = ()
+) -> Iterator[Lane]:
+    """Start the lane on loopback; or on ``machines``: one for each node, and one named `relay`.
+    ``flags`` go to every node."""
     if any(importlib.util.find_spec(each) is None for each in ("h11", "prometheus_client")):
         raise Unavailable("the extra [ops] is not installed")
     at = machines["relay"] if machines else Machine("", "127.0.0.1")
@@ -75,7 +78,7 @@ def lane(machines: Mapping[str, Machine] | None = None) -> Iterator[Lane]:
         tokens.touch(mode=0o600)
         tokens.write_text(f"lane {TOKEN}\n")
         api = "0.0.0.0:9745" if machines else "0"
-        lot.flags = (*FLAGS, "--ops", "0", "--api", api, "--api-tokens", str(tokens))
+        lot.flags = (*FLAGS, *flags, "--ops", "0", "--api", api, "--api-tokens", str(tokens))
         program = (sys.executable, "examples/relay.py", f"{at.address}:0", "--log", str(log))
         with server(*(at.prefix if machines else ()), *program) as relay:
             site = Site(lot, seed=0, machines=machines)

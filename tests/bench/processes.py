@@ -42,6 +42,20 @@ def processor_s(pid: int) -> float:
     return sum(int((it / "schedstat").read_text().split()[0]) for it in threads) / 1e9
 
 
+def written_bytes(pid: int) -> int:
+    """The bytes that the process has caused to be written to a disk, as the kernel counts them."""
+    lines = Path(f"/proc/{pid}/io").read_text().splitlines()
+    return int(dict(line.split(": ") for line in lines)["write_bytes"])
+
+
+def status_bytes(pid: int, key: str) -> int:
+    """A memory size from the status file of the process."""
+    for line in Path(f"/proc/{pid}/status").read_text().splitlines():
+        if line.startswith(f"{key}:"):
+            return int(line.split()[1]) * 1024
+    raise BenchError(f"no {key} of process {pid}")
+
+
 def ctl_command() -> str:
     """The parkingd-ctl of the version under test. Raises Unavailable if it is missing."""
     beside = Path(sys.executable).with_name("parkingd-ctl")
@@ -87,17 +101,11 @@ class Node:
 
     def rss_bytes(self) -> int:
         """Resident memory now."""
-        return self._status_bytes("VmRSS")
+        return status_bytes(self.pid, "VmRSS")
 
     def peak_rss_bytes(self) -> int:
         """Peak resident memory."""
-        return self._status_bytes("VmHWM")
-
-    def _status_bytes(self, key: str) -> int:
-        for line in Path(f"/proc/{self.pid}/status").read_text().splitlines():
-            if line.startswith(f"{key}:"):
-                return int(line.split()[1]) * 1024
-        raise BenchError(f"no {key} of {self.name}")
+        return status_bytes(self.pid, "VmHWM")
 
     def wall_s_of(self, event: str) -> float:
         """When this event was first logged. Raises BenchError if it never was."""

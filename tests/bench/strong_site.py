@@ -22,8 +22,8 @@ Lots = dict[str, list[Node]]
 
 
 @contextmanager
-def both_modes(*flags: str) -> Iterator[tuple[EtcdCluster, Lots]]:
-    """Start etcd and one lot per mode, with balanced gates. ``flags`` go to every node."""
+def etcd_cluster() -> Iterator[EtcdCluster]:
+    """Start three members of etcd."""
     if shutil.which("etcd") is None:
         raise Unavailable("etcd is not installed")
     with ExitStack() as stack:
@@ -33,6 +33,13 @@ def both_modes(*flags: str) -> Iterator[tuple[EtcdCluster, Lots]]:
             stack.enter_context(etcd)
         except AssertionError as error:
             raise BenchError(f"etcd: {error}") from error
+        yield etcd
+
+
+@contextmanager
+def both_modes(*flags: str) -> Iterator[tuple[EtcdCluster, Lots]]:
+    """Start etcd and one lot per mode, with balanced gates. ``flags`` go to every node."""
+    with etcd_cluster() as etcd, ExitStack() as stack:
         lots: Lots = {}
         for mode in MODES:
             etcd_flags = etcd.flags if mode == "strong" else ()
