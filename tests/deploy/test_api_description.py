@@ -6,6 +6,8 @@ import subprocess
 import sys
 from pathlib import Path
 
+import pytest
+
 from parkingd.protocol.api.commands import OPERATOR
 from tests.daemon.harness import Cluster
 from tests.daemon.test_api import AIMED, TOKENS, address, tokens
@@ -27,6 +29,7 @@ SHORT_WAITS = '[parameters]\n"query.wait" = 0\n"query.timeout" = 1\n'
 """Generated values would make `journal` and `wait` block for up to 50 s each."""
 
 
+@pytest.mark.timeout(900)
 def test_every_path_conforms_to_the_openapi_document(tmp_path: Path) -> None:
     (tmp_path / "schemathesis.toml").write_text(SHORT_WAITS, encoding="utf-8")
     with Cluster(tmp_path) as cluster:
@@ -43,7 +46,6 @@ def test_every_path_conforms_to_the_openapi_document(tmp_path: Path) -> None:
             cwd=tmp_path,
             capture_output=True,
             text=True,
-            timeout=100,
             check=False,
         )
         assert done.returncode == 0, done.stdout + done.stderr

@@ -257,6 +257,13 @@ def test_a_cluster_domain_from_the_values_is_used(tmp_path: Path) -> None:
     assert configuration(named_domain, tmp_path).srv == zone.SERVICE.removesuffix(".")
 
 
+def test_the_office_of_the_values_is_on_loopback_and_in_no_service(tmp_path: Path) -> None:
+    with_office = helm_set(config={"office": "127.0.0.1:9746"})
+    config = configuration(with_office, tmp_path)
+    assert (str(config.office), config.warnings) == ("127.0.0.1:9746", ())
+    assert [m["kind"] for m in with_office if "9746" in json.dumps(m)] == ["ConfigMap"]
+
+
 # --- the network policy --------------------------------------------------------------------------
 
 

@@ -10,6 +10,7 @@ from typing import Any
 
 import pytest
 
+from parkingd.adapters.office.static_files import static_files
 from tests.deploy.engine import ROOT, Engine
 from tests.deploy.pods import Pod, Pods
 from tests.deploy.rendering import CHART
@@ -98,6 +99,15 @@ def test_the_ops_port_serves_probes_readers_prometheus_and_helm_test(
     # The last node keeps serving, and stays ready although the others died.
     for path in ("/livez", "/readyz"):
         assert fetch(engine, second, second, path)[0] == 200
+
+
+def test_a_read_only_pod_serves_every_file_of_the_office(pods: Pods, engine: Engine) -> None:
+    (pod,) = pods.start_all(TRIO[0], flags=("--env", "PARKINGD_OFFICE=127.0.0.1:9746"))
+    address, _, link = pod.ctl("user", "add", "anna", "attendant")["link"].partition("/#link=")
+    assert (address, bool(link)) == ("http://127.0.0.1:9746", True)
+    for path, file in static_files().items():
+        said = engine.run("exec", pod.container, PYTHON, "-c", FETCH, address + path)
+        assert said == f"200\n{file.body.decode().rstrip()}", path
 
 
 def test_a_fourth_joins_and_the_gates_of_a_killed_one_are_served_by_the_others(
