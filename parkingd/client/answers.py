@@ -908,7 +908,7 @@ class Office(Answer):
     """Everything that the first view of the office shows."""
 
     title: str
-    api: str | None
+    api_url: str | None
     lot: LotCounts | None
     gates: tuple[OfficeGate, ...]
     devices: tuple[Device, ...]

@@ -46,7 +46,7 @@ def test_a_denied_car_is_seen_found_let_in_and_forgotten(cluster: Cluster) -> No
     assert warning["values"] == {"gate": 1, "note": ""}
     assert gary.read("search", "LM481")["items"][0]["inside_since"]
 
-    assert office()["api"] is None
+    assert (office()["api"], office()["api_url"]) == ("parkingd/v1", None)
     gary.read("set", "title", " Market  Street")
     until(lambda: mary.read("office")["title"] == "Market Street", "mary has the title")
 

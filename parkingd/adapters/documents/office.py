@@ -23,7 +23,7 @@ class Site(NamedTuple):
     """What the daemon adds to the office: see `document_shapes.Office`."""
 
     title: str
-    api: str | None
+    api_url: str | None
 
 
 class OfficePast(NamedTuple):

@@ -85,7 +85,7 @@ _WARNING_TEXTS: Final[Mapping[str, str]] = {
     "missed_exit": "this car was inside already: its exit was missed (missed_exit)",
     "unmatched": "this car was not inside (unmatched)",
     "unknown_gate": "the lot has no such gate (unknown_gate)",
-    "unreadable": "this is not a valid plate: it was recorded as unreadable (unreadable)",
+    "unreadable": "this car was recorded without a readable plate (unreadable)",
     "repeated": "this request is a duplicate: nothing new was recorded (repeated)",
     "unknown_admission_mode": "no node serves this gate, and this node is too old for the lot"
     " (unknown_admission_mode)",

@@ -427,7 +427,7 @@ class Office:
 
     title: str
     """The setting `title`, or else the name of the cluster."""
-    api: str | None
+    api_url: str | None
     """The scheme and the listening address of `--api`, to which cameras post; None: it is off."""
     lot: outcomes.Lot | None
     gates: tuple[OfficeGate, ...]

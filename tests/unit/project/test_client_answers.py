@@ -46,3 +46,9 @@ def test_a_new_answer_gets_a_class_by_its_declaration_alone() -> None:
         "counts: Mapping[str, int]",
         'note: str = ""',
     ]
+
+
+def test_no_answer_overwrites_the_version_or_the_kind_of_its_envelope() -> None:
+    declared = {line.strip().partition(":")[0] for line in classes().splitlines()}
+    assert "plate" in declared
+    assert not declared & {"api", "kind"}

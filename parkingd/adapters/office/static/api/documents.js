@@ -61,7 +61,7 @@
  *   reason: string, time: string | null}} Device
  * @typedef {{code: string, text: string, remedy: string,
  *   values: Record<string, string | number>}} Warning
- * @typedef {{node: string, at: string, api: string | null, lot: Lot | null, gates: Gate[],
+ * @typedef {{node: string, at: string, api_url: string | null, lot: Lot | null, gates: Gate[],
  *   devices: Device[], warnings: Warning[], changes: JournalEvent[], has_journal: boolean,
  *   members: {name: string, state: string, office: string | null}[]}} Office
  */

@@ -103,7 +103,7 @@ function stateText(device) {
  * @param {string} path
  */
 function cameraUrl(path) {
-  const api = office().value?.api;
+  const api = office().value?.api_url;
   if (!api) return h("span.bad", {}, t("device.no_api"));
   const url = `${api.replace(/(?<=\/\/)(0\.0\.0\.0|\[::\])/, location.hostname)}${path}`;
   const isLocal = /\/\/(127\.|\[::1\])/.test(api);
