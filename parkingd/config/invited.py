@@ -1,4 +1,4 @@
-"""What an invitation says about the inviting node's settings, for `parkingd install --join`."""
+"""What an invitation says about the inviting node's settings, which a new machine should share."""
 
 from __future__ import annotations
 

@@ -44,7 +44,7 @@ class Invitation:
     """The expiry time, in seconds since the Unix epoch."""
     settings: Mapping[str, str] = field(default_factory=dict)
     own_files: tuple[str, ...] = ()
-    """Like ``settings``, only `parkingd install` uses this: see `config.invited`."""
+    """This and ``settings`` describe the inviting node: see `config.invited`."""
 
     def __str__(self) -> str:
         """The token that the operator copies."""
@@ -99,6 +99,11 @@ def joining_command(name: str, cluster: str, invitation: str, *, install: bool =
     words = ["parkingd", *(["install"] if install else []), "--name", name]
     if cluster != DEFAULT_CLUSTER:
         words += ["--cluster", cluster]
+    settings = read_invitation(invitation).settings if is_complete(invitation) else {}
+    if settings.get("admission") == "strong" and not install:  # `install` reads them itself.
+        words += ["--admission", "strong"]
+        for url in filter(None, settings.get("etcd", "").split(",")):
+            words += ["--etcd", url]
     return shlex.join([*words, "--join", invitation])
 
 

@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import subprocess
 import sys
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
 import pytest
 
-from parkingd.adapters.secrets.invitation import MARK, Invitation, read_invitation
+from parkingd.adapters.secrets.invitation import MARK, Invitation, joining_command, read_invitation
 from parkingd.adapters.secrets.keys import (
     DATA_DIR_FILE,
     DEFAULT_FILE,
@@ -32,6 +33,15 @@ def test_an_invitation_is_one_token_and_is_found_in_surrounding_text() -> None:
     assert read_invitation(word) == INVITATION
     assert read_invitation(f"parkingd --name lane-2 --join {word}\r\n") == INVITATION
     assert INVITATION.cookie not in repr(INVITATION)
+
+
+def test_the_command_for_a_strong_car_park_has_its_mode_and_its_etcd() -> None:
+    settings = {"admission": "strong", "etcd": "http://a:2379,http://b:2379", "api": "9745"}
+    strong, local = str(replace(INVITATION, settings=settings)), str(INVITATION)
+    flags = "--admission strong --etcd http://a:2379 --etcd http://b:2379"
+    assert joining_command("b", "default", strong) == f"parkingd --name b {flags} --join {strong}"
+    assert joining_command("b", "default", local) == f"parkingd --name b --join {local}"
+    assert "--etcd" not in joining_command("b", "default", strong, install=True)
 
 
 @pytest.mark.parametrize(
