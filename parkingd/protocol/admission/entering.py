@@ -220,12 +220,12 @@ class Entering:
             return self._deny(car, Denial.UNKNOWN_GATE, now)
         is_served = self._is_served(car, now)
         is_fenced_out = self._is_fenced_out(car) or self._is_fence_awaited(car, now)
-        may_replay = is_served or not (is_fenced_out or (car.via and shared.replica.failing))
-        if (
-            may_replay
-            and not self._forwarding.is_answer_due(car, now)
-            and self._replay_if_repeated(car)
-        ):
+        is_left_to_owner = not is_served and (
+            is_fenced_out
+            or (car.via and shared.replica.failing)
+            or self._forwarding.is_answer_due(car, now)
+        )
+        if not is_left_to_owner and self._replay_if_repeated(car):
             return True
         return self._settle_new(car, now, is_served=is_served)
 

@@ -123,6 +123,22 @@ def test_a_retry_that_takes_the_gate_over_has_no_second_effect(stage: Stage) -> 
     assert len(a.lines("admitted")) == 1
 
 
+def test_a_retry_whose_gate_arrives_while_it_is_forwarded_has_no_second_effect(
+    stage: Stage,
+) -> None:
+    a, b = stage.found("a", "b")
+    gate = min(serves(b))
+    fence = decision(a, ask_in(a, "KA1", gate, REQUEST)).fence
+    assert fence is not None
+    a.exit("KA1")
+    stage.pass_ms(10_000)
+    stage.holds = (EnterAsk,)
+    handle = a.submit(AskToEnter("KA1", gate, REQUEST, fence._replace(epoch=fence.epoch + 1)))
+    b.kill()
+    wait_until(stage, lambda: a.answer(handle) is not None, forwarding.OWNER_POLL_MS)
+    assert (decision(a, handle).decision, len(a.lines("admitted"))) == ("admitted", 1)
+
+
 def test_beside_members_that_cannot_relay_the_gate_is_taken_over(
     stage: Stage, monkeypatch: pytest.MonkeyPatch
 ) -> None:
