@@ -140,7 +140,7 @@ class Pulses:
         duty = self._remember(Duty(gate, request, read_ms, now.mono_ms, is_again))
         barrier = self._barriers.setdefault(gate, _Barrier())
         last_ms = barrier.confirmed_ms
-        if is_again and last_ms is not None and read_ms - last_ms < LIVE_MS:
+        if is_again and last_ms is not None and now.mono_ms - last_ms < LIVE_MS:
             duty.result = OPENED
         else:
             barrier.duties.append(duty)
@@ -182,16 +182,23 @@ class Pulses:
             )
 
     def _is_outdated(self, sender: Sender, opening: Opening, now: Now) -> bool:
-        """Whether the id is old by the clocks of both nodes, so that one wrong clock stops no car.
-        A sender that has made the record itself has already judged its age."""
+        """Whether the id is old by the clocks of both nodes, and new by no known clock, which may
+        have stamped it. So a wrong clock stops no car. A sender that has made the record itself has
+        already judged its age."""
         shared, duty = self._shared, self.known(opening.gate, opening.request)
         effect = shared.replica.state.stays.request_effect(opening.request)
         if effect is None or (duty is not None and duty.result is None):
             return False
         if effect[EFFECT_ORIGIN] == sender.replica:
             return False
-        now_ms = min(opening.wall_ms, shared.clock.cluster_time_ms(now))
-        return now_ms - physical_ms(effect[EFFECT_TIME]) >= OUTDATED_MS
+        at_ms = physical_ms(effect[EFFECT_TIME])
+        clocks_ms = [
+            now.wall_ms,
+            *(now.mono_ms + it.clock_offset_ms for it in shared.members.all()),
+        ]
+        if any(abs(clock_ms - at_ms) < LIVE_MS for clock_ms in clocks_ms):
+            return False
+        return min(opening.wall_ms, shared.clock.cluster_time_ms(now)) - at_ms >= OUTDATED_MS
 
     def _drop(self, opening: Opening, now: Now) -> None:
         """Object to an outdated opening, or follow the objection of a member."""
@@ -225,7 +232,7 @@ class Pulses:
         barrier.confirmed_ms = max(at_ms, barrier.confirmed_ms or at_ms)
         if is_holding and barrier.renew_ms is not None:
             barrier.renew_ms = max(barrier.renew_ms, at_ms + RENEW_MS)
-        again = [it for it in barrier.duties if it.is_again and it.read_ms - at_ms < LIVE_MS]
+        again = [it for it in barrier.duties if it.is_again and it.known_ms - at_ms < LIVE_MS]
         for duty in served + again:
             duty.result = OPENED
         barrier.duties = [duty for duty in barrier.duties if duty.result is None]

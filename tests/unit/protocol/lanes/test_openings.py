@@ -122,6 +122,20 @@ def test_a_node_objects_only_to_an_id_that_is_old_by_the_clock_of_the_sender_too
     assert any(it.is_outdated for it in b.has_sent(Opening))
 
 
+def test_a_node_does_not_object_to_a_new_record_that_a_slow_clock_has_stamped() -> None:
+    relay, (a, b, c) = lane("a", "b", "c")
+    c.submit(EXIT)
+    relay.stage.pass_ms(20_000)
+    c.skew_ms = -26_000  # So c will show the time of its record again.
+    relay.stage.pass_ms(6_000)
+    for box in (b, c):
+        box.receive(a.sender(a.route), Opening(1, OTHER_ID, a.now.wall_ms, 0))
+        assert not any(it.is_outdated for it in box.has_sent(Opening))
+    relay.stage.pass_ms(5_000)
+    b.receive(a.sender(a.route), Opening(1, OTHER_ID, a.now.wall_ms, 0))
+    assert any(it.is_outdated for it in b.has_sent(Opening))
+
+
 def test_a_node_does_not_object_to_the_member_that_has_recorded_the_id() -> None:
     relay, (a, b) = lane("a", "b")
     a.submit(EXIT)
@@ -139,6 +153,18 @@ def test_the_waiting_car_gets_another_pulse_once_the_last_is_five_seconds_old(
         assert barrier_of(b, b.submit(replace(command, request=bytes([number] * 16)))) == "opened"
         relay.stage.pass_ms(3_000)
     assert relay.commands == [Command("a", 0), Command("a", 6_000)]
+
+
+def test_a_pause_does_not_move_a_second_reading_closer_to_the_last_pulse() -> None:
+    relay, (a,) = lane("a")
+    a.submit(EXIT)
+    relay.stage.pass_ms(4_000)
+    a.pause()
+    relay.stage.pass_ms(2_000)
+    a.wake(sockets_first=True)
+    handle = a.submit(replace(EXIT, request=ID))
+    relay.stage.pass_ms(2_000)
+    assert (barrier_of(a, handle), len(relay.commands)) == ("opened", 2)
 
 
 def test_a_request_that_has_waited_for_a_frozen_node_is_recorded_and_opens_nothing() -> None:
