@@ -15,6 +15,7 @@ from parkingd.adapters.documents.quarters import GateCount, LotCount, Quarters
 from parkingd.adapters.storage.journal_table import LineQuery, read_lines
 from parkingd.core.events.erased import erased_key
 from parkingd.core.time.hybrid import physical_ms
+from parkingd.core.time.ids import HybridTime
 from parkingd.protocol.api.event_types import QUARTER_MS
 from parkingd.protocol.effects import Persist
 from parkingd.protocol.facts import PastDone
@@ -22,7 +23,7 @@ from parkingd.protocol.lines import LineFilter, Occurrence
 from parkingd.protocol.past.values import ListChanges, ReadPast, Taken
 from tests.sim.clock import EPOCH_MS
 from tests.sim.history import Violation
-from tests.sim.past_oracle import PastOracle, stored_lines
+from tests.sim.past_oracle import PastOracle, StoredLine, stored_lines
 
 if TYPE_CHECKING:
     from tests.sim.cluster import Cluster
@@ -54,6 +55,8 @@ class PastChecker:
         self._oracle = PastOracle(cluster)
         self._expired_ms: dict[int, int] = {}
         """By machine: the time before which its process has last deleted lines."""
+        self._due_ms: dict[int, int] = {}
+        """The same without the lines that only a wrong clock has expired."""
         self._written: set[tuple[int, str, int | None, int | None]] = set()
         """The seq, type and dot of every line that any node has written into its own journal."""
         self._changed: set[int] = set()
@@ -69,6 +72,7 @@ class PastChecker:
                 self._changed.add(machine.index)
             if batch.journal_before is not None and machine.disk.keeps_lines:
                 self._expired_ms[machine.index] = batch.journal_before
+                self._due_ms[machine.index] = min(batch.journal_before, self._oldest_ms())
 
     def published(self, machine: Machine, lines: tuple[Occurrence, ...]) -> None:
         """Note lines that are on this machine's disk."""
@@ -78,6 +82,7 @@ class PastChecker:
     def died(self, machine: Machine) -> None:
         """The process has ended, perhaps before its disk had deleted the expired lines."""
         self._expired_ms.pop(machine.index, None)
+        self._due_ms.pop(machine.index, None)
 
     def answered(self, machine: Machine, fact: PastDone) -> None:
         """Check a disk that has changed, if it has all that its node knows."""
@@ -95,13 +100,20 @@ class PastChecker:
         for identity, count in Counter(line.identity for line in lines).most_common(1):
             if count > 1:
                 raise Violation("P16", f"{machine.name} has {count} lines for {identity}")
-        expired_ms = self._expired_ms.get(machine.index, 0)
+        expired_ms = self._due_ms.get(machine.index, 0)
         for line in lines:
             if line.is_copy and not line.is_moved and line.at_ms < expired_ms:
                 raise Violation("P16", f"{machine.name} has an expired copy: {line}")
             for plate in line.plates if erased else ():
-                if line.at_ms <= physical_ms(erased.get(erased_key(plate), 0)):
+                if self._is_erased(line, erased.get(erased_key(plate), 0)):
                     raise Violation("P16", f"{machine.name} has an erased plate: {line}", plate)
+
+    def _is_erased(self, line: StoredLine, until: HybridTime) -> bool:
+        """An event may follow an erasure within its millisecond."""
+        if line.at_ms != physical_ms(until):
+            return line.at_ms < physical_ms(until)
+        event = self._cluster.checkers.history.events.get(line.identity)
+        return event is not None and event.time <= until
 
     # --- after healing ---------------------------------------------------------------------------
 
@@ -157,9 +169,12 @@ class PastChecker:
 
     def _kept_ms(self) -> int:
         """The start of the first quarter of which no line has expired at any node."""
-        cluster = self._cluster
-        due_ms = EPOCH_MS + cluster.time_ms - cluster.machines[0].settings.journal_ms
-        return (max([due_ms, *self._expired_ms.values()]) // QUARTER_MS + 1) * QUARTER_MS
+        oldest_ms = max([self._oldest_ms(), *self._expired_ms.values()])
+        return (oldest_ms // QUARTER_MS + 1) * QUARTER_MS
+
+    def _oldest_ms(self) -> int:
+        """The time before which lines have expired by a correct clock."""
+        return EPOCH_MS + self._cluster.time_ms - self._cluster.machines[0].settings.journal_ms
 
     def _summary(self, machine: Machine) -> Shown:
         """As `_shown`, but with the digests of the quarters, which are much quicker to read."""

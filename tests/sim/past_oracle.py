@@ -229,9 +229,12 @@ class PastOracle:
 
     def _check_drivers(self, workload: Workload, shown: list[Occurrence]) -> None:
         """Without faults, a gate event has a line exactly if its driver got a confirmation. That of
-        a second reading names the first."""
+        a second reading names the first. An ephemeral node that is alone keeps no line."""
         cars = [it for it in shown if it.type in COLUMNS and it.type not in DENIALS]
         requests, dots = {it.request for it in cars}, {(it.replica, it.event) for it in shown}
+        stored = set().union(*self._durable.values())
+        names = {it.name for it in self._cluster.machines if it.settings.ephemeral}
+        dots |= {dot for dot, it in self._lines.items() if it.member in names} - stored
         for car in workload.cars:
             for event in car.events:
                 is_named = any(it.dot in dots for it in event.acknowledged)

@@ -74,10 +74,10 @@ class Views:
             for refused_ms in machine.node._shared.name_refusals.values():
                 since_ms = max(since_ms, cluster.time_ms - (now_ms - refused_ms))
             for peer in machine.node.members:
-                if peer.lot == view.lot and (peer.name, peer.incarnation) not in view.incarnations:
-                    since_ms = max(since_ms, cluster.time_ms - (now_ms - peer.last_heard_ms))
-                elif peer.lot is None:
+                if peer.lot is None:
                     since_ms = max(since_ms, self._newcomer_ms(view, machine, peer))
+                elif (peer.name, peer.incarnation) not in view.incarnations:
+                    since_ms = max(since_ms, cluster.time_ms - (now_ms - peer.last_heard_ms))
         return since_ms
 
     def _newcomer_ms(self, view: SharedView, machine: Machine, peer: Member) -> int:
