@@ -24,6 +24,7 @@ from tests.deploy.booted import START_S, Machine, booted, build
 from tests.deploy.engine import BUILD_S, ROOT, Engine, download
 from tests.polling import until
 from tests.unit.project.test_documentation import blocks
+from tests.upgrade.release import unpack
 
 pytestmark = pytest.mark.timeout(1_200)
 
@@ -35,6 +36,7 @@ RUN useradd --create-home --shell /bin/bash tech && chmod 700 /home/tech \\
     && echo 'tech ALL=(ALL) NOPASSWD: ALL' > /etc/sudoers.d/tech
 COPY wheels /wheels
 COPY --chown=tech clone /home/tech/parkingd
+COPY --chown=tech released /home/tech/released
 ENV PIP_NO_INDEX=1 PIP_FIND_LINKS=/wheels
 """
 PREPARED = """\
@@ -73,8 +75,8 @@ class Terminal:
         assert status == 2, output
         return output
 
-    def start_trial(self, flags: str) -> None:
-        self.type(f"parkingd {flags} &> trial.log &")
+    def start_trial(self, flags: str, folder: str = "") -> None:
+        self.type(f"{folder}parkingd {flags} &> trial.log &")
         until(lambda: self.attempt("parkingd-ctl wait --for ready")[0] == 0, "ready", START_S)
 
     def ask(self, command: str) -> dict:
@@ -136,6 +138,7 @@ def images(engine: Engine, base: str, tmp_path_factory: pytest.TempPathFactory) 
         shutil.copytree(ROOT / name, folder / "clone" / name, ignore=ignored)
     for name in ("LICENSE", "README.md", "pyproject.toml", "setup.cfg"):
         shutil.copy(ROOT / name, folder / "clone")
+    unpack("0.2.0", folder / "released")
     build(engine, base, folder, "parkingd-test-blank", PACKAGES, BLANK)
     words = ("build", "--network=none", "--tag", "parkingd-test-prepared", "-")
     engine.run(*words, stdin=PREPARED, timeout_s=BUILD_S)
@@ -288,11 +291,23 @@ def test_a_join_that_fails_leaves_the_machine_blank(site: Site) -> None:
     assert len(two.ask("members")["items"]) == 2
 
 
-def test_a_service_that_was_installed_by_hand_keeps_its_cars_and_variables(site: Site) -> None:
-    one = site.machine()
-    one.type("sudo --preserve-env sh -e", stdin=blocks(ROOT / "docs/howto-systemd.md", "sh")[-1])
+@pytest.mark.parametrize("clone", ["parkingd", "released"])
+def test_a_service_that_was_installed_by_hand_keeps_its_cars_and_variables(
+    site: Site, clone: str
+) -> None:
+    one, by_hand = site.machine(), blocks(ROOT / "docs/howto-systemd.md", "sh")[-1]
+    one.type(f"cd ~/{clone}; sudo --preserve-env sh -e", stdin=by_hand)
     one.type("sudo parkingd-ctl wait --for ready --timeout 30; sudo parkingd-ctl track ABC123 1")
     one.type("parkingd install --office 0.0.0.0:9746")
     assert one.machine.shown("DynamicUser") == "no"
     assert (plates(one), one.ask("lot")["spaces"]) == ({"ABC123"}, 400)
     assert "new_replica_id" not in one.machine.log() + one.type("sudo parkingd-ctl status")
+
+
+def test_a_running_trial_of_the_previous_release_becomes_the_service(site: Site) -> None:
+    one = site.machine()
+    one.type("python3 -m venv ~/old && ~/old/bin/pip install ~/released")
+    one.start_trial("--name gary --spaces 7", folder="~/old/bin/")
+    one.type("parkingd-ctl track ABC123 1")
+    assert "stop the trial gary" in one.type("parkingd install")
+    assert (plates(one), one.ask("lot")["spaces"]) == ({"ABC123"}, 7)

@@ -37,7 +37,7 @@ def installed(version: str, folder: Path) -> Release:
         fcntl.flock(lock, fcntl.LOCK_EX)  # Several workers of pytest may want it at once.
         if not is_whole.exists():
             source = folder / "source"
-            _unpack(version, source)
+            unpack(version, source)
             subprocess.run([sys.executable, "-m", "venv", "--clear", str(environment)], check=True)
             pip = [str(environment / "bin/python"), "-m", "pip", "install", "--quiet"]
             subprocess.run([*pip, str(source)], check=True)
@@ -45,7 +45,8 @@ def installed(version: str, folder: Path) -> Release:
     return Release(version, (str(environment / "bin/parkingd"),), str(environment / "bin/python"))
 
 
-def _unpack(version: str, source: Path) -> None:
+def unpack(version: str, source: Path) -> None:
+    """Write the files of this version into a folder."""
     commit = COMMITS[version]
     archive = subprocess.run(
         ["git", "-C", str(ROOT), "archive", commit], capture_output=True, check=False
