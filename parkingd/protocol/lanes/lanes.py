@@ -44,7 +44,7 @@ class Lanes:
         """Call this once a second."""
         self.relays.tick(now)
         self.pulses.forget(now)
-        self.pulses.advance(now)
+        self.pulses.due_ms = now.mono_ms  # Only `advance` pulses: it sees the whole turn.
 
     @property
     def is_busy(self) -> bool:

@@ -279,6 +279,18 @@ def test_an_open_gate_is_held_by_one_node_at_a_time_until_it_returns_to_auto() -
     assert {it.length_ms for it in relay.commands} == {10_000}
 
 
+def test_a_hold_is_not_renewed_in_the_turn_that_ends_it() -> None:
+    relay, (a,) = lane("a")
+    stage = relay.stage
+    a.ask(SetMode(1, "open", None), Change)
+    stage.pass_ms(2_950)
+    stage.mono_ms += 50
+    a.node._housekeep(a.now)
+    a.ask(SetMode(1, "auto", None), Change)
+    stage.pass_ms(1_000)
+    assert len(relay.commands) == 1
+
+
 def test_a_relay_of_one_machine_is_switched_for_cars_at_other_nodes() -> None:
     a, b, c = Stage().found("a", "b", "c", gates=1)
     relay = Relay(a.stage)
