@@ -260,6 +260,17 @@ def test_letting_in_needs_no_barrier_but_a_gate() -> None:
     assert a.ask(LetIn("A2", 2, None), Failure).code == "unknown_gate"
 
 
+def test_no_hold_is_renewed_in_the_turn_that_returns_the_gate_to_auto() -> None:
+    relay, (a,) = lane("a")
+    a.ask(SetMode(1, "open", None), Change)
+    relay.stage.pass_ms(2_900)
+    relay.stage.mono_ms += 200
+    a.node.submit(99, SetMode(1, "auto", None), a.now.mono_ms + 5_000, a.now)
+    a.node._lanes.housekeep(a.now)
+    a.take()
+    assert len(relay.commands) == 1
+
+
 def test_an_open_gate_is_held_by_one_node_at_a_time_until_it_returns_to_auto() -> None:
     relay, (a, b) = lane("a", "b")
     b.ask(SetMode(1, "open", None), Change)
