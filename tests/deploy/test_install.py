@@ -31,6 +31,19 @@ pytestmark = pytest.mark.timeout(1_200)
 PAGE = ROOT / "docs/tutorial-permanent.md"
 SHARED, RELAY = "10.0.0.100", "10.0.0.21"
 PACKAGES = "sudo keepalived curl"
+TRIAL = """\
+name = "lane-1"
+spaces = 100
+gates = 4
+ops = "0.0.0.0:9744"
+api = "0.0.0.0:9745"
+api_tokens = "tokens"
+
+[cameras.north]
+format = "hikvision"
+gate = 1
+direction = "in"
+"""
 BLANK = """\
 RUN useradd --create-home --shell /bin/bash tech && chmod 700 /home/tech \\
     && echo 'tech ALL=(ALL) NOPASSWD: ALL' > /etc/sudoers.d/tech
@@ -192,7 +205,7 @@ def test_the_page_makes_two_machines_permanent_and_brings_a_wiped_one_back(site:
 
 def test_a_running_trial_becomes_the_service_with_all_that_it_has(site: Site) -> None:
     one = site.machine()
-    one.type("cat > park.toml", stdin=blocks(ROOT / "docs/tutorial-two-machines.md", "toml")[0])
+    one.type("cat > park.toml", stdin=TRIAL)
     one.type("(umask 077; echo lane 0123456789abcdef > tokens)")
     one.start_trial("--config park.toml --journal-days 90 --backup-dir ~/backups")
     one.type("parkingd-ctl track ABC123 1")

@@ -1,4 +1,4 @@
-"""Runs docs/tutorial-two-machines.md verbatim: its file, commands and camera message."""
+"""Runs docs/tutorial-two-machines.md verbatim: its commands and camera message."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ import json
 import re
 import shlex
 import subprocess
+import sys
 from pathlib import Path
 
 from parkingd.adapters.secrets.keys import DEFAULT_FILE
@@ -27,7 +28,7 @@ def typed(machine: Machine, folder: Path, script: str) -> str:
 
 
 def start(lab: NetLab, name: str, *flags: str) -> Daemon:
-    """Start a daemon as the reader would, in the folder with the files."""
+    """Start a daemon as the reader would, with a home folder that has no cookie."""
     home = lab.home_of(name)
     (home / DEFAULT_FILE).unlink()
     prefix = (*lab.machine(name).prefix, "env", "-C", str(home))
@@ -40,13 +41,12 @@ def start(lab: NetLab, name: str, *flags: str) -> Daemon:
 
 
 def test_two_machines_a_page_and_a_camera_work_as_the_page_says(lab: NetLab) -> None:
-    make_tokens, post_plate = blocks("bash")
-    (configuration,) = blocks("toml")
+    (daemon_line,) = blocks("sh")
     first = lab.machine("lane-1")
     home = lab.home_of("lane-1")
-    typed(first, home, make_tokens)
-    (home / "park.toml").write_text(configuration, encoding="utf-8")
-    lane_1 = start(lab, "lane-1", "--config", "park.toml")
+    program, flag, name, *flags = shlex.split(daemon_line)
+    assert (program, flag, name) == ("parkingd", "--name", "lane-1")
+    lane_1 = start(lab, name, *flags)
     until(lane_1.is_ready, "lane-1 is ready", TIMEOUT_S)
 
     assert "parkingd-ctl invite" in PAGE
@@ -56,8 +56,10 @@ def test_two_machines_a_page_and_a_camera_work_as_the_page_says(lab: NetLab) -> 
     lane_2 = start(lab, name, *flags)
     lab.until_together()
 
-    entry = json.loads(typed(first, home, post_plate))
-    assert (entry["kind"], entry["plate"], entry["gate"]) == ("Entry", "KAPI314", 1)
+    terminal = f"export PATH={Path(sys.executable).parent}:$PATH"
+    terminal += f" PARKINGD_CONTROL=ipc://{lane_1.control}\n"
+    car = json.loads(typed(first, home, terminal + "".join(blocks("bash"))).splitlines()[-1])
+    assert (car["decision"], car["plate"], car["gate"]) == ("admitted", "KAPI314", 1)
     until(lambda: lane_2.plates() == ["KAPI314"], "lane-2 knows the car")
     page = f"http://{first.address}:9744/"
     shown = typed(lab.machine("lane-2"), home, f"curl -s -H 'Accept: text/html' {page}")
