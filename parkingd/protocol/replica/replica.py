@@ -22,7 +22,7 @@ from parkingd.core.cars.erasure import erase_requests
 from parkingd.core.cars.restamping import restamped_exit
 from parkingd.core.events.erased import ALL_PLATES, erased_event, erased_key
 from parkingd.core.events.kinds import WITH_AUTHOR, Body, Correction, Enter, Event, Setting, Unknown
-from parkingd.core.events.records import ORIGIN, PLATE, SEQ, TIME, Record, Stay
+from parkingd.core.events.records import EFFECT_TIME, ORIGIN, PLATE, SEQ, TIME, Record, Stay
 from parkingd.core.lot.agreed_log import AGREED, EMPTY, Head, head_of
 from parkingd.core.lot.levels import FIRST_LEVEL
 from parkingd.core.lot.registers import ACTION
@@ -183,7 +183,9 @@ class Replica:
         state.add_records(records, save=False)
         effects = unpack_effects_untrusted([packed for _, packed in stored.requests])
         requests = (request for request, _ in stored.requests)
-        state.stays.requests.update(zip(requests, effects, strict=True))
+        # Requests expire from the front, and the disk returns them in the order of their ids.
+        by_id = zip(requests, effects, strict=True)
+        state.stays.requests.update(sorted(by_id, key=lambda it: it[1][EFFECT_TIME]))
         # A node whose clock was behind erased only up to its own time.
         erase_requests(state.stays, state.stays.erased)
         rows = unpack_rows_untrusted([packed for _, packed in stored.pending])

@@ -26,7 +26,7 @@ from parkingd.protocol.api.outcomes import (
     Lot,
     Vehicle,
 )
-from parkingd.protocol.clock.source import cluster_clock
+from parkingd.protocol.clock.source import cluster_clock, lower_bound
 from parkingd.protocol.limits import REQUEST_MEMORY_MS
 from parkingd.protocol.replication import exit_marks
 from tests.unit.scripted import Box, Stage
@@ -171,6 +171,24 @@ def test_a_request_id_expires_after_a_day(monkeypatch: pytest.MonkeyPatch) -> No
     stage.pass_ms(5_000)
     for box in (a, b):
         assert REQUEST not in box.node.state.stays.requests
+
+
+def test_request_ids_expire_by_age_on_a_node_that_restarts_twice_a_day(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    """The disk returns requests in the order of their ids. Here a younger id always comes first."""
+    monkeypatch.setattr(lower_bound, "DOUBT_MS", 0)  # The disk is not new.
+    stage = Stage()
+    (a,) = stage.found("a")
+    ids = [bytes([9 - number]) * 16 for number in range(8)]
+    for number, request in enumerate(ids):
+        a.exit(f"KA{number}", request)
+        stage.pass_ms(1_000)
+        a.stop()
+        stage.mono_ms += REQUEST_MEMORY_MS // 2
+        a.start()
+        stage.pass_ms(3_000)
+    assert set(a.node.state.stays.requests) <= set(ids[-3:])
 
 
 # --- one request on both sides of a partition ---------------------------------------------
