@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Set
 
 from parkingd.core.lot.agreed_log import AGREED
-from parkingd.core.time.ids import ReplicaId, Vector
+from parkingd.core.time.ids import SEQ_MAX, ReplicaId, Vector
 
 
 class Roster:
@@ -67,14 +67,20 @@ class Roster:
         return self._covered
 
     def settled(self, vector: Mapping[ReplicaId, int], released: Set[ReplicaId]) -> Vector:
-        """`covered_by_all`, but empty while a replica reports own events that have not arrived
-        here.
+        """`covered_by_all`, but empty while a replica reports events that have not arrived here:
+        its own, or those of a released replica, which may be its earlier id.
 
         An event that a replica recorded before it received an exit may be older than that exit.
         Every event that it records afterwards is later.
+
+        A released replica may have left a gap that nobody can fill, so that no vector covers its
+        later events. They count as settled when all disks have everything else.
         """
         covered = self.covered_by_all(vector, released)
         for member in self.members(vector, released) if covered else ():
-            if self.durable[member].get(member, 0) > vector.get(member, 0):
+            durable = self.durable[member]
+            if any(durable.get(it, 0) > vector.get(it, 0) for it in (member, *released)):
                 return {}
+        if covered and covered == vector:
+            return covered | dict.fromkeys(released, SEQ_MAX)
         return covered

@@ -91,9 +91,7 @@ class ExitMarks:
         held = state.roster.settled(state.context.vector, state.metadata.released)
         dropped = 0
         for mark in marks:
-            is_held = (
-                mark[SEQ] <= held.get(mark[ORIGIN], 0) or mark[ORIGIN] in state.metadata.released
-            )
+            is_held = mark[SEQ] <= held.get(mark[ORIGIN], 0)
             if (is_held or excess > 0) and self._hides_nothing(mark, before_ms, now):
                 state.stays.drop(mark[PLATE], (mark[ORIGIN], mark[SEQ]))
                 dropped += 1
@@ -113,8 +111,7 @@ class ExitMarks:
         left = SLICE_MAX
         for origin in due:
             after = self._thinned.get(origin, 0)
-            is_gone = origin in state.metadata.released
-            upto = state.context.upto(origin) if is_gone else held.get(origin, 0)
+            upto = held.get(origin, 0)
             for mark in marks_of_origin(state.stays, origin, after, upto, left):
                 left -= 1
                 overdue_ms = before_ms - physical_ms(marked_at(mark))

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from parkingd.protocol.api.commands import RecordExit, Track
-from parkingd.protocol.api.outcomes import Entry, Exit
+from parkingd.protocol.api.commands import ForgetMember, RecordExit, Track
+from parkingd.protocol.api.outcomes import Change, Entry, Exit
 from parkingd.protocol.replication import exit_marks
 from parkingd.protocol.settings import DAY_MS
 from parkingd.protocol.wire.messages import Delta, PullReply
@@ -98,6 +98,73 @@ def test_a_mark_waits_for_the_entries_of_a_member_that_was_away(
     for box in (a, b):
         assert not box.shown("KA1")
         assert not box.node.state.stays.marks_of("KA1"), "nothing is waited for any more"
+
+
+def restart_with_a_new_id(stage: Stage, box: Box) -> None:
+    """A member is unreachable, so it cannot confirm the old replica id."""
+    before = box.node.replica_id
+    stage.pass_ms(1_000)
+    box.stop()
+    box.start(knows=["a", "b"])
+    stage.pass_ms(8_000)
+    assert box.node.replica_id != before
+
+
+def test_a_mark_waits_for_an_absent_member_also_when_its_node_has_a_new_id(
+    stage: Stage, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(exit_marks, "MARKS_MS", 10_000)
+    a, b = stage.found("a", "b")
+    stage.partition("b")
+    b.track("KA1")
+    stage.pass_ms(1_000)
+    a.exit("KA1", REQUEST)
+    restart_with_a_new_id(stage, a)
+    stage.pass_ms(30_000)
+    assert not is_thin(a, "KA1")
+    stage.heal()
+    stage.pass_ms(40_000)
+    for box in (a, b):
+        assert not box.shown("KA1")
+        assert not box.node.state.stays.marks_of("KA1")
+
+
+def test_a_mark_waits_for_the_entries_that_a_member_recorded_under_its_old_id(
+    stage: Stage, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(exit_marks, "MARKS_MS", 10_000)
+    a, b = stage.found("a", "b")
+    stage.partition("b")
+    entry = b.track("KA1")
+    restart_with_a_new_id(stage, b)
+    b.receive_events(a, a.exit("KA1"))
+    stage.pass_ms(20_000)
+    stage.holds = (PullReply, Delta)
+    stage.heal()
+    for _ in range(5):
+        for source, target in ((a, b), (b, a)):
+            seqs = range(1, source.node.durable_seq + 1)
+            target.receive_events(source, *((source.replica, seq) for seq in seqs))
+        stage.pass_ms(1_000)
+    assert not a.node.state.context.contains(*entry)
+    assert a.node.state.stays.marks_of("KA1")
+
+
+def test_a_mark_behind_events_that_were_lost_with_a_disk_is_dropped(
+    stage: Stage, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """No version vector ever covers that mark."""
+    monkeypatch.setattr(exit_marks, "MARKS_MS", 10_000)
+    a, b = stage.found("a", "b")
+    stage.partition("b")
+    b.track("KA2")
+    a.receive_events(b, b.exit("KA1"))
+    b.kill()
+    stage.pass_ms(20_000)
+    assert a.node.state.stays.marks_of("KA1")
+    a.ask(ForgetMember("b"), Change)
+    stage.pass_ms(5_000)
+    assert not a.node.state.stays.marks_of("KA1")
 
 
 def test_excess_marks_are_dropped_oldest_first_whichever_node_made_them(
