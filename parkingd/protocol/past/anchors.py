@@ -19,8 +19,11 @@ from typing import Final
 from parkingd.protocol.past.values import Anchor
 
 EPOCH_QUARTERS: Final = 32 * 96
-"""The sum begins with the previous epoch, so that expired counts do not change it. Only anchors of
-one epoch can be compared."""
+"""The start of the sum moves once in an epoch. Only anchors of one epoch can be compared."""
+
+EPOCHS_SUMMED: Final = 11
+"""The earlier epochs in the sum. With more, expired counts would change it. With fewer, an error in
+the lines of a member that was away for long would stay undetected."""
 
 
 def epoch_start(quarter: int) -> int:
@@ -30,7 +33,7 @@ def epoch_start(quarter: int) -> int:
 
 def sum_start(quarter: int) -> int:
     """The first quarter of the sum for an anchor of this quarter."""
-    return epoch_start(quarter) - EPOCH_QUARTERS
+    return epoch_start(quarter) - EPOCHS_SUMMED * EPOCH_QUARTERS
 
 
 def corrections(anchors: Iterable[tuple[int, Anchor]]) -> dict[int, int]:

@@ -18,7 +18,7 @@ from parkingd.core.events.erased import erased_key
 from parkingd.protocol.api.event_types import QUARTER_MS
 from parkingd.protocol.effects import Persist
 from parkingd.protocol.lines import ErasedLines, LineFilter, Occurrence
-from parkingd.protocol.past.anchors import EPOCH_QUARTERS
+from parkingd.protocol.past.anchors import EPOCH_QUARTERS, EPOCHS_SUMMED
 from parkingd.protocol.past.values import (
     Part,
     QuarterCounts,
@@ -337,7 +337,7 @@ def test_a_change_that_the_lines_lack_is_corrected_once_in_its_own_quarter() -> 
     assert census(new, 9, 45) == census(one, 9, 45) == [[FIRST, 1, 1], [FIRST + 4, 4, 4]]
 
 
-@pytest.mark.parametrize("age_ms", [DAY_MS, 300 * DAY_MS])
+@pytest.mark.parametrize("age_ms", [DAY_MS, 300 * DAY_MS, 390 * DAY_MS])
 def test_an_imported_car_is_no_drift(age_ms: int) -> None:
     history = History.in_memory()
     census(history, 0, 1, line(0, "entered", "A"))
@@ -345,8 +345,17 @@ def test_an_imported_car_is_no_drift(age_ms: int) -> None:
     assert census(history, 4, 2, imported) == [[FIRST - age_ms // QUARTER_MS, 1, 1], [FIRST, 1, 1]]
 
 
+@pytest.mark.parametrize("age_ms", [DAY_MS, 70 * DAY_MS, 300 * DAY_MS])
+def test_a_late_entry_of_a_car_that_has_left_does_not_shift_earlier_peaks(age_ms: int) -> None:
+    """A member returns with the entry. The exit has matched nothing, and its line has expired."""
+    history = History.in_memory()
+    census(history, 0, 1, line(0, "entered", "A"))
+    late = line(1, "entered", "B")._replace(at_ms=MONDAY_MS - age_ms)
+    assert sum(more for _, more, _ in census(history, 4, 1, late)) == 1
+
+
 def test_counts_that_leave_the_sum_are_no_drift() -> None:
-    history, later = History.in_memory(), 3 * EPOCH_QUARTERS
+    history, later = History.in_memory(), (EPOCHS_SUMMED + 2) * EPOCH_QUARTERS
     census(history, 0, 1, line(0, "entered", "A"))
     found = census(history, later, 2, line(later * QUARTER_MS, "entered", "B"))
     assert found == [[FIRST, 1, 1], [FIRST + later, 1, 1]]
