@@ -1,0 +1,142 @@
+"""Three daemons on leaping clocks: requests, restarts and measurements."""
+
+from __future__ import annotations
+
+import sqlite3
+import time
+from collections.abc import Sequence
+from contextlib import closing
+from itertools import cycle
+from pathlib import Path
+from random import Random
+from typing import Any, Final, NamedTuple
+
+import msgpack
+
+from parkingd.adapters.client import ControlClient, Trouble
+from parkingd.core.events.records import MARK_FIELDS
+from tests.bench.cars import ask
+from tests.bench.processes import processor_s
+from tests.daemon.harness import Cluster, Daemon, agree
+from tests.polling import until
+from tests.year.clock import LeapingClock
+
+GATES: Final = 4
+TIMEOUT_S: Final = 240.0
+DEADLINE_S: Final = 60.0
+ROOT: Final = Path(__file__).parents[2]
+
+_CAR_LINES: Final = "('admitted', 'entered', 'exited', 'unmatched_exit', 'denied')"
+
+
+class Passage(NamedTuple):
+    """A request about a car."""
+
+    verb: str
+    plate: str
+    time_ms: int | None = None
+    """None: now."""
+
+
+class Stored(NamedTuple):
+    """What the files of a node hold."""
+
+    file_bytes: int
+    used_bytes: int
+    """Without the free pages of the database, and without its write-ahead log."""
+    car_lines: int
+    oldest_line_ms: int
+    marks: int
+    requests: int
+    oldest_quarter: int
+
+
+class Site:
+    """The daemons that run, by name."""
+
+    def __init__(self, cluster: Cluster, seed: int) -> None:
+        self._cluster = cluster
+        self._random = Random(seed)
+        self._clients: dict[str, ControlClient] = {}
+        self._boots: dict[str, int] = {}
+        self.clock = LeapingClock(cluster.root / "clock")
+        self.daemons: dict[str, Daemon] = {}
+
+    def start(self, name: str, *flags: str) -> float:
+        """Start a daemon. Returns its processor time until it responded, in seconds."""
+        daemon = self.daemons[name] = self._cluster.start(
+            name,
+            *("--spaces", 100_000, "--gates", GATES, *flags),
+            answers=False,
+            command=self.clock.command(f"boot-{self._boots.get(name, 0)}"),
+            environment={"PYTHONPATH": str(ROOT)},
+        )
+        until(daemon.answers, f"{name} responds", TIMEOUT_S)
+        self._clients[name] = daemon.client(DEADLINE_S)
+        return processor_s(daemon.process.pid)
+
+    def stop(self, name: str, *, is_power_cut: bool) -> None:
+        """Stop a daemon. After a power cut its machine has another boot id."""
+        self._clients.pop(name).close()
+        daemon = self.daemons.pop(name)
+        if is_power_cut:
+            daemon.end()
+            self._boots[name] = self._boots.get(name, 0) + 1
+        else:
+            daemon.stop()
+
+    def settle(self) -> None:
+        """Wait until the running daemons see only each other, and have the same record."""
+        for daemon in self.daemons.values():
+            daemon.until_status(self._is_settled, "that it is in sync", TIMEOUT_S)
+        agree(list(self.daemons.values()), TIMEOUT_S)
+
+    def _is_settled(self, status: dict[str, Any]) -> bool:
+        members = status["members"]["alive"], status["members"]["suspect"]
+        return status["ready"] and status["synced"] and members == (len(self.daemons), 0)
+
+    def ask(self, name: str, verb: str, **arguments: object) -> dict[str, Any]:
+        """The response of this daemon."""
+        return ask(self._clients[name], verb, arguments, DEADLINE_S)
+
+    def send(self, passages: Sequence[Passage], *names: str) -> None:
+        """Send these requests to these daemons or to all, in turn, and await the responses."""
+        random, clients = self._random, [self._clients[it] for it in names or self._clients]
+        random.shuffle(clients)
+        sent = []
+        for (verb, plate, time_ms), client in zip(passages, cycle(clients)):
+            arguments = {"plate": plate, "gate": random.randint(1, GATES)}
+            arguments |= {"request": random.randbytes(16)} | (
+                {"time_ms": time_ms} if time_ms else {}
+            )
+            client.send(verb, arguments)
+            sent.append(client)
+        for client in sent:
+            reply = client.receive(time.monotonic() + DEADLINE_S)
+            assert not isinstance(reply, Trouble), (client.node, verb, reply)
+
+    def resident_bytes(self, name: str) -> int:
+        """The resident memory of this daemon."""
+        status = Path(f"/proc/{self.daemons[name].process.pid}/status").read_text()
+        return int(status.partition("VmRSS:")[2].split()[0]) * 1024
+
+    def stored(self, name: str) -> Stored:
+        """Read a backup, because the daemon locks its database. A change comes first, because
+        collected garbage leaves the disk only with the next commit."""
+        self.ask(name, "set_title", title=f"Car park {self._random.random()}")
+        path = self._cluster.root / "backup.db"
+        self.ask(name, "backup", path=str(path))
+        files = self._cluster.data_dir(name).iterdir()
+        with closing(sqlite3.connect(path)) as database:
+            numbers = database.execute(
+                "SELECT (page_count - freelist_count) * page_size,"
+                f" (SELECT count(DISTINCT request) FROM journal WHERE type IN {_CAR_LINES}),"
+                " (SELECT min(at_ms) FROM journal), (SELECT count(*) FROM request),"
+                " (SELECT min(quarter) FROM gate_count)"
+                " FROM pragma_page_count, pragma_freelist_count, pragma_page_size"
+            ).fetchone()
+            records = database.execute("SELECT packed FROM record")
+            marks = sum(len(msgpack.unpackb(packed)) == 1 + MARK_FIELDS for (packed,) in records)
+        path.unlink()
+        file_bytes = sum(it.stat().st_size for it in files)
+        return Stored(file_bytes, *numbers[:3], marks, *numbers[3:])
