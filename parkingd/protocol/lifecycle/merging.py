@@ -177,11 +177,19 @@ class LotMerge:
         self._may_write = may_write
         self._before: PreMergeState | None = None
         """None unless another lot or an unknown replica appeared recently."""
+        self._first_lot: bytes | None = None
+        self._neutral_until_ms = 0
+        """A node that meets two lots before it has a record belongs to neither, and its first
+        snapshot may mix their members. It leaves the merge to the others."""
 
     def on_hello(self, sender: Sender, hello: Hello, now: Now) -> None:
         """Handle a hello. Must be called before any event from its sender is applied."""
         state = self._shared.replica.state
-        if self._recent(now) is None and hello.founded and self._shared.has_lot:
+        if hello.founded and not self._shared.has_lot:
+            self._first_lot = self._first_lot or hello.lot
+            if hello.lot != self._first_lot:
+                self._neutral_until_ms = now.mono_ms + TOGETHER_MS
+        elif hello.founded and self._recent(now) is None and now.mono_ms >= self._neutral_until_ms:
             known = state.context.upto
             if any(upto and not known(origin) for origin, upto, _ in hello.context):
                 self._before = PreMergeState(

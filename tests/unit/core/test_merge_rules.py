@@ -19,7 +19,7 @@ from parkingd.core.state.merge_rules import Source
 from parkingd.protocol.api.commands import SetMode, SetSpaces, SetThreshold
 from parkingd.protocol.api.node_warnings import Value
 from parkingd.protocol.requests.queries.dropped_settings import DroppedSettings
-from tests.unit.lanes import DAY_MS, Clock, Lane, exchange, exchange_hellos, record, settle
+from tests.unit.lanes import DAY_MS, Clock, Lane, exchange, exchange_hellos, record, settle, take
 
 YEARS_MS = 10 * 365 * DAY_MS
 CLOCKS = {"right": 0, "behind": -YEARS_MS, "ahead": YEARS_MS}
@@ -273,6 +273,20 @@ def test_a_car_park_keeps_its_settings_when_several_machines_join_at_once(seed: 
     for lane in lanes:
         assert lane.metadata.spaces == 400
         assert [lane.metadata.mode(gate) for gate in (1, 2, 3)] == ["auto", "closed", "auto"]
+
+
+def test_a_blank_machine_that_meets_both_lots_adds_its_weight_to_neither() -> None:
+    clock = Clock()
+    lanes, (spare,) = record(clock, LANES[:2], 500, spaces=400), tried(clock, 0, 4)
+    blank = Lane(clock, "blank", 40)
+    for lane in (lanes[0], spare):
+        blank.lot_merge.on_hello(lane.sender, lane.hello(), blank.now)
+        blank.founding.on_hello(lane.sender, lane.hello(), blank.now)
+    take(blank, spare)
+    for one, other in combinations([blank, *lanes, spare], 2):
+        exchange_hellos(one, other)
+    settle([blank, *lanes, spare])
+    assert blank.metadata.spaces == 400
 
 
 @pytest.mark.parametrize("first", range(3))
