@@ -19,7 +19,7 @@ import logging
 import os
 import secrets
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from functools import partial
 from typing import TYPE_CHECKING, Final
 
@@ -116,6 +116,18 @@ def run_daemon(
     )
 
 
+@contextlib.contextmanager
+def _without_collector() -> Iterator[None]:
+    """Hide the state that is loaded within this context from the garbage collector. It has no
+    cycles, and a full collection would traverse it for 0.2 s at 600,000 cars."""
+    gc.disable()
+    try:
+        yield
+        gc.freeze()
+    finally:
+        gc.enable()
+
+
 class Daemon:
     """One daemon, from acquiring the lock on its name until releasing it."""
 
@@ -166,51 +178,51 @@ class Daemon:
         return 0
 
     async def _run(self) -> None:
-        config = self._config
         async with contextlib.AsyncExitStack() as cleanup:
-            cleanup.callback(self._manager.close)
-            cleanup.enter_context(self._shutdown.watching_threads())
-            self._lock = ControlLock.acquire(config.control_path)
-            cleanup.callback(self._lock.release)
-            self._run_preflight()
-            self._cookie = find_cookie(cookie_sources(config), config.join)
-            deriving = self._loop.run_in_executor(
-                None, derive_keys, self._cookie.text, config.cluster
-            )
+            await self._serve(await self._start(cleanup))
+
+    async def _start(self, cleanup: contextlib.AsyncExitStack) -> KeyPair:
+        """Open everything. The rows that were read from the disk are freed on return."""
+        config = self._config
+        cleanup.callback(self._manager.close)
+        cleanup.enter_context(self._shutdown.watching_threads())
+        self._lock = ControlLock.acquire(config.control_path)
+        cleanup.callback(self._lock.release)
+        self._run_preflight()
+        self._cookie = find_cookie(cookie_sources(config), config.join)
+        deriving = self._loop.run_in_executor(None, derive_keys, self._cookie.text, config.cluster)
+        with _without_collector():
             stored = self._open_store(cleanup)
             keys = await deriving
             self._open_transport(keys, cleanup)
             stored = self._store.load(stored, self._make_node)
-            # The dicts of the state live as long as the daemon. The garbage collector would
-            # traverse them in every full collection: 0.2 s at 600,000 cars.
-            gc.freeze()
-            self._access.update(self._node.access)
-            self._open_device_feed(keys)
-            self._open_control(stored, cleanup)
-            self._open_ops(cleanup)
-            self._open_api(cleanup)
-            self._open_office(keys, cleanup)
-            self._open_etcd(cleanup)
-            self._device_feed.subscribe(partial(self._update_mqtt, cleanup))
-            self._executor = EffectExecutor(
-                store=self._store,
-                transport=self._transport,
-                control=self._control,
-                journal=self._journal,
-                manager=self._manager,
-                ops=self._ops,
-                etcd=self._etcd,
-                order=lambda order: self._order(order, cleanup),
-                encode=self._encode,
-                show=self._show,
-            )
-            self._observe(LocalBarriers(frozenset(relay.gate for relay in config.barriers)))
-            if (url := self._office_url()) is not None:
-                self._observe(OfficeOpened(url))
-            self._shutdown.is_serving = True
-            self._announce_start(keys)
-            self._manager.ready(f"listening on TCP ports {self._port} and {self._pub_port}")
-            await self._serve(keys)
+        self._access.update(self._node.access)
+        self._open_device_feed(keys)
+        self._open_control(stored, cleanup)
+        self._open_ops(cleanup)
+        self._open_api(cleanup)
+        self._open_office(keys, cleanup)
+        self._open_etcd(cleanup)
+        self._device_feed.subscribe(partial(self._update_mqtt, cleanup))
+        self._executor = EffectExecutor(
+            store=self._store,
+            transport=self._transport,
+            control=self._control,
+            journal=self._journal,
+            manager=self._manager,
+            ops=self._ops,
+            etcd=self._etcd,
+            order=lambda order: self._order(order, cleanup),
+            encode=self._encode,
+            show=self._show,
+        )
+        self._observe(LocalBarriers(frozenset(relay.gate for relay in config.barriers)))
+        if (url := self._office_url()) is not None:
+            self._observe(OfficeOpened(url))
+        self._shutdown.is_serving = True
+        self._announce_start(keys)
+        self._manager.ready(f"listening on TCP ports {self._port} and {self._pub_port}")
+        return keys
 
     async def _serve(self, keys: KeyPair) -> None:
         """Run discovery and serve until shutdown; then stop the background tasks."""

@@ -29,10 +29,8 @@ from parkingd.adapters.storage.shared_lines import FIRST_COPY
 STEP_ROWS: Final = 2_000
 """Rows of the journal or the counts that one step reads: about 2 ms."""
 
-_WELL_FORMED_LINE: Final = "typeof(at_ms) = 'integer' AND type > '' AND json_valid(detail)"
-
 _SCANS: Final = (
-    ("journal", "seq", _WELL_FORMED_LINE),
+    ("journal", "seq", "typeof(at_ms) = 'integer' AND type > '' AND json_valid(detail)"),
     ("journal INDEXED BY journal_time", "at_ms", "true"),
     ("gate_count", "quarter", "typeof(entries + exits + denied + stays + stays_s) = 'integer'"),
     ("lot_count", "quarter", "typeof(more + rise) = 'integer'"),
@@ -43,14 +41,11 @@ _SCANS: Final = (
 
 
 def check_structure(connection: sqlite3.Connection) -> None:
-    """Check every page of the file, and that every line of the journal can be read."""
+    """Check every page of the file. `check_in_steps` checks the values of the journal."""
     with decoding("the file"):
         (verdict,) = connection.execute("PRAGMA quick_check(1)").fetchone()
         if verdict != "ok":
             raise sqlite3.DatabaseError(verdict.splitlines()[-1])
-        sql = f"SELECT 1 FROM journal WHERE ({_WELL_FORMED_LINE}) IS NOT true LIMIT 1"
-        if connection.execute(sql).fetchone() is not None:
-            raise sqlite3.DatabaseError("a line of the journal is malformed")
 
 
 def read_own(connection: sqlite3.Connection) -> dict[str, str]:

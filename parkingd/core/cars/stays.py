@@ -547,17 +547,25 @@ class Stays(StayTable):
             self._note_spelling(plate)
         if save:
             self.unsaved.records.append(mark)
-        self.note_erased_keys(plate)
-        plates = self._plates_of_causes(plate, causes)
-        self._uncount(plates)
-        self._marks[self.slot_key(plate)] = slot_of((*self.marks_of(plate), mark))
+        if ERASED in plate:
+            self.note_erased_keys(plate)
+        key, marks = self.slot_key(plate), self._marks
+        plates = self._plates_of_causes(key, causes)  # Usually none: the exit covers its stay.
+        if plates:
+            self._uncount(plates)
+        marks[key] = (*slot_records(marks[key]), mark) if key in marks else mark
         closed = self._removed if is_of_removal(mark) else self._closed
         for cause in causes:
             closed[cause] = closed.get(cause, 0) + 1
-        self._count(plates)
+        if plates:
+            self._count(plates)
+            self._note_ambiguity(mark, self.stays_of(key))
         self.mark_count += 1
-        insort(self.mark_order.setdefault(origin, []), (seq, plate))
-        self._note_ambiguity(mark, self.stays_of(plate))
+        order = self.mark_order.setdefault(origin, [])
+        if order and seq <= order[-1][SEQ]:
+            insort(order, (seq, plate))
+        else:
+            order.append((seq, plate))
 
     def _remove_mark_of(self, plate: str, dot: Dot) -> bool:
         mark = find_by_dot(self.marks_of(plate), dot)
@@ -567,9 +575,10 @@ class Stays(StayTable):
 
     def _remove_mark(self, mark: Mark) -> None:
         plate, causes = mark[PLATE], mark[CAUSES]
-        plates = self._plates_of_causes(plate, causes)
+        key = self.slot_key(plate)
+        plates = self._plates_of_causes(key, causes)
         self._uncount(plates)
-        remove_from_slot(self._marks, self.slot_key(plate), mark)
+        remove_from_slot(self._marks, key, mark)
         if not plate.isascii():
             self._forget_spelling(plate)
         self._reopen(mark)
@@ -630,8 +639,7 @@ class Stays(StayTable):
             plates[self.slot_key(peer[PLATE])] = None
         return list(plates)
 
-    def _plates_of_causes(self, plate: str, causes: Iterable[bytes]) -> list[str]:
-        key = self.slot_key(plate)
+    def _plates_of_causes(self, key: str, causes: Iterable[bytes]) -> list[str]:
         plates = {key: None} if key in self._entries else {}
         for cause in causes:
             for stay in self.stays_of_cause(cause):

@@ -22,7 +22,13 @@ from parkingd.core.cars.stays import (
     VERB_SET,
     Stays,
 )
-from parkingd.core.events.erased import erased_by, erased_record, is_entry_erased, is_erased
+from parkingd.core.events.erased import (
+    erased_by,
+    erased_key,
+    erased_record,
+    is_entry_erased,
+    is_erased,
+)
 from parkingd.core.events.kinds import (
     FLAG_REDATED,
     MATCHED_NONE,
@@ -512,16 +518,18 @@ class LotState:
 
     def add_records(self, records: Sequence[Record], *, save: bool = True) -> None:
         """`add_record` for many records."""
-        if self.stays.erased:
-            stays: list[Stay] = []
-        else:
-            stays = [record for record in records if len(record) == STAY_FIELDS]
+        erased = self.stays.erased
+        stays: list[Stay] = []
+        others: list[Record] = []
+        for record in records:
+            if len(record) == STAY_FIELDS and not (erased and erased_key(record[PLATE]) in erased):
+                stays.append(record)
+            else:
+                others.append(record)
         if stays:
             self.stays.add_stays(stays, save=save)
-        if len(stays) < len(records):
-            for record in records:
-                if not stays or len(record) != STAY_FIELDS:
-                    self.add_record(record, save=save)
+        for record in others:
+            self.add_record(record, save=save)
 
     def add_record(self, record: Record, *, save: bool = True) -> None:
         """Insert a record unconditionally. The number of its fields identifies its kind."""

@@ -37,7 +37,7 @@ from parkingd.core.time.hybrid import from_ms, latest_of, physical_ms
 from parkingd.core.time.ids import DOT_ORIGIN, DOT_SEQ, Dot, HybridTime, ReplicaId, Vector
 from parkingd.errors import WireError
 from parkingd.protocol.effects import Persist, StoredState
-from parkingd.protocol.limits import REQUEST_MEMORY_MS, RUN_BYTES_MAX
+from parkingd.protocol.limits import CHUNK_RECORDS_MAX, REQUEST_MEMORY_MS, RUN_BYTES_MAX
 from parkingd.protocol.lines import ErasedLines, MovedLines, Occurrence
 from parkingd.protocol.replica.context_limits import exceeds_gap_limit, has_room_for
 from parkingd.protocol.replica.event_log import BLOCK_EVENTS, EventLog
@@ -179,8 +179,10 @@ class Replica:
                 if not stored.is_verified:
                     unpack_event_untrusted(run.origin, run.first + offset, packed)
                 self.log.add(run.origin, run.first + offset, packed)
-        records = unpack_rows_untrusted([packed for _, _, packed in stored.records])
-        state.add_records(records, save=False)
+        for start in range(0, len(stored.records), CHUNK_RECORDS_MAX):
+            # Unpacked stays take three times the memory, so only one chunk exists at a time.
+            chunk = [packed for _, _, packed in stored.records[start : start + CHUNK_RECORDS_MAX]]
+            state.add_records(unpack_rows_untrusted(chunk), save=False)
         effects = unpack_effects_untrusted([packed for _, packed in stored.requests])
         requests = (request for request, _ in stored.requests)
         # Requests expire from the front, and the disk returns them in the order of their ids.

@@ -46,14 +46,27 @@ def optional_binaries(column: Column, what: str) -> None:
         binaries(present, what)
 
 
+def arrays(column: Column, what: str) -> tuple[Column, ...]:
+    """A column of arrays."""
+    if set(map(type, column)) != {tuple}:
+        raise checks.malformed(what)
+    return cast("tuple[Column, ...]", column)
+
+
+def texts(column: Column, low: int, high: int, what: str) -> tuple[str, ...]:
+    """A column of texts, each of ``low`` to ``high`` characters."""
+    if set(map(type, column)) != {str}:
+        raise checks.malformed(what)
+    found = cast("tuple[str, ...]", column)
+    lengths = set(map(len, found))
+    if min(lengths) < low or max(lengths) > high:
+        raise checks.malformed(what)
+    return found
+
+
 def plates(column: Column) -> None:
     """A column of normalised plates."""
-    if set(map(type, column)) != {str}:
-        raise checks.malformed("plate")
-    plates = cast("tuple[str, ...]", column)
-    lengths = set(map(len, plates))
-    if min(lengths) < 1 or max(lengths) > PLATE_LENGTH_MAX:
-        raise checks.malformed("plate")
+    plates = texts(column, 1, PLATE_LENGTH_MAX, "plate")
     together = "".join(plates)
     if together.isascii():
         if not together.isalnum() or together != together.upper():

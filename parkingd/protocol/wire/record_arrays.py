@@ -11,7 +11,7 @@ car."""
 from __future__ import annotations
 
 from collections.abc import Sequence
-from itertools import accumulate
+from itertools import accumulate, chain
 from operator import sub
 from typing import Final, TypeAlias, cast
 
@@ -103,16 +103,14 @@ def records_of_rows(rows: object) -> list[Record]:
     list of known plates. Raises WireError."""
     by_tag: dict[int, list[Column]] = {tag: [] for tag in _FIELDS}
     for row in checks.array(rows, CHUNK_RECORDS_MAX, "rows"):
-        if type(row) is not tuple or not row or type(row[0]) is not int or row[0] not in by_tag:
+        if type(row) is not tuple or not row or type(tag := row[0]) is not int or tag not in by_tag:
             raise checks.malformed("record")
-        if len(row) <= _FIELDS[row[0]]:
-            raise checks.malformed("record")
-        by_tag[row[0]].append(row)
+        by_tag[tag].append(row)
     records: list[Record] = []
     if stays := by_tag[TAG_STAY]:
-        records.extend(_stays(tuple(zip(*stays, strict=False))[1 : STAY_FIELDS + 1]))
+        records.extend(_stays(_columns(stays, 1 + STAY_FIELDS, "record")[1:]))
     if marks := by_tag[TAG_MARK]:
-        records.extend(_marks(tuple(zip(*marks, strict=False))[1 : MARK_FIELDS + 1]))
+        records.extend(_marks(_columns(marks, 1 + MARK_FIELDS, "record")[1:]))
     records.extend(_unread(row[1:]) for row in by_tag[TAG_UNREAD])
     records.extend(_listed(row[1:]) for row in by_tag[TAG_LISTED])
     return records
@@ -154,14 +152,8 @@ def records_of(groups: object) -> list[Record]:
 
 def effects_of_rows(rows: object) -> list[RequestEffect]:
     """The remembered effects of an array of rows. The array must not be empty. Raises WireError."""
-    columns = zip(
-        *[
-            checks.fields(row, EFFECT_FIELDS, "request")[:EFFECT_FIELDS]
-            for row in checks.array(rows, CHUNK_RECORDS_MAX, "requests")
-        ],
-        strict=True,
-    )
-    return _effects(tuple(columns))
+    arrays = column_checks.arrays(checks.array(rows, CHUNK_RECORDS_MAX, "requests"), "request")
+    return _effects(_columns(arrays, EFFECT_FIELDS, "request"))
 
 
 def request_columns(requests: Sequence[tuple[bytes, RequestEffect]]) -> Column:
@@ -179,6 +171,11 @@ def requests_of(column: object) -> list[tuple[bytes, RequestEffect]]:
 
 
 # --- columns -----------------------------------------------------------------------------------
+
+
+def _columns(rows: Sequence[Column], count: int, what: str) -> Columns:
+    """The first ``count`` columns of these rows. Raises WireError if a row is shorter."""
+    return cast("Columns", checks.fields(tuple(zip(*rows, strict=False)), count, what)[:count])
 
 
 def _packed(rows: Sequence[Column], seq: int, origin: int, time: int) -> Column:
@@ -225,9 +222,11 @@ def _stays(columns: Columns) -> list[Stay]:
 def _marks(columns: Columns) -> list[Mark]:
     _check_common_fields(columns)
     column_checks.optional_binaries(columns[REQUEST], "request")
-    for causes in columns[CAUSES]:
-        if causes != ():
-            checks.request_ids(causes, CAUSES_MAX, "causes")
+    causes = column_checks.arrays(columns[CAUSES], "causes")
+    if max(map(len, causes)) > CAUSES_MAX:
+        raise checks.malformed("causes")
+    if ids := tuple(chain.from_iterable(causes)):
+        column_checks.binaries(ids, "causes")
     column_checks.integers(columns[MATCHED], MATCHED_NONE, MATCHED_CONFLICT, "matched")
     column_checks.optional_integers(columns[SINCE], checks.WALL_MS_MAX, "since")
     return cast("list[Mark]", list(zip(*columns, strict=True)))
@@ -273,8 +272,7 @@ def _effects(columns: Columns) -> list[RequestEffect]:
     times, verbs, plates, origins, seqs, gates, matched, sinces = columns
     column_checks.integers(times, 0, checks.TIME_MAX, "time")
     column_checks.integers(verbs, 0, VERB_MAX, "verb")
-    for plate in plates:
-        checks.text(plate, "plate", PLATE_LENGTH_MAX)
+    column_checks.texts(plates, 0, PLATE_LENGTH_MAX, "plate")
     column_checks.integers(origins, 1, REPLICA_MAX, "origin")
     column_checks.integers(seqs, 1, SEQ_MAX, "seq")
     column_checks.integers(gates, 0, GATES_MAX, "gate")
