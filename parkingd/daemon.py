@@ -17,10 +17,10 @@ import contextlib
 import gc
 import logging
 import os
-import secrets
 import time
 from collections.abc import Callable, Iterator
 from functools import partial
+from random import SystemRandom
 from typing import TYPE_CHECKING, Final
 
 from parkingd.adapters.cameras.registry import CameraRegistry
@@ -462,7 +462,7 @@ class Daemon:
             node_settings(config, self._port, self._pub_port),
             stored,
             now=read_now(),
-            seed=secrets.randbits(63),
+            seed=SystemRandom().getrandbits(63),
             advertised=self._machine.advertised,
             configured=configured_lot_keys(config),
         )

@@ -14,7 +14,6 @@ import errno
 import importlib
 import logging
 import os
-import platform
 import sys
 import traceback
 from collections.abc import Mapping, Sequence
@@ -24,11 +23,12 @@ from typing import Any, Final, NoReturn
 from parkingd import __version__
 from parkingd.adapters.secrets.masking import MASK, masked
 from parkingd.adapters.storage.data_dir import CRASH_FILE
+from parkingd.adapters.system.footprint import import_without
 from parkingd.adapters.system.own_command_line import hide_values
+from parkingd.cli.text.error_text import message
 from parkingd.cli.text.flag_parser import Entry, Example, FlagParser, HelpPage, Section, as_text
 from parkingd.cli.text.logs import configure_logging
 from parkingd.cli.text.queued_output import queued_output
-from parkingd.cli.text.render import message
 from parkingd.cli.text.streams import replace_closed_streams
 from parkingd.config import Config, load_config
 from parkingd.config.options import (
@@ -90,6 +90,8 @@ _ACTION_FLAGS: Final = (
     ("--help", "Print this help and exit."),
 )
 
+_PYTHON_VERSION: Final = sys.version.split()[0]
+
 _DEBUG_ADVICE: Final = " with the output of PARKINGD_LOG_LEVEL=debug"
 
 _log = logging.getLogger("parkingd")
@@ -137,6 +139,8 @@ def _run(config: Config) -> int:
     for warning in config.warnings:
         _log.warning("configuration_warning", extra={"values": {"warning": masked(warning)}})
 
+    if not config.etcd:  # Only the etcd client leaves TLS to asyncio.
+        import_without("asyncio", "ssl")
     # Imported after validation: these modules load the sockets and the database.
     from parkingd.cli.text.banner import print_banner, print_found
     from parkingd.cli.text.car_lines import is_terminal_log, show_cars
@@ -234,7 +238,7 @@ def _version_text() -> str:
     rows = [
         ("parkingd", __version__),
         ("wire", str(WIRE_VERSION)),
-        ("Python", platform.python_version()),
+        ("Python", _PYTHON_VERSION),
         ("pyzmq", metadata.version("pyzmq")),
         ("libzmq", libzmq),
         ("msgpack", metadata.version("msgpack")),
@@ -313,7 +317,7 @@ def _save_crash_report(trace: str, config: Config | None) -> Path | None:
     """Write the crash report to the data directory. Returns its path, or None if that fails."""
     if config is None or config.data_dir is None:
         return None
-    versions = f"parkingd {__version__}, wire {WIRE_VERSION}, Python {platform.python_version()}"
+    versions = f"parkingd {__version__}, wire {WIRE_VERSION}, Python {_PYTHON_VERSION}"
     path = config.data_dir / CRASH_FILE
     try:
         descriptor = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_TRUNC | os.O_NOFOLLOW, 0o600)

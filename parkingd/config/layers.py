@@ -8,7 +8,6 @@ from __future__ import annotations
 import os
 import re
 import stat
-import tomllib
 from collections.abc import Mapping
 from typing import Final
 
@@ -65,6 +64,8 @@ def file_layer(path: str, environ: Mapping[str, str]) -> tuple[dict[str, object]
     text = _text(path, _read(path, environ.get("HOME")))
     if _LONG_KEY.search(text):
         raise ConfigError(f"file {path} has a key of more than {KEY_PARTS_MAX} parts", "correct it")
+    import tomllib  # Imported lazily: a node need not have a file.
+
     try:
         layer: dict[str, object] = tomllib.loads(text)
     except (tomllib.TOMLDecodeError, RecursionError) as error:

@@ -6,6 +6,7 @@ import http.client
 import shutil
 import ssl
 from contextlib import closing
+from pathlib import Path
 
 from tests.certificates import make_certificate
 from tests.daemon.harness import COMMAND, TIMEOUT_S, Cluster
@@ -91,6 +92,18 @@ def test_an_older_backup_does_not_revive_a_session_unless_it_is_confirmed(cluste
     assert page.ask("/v1/sign_in", {"name": "anna", "password": PASSWORD}).status == 503
     gary.read("access", "confirm")
     assert page.ask("/v1/lot").status == 200
+
+
+def test_the_office_serves_tls_without_loading_cryptography(
+    cluster: Cluster,
+) -> None:
+    gary = cluster.start("gary", "--office", 0)
+    page = signed_in(gary, "anna")
+    tls = ssl.create_default_context(cadata=page.ask("/ca.crt").body)
+    assert (
+        Page(gary, tls=tls).ask("/v1/sign_in", {"name": "anna", "password": PASSWORD}).status == 200
+    )
+    assert "/cryptography/" not in Path(f"/proc/{gary.process.pid}/maps").read_text()
 
 
 def test_a_node_without_the_office_imports_nothing_of_it(cluster: Cluster) -> None:

@@ -22,6 +22,7 @@ from parkingd.adapters.mqtt.publisher import Publisher
 from parkingd.adapters.mqtt.topics import Topics
 from parkingd.adapters.system.clock import boot_ms
 from parkingd.adapters.system.extras import install_command
+from parkingd.adapters.system.footprint import import_without
 from parkingd.core.lot.devices import STILL_SEALED, Broker
 from parkingd.protocol.api.device_refusals import BarrierFault as Fault
 from parkingd.protocol.facts import EndpointChecked, Fact
@@ -52,6 +53,8 @@ class MqttService:
         self._loop = asyncio.get_running_loop()
         self._node = node
         self._session: _Session | None = None
+        with suppress(ImportError):  # The session reports that paho is missing.
+            import_without("paho.mqtt.client", "dns")  # For SRV look-ups, which cost 3 MB.
 
     def update(self, broker: Broker | None, readers: Iterable[CameraReader]) -> None:
         """Reconnect if the broker or a camera with a topic has changed."""

@@ -19,10 +19,10 @@ from parkingd.adapters.client import Trouble
 from parkingd.adapters.http.messages import READ_METHODS, Request, Response
 from parkingd.adapters.http.server import Route
 from parkingd.adapters.office.browser_rules import HEADERS, forgery, to_https
+from parkingd.adapters.office.certificates import Certificates
 from parkingd.adapters.office.session_paths import SESSION_PATHS, office_openapi
 from parkingd.adapters.office.sessions import Sessions, cookie_name
 from parkingd.adapters.office.static_files import static_files
-from parkingd.adapters.secrets.authority import Authority
 from parkingd.adapters.transport.curve import KeyPair
 from parkingd.core.lot.access import Grant
 from parkingd.protocol.wire.messages import Address
@@ -52,11 +52,15 @@ class OfficeService(ApiService):
         self._keys = keys
         self._files = static_files()
         if tls is None:
-            authority = Authority(keys)
-            self._files["/ca.crt"] = Response(200, authority.certificate, "application/x-pem-file")
-            super().__init__(node, address, control, tokens, authority.context, ended, {})
+            own = Certificates(keys)
+            self._files["/ca.crt"] = Response(200, own.authority, "application/x-pem-file")
+            super().__init__(node, address, control, tokens, own.context, ended, {})
         else:
-            super().__init__(node, address, control, tokens, lambda _: tls, ended, {})
+
+            async def given(_host: str) -> ssl.SSLContext:
+                return tls
+
+            super().__init__(node, address, control, tokens, given, ended, {})
         self.sessions = Sessions(
             self._answers, keys, lambda: tokens.access, title, has_ca=tls is None
         )

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-import secrets
+import os
 import string
 from collections.abc import Callable
 from dataclasses import replace
+from random import SystemRandom
 from typing import TYPE_CHECKING, Final
 
 from parkingd.adapters.secrets.token_file import parse_tokens
@@ -45,7 +46,7 @@ class AccessFeed:
             case commands.AddToken():
                 return replace(command, token=_new_token(), in_file=in_file)
             case commands.AddUser():
-                id_ = id_of(secrets.token_bytes(ID_BYTES))
+                id_ = id_of(os.urandom(ID_BYTES))
                 return replace(command, id=id_, link=self.make_link(id_), in_file=in_file)
             case commands.AdoptTokens():
                 tokens, error = parse_tokens(command.file, "the file")
@@ -58,4 +59,4 @@ class AccessFeed:
 
 def _new_token() -> str:
     alphabet = string.ascii_letters + string.digits
-    return "".join(secrets.choice(alphabet) for _ in range(TOKEN_LENGTH))
+    return "".join(SystemRandom().choice(alphabet) for _ in range(TOKEN_LENGTH))

@@ -11,12 +11,7 @@ Name constraints (RFC 5280, 4.2.1.10) limit the authority to private addresses.
 from __future__ import annotations
 
 import hmac
-import os
-import ssl
-from collections.abc import Iterator
-from contextlib import contextmanager
 from datetime import UTC, datetime
-from functools import lru_cache
 from ipaddress import ip_address, ip_network
 from typing import Final
 
@@ -37,7 +32,6 @@ NO_HOST_NAME: Final = x509.DNSName("invalid")
 """A type of name that has no constraint is unrestricted. No host has this name (RFC 6761)."""
 
 AUTHORITY_YEARS: Final = (2025, 2125)
-CONTEXTS_MAX: Final = 32
 SERIAL_BYTES: Final = 16
 
 
@@ -49,7 +43,6 @@ class Authority:
         self._key, self._leaf_key = self._derive_key("ca"), self._derive_key("leaf")
         self._name = _name(f"parkingd CA {keys.fingerprint}")
         self._leaf_name = _name(f"parkingd office {keys.fingerprint}")
-        self._context = lru_cache(CONTEXTS_MAX)(self._load)
         first, last = (datetime(year, 1, 1, tzinfo=UTC) for year in AUTHORITY_YEARS)
         permitted = [NO_HOST_NAME, *map(x509.IPAddress, PRIVATE_NETWORKS)]
         self.certificate = _signed(
@@ -61,9 +54,10 @@ class Authority:
         )
         """The authority's own certificate, as PEM."""
 
-    def context(self, host: str) -> ssl.SSLContext:
-        """The TLS context for a connection to this address of the machine."""
-        return self._context(host, datetime.now(UTC).year)
+    @property
+    def issued_key(self) -> bytes:
+        """The private key of every certificate that `issue` returns, as PEM."""
+        return self._leaf_key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption())
 
     def issue(self, host: str, year: int) -> bytes:
         """The certificate of an IP address, as PEM. It is valid from the December before this year
@@ -77,13 +71,6 @@ class Authority:
         if any(address in network for network in PRIVATE_NETWORKS):
             return _signed(draft, self._name, self._key)
         return _signed(draft, self._leaf_name, self._leaf_key)
-
-    def _load(self, host: str, year: int) -> ssl.SSLContext:
-        key = self._leaf_key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption())
-        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        with _as_file(self.issue(host, year)) as certificate_file, _as_file(key) as key_file:
-            context.load_cert_chain(certificate_file, key_file)
-        return context
 
     def _derive(self, label: str) -> bytes:
         return hmac.digest(self._secret, label.encode(), "sha256")
@@ -138,16 +125,3 @@ def _signed(
     identifier = x509.AuthorityKeyIdentifier.from_issuer_public_key(key.public_key())
     complete = draft.issuer_name(issuer).add_extension(identifier, critical=False)
     return complete.sign(key, hashes.SHA256(), ecdsa_deterministic=True).public_bytes(Encoding.PEM)
-
-
-@contextmanager
-def _as_file(content: bytes) -> Iterator[str]:
-    """The path of a pipe with this content. The module `ssl` reads keys from files only, and a key
-    must not reach a disk."""
-    reader, writer = os.pipe()
-    try:
-        with open(writer, "wb") as stream:
-            stream.write(content)
-        yield f"/dev/fd/{reader}"
-    finally:
-        os.close(reader)

@@ -8,7 +8,6 @@ so `until_s` is advisory: anyone who has read the token has the cookie.
 from __future__ import annotations
 
 import base64
-import hashlib
 import json
 import re
 import shlex
@@ -17,6 +16,7 @@ from dataclasses import dataclass, field
 from typing import Final
 
 from parkingd.adapters.discovery.addresses import dialable, is_ip_address, valid_name
+from parkingd.core.hashes import sha256
 from parkingd.errors import ConfigError, UsageError
 from parkingd.protocol.wire.messages import Address, host_and_port
 
@@ -131,7 +131,7 @@ _INVITE_HINT: Final = "run `parkingd-ctl invite` on a running node to get one"
 
 
 def _checksum(content: bytes) -> bytes:
-    return hashlib.sha256(content).hexdigest()[:_CHECKSUM_DIGITS].encode()
+    return sha256(content).hexdigest()[:_CHECKSUM_DIGITS].encode()
 
 
 def _parsed(content: bytes) -> Invitation | None:

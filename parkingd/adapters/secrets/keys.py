@@ -9,21 +9,20 @@ from __future__ import annotations
 
 import contextlib
 import errno
-import hashlib
 import os
-import secrets
 import stat
-import tempfile
 import time
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Final, NoReturn
 
 from parkingd.adapters.secrets.invitation import Invitation
+from parkingd.adapters.secrets.scrypt import scrypt
 from parkingd.adapters.storage.data_dir import make_directory
+from parkingd.adapters.system.footprint import call_in_child
 from parkingd.adapters.system.permissions import require_writable_directory
 from parkingd.adapters.system.text_files import decoded
-from parkingd.adapters.transport.curve import SECRET_BYTES, KeyPair, key_pair
+from parkingd.adapters.transport.curve import KeyPair, key_pair
 from parkingd.errors import ConfigError
 
 DEFAULT_FILE: Final = ".parkingd.cookie"
@@ -35,10 +34,7 @@ COOKIE_RANDOM_BYTES: Final = 32
 """The number of random bytes in a generated cookie: the size of the key."""
 
 SCRYPT_N: Final = 2**15
-SCRYPT_R: Final = 8
 SCRYPT_P: Final = 1
-SCRYPT_MEMORY_MAX: Final = 64 * 1024 * 1024
-"""hashlib's own limit is a little below the 32 MiB that these parameters need."""
 
 STRONG_LENGTH_MIN: Final = 16
 """A cookie with fewer characters is considered weak."""
@@ -125,7 +121,7 @@ def load_cookie(
         raise ConfigError("there is no home directory to keep the cookie in", NAME_A_COOKIE)
     default = home / DEFAULT_FILE
     if not os.path.exists(default):
-        _create(default, secrets.token_hex(COOKIE_RANDOM_BYTES))
+        _create(default, os.urandom(COOKIE_RANDOM_BYTES).hex())
     return _read_own(default)
 
 
@@ -211,16 +207,9 @@ def derive_keys(cookie_text: str, cluster: str) -> KeyPair:
     """Derive a cluster's key pair. Takes 0.1 s and 32 MiB, so call it in a worker thread. The
     cluster name is the salt, so each cluster has its own keys. Raises ConfigError if OpenSSL
     refuses scrypt, as it does in FIPS mode."""
+    cookie, salt = cookie_text.strip().encode(), f"parkingd/1/{cluster}"
     try:
-        secret = hashlib.scrypt(
-            cookie_text.strip().encode(),
-            salt=f"parkingd/1/{cluster}".encode(),
-            n=SCRYPT_N,
-            r=SCRYPT_R,
-            p=SCRYPT_P,
-            maxmem=SCRYPT_MEMORY_MAX,
-            dklen=SECRET_BYTES,
-        )
+        secret = call_in_child(scrypt, cookie, salt, SCRYPT_N, SCRYPT_P)
     except (ValueError, AttributeError) as error:  # Python 3.15 leaves the function out.
         raise ConfigError(
             f"OpenSSL on this machine refuses scrypt, which derives the cluster's keys: {error}",
@@ -281,8 +270,9 @@ def _create(file: Path, cookie: str) -> None:
     """Create a cookie file atomically and durably. If another process creates the file first, that
     process's cookie is kept."""
     folder = file.parent
+    draft = folder / f"{DEFAULT_FILE}.{os.urandom(8).hex()}"
     try:
-        descriptor, draft = tempfile.mkstemp(prefix=f"{DEFAULT_FILE}.", dir=folder)
+        descriptor = os.open(draft, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
         try:
             with open(descriptor, "w", encoding="utf-8") as stream:
                 stream.write(cookie + "\n")

@@ -32,11 +32,11 @@ import errno
 import fcntl
 import json
 import os
-import secrets
 import struct
 from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
+from random import SystemRandom
 from typing import Final
 from zlib import crc32
 
@@ -70,12 +70,12 @@ class Identity:
 def new_replica_id(wall_ms: int) -> ReplicaId:
     """A replica id from the random generator of the machine, so that no two machines get the
     same."""
-    return make_replica_id(wall_ms, secrets.SystemRandom())
+    return make_replica_id(wall_ms, SystemRandom())
 
 
 def new_journal_name() -> str:
     """16 random hex digits."""
-    return secrets.token_hex(8)
+    return os.urandom(8).hex()
 
 
 def fsync_directory(path: Path) -> None:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import importlib.util
-import shutil
 import sys
 
 
@@ -13,6 +12,8 @@ def install_command(extra: str) -> str:
     with_pip = f"{python} -m pip install {wanted}"
     if importlib.util.find_spec("pip") is not None:
         return with_pip
+    import shutil  # Imported lazily: it loads three compression libraries.
+
     if shutil.which("uv") is not None:
         return f"uv pip install --python {python} {wanted}"
     return f"{python} -m ensurepip && {with_pip}"

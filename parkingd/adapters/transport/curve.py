@@ -7,13 +7,13 @@ cookie can compute it. Only its fingerprint may be shown.
 
 from __future__ import annotations
 
-import hashlib
 from dataclasses import dataclass, field
 from typing import Final
 
 import zmq
 from zmq.utils import z85
 
+from parkingd.core.hashes import blake2b
 from parkingd.errors import ConfigError
 
 SECRET_BYTES: Final = 32
@@ -47,5 +47,5 @@ def key_pair(secret: bytes) -> KeyPair:
         secret=secret,
         public_z85=public_z85,
         secret_z85=secret_z85,
-        fingerprint=hashlib.blake2b(public_z85, digest_size=FINGERPRINT_BYTES).hexdigest(),
+        fingerprint=blake2b(public_z85, digest_size=FINGERPRINT_BYTES).hexdigest(),
     )

@@ -35,7 +35,7 @@ from parkingd.adapters.lists.records import BadRow, SkippedRow
 from parkingd.adapters.lists.source_file import open_file, size_of
 from parkingd.cli.commands.row_tally import Phrases, Tally, summarise
 from parkingd.cli.session.ctl_session import EXIT_NO, Session, local_document
-from parkingd.cli.text.render import message
+from parkingd.cli.text.error_text import message
 from parkingd.core.plates.normalization import normalise_plate
 from parkingd.errors import UsageError
 from parkingd.protocol.api.outcomes import ErrorCode

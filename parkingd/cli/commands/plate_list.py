@@ -23,7 +23,7 @@ from parkingd.adapters.lists.source_file import open_file, size_of
 from parkingd.adapters.system.time_zones import stored_zone
 from parkingd.cli.commands.row_tally import Phrases, Tally, summarise
 from parkingd.cli.session.ctl_session import EXIT_DONE, Session
-from parkingd.cli.text.render import message
+from parkingd.cli.text.error_text import message
 from parkingd.cli.text.times import local_time, parse_end, parse_start
 from parkingd.core.events.terms import Terms, parse_days, parse_hours
 from parkingd.errors import UsageError

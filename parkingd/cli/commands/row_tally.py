@@ -12,7 +12,7 @@ from parkingd.adapters.client import Trouble
 from parkingd.adapters.ctl_client.conventions import SAID
 from parkingd.adapters.lists.records import BadRow, SkippedRow, shortened
 from parkingd.cli.session.ctl_session import EXIT_DONE, EXIT_NO, Session, local_document
-from parkingd.cli.text.render import message
+from parkingd.cli.text.error_text import message
 
 FAILURES_SHOWN_MAX: Final = 100
 CODE_NOTHING_READ: Final = "nothing_read"

@@ -41,8 +41,9 @@ from parkingd.adapters.documents.printable import printable
 from parkingd.adapters.secrets.masking import masked
 from parkingd.cli.grammar.commands import COMMANDS
 from parkingd.cli.grammar.flags import PROGRAM
+from parkingd.cli.text.error_text import message, shortened
 from parkingd.cli.text.flag_parser import did_you_mean
-from parkingd.cli.text.render import as_json, as_jsonl, as_table, as_tsv, message, shortened
+from parkingd.cli.text.render import as_json, as_jsonl, as_table, as_tsv
 from parkingd.core.plates.normalization import REGION_MARK
 from parkingd.errors import UsageError
 

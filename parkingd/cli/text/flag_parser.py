@@ -87,6 +87,8 @@ class FlagParser(argparse.ArgumentParser):
         super().__init__(
             prog=program, usage=f"{program} {arguments}", allow_abbrev=False, add_help=False
         )
+        # Without a width, argparse imports shutil and three compression libraries to find one.
+        self.formatter_class = lambda prog: argparse.HelpFormatter(prog, width=WIDTH)
         self._summary = summary
         self._examples = tuple(examples)
         self._notes = notes

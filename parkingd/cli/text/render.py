@@ -20,6 +20,7 @@ from parkingd.adapters.documents.document_values import ENVELOPE, Document
 from parkingd.adapters.documents.printable import printable
 from parkingd.adapters.documents.spreadsheet import escape_formula
 from parkingd.cli.text.camera_table import camera_cells, refusal_notes
+from parkingd.cli.text.error_text import shortened
 from parkingd.cli.text.report_table import report_rows
 from parkingd.cli.text.times import local_time
 from parkingd.protocol.api.denials import Denial
@@ -511,18 +512,3 @@ def _object_text(value: object) -> str:
 def text_of(value: object, empty: str) -> str:
     """One value as a cell of a table: printable, on one line."""
     return _text(value, empty=empty)
-
-
-LINE_LETTERS_MAX: Final = 400
-"""The maximum length of a line in a message: enough for a sentence with a long path."""
-
-
-def message(text: str) -> str:
-    """An error or warning for a terminal: printable, with very long lines shortened."""
-    return "\n".join(shortened(printable(line)) for line in text.splitlines())
-
-
-def shortened(line: str) -> str:
-    """The line, without its middle if it is very long."""
-    half = LINE_LETTERS_MAX // 2
-    return line if len(line) <= LINE_LETTERS_MAX else f"{line[:half]} ... {line[-half:]}"

@@ -21,7 +21,6 @@ from the request id of the evidence.
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from hashlib import blake2b
 from typing import Final, NamedTuple
 
 from parkingd.core.cars.stays import VERB_EXIT, Stays, stay_since_ms
@@ -45,6 +44,7 @@ from parkingd.core.events.records import (
     stay_cause,
     time_of,
 )
+from parkingd.core.hashes import blake2b
 from parkingd.core.plates.normalization import is_unreadable, without_region
 from parkingd.core.plates.similarity import EDIT_COST, plate_distance
 from parkingd.core.time.hybrid import physical_ms

@@ -28,7 +28,7 @@ _DAY_SETS: Final = {
     "daily": "mon-sun",
     "all": "mon-sun",
 }
-_DASH: Final = re.compile(r"\s*(?:[-\N{EN DASH}]|\bto\b)\s*")
+_DASH: Final = re.compile("\\s*(?:[-\N{EN DASH}]|\\bto\\b)\\s*")
 _CLOCK: Final = re.compile(r"([0-9]{1,2})(?:[:.]([0-5][0-9]))?")
 
 

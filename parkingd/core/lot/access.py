@@ -22,10 +22,10 @@ import re
 from base64 import b32encode
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
-from hashlib import sha256
 from typing import Final
 
 from parkingd.core.events.kinds import Event, Setting
+from parkingd.core.hashes import sha256
 from parkingd.core.time.hybrid import physical_ms
 
 READ: Final = "read"

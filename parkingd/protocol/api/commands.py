@@ -12,10 +12,10 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
-from hashlib import blake2b
 from typing import Final, NamedTuple, Protocol, TypeAlias, cast
 
 from parkingd.core.events.terms import NO_TERMS, Terms
+from parkingd.core.hashes import blake2b
 from parkingd.core.lot import registers
 from parkingd.core.lot.access import ACCOUNT_ROLES, ATTENDANT
 from parkingd.core.lot.access import LANE as LANE

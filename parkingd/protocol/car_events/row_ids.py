@@ -2,16 +2,16 @@
 
 from __future__ import annotations
 
-import hashlib
 from typing import TYPE_CHECKING, Final
 
+from parkingd.core.hashes import blake2b
 from parkingd.core.plates.normalization import normalise_plate
 from parkingd.core.time.ids import REQUEST_ID_BYTES
 
 if TYPE_CHECKING:  # parkingd-ctl loads this module, and need not load the commands.
     from parkingd.protocol.api.list_arguments import ImportRow
 
-_new_hash: Final = hashlib.blake2b(digest_size=REQUEST_ID_BYTES).copy
+_new_hash: Final = blake2b(digest_size=REQUEST_ID_BYTES).copy
 
 
 def row_request(

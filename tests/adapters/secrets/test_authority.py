@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
 import ssl
 from datetime import UTC, datetime
@@ -10,14 +11,19 @@ from pathlib import Path
 
 import pytest
 from cryptography import x509
-from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
+from parkingd.adapters.office.certificates import Certificates
 from parkingd.adapters.secrets import authority
 from parkingd.adapters.secrets.authority import Authority
 from parkingd.adapters.transport.curve import key_pair
 
 KEYS = key_pair(bytes(range(32)))
 OURS, OTHER = Authority(KEYS), Authority(key_pair(bytes(range(1, 33))))
+
+
+@pytest.fixture(scope="module")
+def certificates() -> Certificates:
+    return Certificates(KEYS)
 
 
 def shake_hands(server: ssl.SSLContext, host: str, trusted: Authority = OURS) -> None:
@@ -46,10 +52,13 @@ def test_a_certificate_lasts_from_the_december_before_to_the_end_of_the_next_yea
 
 
 @pytest.mark.parametrize("host", ["10.0.0.9", "192.168.1.2", "127.0.0.1", "::1", "fd00::7"])
-def test_a_client_that_trusts_the_authority_accepts_a_private_address(host: str) -> None:
-    shake_hands(OURS.context(host), host)
+def test_a_client_that_trusts_the_authority_accepts_a_private_address(
+    certificates: Certificates, host: str
+) -> None:
+    context = asyncio.run(certificates.context(host))
+    shake_hands(context, host)
     with pytest.raises(ssl.SSLCertVerificationError):
-        shake_hands(OURS.context(host), host, trusted=OTHER)
+        shake_hands(context, host, trusted=OTHER)
 
 
 def test_a_public_address_has_a_self_signed_certificate() -> None:
@@ -66,8 +75,9 @@ def test_the_key_of_the_authority_cannot_certify_a_host_name_or_a_public_address
     years = (datetime(year, 1, 1, tzinfo=UTC) for year in authority.AUTHORITY_YEARS)
     draft = OURS._draft("x", OURS._leaf_name, OURS._leaf_key, *years, is_authority=False)
     draft = draft.add_extension(x509.SubjectAlternativeName([name]), critical=False)
-    key = OURS._leaf_key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption())
-    (tmp_path / "pem").write_bytes(authority._signed(draft, OURS._name, OURS._key) + key)
+    (tmp_path / "pem").write_bytes(
+        authority._signed(draft, OURS._name, OURS._key) + OURS.issued_key
+    )
     server = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     server.load_cert_chain(tmp_path / "pem")
     with pytest.raises(ssl.SSLCertVerificationError, match="permitted subtree"):
