@@ -27,11 +27,14 @@ from parkingd.cli.session.ctl_session import EXIT_DONE, Session, local_document
 from parkingd.config.loading import LOG_FORMATS, LOG_LEVELS
 from parkingd.protocol.settings import ADMISSION_MODES
 
+_LIST_NODES: Final = f"{PROGRAM} completion {NODES} 2>/dev/null"
+
 _BY_METAVAR: Final = {
     "FILE": shtab.FILE,
     "PLATE|FILE": shtab.FILE,
     "DIR": shtab.DIRECTORY,
-    "NODE": shtab.cmd(f"{PROGRAM} completion {NODES} 2>/dev/null"),
+    # Without the backslash, zsh runs the command dozens of times while it loads the script.
+    "NODE": {**shtab.cmd(_LIST_NODES), "zsh": rf"(\$({_LIST_NODES}))"},
 }
 
 _WORDS_BY_METAVAR: Final = {"WHAT": SETTINGS, "COND": ("past", "ready", "synced")}

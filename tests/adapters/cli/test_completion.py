@@ -52,7 +52,7 @@ def home(tmp_path: Path) -> Path:
         (tmp_path / f"script.{shell}").write_text(script_for(shell), encoding="utf-8")
     command = tmp_path / "bin/parkingd-ctl"
     command.parent.mkdir()
-    command.write_text('#!/bin/sh\n[ "$*" = "completion nodes" ] && echo gary && echo larry\n')
+    command.write_text('#!/bin/sh\n[ "$*" = "completion nodes" ] && echo gary | tee ~/asked\n')
     command.chmod(0o755)
     return tmp_path
 
@@ -130,6 +130,14 @@ def test_zsh_completes_what_is_typed(zsh: int) -> None:
     for line, word in TYPED.items():
         os.write(zsh, f"\x15{line}\t".encode())
         read_until(zsh, " ".join([*line.split(" ")[:-1], f"{word} "]))
+
+
+@pytest.mark.parametrize("shell", SHELLS)
+def test_a_new_shell_does_not_ask_for_the_daemons(shell: str, home: Path) -> None:
+    """That would delay each shell by seconds, and miss the daemons that start later."""
+    load = 'eval "$(cat script.zsh)"' if shell == "zsh" else f"source script.{shell}"
+    run_shell([program_or_skip(shell), *(["-N"] if shell == "fish" else []), "-c", load], home)
+    assert not (home / "asked").exists()
 
 
 @pytest.mark.parametrize("shell", SHELLS)
