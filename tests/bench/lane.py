@@ -25,7 +25,8 @@ from typing import Final
 from tests.bench.cars import ask
 from tests.bench.figures import BenchError, Figure, Unavailable, shown
 from tests.bench.lane_site import PATH, TOKEN, Lane, lane, server
-from tests.bench.list_import import CARS, CARS_QUICK, write_list
+from tests.bench.list_forms import BASIC_FORM, write_list
+from tests.bench.list_import import CARS, CARS_QUICK
 from tests.bench.processes import ctl_command
 from tests.bench.site import NAMES
 from tests.net.network import Machine, Network, refusal
@@ -80,7 +81,7 @@ def measure_busy(runs: int, *, quick: bool) -> list[Figure]:
         with lane() as it:
             lot, node = it.site.lot, it.site.others(it.owner())[0]
             api, path = it.api(node.name), lot.home / "cars.csv"
-            write_list(path, run, CARS_QUICK if quick else CARS)
+            write_list(path, BASIC_FORM, run, CARS_QUICK if quick else CARS)
             command = [ctl_command(), "--name", node.name, "--timeout", "120", "import", str(path)]
             with (
                 _open_pages(node.value_of("ops_listening", "address")),

@@ -3,6 +3,8 @@
 The file has plate, gate and time. Processor time covers the command and all three nodes. The
 baseline is one program that reads the file with Python's csv module and inserts the rows into a
 table with a primary key. It commits as many rows at a time as `import` puts into a request.
+
+The other forms of a list (`list_forms`) are each imported into one new node.
 """
 
 from __future__ import annotations
@@ -10,15 +12,14 @@ from __future__ import annotations
 import os
 import subprocess
 import sys
-import time
-from datetime import UTC, datetime
-from itertools import islice
+from collections.abc import Iterator
 from pathlib import Path
 from statistics import median
 from typing import Final
 
-from tests.bench.cars import BATCH_ROWS, begin_wait, cars, end_wait
+from tests.bench.cars import BATCH_ROWS, begin_wait, end_wait
 from tests.bench.figures import BenchError, Figure
+from tests.bench.list_forms import BASIC_FORM, FORMS, write_list
 from tests.bench.processes import Lot, ctl_command, processor_s
 
 CARS: Final = 100_000
@@ -51,11 +52,10 @@ def measure(runs: int, *, quick: bool) -> list[Figure]:
         with Lot() as lot:
             nodes = lot.start_all("ann", "bob", "cid")
             path = lot.home / "cars.csv"
-            write_list(path, run, count)
+            write_list(path, BASIC_FORM, run, count)
             clients = [node.connect() for node in nodes]
             before = [processor_s(node.pid) for node in nodes]
-            command = [ctl_command(), "--name", "ann", "--timeout", "120", "import", str(path)]
-            parts["the command"].append(_cpu_s(command, lot.environment()))
+            parts["the command"].append(_cpu_s(_import_command(path), lot.environment()))
             for client in clients:
                 end_wait(client, begin_wait(client, count, WAIT_S), WAIT_S)
             used = [processor_s(node.pid) - then for node, then in zip(nodes, before, strict=True)]
@@ -76,17 +76,27 @@ def measure(runs: int, *, quick: bool) -> list[Figure]:
             Figure("ctlimport", f"  share of {whose}", "s", tuple(seconds))
             for whose, seconds in parts.items()
         ),
+        *(figure for name in FORMS for figure in _measure_form(name, runs, count)),
     ]  # fmt: skip
 
 
-def write_list(path: Path, seed: int, count: int) -> None:
-    """Write a list of cars that entered during the last hours, one every 100 ms."""
-    first_s = time.time() - count / 10
-    with path.open("w") as file:
-        file.write("plate,gate,time\n")
-        for line, plate, gate, _, _ in islice(cars(seed), count):
-            came = datetime.fromtimestamp(first_s + line / 10 - 1, UTC)
-            file.write(f"{plate},{gate},{came.isoformat(timespec='milliseconds')}\n")
+def _measure_form(name: str, runs: int, count: int) -> Iterator[Figure]:
+    """Measure the processor time of the command and of its node for one form of list."""
+    commands, nodes = [], []
+    for run in range(runs):
+        with Lot() as lot:
+            (node,) = lot.start_all("ann")
+            path = lot.home / "cars"
+            write_list(path, FORMS[name], run, count)
+            before = processor_s(node.pid)
+            commands.append(_cpu_s(_import_command(path), lot.environment()))
+            nodes.append(processor_s(node.pid) - before)
+    yield Figure("ctlimport", f"CPU of the command, {count:,} rows: {name}", "s", tuple(commands))
+    yield Figure("ctlimport", "  at its node", "s", tuple(nodes))
+
+
+def _import_command(path: Path) -> list[str]:
+    return [ctl_command(), "--name", "ann", "--timeout", "120", "import", str(path)]
 
 
 def _cpu_s(command: list[str], environment: dict[str, str]) -> float:

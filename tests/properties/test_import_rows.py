@@ -14,8 +14,9 @@ from parkingd.adapters.ctl_client.import_rows import (
     ROW_BYTES,
     in_batches,
 )
-from parkingd.adapters.lists import text_source
+from parkingd.adapters.lists import json_objects, text_source
 from parkingd.adapters.lists.car_list import CarList, ListOptions, Row
+from parkingd.adapters.lists.car_rows import RowReader
 from parkingd.adapters.lists.records import BadRow
 from parkingd.adapters.lists.separated import SeparatedText
 from parkingd.protocol.limits import IMPORT_ROWS_MAX
@@ -52,16 +53,43 @@ def table(header, odd):
 
 
 def assert_read_alike(text, block_length=text_source.BLOCK_LENGTH):
-    """Splitting a whole block at once gives the same rows as parsing it line by line."""
+    """Reading a whole block by column gives the same rows as reading it line by line."""
     with patch.object(text_source, "BLOCK_LENGTH", block_length):
         split = read(text)
-    with patch.object(SeparatedText, "_plain", return_value=None):
+    with (
+        patch.object(SeparatedText, "_table", return_value=None),
+        patch.object(json_objects, "_table", return_value=None),
+        patch.object(RowReader, "entries", return_value=None),
+    ):
         assert split == read(text)
 
 
 @pytest.mark.parametrize("line", ODD_LINES)
 def test_an_unusual_row_is_read_alike_by_block_and_by_line(line):
     assert_read_alike(table("plate,gate,time\n", [(90, line)]))
+
+
+@pytest.mark.parametrize(
+    ("header", "usual", "odd_lines"),
+    [
+        ("plate;gate\n", "K-A {};1", ("SUM;1", "BOSS;1", "TÖL 1;1", "Ж1;1", "A1;1;x", "A1", ";")),
+        ('"plate","gate"\n', '"A {}","1"', ('"A  1","1"', '"A\t1",1', '"A\n1",1', '"A1', "A1,1")),
+        ("plate,gate,date,time\n", "A{},1,1.8.2026,8:00", ("A1,1,,8:00", "A1,1,1.8.2026,NULL")),
+        ("plate,gate,direction\n", "A{},1,in", ("A1,1,out", "A1,1,")),
+        ("plate,gate,time,exit time\n", "A{},1,2026-08-01,", ("A1,1,2026-08-01,2026-08-02",)),
+        (
+            "",
+            '{{"plate": "A{}", "gate": 1}}',
+            ('{"gate": 1, "plate": "B"}', '{"plate": " B", "gate": 1.0}', "{}", "7", "// B", "",
+             '{"plate": "B", "gate": true}', '{"plate": {"text": "B"}, "gate": 1}',
+             '{"plate": "B", "gate": 1} {}', '{"plate": "B\\n1", "gate": 1}'),
+        ),
+    ],
+)  # fmt: skip
+def test_every_form_is_read_alike_by_block_and_by_line(header, usual, odd_lines):
+    first, last = usual.format(7), usual.format(8)
+    for line in (last, *odd_lines):
+        assert_read_alike(f"{header}{first}\n{line}\n{last}\n")
 
 
 @pytest.mark.parametrize(

@@ -7,15 +7,16 @@ file, a program or the HTTP API is the same entry or exit.
 from __future__ import annotations
 
 from bisect import bisect_right
+from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from itertools import accumulate, islice
+from itertools import accumulate, compress, islice
 from operator import ge, itemgetter
-from typing import Any, Final, NamedTuple, cast
+from typing import Any, Final, NamedTuple
 
 from parkingd.core.events.terms import NO_TERMS, Terms
 from parkingd.core.plates.normalization import UNREAD_WORDS, normalise_plate
 from parkingd.errors import UsageError
-from parkingd.protocol.car_events.row_ids import row_request, successor_request
+from parkingd.protocol.car_events.row_ids import key_request
 from parkingd.protocol.limits import IMPORT_ROWS_MAX
 
 SentRow = tuple[object, ...]
@@ -77,15 +78,10 @@ def timed_rows(cars: Iterable[tuple[int, str, int, int | None, int | None]]) -> 
     return list(in_order(rows, 0, ""))
 
 
-def sent_row(row: Row | LeftRow, at_ms: int, when: int | str) -> SentRow:
-    """The row of an event at ``at_ms``. ``when`` is as in `row_request`."""
-    if isinstance(row, LeftRow):
-        line, plate, gate, since_ms, _, entry_gate = row
-        request = row_request(plate, gate, since_ms, when, has_left=True)
-        return line, plate, gate, since_ms, request, at_ms, *([entry_gate] if entry_gate else [])
-    line, plate, gate, own_ms = row
-    request = row_request(plate, gate, None if own_ms is None else at_ms, when, has_left=False)
-    return line, plate, gate, at_ms, request
+def as_listed(rows: Sequence[Row | LeftRow], written_ms: int, day: str) -> Iterator[SentRow]:
+    """The rows in the order of their list, each as if it were the only one of its car.
+    ``written_ms``, ``day``: when the list was written."""
+    return _Events(rows, written_ms, day).sent_rows()
 
 
 def in_order(rows: Sequence[Row | LeftRow], written_ms: int, day: str) -> Iterator[SentRow]:
@@ -97,37 +93,105 @@ def in_order(rows: Sequence[Row | LeftRow], written_ms: int, day: str) -> Iterat
     that follows such an exit moves by one millisecond. So does a last entry without a time that
     follows another entry of its car, unless the two rows are equal.
     """
-    times: dict[str, int] = {}
-    events = []  # Newest first.
-    for row in rows if is_newest_first(rows) else reversed(rows):
-        key, own_ms = normalise_plate(row.plate) or row.plate, row.at_ms
-        if own_ms is not None:
-            times[key] = own_ms if row.since_ms is None else row.since_ms
-        at_ms = times.get(key, written_ms) if own_ms is None else own_ms
-        began_earlier = own_ms is not None and row.since_ms is not None and row.since_ms < own_ms
-        events.append((at_ms, not began_earlier, key, row))
-    events.reverse()
-    last: dict[str, tuple[int, int, bool]] = {}
-    entries: dict[str, tuple[Row | LeftRow, bytes]] = {}
-    for at_ms, _, key, row in sorted(events, key=itemgetter(0, 1)):
-        is_exit, is_timed = isinstance(row, LeftRow), row.at_ms is not None
-        last_ms, step, was_exit = last.get(key, (-1, 0, False))
-        is_other_car = not is_timed and key in UNREAD_WORDS
-        step = step + ((was_exit and not is_exit) or is_other_car) if last_ms == at_ms else 0
-        last[key] = at_ms, step, is_exit
-        when = at_ms + step if is_timed else f"{day}+{step}" if step else day
-        sent = sent_row(row, at_ms + step, when)
-        before = entries.pop(key, None)
-        if before is not None and not (is_exit or is_timed or is_other_car) and at_ms == written_ms:
-            previous, request = before
-            if previous[2:] != row[2:]:
-                step += 1
-                last[key] = at_ms, step, False
-                request = successor_request(row.plate, row.gate, request)
-            sent = row.line, row.plate, row.gate, at_ms + step, request
-        if not is_exit:
-            entries[key] = row, cast("bytes", sent[4])
-        yield sent
+    events = _Events(rows[::-1] if is_newest_first(rows) else rows, written_ms, day)
+    events.sort()
+    return events.sent_rows()
+
+
+class _Events:
+    """The events of a list, by column. A car with only one row needs no work of its own."""
+
+    def __init__(self, rows: Sequence[Row | LeftRow], written_ms: int, day: str) -> None:
+        self._rows, self._written_ms, self._day = rows, written_ms, day
+        self._keys = [normalise_plate(plate) or plate for plate in map(_plate_of, rows)]
+        own = [row.at_ms for row in rows]
+        self._has_times = own.count(None) < len(own)
+        self._times = [written_ms if at_ms is None else at_ms for at_ms in own]
+        self._whens: list[int | str] = [day if at_ms is None else at_ms for at_ms in own]
+        """As in `row_request`."""
+
+    def sort(self) -> None:
+        """Apply the rules of `in_order`."""
+        keys, repeated = self._keys, set()
+        if len(set(keys)) < len(keys):
+            repeated = {key for key, count in Counter(keys).items() if count > 1}
+        if self._has_times:
+            self._borrow_times(self._places_of(repeated))
+            self._sort_by_time()
+        self._separate(self._places_of(repeated))
+
+    def sent_rows(self) -> Iterator[SentRow]:
+        """The rows with their request ids."""
+        for row, key, at_ms, when in zip(
+            self._rows, self._keys, self._times, self._whens, strict=True
+        ):
+            if isinstance(row, Row):
+                line, plate, gate, own_ms = row
+                since_ms = None if own_ms is None else at_ms
+                yield line, plate, gate, at_ms, key_request(key, gate, since_ms, when, False)
+            else:
+                line, plate, gate, since_ms, _, entry_gate = row
+                request = key_request(key, gate, since_ms, when, True)
+                yield (
+                    line,
+                    plate,
+                    gate,
+                    since_ms,
+                    request,
+                    at_ms,
+                    *([entry_gate] if entry_gate else []),
+                )
+
+    def _places_of(self, keys: set[str]) -> list[int]:
+        return (
+            list(compress(range(len(self._keys)), map(keys.__contains__, self._keys)))
+            if keys
+            else []
+        )
+
+    def _borrow_times(self, places: list[int]) -> None:
+        """Give each of these rows that has no time the time of the next row of its car."""
+        next_ms: dict[str, int] = {}
+        for place in reversed(places):
+            row, key = self._rows[place], self._keys[place]
+            if row.at_ms is None:
+                self._times[place] = next_ms.get(key, self._written_ms)
+            else:
+                next_ms[key] = self._times[place] if row.since_ms is None else row.since_ms
+
+    def _sort_by_time(self) -> None:
+        """Within a millisecond, the end of a stay that began earlier comes first."""
+        ranks = [
+            2 * at_ms
+            - (row.since_ms is not None and row.since_ms < at_ms and row.at_ms is not None)
+            for row, at_ms in zip(self._rows, self._times, strict=True)
+        ]
+        order = sorted(range(len(ranks)), key=ranks.__getitem__)
+        self._rows = [self._rows[place] for place in order]
+        self._keys = [self._keys[place] for place in order]
+        self._times = [self._times[place] for place in order]
+        self._whens = [self._whens[place] for place in order]
+
+    def _separate(self, places: list[int]) -> None:
+        """Move apart those of these events that one car has in one millisecond."""
+        last: dict[str, tuple[int, int, int]] = {}
+        for place in places:
+            row, key, at_ms = self._rows[place], self._keys[place], self._times[place]
+            before, last_ms, step = last.get(key, (-1, -1, 0))
+            is_entry, is_timed = isinstance(row, Row), row.at_ms is not None
+            was_exit = before >= 0 and isinstance(self._rows[before], LeftRow)
+            is_other_car = not is_timed and key in UNREAD_WORDS
+            step = step + ((was_exit and is_entry) or is_other_car) if last_ms == at_ms else 0
+            when = at_ms + step if is_timed else f"{self._day}+{step}" if step else self._day
+            follows_entry = before >= 0 and is_entry and not (was_exit or is_timed or is_other_car)
+            if follows_entry and at_ms == self._written_ms:
+                previous, when = self._rows[before], self._whens[before]
+                if previous[2:] != row[2:]:  # This gives the id of `successor_request`.
+                    step += 1
+                    since_ms = None if previous.since_ms is None else self._times[before]
+                    when = key_request(key, previous.gate, since_ms, when, False).hex()
+            last[key] = place, at_ms, step
+            self._times[place], self._whens[place] = at_ms + step, when
 
 
 def is_newest_first(rows: Sequence[Row | LeftRow]) -> bool:

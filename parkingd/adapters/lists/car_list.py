@@ -13,9 +13,10 @@ refused because of another column. It is read without that column, with a warnin
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import lru_cache, partial
-from typing import IO, Final, NamedTuple
+from itertools import chain
+from typing import IO, Final, NamedTuple, TypeAlias
 
 from parkingd.adapters.ctl_client.import_rows import LeftRow, Row
 from parkingd.adapters.lists.car_columns import CarColumns, ColumnChooser
@@ -28,8 +29,9 @@ from parkingd.adapters.lists.headerless import is_header, require_positions, unk
 from parkingd.adapters.lists.moments import DateOrders, zoned_ms
 from parkingd.adapters.lists.opening import open_records
 from parkingd.adapters.lists.plate_cells import BadPlate, read_plate
-from parkingd.adapters.lists.records import BadRow, Record, SkippedRow
+from parkingd.adapters.lists.records import BadRow, Block, Record, SkippedRow, Table, records_of
 from parkingd.adapters.lists.separated import TITLE_LINES_MAX, SeparatedText
+from parkingd.adapters.lists.shapes import shapes_of
 from parkingd.errors import UsageError
 
 LINES_SHOWN_MAX: Final = 5
@@ -40,6 +42,8 @@ _VALUE: Final = re.compile(r"[^\d:]*\d")
 _LONG_WORD: Final = re.compile(r"[^\W\d_]{5}")
 _TIME_FIELDS: Final = ("date", "time", "exit-date", "exit-time")
 _NOT_CARS: Final = "not read as cars"
+
+AnyRow: TypeAlias = Row | LeftRow | BadRow | SkippedRow
 
 
 class ListOptions(NamedTuple):
@@ -122,17 +126,26 @@ class CarList:
 
     # --- the first pass ------------------------------------------------------------------
 
-    def _survey(self) -> Iterator[Record]:
-        for record in self._records:
-            self._count += 1
-            if isinstance(record, BadRow):
-                continue
-            if self._is_table and self._is_remark(record):
+    def _survey(self) -> Iterator[Table]:
+        for part in chain.from_iterable(self._records.blocks()):
+            self._count += 1 if isinstance(part, BadRow) else len(part.lines)
+            if isinstance(part, Table):
+                table = self._without_remarks(part) if self._is_table else part
+                if table.lines:
+                    yield table
+
+    def _without_remarks(self, table: Table) -> Table:
+        names, lines, _, columns = table
+        is_beginning = names is None and len(self._beginning) < TITLE_LINES_MAX
+        is_filled = len(columns) > 1 and all(columns[1])
+        if is_filled and not is_beginning and all(map(_VALUE.match, shapes_of(columns[0]))):
+            return table
+        for record in table.records():
+            if self._is_remark(record):
                 self._remarks.add(record.line)
-                continue
-            if record.names is None and len(self._beginning) < TITLE_LINES_MAX:
+            elif names is None and len(self._beginning) < TITLE_LINES_MAX:
                 self._beginning.append(record.cells)
-            yield record
+        return table.where([line not in self._remarks for line in lines])
 
     def _choose_columns(self) -> dict[tuple[str, ...] | None, CarColumns]:
         _, _, gate, choices = self._options
@@ -164,13 +177,11 @@ class CarList:
         return found
 
     def _cells(self, names: tuple[str, ...] | None, place: int) -> Iterator[str]:
-        for record in self._records:
-            if (
-                isinstance(record, Record)
-                and record.names == names
-                and record.line not in self._remarks
-            ):
-                yield record.cells[place] if place < len(record.cells) else ""
+        for part in chain.from_iterable(self._records.blocks()):
+            if isinstance(part, Table) and part.names == names:
+                table = part.where([line not in self._remarks for line in part.lines])
+                is_there = place < len(table.columns)
+                yield from table.columns[place] if is_there else [""] * len(table.lines)
 
     def _require_date_order(self) -> None:
         is_undecided = self._dates.is_ambiguous and self._dates.order is None
@@ -200,8 +211,12 @@ class CarList:
 
     # --- the rows ------------------------------------------------------------------------
 
-    def rows(self) -> Iterator[Row | LeftRow | BadRow | SkippedRow]:
+    def rows(self) -> Iterator[AnyRow]:
         """Every row of the file."""
+        return chain.from_iterable(self.blocks())
+
+    def blocks(self) -> Iterator[Iterable[AnyRow]]:
+        """The same rows, some hundred at a time."""
         self._warnings = {}
         _, _, gate, choices = self._options
         gate_of = lru_cache(VALUES_MAX)(lambda text: self._gate(text or str(gate or "")))
@@ -209,7 +224,21 @@ class CarList:
             names: RowReader(columns, choices, self._dates.order, self._text, gate_of, self._warn)
             for names, columns in self._columns.items()
         }
-        for record in self._records:
+        for block in self._records.blocks():
+            match block:
+                case [Table(names, lines) as table] if (
+                    names in readers
+                    and self._remarks.isdisjoint(lines)
+                    and (entries := readers[names].entries(table))
+                ):
+                    yield entries
+                case _:
+                    yield self._one_by_one(block, readers)
+
+    def _one_by_one(
+        self, block: Block, readers: Mapping[tuple[str, ...] | None, RowReader]
+    ) -> Iterator[AnyRow]:
+        for record in records_of(block):
             if isinstance(record, BadRow):
                 yield record
                 continue
@@ -218,7 +247,7 @@ class CarList:
                 if any(map(plain, cells)):
                     self._warn(line, _NOT_CARS, f" ({next(filter(None, cells))[:40]!r})")
                 continue
-            row: Row | LeftRow | BadRow | SkippedRow
+            row: AnyRow
             if (reader := readers.get(names)) is None:
                 row = BadRow(line, "no plate: it has no key such as plate")
             elif len(cells) > reader.width and any(cells[reader.width :]):

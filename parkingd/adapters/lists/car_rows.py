@@ -1,19 +1,24 @@
-"""Reads one row of a list of cars, after its columns are chosen."""
+"""Reads the rows of a list of cars, after its columns are chosen.
+
+`RowReader.read` has every rule. `RowReader.entries` gives the same rows for a whole table, in any
+format, if none of them is an exit or needs a message.
+"""
 
 from __future__ import annotations
 
 import time
 from collections.abc import Callable, Sequence
 from functools import lru_cache, partial
+from itertools import repeat
 from operator import itemgetter
-from typing import Final
+from typing import Final, cast
 
 from parkingd.adapters.ctl_client.import_rows import LeftRow, Row
 from parkingd.adapters.lists.car_columns import CarColumns
 from parkingd.adapters.lists.choices import CARS, IGNORE, Choices
-from parkingd.adapters.lists.column_names import is_utc
+from parkingd.adapters.lists.column_names import TOTALS, is_utc, plain
 from parkingd.adapters.lists.column_values import VALUES_MAX, is_empty
-from parkingd.adapters.lists.directions import OUT, direction_of
+from parkingd.adapters.lists.directions import IN, OUT, direction_of
 from parkingd.adapters.lists.moments import (
     MINUTE_MS,
     has_clock,
@@ -21,11 +26,12 @@ from parkingd.adapters.lists.moments import (
     is_placeholder,
     joined,
     next_clock_ms,
-    wall_ms,
 )
-from parkingd.adapters.lists.plate_cells import BadPlate, read_plate
-from parkingd.adapters.lists.records import BadRow, SkippedRow
+from parkingd.adapters.lists.plate_cells import BadPlate, is_usual, read_plate
+from parkingd.adapters.lists.records import BadRow, SkippedRow, Table
+from parkingd.adapters.lists.shapes import shapes_of
 from parkingd.adapters.lists.text_source import TextSource
+from parkingd.adapters.lists.time_column import TimeColumn
 
 FUTURE_MS: Final = MINUTE_MS
 """A time that is further ahead of this machine's clock is in the future."""
@@ -57,14 +63,55 @@ class RowReader:
         self.width = columns.width
         self._pick = itemgetter(*(fields[it].place if it in fields else -1 for it in CARS.fields))
         self._padding = [""] * (columns.width + 1)
-        self._order, self._text, self._gate_of, self._warn = order, text, gate_of, warn
+        self._text, self._gate_of, self._warn = text, gate_of, warn
         self._direction_of = lru_cache(VALUES_MAX)(partial(direction_of, choices=choices))
         self._has_direction = "direction" in fields
         self._has_times = bool(fields.keys() & {"time", "date"})
         utc = {field for field, column in fields.items() if is_utc(column.label)}
-        self._is_utc = bool(utc & {"time", "date"})
-        self._is_exit_utc = bool(utc)
+        self._came = TimeColumn(order, bool(utc & {"time", "date"}))
+        self._left = TimeColumn(order, bool(utc))
         self._future_ms = time.time() * 1_000 + FUTURE_MS
+
+    def entries(self, table: Table) -> list[Row] | None:
+        """The rows of this table; None if they must be read one by one."""
+        blank = [""] * len(table.lines)
+        cells, regions, ats, dates, clocks, *exits, words = self._pick(
+            [*table.columns, *[blank] * (self.width + 1)]
+        )
+        if any(map(any, [*exits, *table.columns[self.width :]])):
+            return None
+        if self._has_direction and set(map(self._direction_of, words)) != {IN}:
+            return None
+        plates, gates = self._plates(cells, regions, ats), list(map(self._gate_of, ats))
+        times = self._times(dates, clocks) if self._has_times else repeat(None)
+        if plates is None or times is None or not all(gates):
+            return None
+        rows = zip(table.lines, plates, gates, times, strict=False)
+        return list(map(tuple.__new__, repeat(Row), rows))
+
+    def _plates(
+        self, cells: Sequence[str], regions: Sequence[str], ats: Sequence[str]
+    ) -> Sequence[str] | None:
+        """None if a cell has no valid plate, or may be the word for a total."""
+        shapes = shapes_of(cells)
+        if not any(regions) and "".join(ats).isascii() and all(map(is_usual, shapes)):
+            plates = cells
+        else:
+            found = list(map(read_plate, cells, regions, ats, repeat(self._text)))
+            if BadPlate in map(type, found):
+                return None
+            plates = cast("list[str]", found)
+        have_digits = all("0" in shape for shape in shapes)
+        return plates if have_digits or TOTALS.isdisjoint(map(plain, plates)) else None
+
+    def _times(self, dates: Sequence[str], clocks: Sequence[str]) -> list[int] | None:
+        """None if a time is missing, invalid, a placeholder or in the future."""
+        texts = map(_time_text, dates, clocks) if any(dates) else clocks
+        found = list(map(self._came.wall_ms, texts))
+        if str in map(type, found):
+            return None
+        times = cast("list[int]", found)
+        return None if is_placeholder(min(times)) or max(times) > self._future_ms else times
 
     def read(self, line: int, cells: Sequence[str]) -> Row | LeftRow | BadRow | SkippedRow:
         """Validate a row here, because the daemon would refuse its whole batch."""
@@ -104,7 +151,7 @@ class RowReader:
     def _entry_ms(self, came: str, *, has_left: bool) -> int | str | None:
         """As `wall_ms` returns it; None if there is none. A placeholder may mean that the car has
         not come, so it puts no car inside."""
-        since_ms = wall_ms(came, self._order, self._is_utc)
+        since_ms = self._came.wall_ms(came)
         if is_placeholder(since_ms):
             return None if has_left else "is a placeholder at an end of the calendar"
         return None if isinstance(since_ms, str) and is_empty(came) else since_ms
@@ -113,11 +160,11 @@ class RowReader:
         """The row with this exit time; None if that does not end the stay."""
         line, _, _, since_ms = row
         if since_ms is not None and is_clock(left):
-            left_ms, is_next_day = next_clock_ms(left, since_ms, self._is_exit_utc)
+            left_ms, is_next_day = next_clock_ms(left, since_ms, self._left.is_utc)
             if is_next_day:
                 self._warn(line, OVERNIGHT)
         else:
-            left_ms = wall_ms(left, self._order, self._is_exit_utc)
+            left_ms = self._left.wall_ms(left)
         if is_placeholder(left_ms):
             self._warn(line, EXIT_PLACEHOLDER)
             return None if since_ms is not None or is_exit else BadRow(line, "no time is given")
@@ -137,7 +184,8 @@ class RowReader:
 
 
 def _time_text(date: str, clock: str) -> str:
-    return joined("" if is_empty(date) else date, "" if is_empty(clock) else clock)
+    clock = "" if is_empty(clock) else clock
+    return joined(date, clock) if date and not is_empty(date) else clock
 
 
 def _no_gate(text: str) -> str:

@@ -162,7 +162,7 @@ OUTWARD: Final = names_of(
     "uitgang buiten wyjazd výjezd utfart ut ud udkørsel utkjøring ulos kilépés ieșire çıkış выезд",
     "виїзд έξοδος 出 出場 出庫 出口 出场 출차 출구 خروج יציאה",
 )
-TOTALS: Final = tuple(
+TOTALS: Final = frozenset(
     names_of(
         "total totals subtotal grand_total sum count Summe Gesamt Gesamtsumme Zwischensumme Anzahl",
         "somme totale suma razem celkem summa yhteensä összesen toplam итого всего σύνολο",

@@ -6,24 +6,23 @@ import re
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Sequence
 from functools import cached_property
-from itertools import islice, zip_longest
 from typing import Final
 
 from parkingd.adapters.lists.column_names import plain
 from parkingd.adapters.lists.moments import DAY_FIRST, has_clock, is_clock, is_placeholder, wall_ms
 from parkingd.adapters.lists.plate_cells import NO_VALUES
-from parkingd.adapters.lists.records import Record
+from parkingd.adapters.lists.records import Table
 
 VALUES_MAX: Final = 200
 """A column with more different values is summarised by its first ones."""
-CHUNK_ROWS: Final = 500
 
+_MARKERS: Final = frozenset(("", *NO_VALUES))
 _DATE_WITH_ORDER: Final = re.compile(r"\n(?:[^\W\d]+\W+)?(\d\d?[-/] ?\d\d?[-/] ?\d{4})")
 
 
 def is_empty(cell: str) -> bool:
     """Whether this cell is empty, or has a marker such as ``-``, ``NULL`` or ``N/A``."""
-    return plain(cell) in ("", *NO_VALUES) or cell == r"\N"
+    return not cell[-1:].isdecimal() and (not cell or plain(cell) in _MARKERS or cell == r"\N")
 
 
 class ColumnValues:
@@ -40,7 +39,9 @@ class ColumnValues:
     def add(self, cells: Sequence[str], lines: Sequence[int]) -> None:
         """Add the cells of further rows."""
         self.has_blanks = self.has_blanks or "" in cells
-        self.dates.update(_DATE_WITH_ORDER.findall("\n" + "\n".join(cells)))
+        text = "\n" + "\n".join(cells)
+        if "-" in text or "/" in text:
+            self.dates.update(_DATE_WITH_ORDER.findall(text))
         if self.is_complete and not self.lines.keys() >= set(cells):
             for cell, line in zip(cells, lines, strict=True):
                 self.lines.setdefault(cell, line)
@@ -82,22 +83,18 @@ def is_moment(cell: str) -> bool:
 class ListValues:
     """The values of all columns. Objects with different keys share the column of each key."""
 
-    def __init__(self, records: Iterable[Record]) -> None:
+    def __init__(self, tables: Iterable[Table]) -> None:
         self._columns: dict[tuple[str, int], ColumnValues] = defaultdict(ColumnValues)
         self.widths: dict[tuple[str, ...] | None, int] = {}
         """The number of columns for each set of names."""
-        records = iter(records)
-        while chunk := list(islice(records, CHUNK_ROWS)):
-            tables: dict[tuple[str, ...] | None, list[Record]] = defaultdict(list)
-            for record in chunk:
-                tables[record.names].append(record)
-            for names, table in tables.items():
-                lines, _, rows = zip(*table, strict=True)
-                width = max(map(len, rows)) if names is None else len(names)
-                self.widths[names] = max(width, self.widths.get(names, 0))
-                columns = zip_longest(*rows, fillvalue="")
-                for values, cells in zip(self.of(names), columns, strict=False):
-                    values.add(cells, lines)
+        for names, lines, _, columns in tables:
+            width = len(columns if names is None else names)
+            self.widths[names] = max(width, self.widths.get(names, 0))
+            for place, values in enumerate(self.of(names)):
+                if place < len(columns):
+                    values.add(columns[place], lines)
+                elif values.lines:  # Earlier rows were longer.
+                    values.add([""], lines[:1])
 
     def of(self, names: tuple[str, ...] | None) -> list[ColumnValues]:
         """The columns with these names; None: those of a list without a header."""

@@ -7,11 +7,21 @@ The keys of each object are its column names. A key in a nested object is a colu
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator
-from typing import Final
+from collections.abc import Iterator, Sequence
+from itertools import chain, count
+from operator import itemgetter
+from typing import Final, cast
 
 from parkingd.adapters.lists.column_names import Columns
-from parkingd.adapters.lists.records import BadRow, Record
+from parkingd.adapters.lists.records import (
+    BadRow,
+    Block,
+    Record,
+    Records,
+    Table,
+    block_of,
+    in_blocks,
+)
 from parkingd.adapters.lists.text_source import LINE_LENGTH_MAX, TextSource
 from parkingd.errors import UsageError
 
@@ -19,7 +29,7 @@ ARRAY_LENGTH_MAX: Final = 64 * 1024 * 1024
 """An array is read as a whole."""
 DEPTH_MAX: Final = 3
 
-_decode: Final = json.JSONDecoder().decode
+_DECODER: Final = json.JSONDecoder()
 _COMMENTS: Final = ("//", "#", "```")
 
 
@@ -33,35 +43,28 @@ def is_comment(line: str) -> bool:
     return line.lstrip().startswith(_COMMENTS)
 
 
-class ObjectLines:
+class ObjectLines(Records):
     """One JSON object per line."""
 
     form = "one JSON object a line"
-    header = 0
 
     def __init__(self, source: TextSource) -> None:
         self._source = source
 
-    def __iter__(self) -> Iterator[Record | BadRow]:
-        for line, text in self._source.lines():
-            if text is None:
-                yield BadRow(line, f"longer than {LINE_LENGTH_MAX} characters")
-                continue
-            text = text.strip().removesuffix(",")
-            if not text or text.startswith(_COMMENTS):
-                continue
-            try:
-                yield _record(line, _decode(text))
-            except (ValueError, RecursionError) as error:
-                yield BadRow(line, _not_json(error))
+    def blocks(self) -> Iterator[Block]:
+        """The objects."""
+        first = 1
+        for texts in self._source.blocks():
+            table = _table(first, _values(texts))
+            yield [table] if table else block_of(filter(None, map(_line, count(first), texts)))
+            first += len(texts)
 
 
-class ObjectArray:
+class ObjectArray(Records):
     """Objects in an array, which may itself be the only array of an object. The line number of a
     row is its position in the array."""
 
     form = "a JSON array, whose objects are counted from 1"
-    header = 0
 
     def __init__(self, source: TextSource) -> None:
         """Raises UsageError."""
@@ -80,9 +83,13 @@ class ObjectArray:
             found = array
         self._objects = found if isinstance(found, list) else [found]
 
-    def __iter__(self) -> Iterator[Record | BadRow]:
-        for position, found in enumerate(self._objects, 1):
-            yield _record(position, found)
+    def blocks(self) -> Iterator[Block]:
+        """The objects."""
+        first = 1
+        for objects in in_blocks(self._objects):
+            table = _table(first, objects)
+            yield [table] if table else block_of(map(_record, count(first), objects))
+            first += len(objects)
 
 
 def objects_of(source: TextSource) -> ObjectLines | ObjectArray:
@@ -113,12 +120,56 @@ def _array_in(found: dict[str, object]) -> list[object] | None:
     return arrays[0] if len(arrays) == 1 and Columns.of(tuple(found)) is None else None
 
 
+def _values(texts: Sequence[str | None]) -> Sequence[object]:
+    """The JSON value of each line; empty if a line has anything else."""
+    if texts[0] is None:
+        return ()
+    lines = cast("Sequence[str]", texts)
+    try:
+        values, ends = zip(*map(_DECODER.raw_decode, lines), strict=True)
+    except (ValueError, RecursionError):
+        return ()
+    return values if sum(ends) == sum(map(len, lines)) else ()
+
+
+def _table(first: int, values: Sequence[object]) -> Table | None:
+    """The table of these values; None unless all are flat objects with the same keys."""
+    if set(map(type, values)) != {dict}:
+        return None
+    objects = cast("Sequence[dict[str, object]]", values)
+    names = tuple(objects[0])
+    if list(chain.from_iterable(objects)) != [*names] * len(objects):
+        return None
+    columns = []
+    for name in names:
+        column = list(map(itemgetter(name), objects))
+        kinds = set(map(type, column))
+        if dict in kinds:
+            return None
+        cells = map(str.strip, map(str, column)) if kinds <= {str, int} else map(_cell, column)
+        columns.append(list(cells))
+    return Table(names, range(first, first + len(objects)), [len(names)] * len(objects), columns)
+
+
+def _line(line: int, text: str | None) -> Record | BadRow | None:
+    """The record of this line; None if it is empty or a comment."""
+    if text is None:
+        return BadRow(line, f"longer than {LINE_LENGTH_MAX} characters")
+    text = text.strip().removesuffix(",")
+    if not text or text.startswith(_COMMENTS):
+        return None
+    try:
+        return _record(line, _DECODER.decode(text))
+    except (ValueError, RecursionError) as error:
+        return BadRow(line, _not_json(error))
+
+
 def _record(line: int, found: object) -> Record | BadRow:
     if not isinstance(found, dict):
         return BadRow(line, "not a JSON object with plate and gate")
     if dict in map(type, found.values()):
         found = dict(_flattened(found, "", DEPTH_MAX))
-    cells = [value.strip() if type(value) is str else _cell(value) for value in found.values()]
+    cells = list(map(_cell, found.values()))
     return Record(line, tuple(found), cells)
 
 
@@ -132,6 +183,8 @@ def _flattened(found: dict[str, object], path: str, depth: int) -> Iterator[tupl
 
 def _cell(value: object) -> str:
     match value:
+        case str():
+            return value.strip()
         case bool():
             return json.dumps(value)
         case int():

@@ -9,11 +9,12 @@ from parkingd.adapters.lists.json_objects import is_comment, is_json, objects_of
 from parkingd.adapters.lists.records import Records
 from parkingd.adapters.lists.separated import SeparatedText, named_columns
 from parkingd.adapters.lists.text_source import TextSource
-from parkingd.adapters.lists.workbook import Workbook, is_workbook
 from parkingd.errors import UsageError
 
 SAMPLE_BYTES: Final = 4_096
 
+_WORKBOOKS: Final = (b"PK\x03\x04", b"\xd0\xcf\x11\xe0")
+"""The magic bytes of .xlsx and .ods files, and of .xls files."""
 _OTHER_FORMS: Final = {
     b"%PDF": "a PDF",
     b"\x1f\x8b": "a compressed file",
@@ -31,7 +32,9 @@ def open_records(
     for mark, form in _OTHER_FORMS.items():
         if beginning.startswith(mark):
             raise UsageError(f"{form} is not a list of cars", "give a CSV, .xlsx or JSON file")
-    if is_workbook(beginning):
+    if beginning.startswith(_WORKBOOKS):
+        from parkingd.adapters.lists.workbook import Workbook  # It loads subprocess.
+
         return Workbook(source, choices), None
     text = TextSource(source, named_columns, encoding)
     for _, line in text.lines():

@@ -15,7 +15,7 @@ _ROUNDED: Final = re.compile(r"\d[.,]\d+E\+\d+")
 """A spreadsheet took a plate such as 12E4567 for a number."""
 _POINT_ZERO: Final = re.compile(r"(\d{3,})\.0")
 """A program took a plate of digits for a number."""
-_USUAL: Final = re.compile(r"(?!\d+-\d+-\d)[A-Za-z0-9]+(?:[ -][A-Za-z0-9]+)*")
+_USUAL: Final = re.compile(r"(?!\d+-\d+-\d)[A-Za-z0-9ÄÖÜ]+(?:[ -][A-Za-z0-9ÄÖÜ]+)*")
 """The form of nearly all plates, and of no date. A match is valid unless it is too long."""
 _CONTROL: Final = re.compile(r"[\x00-\x1f\x7f-\x9f]")
 """Control characters, as in ANSI colour codes, whose letters and digits would become part of the
@@ -55,10 +55,15 @@ def tidy(text: str) -> str:
     return " ".join(unicodedata.normalize("NFC", text.replace("\0", "")).split())
 
 
+def is_usual(cell: str) -> bool:
+    """Whether this cell, and every other of its shape, is a plate as it stands."""
+    return len(cell) <= PLATE_LENGTH_MAX and _USUAL.fullmatch(cell) is not None
+
+
 def read_plate(cell: str, region: str, others: str, text: TextSource | None) -> str | BadPlate:
     """The plate in this cell, with its region. ``others``: further cells of the row that must be
     decoded reliably; ``text``: the file, if it is a text file."""
-    if not region and len(cell) <= PLATE_LENGTH_MAX and others.isascii() and _USUAL.fullmatch(cell):
+    if not region and others.isascii() and is_usual(cell):
         return cell
     cell = tidy(cell)
     if region.startswith(("{", "[")):
@@ -66,7 +71,7 @@ def read_plate(cell: str, region: str, others: str, text: TextSource | None) -> 
             return BadPlate(f"{region[:RAW_LENGTH_MAX]!r} is not a region such as D or CA")
         region = code[1]
     plate = _POINT_ZERO.sub(r"\1", cell) if cell.endswith(".0") else cell
-    has_region = plain(region) and plain(region) not in (*NO_VALUES, "unknown")
+    has_region = region and plain(region) and plain(region) not in (*NO_VALUES, "unknown")
     whole = f"{plate}{REGION_MARK}{region}" if has_region else plate
     is_ascii = (plate + others + region).isascii()
     if not plate:

@@ -1,11 +1,21 @@
-"""The common form of all list formats: one record for each car, with named cells."""
+"""The common form of all list formats: one record for each car, with named cells.
+
+A list is read in blocks of some hundred rows, which are stored by column. Whatever concerns every
+cell of a column then needs no Python code for each row.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
-from typing import Final, NamedTuple, Protocol
+from abc import ABC, abstractmethod
+from collections.abc import Collection, Iterable, Iterator, Sequence
+from itertools import chain, compress, islice, zip_longest
+from operator import itemgetter
+from typing import Final, NamedTuple, TypeAlias, TypeVar
 
+BLOCK_ROWS: Final = 500
 ITEMS_SHOWN_MAX: Final = 10
+
+ItemT = TypeVar("ItemT")
 
 
 class Record(NamedTuple):
@@ -32,15 +42,86 @@ class SkippedRow(NamedTuple):
     reason: str
 
 
-class Records(Protocol):
-    """An open list. It can be iterated more than once."""
+class Table(NamedTuple):
+    """The rows of a block that have the same column names."""
+
+    names: tuple[str, ...] | None
+    lines: Sequence[int]
+    widths: Sequence[int]
+    """The number of cells in each row."""
+    columns: Sequence[Sequence[str]]
+    """Short rows are filled with empty cells."""
+
+    @classmethod
+    def of(
+        cls, names: tuple[str, ...] | None, lines: Sequence[int], rows: Sequence[Collection[str]]
+    ) -> Table:
+        """The table with these rows."""
+        return cls(names, lines, list(map(len, rows)), list(zip_longest(*rows, fillvalue="")))
+
+    def where(self, is_kept: Sequence[object]) -> Table:
+        """The table without the rows for which ``is_kept`` is false."""
+        widths = list(compress(self.widths, is_kept))
+        columns = [list(compress(it, is_kept)) for it in self.columns[: max(widths, default=0)]]
+        return Table(self.names, list(compress(self.lines, is_kept)), widths, columns)
+
+    def records(self) -> list[Record]:
+        """The rows."""
+        names, lines, widths, columns = self
+        rows = zip(
+            lines, widths, zip_longest(*columns) if columns else [()] * len(lines), strict=True
+        )
+        return [tuple.__new__(Record, (line, names, cells[:width])) for line, width, cells in rows]
+
+
+Block: TypeAlias = Sequence[Table | BadRow]
+"""Consecutive rows of a list, with one table for each set of column names."""
+
+
+class Records(ABC):
+    """An open list. It can be read more than once."""
 
     form: str
     """The name of the format, for display."""
-    header: int
+    header = 0
     """The line of the header; 0 if there is none."""
 
-    def __iter__(self) -> Iterator[Record | BadRow]: ...
+    @abstractmethod
+    def blocks(self) -> Iterator[Block]:
+        """All rows."""
+
+    def __iter__(self) -> Iterator[Record | BadRow]:
+        return chain.from_iterable(map(records_of, self.blocks()))
+
+
+def block_of(records: Iterable[Record | BadRow]) -> Block:
+    """The block with these rows."""
+    failed = []
+    tables: dict[tuple[str, ...] | None, list[Record]] = {}
+    for record in records:
+        if isinstance(record, BadRow):
+            failed.append(record)
+        else:
+            tables.setdefault(record.names, []).append(record)
+    return failed + [
+        Table.of(names, [it.line for it in rows], [it.cells for it in rows])
+        for names, rows in tables.items()
+    ]
+
+
+def records_of(block: Block) -> list[Record | BadRow]:
+    """The rows of a block, in the order of their lines."""
+    records: list[Record | BadRow] = []
+    for part in block:
+        records += part.records() if isinstance(part, Table) else [part]
+    return sorted(records, key=itemgetter(0))
+
+
+def in_blocks(rows: Iterable[ItemT]) -> Iterator[list[ItemT]]:
+    """These rows, `BLOCK_ROWS` at a time."""
+    rows = iter(rows)
+    while block := list(islice(rows, BLOCK_ROWS)):
+        yield block
 
 
 def shortened(items: Sequence[object]) -> str:

@@ -9,12 +9,12 @@ from __future__ import annotations
 import csv
 from collections import deque
 from collections.abc import Iterable, Iterator, Sequence
-from itertools import chain, islice, repeat
+from itertools import islice, repeat
 from typing import Final, cast
 
 from parkingd.adapters.lists.choices import NO_CHOICES, Choices
 from parkingd.adapters.lists.column_names import header_rank
-from parkingd.adapters.lists.records import BadRow, Record
+from parkingd.adapters.lists.records import BadRow, Block, Record, Records, Table, block_of
 from parkingd.adapters.lists.text_source import LINE_LENGTH_MAX, TextSource
 
 TITLE_LINES_MAX: Final = 30
@@ -35,7 +35,7 @@ def named_columns(text: str) -> int:
     return header_rank(found[2]) if found is not None else 0
 
 
-class SeparatedText:
+class SeparatedText(Records):
     """A table with one separator."""
 
     def __init__(self, source: TextSource, choices: Choices = NO_CHOICES) -> None:
@@ -58,42 +58,47 @@ class SeparatedText:
                 self._separator = max(SEPARATORS, key=lambda each: _rows_with(each, texts))
         self.form = f"text with {SEPARATORS[self._separator]}"
 
-    def __iter__(self) -> Iterator[Record | BadRow]:
-        return chain.from_iterable(self._record_groups())
-
-    def _record_groups(self) -> Iterator[Iterable[Record | BadRow]]:
-        """The records: many at a time while the lines are plain, else one by one."""
+    def blocks(self) -> Iterator[Block]:
+        """The rows below the header."""
         blocks = self._source.blocks()
         ahead: deque[str | None] = deque()
         line = 1  # The first line that is not used yet.
         for block in blocks:
             above = min(len(block), max(0, self.header + 1 - line))
             line, block = line + above, block[above:]
-            plain = self._plain(line, block)
-            if plain is not None:
+            if (table := self._table(line, block)) is not None:
                 line += len(block)
-                yield plain
+                yield [table] if table.lines else []
                 continue
             ahead += block
+            records = []
             while ahead:
                 record, taken = self._next(line, ahead, blocks)
                 line += taken
-                if record is not None:
-                    yield (record,)
+                records.append(record)
+            yield block_of(filter(None, records))
 
-    def _plain(self, first: int, block: list[str | None]) -> list[Record] | None:
-        """The records of these lines if none has quotes, a fence or too many characters."""
-        if None in block:
+    def _table(self, first: int, block: list[str | None]) -> Table | None:
+        """The rows of these lines; None unless each line is one valid row, or empty."""
+        if not block or block[0] is None:
             return None
-        lines, names = cast("list[str]", block), self._names
+        lines = cast("list[str]", block)
         text = "".join(lines)
-        if '"' in text or _FENCE in text:
+        numbers = range(first, first + len(lines))
+        if _FENCE in text:
             return None
-        rows: Iterable[list[str]] = map(str.split, lines, repeat(self._separator))
+        if '"' not in text:
+            table = _split(self._names, numbers, lines, self._separator)
+        elif (rows := _quoted_rows(lines, text, self._separator)) is not None:
+            table = Table.of(self._names, numbers, rows)
+        else:
+            return None
         if text.split(maxsplit=1) != [text]:
-            rows = [list(map(str.strip, cells)) for cells in rows]
-        new = tuple.__new__
-        return [new(Record, (line, names, it)) for line, it in enumerate(rows, first) if any(it)]
+            table = table._replace(columns=[list(map(str.strip, it)) for it in table.columns])
+        columns = table.columns
+        if columns and all(columns[0]):
+            return table
+        return table.where(list(map(any, zip(*columns, strict=True))))
 
     def _next(
         self, line: int, ahead: deque[str | None], blocks: Iterator[list[str | None]]
@@ -132,6 +137,29 @@ def fields_of(text: str, separator: str) -> list[str] | None:
         return [" ".join(field.split()) for field in next(rows, [])]
     except csv.Error:
         return None
+
+
+def _split(
+    names: tuple[str, ...] | None, numbers: range, lines: Sequence[str], separator: str
+) -> Table:
+    """The table of lines without quotes. Lines of equal width are split all at once."""
+    counts = set(map(str.count, lines, repeat(separator)))
+    if len(counts) != 1:
+        return Table.of(names, numbers, [line.split(separator) for line in lines])
+    width, cells = counts.pop() + 1, separator.join(lines).split(separator)
+    return Table(names, numbers, [width] * len(lines), [cells[at::width] for at in range(width)])
+
+
+def _quoted_rows(lines: Sequence[str], text: str, separator: str) -> list[list[str]] | None:
+    """The fields of each line, as `fields_of` returns them but for the spaces around them; None if
+    the lines must be read one by one. ``text`` is their concatenation."""
+    if "  " in text or not text.isprintable():
+        return None
+    try:
+        rows = list(csv.reader(lines, strict=True, delimiter=separator, skipinitialspace=True))
+    except csv.Error:
+        return None
+    return rows if len(rows) == len(lines) else None
 
 
 def _header(

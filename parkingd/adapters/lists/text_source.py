@@ -18,8 +18,8 @@ from typing import IO, Final
 from parkingd.adapters.system.text_files import encoding_of
 
 LINE_LENGTH_MAX: Final = 65_536
-BLOCK_LENGTH: Final = LINE_LENGTH_MAX
-"""The number of characters that are read at once."""
+BLOCK_LENGTH: Final = 16_384
+"""The number of characters that are read at once; at most `LINE_LENGTH_MAX`."""
 BEGINNING_BYTES: Final = 65_536
 """Enough to see how a file is encoded and which columns it has."""
 
@@ -60,7 +60,7 @@ class TextSource:
         return enumerate(chain.from_iterable(self.blocks()), 1)
 
     def blocks(self) -> Iterator[list[str | None]]:
-        """The same lines without their numbers, many at a time."""
+        """The same lines without their numbers, many at a time. Only the first can be None."""
         self._source.seek(0)
         text = io.TextIOWrapper(self._source, self.encoding, errors="replace", newline=None)
         try:

@@ -22,13 +22,11 @@ from typing import IO, Final
 from parkingd.adapters.lists import sheet_reader
 from parkingd.adapters.lists.choices import Choices
 from parkingd.adapters.lists.column_names import header_rank
-from parkingd.adapters.lists.records import BadRow, Record
+from parkingd.adapters.lists.records import Block, Record, Records, block_of, in_blocks
 from parkingd.adapters.lists.separated import TITLE_LINES_MAX
 from parkingd.adapters.system.extras import install_command
 from parkingd.errors import UsageError
 
-_MAGIC_BYTES: Final = (b"PK\x03\x04", b"\xd0\xcf\x11\xe0")
-"""The magic bytes of .xlsx and .ods files, and of .xls files."""
 _MEMORY_BYTES: Final = 140_000_000
 _CPU_S: Final = 8
 _FILE_BYTES: Final = 4_000_000
@@ -42,12 +40,7 @@ _Row = tuple[str, int, list[str]]
 """The sheet, the number of the row, and its cells."""
 
 
-def is_workbook(beginning: bytes) -> bool:
-    """Whether a file that begins like this is a spreadsheet."""
-    return beginning.startswith(_MAGIC_BYTES)
-
-
-class Workbook:
+class Workbook(Records):
     """The sheet with the list."""
 
     def __init__(self, source: IO[bytes], choices: Choices) -> None:
@@ -81,10 +74,14 @@ class Workbook:
         self._lines.seek(0)
         return map(json.loads, self._lines)
 
-    def __iter__(self) -> Iterator[Record | BadRow]:
-        for sheet, number, cells in self._rows():
-            if sheet == self._sheet and number > self.header:
-                yield Record(number, self._names, cells)
+    def blocks(self) -> Iterator[Block]:
+        """The rows of the sheet below its header."""
+        records = (
+            Record(number, self._names, cells)
+            for sheet, number, cells in self._rows()
+            if sheet == self._sheet and number > self.header
+        )
+        return map(block_of, in_blocks(records))
 
 
 def _header(rows: Iterator[_Row], choices: Choices) -> tuple[int, tuple[str, ...] | None]:

@@ -11,34 +11,33 @@ is reported with its line and does not stop the others.
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import AbstractContextManager, ExitStack, nullcontext
 from datetime import UTC, datetime
 from itertools import chain, islice
 from pathlib import Path
 from typing import IO, Any, Final, TypeAlias
 
-from parkingd.adapters.client import ControlClient, Trouble, daemon_s
+from parkingd.adapters.client import CODE_USAGE, ControlClient, Trouble, daemon_s
 from parkingd.adapters.ctl_client.import_rows import (
     LeftRow,
     Row,
     SentRow,
+    as_listed,
     in_batches,
     in_order,
     is_newest_first,
-    sent_row,
 )
 from parkingd.adapters.documents.document_values import rfc3339
-from parkingd.adapters.lists.car_list import CarList, DetectedFormat, ListOptions
+from parkingd.adapters.lists.car_list import AnyRow, CarList, DetectedFormat, ListOptions
 from parkingd.adapters.lists.moments import is_placeholder
-from parkingd.adapters.lists.records import BadRow, SkippedRow
+from parkingd.adapters.lists.records import BadRow, in_blocks
 from parkingd.adapters.lists.source_file import open_file, size_of
 from parkingd.cli.commands.row_tally import Phrases, Tally, summarise
 from parkingd.cli.session.ctl_session import EXIT_NO, Session, local_document
 from parkingd.cli.text.error_text import message
 from parkingd.core.plates.normalization import normalise_plate
 from parkingd.errors import UsageError
-from parkingd.protocol.api.outcomes import ErrorCode
 
 IN_FLIGHT_MAX: Final = 4
 """While the daemon commits one request, it applies the next, and the others wait in the socket."""
@@ -46,7 +45,7 @@ IN_FLIGHT_MAX: Final = 4
 SAMPLE_ROWS: Final = 2_000
 """The first rows, which show whether a list of entries has to be sorted."""
 
-_Rows: TypeAlias = Iterator[Row | LeftRow | BadRow | SkippedRow]
+_Blocks: TypeAlias = Iterator[Iterable[AnyRow]]
 
 
 def run_import(session: Session) -> int:
@@ -78,10 +77,12 @@ def run_import(session: Session) -> int:
             tally.readable = sum(1 for _ in tally.good_rows(cars.rows()))
         else:
             show_progress = stack.enter_context(_progress(session, size))
-            rows = cars.rows()
+            blocks = cars.blocks()
             if show_progress is not None:
-                rows = _with_progress(rows, source, show_progress)
-            sent = _wire_rows(tally.good_rows(rows), written_ms, cars, client)
+                blocks = _with_progress(blocks, source, show_progress)
+            sent = _wire_rows(
+                tally.good_rows(chain.from_iterable(blocks)), written_ms, cars, client
+            )
             trouble = _send_all(client, session.timeout_s, sent, tally)
         for warning in (*(early_warnings if session.wants_json else ()), *cars.warnings()):
             tally.warn(warning)
@@ -96,7 +97,7 @@ def _refuse_file(session: Session, tally: Tally, error: UsageError) -> int:
     """Report a file of which no row can be read, with the result and the status of failed rows."""
     tally.fail(BadRow(1, f"{error}; {error.hint}" if session.wants_json else str(error)))
     session.show(local_document("ImportResult", tally.body(), tally.node))
-    session.fail(Trouble(ErrorCode.USAGE, str(error), error.hint))
+    session.fail(Trouble(CODE_USAGE, str(error), error.hint))
     return EXIT_NO
 
 
@@ -145,14 +146,15 @@ def _document(detected: DetectedFormat) -> dict[str, Any]:
     return detected._asdict() | {"unused": list(detected.unused), "first": first}
 
 
-def _with_progress(rows: _Rows, source: IO[bytes], show_progress: Callable[[int], None]) -> _Rows:
+def _with_progress(
+    blocks: _Blocks, source: IO[bytes], show_progress: Callable[[int], None]
+) -> _Blocks:
     at = 0
-    for row in rows:
+    for block in blocks:
         reached = source.tell()
-        if reached > at:
-            show_progress(reached - at)
-            at = reached
-        yield row
+        show_progress(reached - at)
+        at = reached
+        yield block
 
 
 def _send_all(
@@ -191,22 +193,17 @@ def _wire_rows(
     if cars.needs_order or has_repeats or is_newest_first(first):
         held = list(rows)
         sent = in_order(held, written_ms, day)
-        has_two_gates = any(isinstance(row, LeftRow) and row.entry_gate for row in held)
+        has_two_gates = any(row.entry_gate for row in held if type(row) is LeftRow)
         return (it[:6] for it in sent) if has_two_gates and _is_older(client) else sent
-    return (
-        sent_row(row, written_ms, day)
-        if (at_ms := row.at_ms) is None
-        else sent_row(row, at_ms, at_ms)
-        for row in rows
-    )
+    return chain.from_iterable(as_listed(block, written_ms, day) for block in in_blocks(rows))
 
 
 def _is_older(client: ControlClient) -> bool:
     """Whether the daemon rejects the gate of an entry in the row of an exit. The row that tests
     this has no plate, so it records nothing."""
-    row = sent_row(LeftRow(1, "", 1, 0, 0, 2), 0, 0)
+    (row,) = as_listed([LeftRow(1, "", 1, 0, 0, 2)], 0, "")
     answer = client.call("import_rows", {"rows": [row]})
-    return isinstance(answer, Trouble) and answer.code == ErrorCode.USAGE
+    return isinstance(answer, Trouble) and answer.code == CODE_USAGE
 
 
 def _written_ms(name: str) -> int:

@@ -50,12 +50,12 @@ class Tally:
     def good_rows(self, rows: Iterable[RowT | BadRow | SkippedRow]) -> Iterator[RowT]:
         """Yield the rows to send, and count the others."""
         for row in rows:
-            if isinstance(row, BadRow):
+            if type(row) is BadRow:
                 self.fail(row)
-            elif isinstance(row, SkippedRow):
+            elif type(row) is SkippedRow:
                 self.skip(*row)
             else:
-                yield row
+                yield row  # type: ignore[misc]  # Exact types are tested faster.
 
     def add(self, body: dict[str, Any]) -> None:
         """Add the daemon's response to one batch of rows."""

@@ -21,6 +21,7 @@ from typing import Final
 from parkingd.adapters.client import (
     CODE_PROTOCOL_VERSION,
     CODE_TIMED_OUT,
+    CODE_USAGE,
     ControlClient,
     Trouble,
     document_of,
@@ -84,7 +85,6 @@ LONGEST: Final = 100
 
 STOP_WAIT_S: Final = 2.0
 
-CODE_USAGE: Final = "usage"
 """The code with which a daemon answers a verb that it does not know."""
 
 

@@ -17,6 +17,7 @@ from __future__ import annotations
 
 import unicodedata
 from functools import lru_cache
+from itertools import filterfalse
 from typing import Final
 
 PLATE_LENGTH_MAX: Final = 16
@@ -40,10 +41,8 @@ UNREAD_WORDS: Final = frozenset(
 """Words that cameras send instead of a plate that they could not read. A car that really has such a
 plate is still counted."""
 
-_ASCII_SEPARATORS: Final = str.maketrans(
-    "",
-    "",
-    "".join(chr(code) for code in range(128) if not chr(code).isalnum() and chr(code) not in "?*"),
+_ASCII_SEPARATORS: Final = bytes(
+    code for code in range(128) if not chr(code).isalnum() and chr(code) not in "?*"
 )
 _UNREAD: Final = frozenset("?*\N{REPLACEMENT CHARACTER}")
 """Cameras send these for a character that they could not read. Such a text is not a plate."""
@@ -74,7 +73,7 @@ def normalise_plate(text: str) -> str | None:
     if text.isascii():
         plate = text.upper()
         if not plate.isalnum():
-            plate = plate.translate(_ASCII_SEPARATORS)
+            plate = plate.encode().translate(None, _ASCII_SEPARATORS).decode()
         return plate if plate.isalnum() and len(plate) <= PLATE_LENGTH_MAX else None
     typed, mark, region = text.partition(REGION_MARK)
     letters = _letters(typed)
@@ -117,7 +116,7 @@ def _letters(text: str) -> str | None:
         folded = unicodedata.normalize("NFKC", text).upper()
         if not _UNREAD.isdisjoint(folded):
             return None
-        plate = "".join(letter for letter in folded if not _is_separator(letter))
+        plate = "".join(filterfalse(_is_separator, folded))
         if plate == text:
             plate = "".join(map(_letter, plate))
         if plate == text:
@@ -125,7 +124,7 @@ def _letters(text: str) -> str | None:
         text = plate
     else:
         return None
-    if not plate or not all(unicodedata.category(letter)[0] in "LN" for letter in plate):
+    if not plate or not all(map(_is_alphanumeric, plate)):
         return None
     if len(plate) <= PLATE_LENGTH_MAX:
         return plate
@@ -134,6 +133,12 @@ def _letters(text: str) -> str | None:
     return plate[:3] + _hash_letters(plate.encode(), 8) + plate[-5:]
 
 
+@lru_cache(maxsize=4_096)
+def _is_alphanumeric(letter: str) -> bool:
+    return unicodedata.category(letter)[0] in "LN"
+
+
+@lru_cache(maxsize=4_096)
 def _is_separator(letter: str) -> bool:
     category = unicodedata.category(letter)
     return category[0] in "PSZ" or category in ("Cc", "Cf") or letter == REGION_MARK
@@ -204,7 +209,7 @@ def legacy_key(text: str) -> str | None:
         text = plate
     else:
         return None
-    is_alphanumeric = all(unicodedata.category(letter)[0] in "LN" for letter in plate)
+    is_alphanumeric = all(map(_is_alphanumeric, plate))
     return plate if is_alphanumeric and 1 <= len(plate) <= PLATE_LENGTH_MAX else None
 
 

@@ -19,9 +19,17 @@ def row_request(
 ) -> bytes:
     """The request id of a row. ``since_ms``: the entry time, if known. ``when``: the time of the
     row's event, or the day if the row has no time."""
-    key = normalise_plate(plate) or plate
+    return key_request(normalise_plate(plate) or plate, gate, since_ms, when, has_left)
+
+
+def key_request(
+    key: str, gate: int, since_ms: int | None, when: int | str, has_left: bool
+) -> bytes:
+    """`row_request` for a plate that is already normalised."""
     hashed = _new_hash()
-    hashed.update(f"({key!r}, {gate}, {since_ms}, {int(has_left)}, {when!r})".encode())
+    hashed.update(
+        f"({key!r}, {gate!r}, {since_ms!r}, {'1' if has_left else '0'}, {when!r})".encode()
+    )
     return hashed.digest()
 
 

@@ -7,6 +7,7 @@ from datetime import datetime
 import pytest
 
 from parkingd.adapters.lists.moments import wall_ms
+from parkingd.adapters.lists.time_column import TimeColumn
 
 
 @pytest.fixture(autouse=True)
@@ -44,7 +45,8 @@ def _berlin(monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
     ],
 )
 def test_a_time_is_read_as_it_was_written(text: str, expected: str) -> None:
-    assert wall_ms(text, None) == datetime.fromisoformat(expected).timestamp() * 1_000
+    expected_ms = datetime.fromisoformat(expected).timestamp() * 1_000
+    assert wall_ms(text, None) == TimeColumn(None, False).wall_ms(text) == expected_ms
 
 
 @pytest.mark.parametrize(
@@ -63,3 +65,21 @@ def test_a_time_is_read_as_it_was_written(text: str, expected: str) -> None:
 )
 def test_an_ambiguous_or_invalid_time_is_rejected(text: str, cause: str) -> None:
     assert cause in str(wall_ms(text, None))
+
+
+@pytest.mark.parametrize(
+    ("text", "expected"),
+    [
+        ("05.04.2026 01:29:07", "2026-04-04T14:29:07Z"),
+        ("04.10.2026 02:45", "2026-10-03T15:45Z"),
+        ("01/Aug/2026:08:15", "2026-07-31T21:45Z"),
+        ("01.08.2026 08.59+02:30", "2026-08-01T06:29Z"),
+    ],
+)
+def test_minutes_are_right_in_an_hour_in_which_the_clocks_change_and_beside_other_colons(
+    monkeypatch, text, expected
+):
+    monkeypatch.setenv("TZ", "LHST-10:30LHDT-11,M10.1.0,M4.1.0")
+    time.tzset()
+    expected_ms = datetime.fromisoformat(expected).timestamp() * 1_000
+    assert wall_ms(text, None) == TimeColumn(None, False).wall_ms(text) == expected_ms
