@@ -68,7 +68,7 @@ from parkingd.core.time.hybrid import AHEAD_MS_MAX as CLOCKS_DIFFER_MS
 from parkingd.core.time.hybrid import COUNTER_BITS, physical_ms
 from parkingd.core.time.ids import Dot, HybridTime, Now, ReplicaId, replica_hex
 from parkingd.protocol.api.node_warnings import NodeWarning
-from parkingd.protocol.denial_budget import DenialBudget
+from parkingd.protocol.denial_budget import UNSAVED_LINES_MAX, UNSAVED_MS_MAX, DenialBudget
 from parkingd.protocol.lines import (
     AFTER,
     COUNT,
@@ -165,6 +165,8 @@ class Journal:
         """The highest seq assigned, durable or not."""
         self._wall_ms = wall_ms
         self._new: list[Occurrence] = []
+        self._deferred = self._deferred_until_ms = 0
+        """How many of the new lines cause no commit, and until when: see `denial_budget`."""
         self._moved: list[MovedLines] = []
         self._denial_budget = DenialBudget()
         self._erasure_stamp = replica.state.stays.erasure_stamp
@@ -224,15 +226,22 @@ class Journal:
     ) -> None:
         """Add a line for a denied car. ``plate`` is None if the text was not a valid plate."""
         detail = _text(text, plate)
-        is_known = 1 <= gate <= self._replica.state.metadata.gates
-        if not self._denial_budget.spend(gate if is_known else None, now.mono_ms):
+        known = gate if 1 <= gate <= self._replica.state.metadata.gates else None
+        if not self._denial_budget.spend(known, now.mono_ms):
             detail += ((LOCAL, True),)
+            if self._denial_budget.is_flood_lasting(known, now.mono_ms):
+                if not self._deferred:
+                    self._deferred_until_ms = now.mono_ms + UNSAVED_MS_MAX
+                self._deferred = min(self._deferred + 1, UNSAVED_LINES_MAX)
         self.note(
             "denied", now, plate=plate, gate=gate, reason=reason, request=request, detail=detail
         )
 
     def summarize_denials(self, now: Now, *, is_final: bool = False) -> None:
-        """Add the summaries that are due: see `DenialBudget.take_summaries`."""
+        """Add the summaries that are due: see `DenialBudget.take_summaries`. Denials that have
+        waited long enough are saved with the next batch."""
+        if is_final or now.mono_ms >= self._deferred_until_ms:
+            self._deferred = 0
         for gate, count in self._denial_budget.take_summaries(now.mono_ms, is_final=is_final):
             self.note(DENIAL_SUMMARY, now, gate=gate, detail=((COUNT, count),))
 
@@ -436,7 +445,8 @@ class Journal:
     def has_unsaved(self) -> bool:
         """Whether the journal has anything to write."""
         is_saved = self._erasure_stamp is self._replica.state.stays.erasure_stamp
-        return bool(self._new or self._moved) or not is_saved or self._forget_before is not None
+        has_lines = len(self._new) > self._deferred or bool(self._moved)
+        return has_lines or not is_saved or self._forget_before is not None
 
     def take(
         self,
@@ -446,7 +456,7 @@ class Journal:
         if self._replica.state.stays.erased:
             self._new = list(map(self._without_erased_spellings, self._new))
         taken = tuple(self._new), tuple(self._moved), self._newly_erased(), self._forget_before
-        self._new, self._moved, self._forget_before = [], [], None
+        self._new, self._moved, self._forget_before, self._deferred = [], [], None, 0
         return taken
 
     def _newly_erased(self) -> tuple[ErasedLines, ...]:

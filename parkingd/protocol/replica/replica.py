@@ -8,6 +8,9 @@ durable vector, on which garbage collection may rely.
 
 Everything that changed since the last `take_batch` becomes one `Persist`. Batches commit in order,
 each with the context that covers it and the highest hybrid time seen.
+
+Garbage collection causes no commit, because each commit wears a memory card. Its changes wait for
+the next batch that holds something else. After a crash the node collects the same garbage again.
 """
 
 from __future__ import annotations
@@ -89,6 +92,14 @@ _seq: Final = itemgetter(SEQ)
 FAST_PATH_EVENTS_MIN: Final = 4
 """The shortest run for which the fast path for plain entries is worth trying."""
 
+GARBAGE_MAX: Final = 256
+"""This many collected events, requests and marks get a commit of their own, so that no car waits
+long for their deletion."""
+
+EMPTY_BATCHES_MAX: Final = 14
+"""The journal's expiry asks for a batch once a minute. After this many empty ones, a batch saves
+the garbage and the time. It also shows an idle node whether its disk still works."""
+
 _Kinds: TypeAlias = tuple[type[Body], ...]
 
 
@@ -144,6 +155,9 @@ class Replica:
         self._runs: list[tuple[ReplicaId, int, list[bytes]]] = []
         """(origin, first seq, events) for the next batch, in the order of arrival."""
         self._floors: dict[ReplicaId, int] = {}
+        self._trimmed = self._thinned = self._dropped = 0
+        """Garbage since the last batch: events of the log, and the marks in `UnsavedChanges`."""
+        self._empty_batches = EMPTY_BATCHES_MAX
         self.log_erasure = LogErasure()
         self._minted: list[Events] = []
         self._pending_done: list[int] = []
@@ -515,6 +529,15 @@ class Replica:
             upto = min(oldest + excess - 1, self.durable_vector.get(largest, 0))
             self._trim(largest, upto)
 
+    @contextmanager
+    def collecting_marks(self) -> Iterator[None]:
+        """The records that change in this block are garbage, and wait for another batch."""
+        unsaved = self.state.stays.unsaved
+        records, dropped = len(unsaved.records), len(unsaved.dropped)
+        yield
+        self._thinned += len(unsaved.records) - records
+        self._dropped += len(unsaved.dropped) - dropped
+
     def erase_in_log(self) -> None:
         """Replace erased plates in the next slice of the log."""
         if self.state.stays.erased:
@@ -522,8 +545,10 @@ class Replica:
         self.log_erasure.step(self.log, self.state)
 
     def _trim(self, origin: ReplicaId, upto: int) -> None:
+        count = self.log.count
         if self.log.raise_floor(origin, upto):
             self._floors[origin] = upto
+            self._trimmed += count - self.log.count
 
     @property
     def is_settled(self) -> bool:
@@ -538,9 +563,14 @@ class Replica:
     @property
     def covering_token(self) -> int:
         """Token of the batch that covers everything applied so far, taken or not."""
-        unsaved = self.state.stays.unsaved
-        waiting = self._runs or unsaved.records or unsaved.dropped or self.state.metadata.changed
+        waiting = self._runs or self._has_unsaved_records or self.state.metadata.changed
         return self._token + 1 if waiting or self._is_unsaved(META_LATE_EXITS) else self._token
+
+    @property
+    def _has_unsaved_records(self) -> bool:
+        """Whether a record has changed that is not garbage."""
+        unsaved = self.state.stays.unsaved
+        return len(unsaved.records) != self._thinned or len(unsaved.dropped) != self._dropped
 
     @property
     def is_founding_durable(self) -> bool:
@@ -569,6 +599,7 @@ class Replica:
         clock = self.state.clock
         joined = [e for e in self.state.metadata.events.values() if e.origin == self.id]
         self.state = LotState(self.settings.ambiguous_ms)
+        self._thinned = self._dropped = 0
         self.state.clock = clock
         self.state.context.add_span(self.id, 1, self.own_seq)
         for event in joined:
@@ -623,12 +654,10 @@ class Replica:
             self._runs
             or self.log_erasure.rewritten
             or self.log_erasure.has_ended
-            or unsaved.records
-            or unsaved.dropped
+            or self._has_unsaved_records
             or unsaved.requests
-            or unsaved.expired
             or state.metadata.changed
-            or self._floors
+            or self._trimmed + self._thinned + self._dropped + len(unsaved.expired) >= GARBAGE_MAX
             or self._pending_done
             or self._wipe
             or (self.must_save_all and not self._open_ended)
@@ -640,6 +669,10 @@ class Replica:
                 and any(map(self._is_unsaved, BATCH_STARTING_KEYS))
             )
         )
+
+    def save_within_a_minute(self) -> None:
+        """The next batch is not empty, so it has the `saved_values` that cause no commit."""
+        self._empty_batches = EMPTY_BATCHES_MAX
 
     def is_value_durable(self, key: str) -> bool:
         """Whether the disk has the present value of this key of `saved_values`."""
@@ -655,11 +688,21 @@ class Replica:
         erased: tuple[ErasedLines, ...] = (),
         forget_before: int | None = None,
     ) -> Persist:
-        """Everything that changed since the last batch.
+        """Everything that changed since the last batch, unless that is only garbage.
 
         ``lines``: the lines of the journal about these changes. ``moved``, ``erased``,
         ``forget_before``: see `Persist`.
         """
+        self._token += 1
+        has_news = lines or moved or erased or self.has_changed
+        if not has_news and self._empty_batches < EMPTY_BATCHES_MAX:
+            self._empty_batches += 1
+            return Persist(
+                open_ended=self._open_ended,
+                journal_before=forget_before,
+                own_seq=self.own_seq,
+                token=self._token,
+            )
         erasure = self.log_erasure
         if erased:
             erasure.begin(self.log, self.state)
@@ -670,7 +713,6 @@ class Replica:
             self._mark_all_unsaved()
         unsaved = self.state.stays.unsaved
         records = unsaved.records
-        self._token += 1
         level = stored_level(self.state, records)
         batch = Persist(
             wipe=self._wipe,
@@ -685,7 +727,7 @@ class Replica:
             ),
             dropped=tuple(unsaved.dropped),
             requests=tuple([(request, pack_request(e)) for request, e in unsaved.requests]),
-            expired=tuple(unsaved.expired),
+            expired=tuple([it for it in unsaved.expired if it not in self.state.stays.requests]),
             journal=lines,
             journal_moved=moved,
             journal_erased=erased,
@@ -700,6 +742,7 @@ class Replica:
         self._level_saved = max(level, self._level_saved)
         self._wipe = self._has_joined = self._is_renewed = False
         self._runs, self._floors, self._pending_done = [], {}, []
+        self._trimmed = self._thinned = self._dropped = self._empty_batches = 0
         erasure.rewritten, erasure.has_ended = [], False
         unsaved.records, unsaved.dropped, unsaved.requests, unsaved.expired = [], {}, [], []
         if not self._open_ended:

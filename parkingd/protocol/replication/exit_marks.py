@@ -70,10 +70,14 @@ class ExitMarks:
     def tick(self, now: Now) -> int:
         """Thin the marks that are a day old, and drop the expired ones. Returns the number dropped.
         Call this once a second."""
+        if not self._shared.replica.state.stays.mark_count:
+            return 0
+        with self._shared.replica.collecting_marks():
+            return self._collect(now)
+
+    def _collect(self, now: Now) -> int:
         shared = self._shared
         state = shared.replica.state
-        if not state.stays.mark_count:
-            return 0
         expiry_time_ms = shared.clock.expiry_time_ms(now)
         self._thin(expiry_time_ms - THIN_MS, now)
         excess = state.stays.mark_count - MARKS_MAX

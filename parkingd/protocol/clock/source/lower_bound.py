@@ -30,7 +30,7 @@ YOUNG_MS: Final = DAY_MS // 2
 """The greatest assumed age of a lot during probation. It is less than every retention time."""
 
 STEP_MS: Final = 60_000
-"""The trusted time is written at most this often."""
+"""The trusted time advances this often. An idle node saves it once in 15 minutes."""
 
 _SAVED: Final = struct.Struct(">QQQ")
 
@@ -63,6 +63,8 @@ class TimeLowerBound:
         self._probation_ms = max(0, self._probation_ms - passed_ms)
         self._checked_ms = mono_ms
         is_near = cluster_time_ms <= max(self._trusted_ms, confirmed_ms) + LEAP_MS_MAX
+        if not is_near:  # The time in doubt is summed over restarts.
+            self._replica.save_within_a_minute()
         if is_near or not self._trusted_ms or self._doubted_ms >= DOUBT_MS:
             self._trusted_ms, self._doubted_ms = cluster_time_ms, 0
         self._save()

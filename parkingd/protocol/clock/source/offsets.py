@@ -107,6 +107,7 @@ class ClockOffsets:
         delayed = sorted(self.delayed)[-PERIODS_MAX:]
         saved = self._boot, self.recorded_ms, self.began_ms, rows, self._restamped, delayed
         self._replica.saved_values[META_CLOCK_OFFSETS] = json.dumps(saved).encode()
+        self._replica.save_within_a_minute()
 
     def note(self, now: Now, wall_ms: int, line: int) -> None:
         """Note the cluster time that new events and journal lines get. ``line``: the number of the

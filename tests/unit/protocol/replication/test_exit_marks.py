@@ -38,9 +38,10 @@ def test_a_mark_that_every_disk_has_is_thinned_and_still_hides_earlier_entries(
     stage.pass_ms(20_000)
     assert is_thin(a, "KA1")
     assert is_thin(b, "KA1")
+    a.track("KB2")
     a.kill()
     a.start(knows=["b"])
-    assert is_thin(a, "KA1"), "the thinned mark is on disk"
+    assert is_thin(a, "KA1"), "the next commit has saved the thinned mark"
     b.ask(Track("KA1", 1, None, came_ms), Entry)
     stage.pass_ms(1_000)
     assert not a.shown("KA1")

@@ -364,9 +364,10 @@ def test_a_floor_survives_a_restart() -> None:
     stage.pass_ms(10_000)
     floor = a.node._shared.replica.log.floor(a.replica)
     assert floor == a.node.own_seq
+    a.track("NEXT1")  # Its commit saves the floor.
     a.start(knows=["b"])
     assert a.node._shared.replica.log.floor(a.replica) == floor
-    assert a.node.state.stays.visible_count == 10
+    assert a.node.state.stays.visible_count == 11
 
 
 def test_a_node_accepts_no_more_holes_than_a_message_can_list() -> None:
