@@ -4,9 +4,10 @@ Three lots of three nodes run at the same time. At the first, whose files hold 3
 a car comes or leaves every six seconds; three members of etcd store and delete one key per car.
 The second lot and a second etcd are idle. The third lot has the API, the office and a lane.
 
-Written bytes are the kernel's count for the process (`write_bytes` in /proc/PID/io). The window is
-long enough for several checkpoints, and for two commits of an idle node. It is measured once, and
-the values of a figure are those of the three nodes.
+Written bytes are the kernel's count for the process (`write_bytes` in /proc/PID/io). The window has
+two commits of an idle node, but less than one checkpoint of a busy one. So the share of a car in
+the checkpoints is measured before, with many cars in quick succession, and added. No line, mark or
+request id expires meanwhile. The values of a figure are those of the three nodes, from one run.
 """
 
 from __future__ import annotations
@@ -15,7 +16,10 @@ import http.client
 import time
 from collections.abc import Callable, Sequence
 from contextlib import ExitStack, closing
-from statistics import median
+from itertools import pairwise
+from operator import add
+from random import Random
+from statistics import mean, median
 from typing import Final
 
 from tests.bench.cars import ask, cars
@@ -32,11 +36,13 @@ CARS_A_DAY: Final = 2_000
 GAP_S: Final = 6.0
 WINDOW_S: Final = 1_800
 WINDOW_QUICK_S: Final = 60
-SETTLE_S: Final = 75
-"""The work that a start leaves behind has ended after this time."""
-SETTLE_QUICK_S: Final = 10
+SETTLE_S: Final = 15
 STAY_CARS: Final = 50
-"""A car leaves when this many later cars have come."""
+"""The cars inside. One of them, drawn at random, leaves for each that comes."""
+EARLY_CARS: Final = 1_200
+EARLY_GAP_S: Final = 0.05
+CHECKPOINT_BYTES_MIN: Final = 200_000
+"""A passage during which a node writes this much has caused a checkpoint."""
 
 
 def measure(_runs: int, *, quick: bool) -> list[Figure]:
@@ -49,23 +55,25 @@ def measure(_runs: int, *, quick: bool) -> list[Figure]:
         busy = _start_used(lot, cars_a_day)
         idle = stack.enter_context(Lot()).start_all(*NAMES)
         equipped = _use(stack.enter_context(lane(flags=("--office", "127.0.0.1:0"))))
-        pass_car = _traffic(busy[0], busy_etcd)
-        time.sleep(SETTLE_QUICK_S if quick else SETTLE_S)
+        gates, early = _Gates(busy), EARLY_CARS // (20 if quick else 1)
+        _, checkpoints_kb = gates.run(early, EARLY_GAP_S, None)
+        gates.copy_to(busy_etcd)
+        time.sleep(SETTLE_S)
 
-        used, resting = _pids(busy, busy_etcd), _pids(idle, idle_etcd)
-        per_car = _meter(written_bytes, used, 1e-3 / count)
+        resting = _pids(idle, idle_etcd)
+        etcd_kb = _meter(written_bytes, _pids((), busy_etcd), 1e-3 / count)
         per_day = _meter(written_bytes, resting, 1e-6 * 86_400 / window_s)
         load = _meter(processor_s, resting, 100 / window_s)
-        began_s = time.monotonic()
-        for step in range(2 * count):
-            pass_car(step % 2 == 0)
-            time.sleep(max(0.0, began_s + (step + 1) * GAP_S - time.monotonic()))
+        commits_kb, _ = gates.run(count, GAP_S, busy_etcd)
+        per_car = [*map(add, commits_kb, checkpoints_kb), *etcd_kb()]
         memory = [status_bytes(pid, "VmRSS") / 1e6 for pid in resting]
         short = "; too short for a verdict" if quick else ""
         return [
-            _beside_etcd("written for a car that comes and leaves", "KB", per_car(), None,
+            _beside_etcd("written for a car that comes and leaves", "KB", per_car, None,
                          f"{count} cars, {GAP_S:.0f} s between two passages, after {DAYS} days of "
                          f"{cars_a_day:,} cars{short}"),
+            Figure("cost", "of that, in checkpoints", "KB", tuple(checkpoints_kb),
+                   note=f"the mean of {early:,} cars"),
             _beside_etcd("written by an idle node", "MB a day", per_day(), 3,
                          f"over {window_s} s{short}"),
             _beside_etcd("resident memory without ports", "MB", memory, 40),
@@ -95,24 +103,46 @@ def _use(gate: Lane) -> list[Node]:
     return list(gate.site.nodes.values())
 
 
-def _traffic(node: Node, etcd: EtcdCluster) -> Callable[[bool], None]:
-    """Let `STAY_CARS` in. The result lets a new car come, or the oldest one leave."""
-    client, rows, inside = node.connect(), cars(0), list[str]()
+class _Gates:
+    """Cars that come and leave at the first of these nodes."""
 
-    def pass_car(is_entry: bool) -> None:
-        car = next(rows)
-        if is_entry:
-            inside.append(car[1])
-            ask(client, "enter", arrival(car, car[2]))
-            etcd.put(f"cars/{car[1]}", f"{car[2]} {time.time()} {car[4].hex()}")
-        else:
-            plate = inside.pop(0)
-            ask(client, "exit", arrival(car, car[2]) | {"plate": plate})
+    def __init__(self, nodes: Sequence[Node]) -> None:
+        self._nodes, self._client = nodes, nodes[0].connect()
+        self._cars, self._rng, self._inside = cars(0), Random(0), list[str]()
+        for _ in range(STAY_CARS):
+            self._enter(None)
+
+    def run(
+        self, count: int, gap_s: float, etcd: EtcdCluster | None
+    ) -> tuple[list[float], list[float]]:
+        """Each node's kilobytes for one of ``count`` cars: in commits, and in checkpoints."""
+        written = [[written_bytes(node.pid) for node in self._nodes]]
+        for passage in (self._enter, self._exit) * count:
+            passage(etcd)
+            time.sleep(gap_s)
+            written.append([written_bytes(node.pid) for node in self._nodes])
+        steps = [[b - a for a, b in pairwise(each)] for each in zip(*written, strict=True)]
+        small = [[it for it in each if it < CHECKPOINT_BYTES_MIN] for each in steps]
+        large = [[it for it in each if it >= CHECKPOINT_BYTES_MIN] for each in steps]
+        return [2 * mean(it) / 1e3 for it in small], [sum(it) / count / 1e3 for it in large]
+
+    def copy_to(self, etcd: EtcdCluster) -> None:
+        """Store the cars that are inside in etcd."""
+        for plate in self._inside:
+            etcd.put(f"cars/{plate}", "")
+
+    def _enter(self, etcd: EtcdCluster | None) -> None:
+        _, plate, gate, _, request = car = next(self._cars)
+        self._inside.append(plate)
+        ask(self._client, "enter", arrival(car, gate))
+        if etcd is not None:
+            etcd.put(f"cars/{plate}", f"{gate} {time.time()} {request.hex()}")
+
+    def _exit(self, etcd: EtcdCluster | None) -> None:
+        plate, car = self._inside.pop(self._rng.randrange(STAY_CARS)), next(self._cars)
+        ask(self._client, "exit", arrival(car, car[2]) | {"plate": plate})
+        if etcd is not None:
             etcd.delete(f"cars/{plate}")
-
-    for _ in range(STAY_CARS):
-        pass_car(True)
-    return pass_car
 
 
 def _pids(nodes: Sequence[Node], etcd: EtcdCluster) -> list[int]:
