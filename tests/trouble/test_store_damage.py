@@ -50,16 +50,18 @@ def saved(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return save(pair()[0], tmp_path_factory.mktemp("saved"))
 
 
-def page_of(directory: Path, table: str) -> slice:
-    """The bytes of the first page of this table."""
+def page_of(directory: Path, table: str, plate: str = "") -> slice:
+    """The bytes of the first page of this table that has this plate, the root before all."""
     with closing(sqlite3.connect(f"file:{directory / DATABASE}?immutable=1", uri=True)) as file:
-        sql = "SELECT rootpage FROM sqlite_master WHERE name = ?"
-        (number,) = file.execute(sql, (table,)).fetchone()
-    return slice((number - 1) * 4_096, number * 4_096)
+        sql = "SELECT pgoffset, pgoffset + pgsize FROM dbstat WHERE name = ? ORDER BY path"
+        pages = [slice(*row) for row in file.execute(sql, (table,))]
+    content = (directory / DATABASE).read_bytes()
+    return next(page for page in pages if plate.encode() in content[page])
 
 
-def misspelled(page: slice, plate: str) -> Callable[[bytes], bytes]:
-    """The damage that changes the first letter of a plate in this page."""
+def misspelled(directory: Path, table: str, plate: str) -> Callable[[bytes], bytes]:
+    """The damage that changes the first letter of a plate in this table."""
+    page = page_of(directory, table, plate)
 
     def change(old: bytes) -> bytes:
         at = old.index(plate.encode(), page.start, page.stop)
@@ -73,7 +75,7 @@ def noisy(at: int) -> Callable[[bytes], bytes]:
 
 
 def without(page: slice) -> Callable[[bytes], bytes]:
-    return lambda old: old[: page.start] + bytes(4_096) + old[page.stop :]
+    return lambda old: old[: page.start] + bytes(page.stop - page.start) + old[page.stop :]
 
 
 def codes(state: StoredState) -> list[str]:
@@ -122,7 +124,7 @@ def test_a_torn_last_transaction_is_not_damage(tmp_path: Path) -> None:
     [("record", "SHARED05"), ("record", "ALONE05"), ("run", "ALONE05"), ("request", "ALONE00")],
 )
 def test_a_changed_letter_is_found_and_corrected(saved: Path, table: str, plate: str) -> None:
-    change = misspelled(page_of(saved, table), plate)
+    change = misspelled(saved, table, plate)
     assert "database_damaged" in codes(Disk(damaged_copy(saved, DATABASE, change)).close())
     require_recovery(saved, DATABASE, change)
 
@@ -144,7 +146,7 @@ def test_the_journal_survives_the_loss_of_the_schema(saved: Path) -> None:
 def test_an_incomplete_node_warns_until_its_members_are_forgotten(saved: Path) -> None:
     a, b = pair()
     b.stop()
-    restart_from(a, damaged_copy(saved, DATABASE, misspelled(page_of(saved, "record"), "SHARED05")))
+    restart_from(a, damaged_copy(saved, DATABASE, misspelled(saved, "record", "SHARED05")))
     a.stage.pass_ms(8_000)
     a.start()
     a.stage.pass_ms(8_000)
@@ -217,7 +219,7 @@ def test_two_damaged_nodes_complete_each_other(tmp_path: Path) -> None:
     a, b = pair()
     directories = save(a, tmp_path / "a"), save(b, tmp_path / "b")
     for box, each, back in zip((a, b), directories, (1, 2), strict=True):
-        damage = zeroed(page_of(each, "record").stop - back * SECTOR)
+        damage = zeroed(page_of(each, "record", "SHARED10").stop - back * SECTOR)
         restart_from(box, damaged_copy(each, DATABASE, damage), "a", "b")
     assert not inside(a) >= INSIDE
     a.stage.heal()
@@ -252,7 +254,7 @@ def test_rows_are_read_from_inner_pages_and_overflow_pages(tmp_path: Path) -> No
     disk = Disk(tmp_path)
     disk.store.submit(Persist(records=records, dropped=((7, 100),), token=1))
     disk.close()
-    found = [row for row in readable_rows(tmp_path / DATABASE) if row[0] == 7]
+    found = [row for row in readable_rows(tmp_path / DATABASE) if row[0] == 7 and len(row) == 3]
     assert sorted(found) == [row for row in records if row[1] != 100]
 
 
@@ -330,7 +332,7 @@ def test_a_read_that_meets_damage_rebuilds_the_file(
 def test_a_backup_of_damage_fails_and_leaves_no_file(
     running: tuple[Box, Disk], tmp_path: Path
 ) -> None:
-    damage_in_place(tmp_path, misspelled(page_of(tmp_path, "record"), "SHARED05"))
+    damage_in_place(tmp_path, misspelled(tmp_path, "record", "SHARED05"))
     assert "damaged" in str(back_up(running[1], tmp_path / "backup"))
     assert not list(tmp_path.glob("backup*"))
     require_rebuild(*running)
@@ -342,7 +344,7 @@ def test_the_periodic_check_finds_damage(
     monkeypatch.setattr(maintenance, "CHECK_PAUSE_S_MIN", 0.2)
     monkeypatch.setattr(maintenance, "CHECK_PAUSE_FACTOR", 0)
     running = request.getfixturevalue("running")
-    damage_in_place(tmp_path, misspelled(page_of(tmp_path, "request"), "ALONE00"))
+    damage_in_place(tmp_path, misspelled(tmp_path, "request", "ALONE00"))
     require_rebuild(*running)
 
 

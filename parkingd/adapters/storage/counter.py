@@ -54,6 +54,8 @@ class Counter:
         self.new_copies: list[Line] = []
         """Copies as they were just stored, so that a quarter which has no other line is counted
         without reading it. A change of a stored line must clear the list."""
+        self.must_commit = False
+        """See `History.must_commit`."""
         self._is_anchor_due = True
         self._oldest_new: int | None = None
         """The oldest quarter of an own line that was counted since the last anchor."""
@@ -230,3 +232,4 @@ class Counter:
         old = self._quarters.get(quarter)
         anchor = merged_anchor(old.counts.anchor, (at_ms, drift, int(is_baseline)))
         self._quarters.put(quarter, old, old._replace(counts=old.counts._replace(anchor=anchor)))
+        self.must_commit = True

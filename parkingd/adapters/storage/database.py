@@ -23,6 +23,11 @@ The tables that are derived from the journal are described in `counts_table` and
 
 Rows are buffered until a table has a thousand of them or the transaction ends, and are then written
 with *one* statement: see `statements`.
+
+Members and the office ask for the counts every few seconds. Storing those after each car would
+double what the car writes. So a little counting stays in an open transaction, the *draft*. Later
+queries continue it, and the next batch rolls it back, as a crash would. It is committed when it has
+grown, and once in each quarter of an hour.
 """
 
 from __future__ import annotations
@@ -78,6 +83,7 @@ from parkingd.adapters.storage.journal_table import (
 )
 from parkingd.adapters.storage.shared_lines import UNINDEXED
 from parkingd.adapters.storage.statements import Value, insert_rows, row_capacity
+from parkingd.adapters.storage.wal_file import PAGE_SIZES
 from parkingd.core.time.ids import ReplicaId
 from parkingd.errors import StorageError
 from parkingd.protocol.effects import Persist
@@ -98,13 +104,20 @@ load."""
 LINES_WAITING_MAX: Final = 256
 """Lines of the journal in one statement: they are as wide as four of the other rows."""
 
-BACKUP_PAGES: Final = 256
-"""Pages of 4 KiB copied between two polls of the queue: about 3 ms."""
+BACKUP_STEP_BYTES: Final = 1024 * 1024
+"""Copied between two polls of the queue: about 3 ms."""
+
+DRAFT_ROWS_MAX: Final = 64
+"""The most changed rows in a draft: the counting of some 50 lines, which takes about 4 ms."""
 
 CACHE_KIB: Final = 512
 """The size of SQLite's page cache. The default of 2,000 KiB costs 15 more bytes a car at 100,000
 cars, and was no faster for imports, exits, scattered deletes or loading. Pages that are read again
 come from the kernel's cache."""
+
+CHECKPOINT_BYTES: Final = 8 * 1024 * 1024
+"""A WAL of this size is moved into the file. Half: a page that many cars change is written there
+twice as often. Double: a start after a crash takes longer."""
 
 WAL_BYTES_KEPT: Final = 16 * 1024 * 1024
 """A WAL that a large transaction has grown is truncated to this size."""
@@ -142,6 +155,8 @@ class Database:
         """The open file. It is closed last: closing any descriptor releases SQLite's locks."""
         self.own: dict[str, str] = {}
         """The values that the store keeps for itself, as they were last written."""
+        self.page_bytes: int = connection.execute("PRAGMA page_size").fetchone()[0]
+        connection.execute(f"PRAGMA wal_autocheckpoint = {CHECKPOINT_BYTES // self.page_bytes}")
         self._checksums = Checksums(connection)
         self._path = os.fspath(path)
         self._inode = _inode(os.fstat(descriptor))
@@ -157,6 +172,9 @@ class Database:
         self._lines: list[Occurrence] = []
         self._is_buffered = False
         self._is_own_changed = False
+        self._changes_before = 0
+        """SQLite's count of changed rows when the transaction began."""
+        self._is_draft = False
         self.history = History(connection)
 
     @classmethod
@@ -174,6 +192,7 @@ class Database:
             )
             on_error.callback(connection.close)
             connection.execute("PRAGMA mmap_size = 0")
+            connection.execute(f"PRAGMA page_size = {PAGE_SIZES[0]}")  # Only for a new file.
             connection.execute(f"PRAGMA cache_size = -{CACHE_KIB}")
             connection.execute("PRAGMA locking_mode = EXCLUSIVE")
             connection.execute("PRAGMA journal_mode = WAL")
@@ -261,12 +280,39 @@ class Database:
 
     @property
     def in_transaction(self) -> bool:
-        """Whether `begin` was called and neither `commit` nor `roll_back` since."""
-        return self.connection.in_transaction
+        """Whether a transaction is open that is not a draft."""
+        return self.connection.in_transaction and not self._is_draft
+
+    @property
+    def changed_rows(self) -> int:
+        """The rows that the latest transaction has changed. Without any, a commit uses no disk."""
+        return self.connection.total_changes - self._changes_before
 
     def begin(self) -> None:
-        """Open a transaction."""
+        """Open a transaction. A draft is discarded."""
+        self.discard_draft()
         self.connection.execute("BEGIN IMMEDIATE")
+        self._changes_before = self.connection.total_changes
+        self.history.must_commit = False
+
+    def begin_work(self) -> None:
+        """Open a transaction for steps of the history, or continue the draft."""
+        if not self._is_draft:
+            self.begin()
+        self._is_draft = False
+
+    def end_work(self) -> None:
+        """Commit the steps of the history, or leave them as a draft if they are cheap to repeat."""
+        self._is_draft = 0 < self.changed_rows <= DRAFT_ROWS_MAX and not self.history.must_commit
+        if not self._is_draft:
+            self.commit()
+
+    def discard_draft(self) -> None:
+        """Roll the draft back, if there is one."""
+        if self._is_draft:
+            self._is_draft = False
+            self.connection.execute("ROLLBACK")
+            self.history.on_draft_discarded()
 
     def apply(self, batch: Persist) -> None:
         """Add a batch to the open transaction, in the order of its fields."""
@@ -353,6 +399,7 @@ class Database:
         self._clear_buffers(keep_meta=False)
         self._checksums.roll_back()
         self.history.roll_back()
+        self._is_draft = False
         if self.connection.in_transaction:
             self.connection.execute("ROLLBACK")
 
@@ -389,10 +436,12 @@ class Database:
         def progress(_status: int, _remaining: int, _total: int) -> None:
             between_steps()
 
+        self.discard_draft()
         target = sqlite3.connect(path, isolation_level=None)
         try:
             target.execute("PRAGMA synchronous = OFF")
-            self.connection.backup(target, pages=BACKUP_PAGES, progress=progress, sleep=0.01)
+            pages = BACKUP_STEP_BYTES // self.page_bytes
+            self.connection.backup(target, pages=pages, progress=progress, sleep=0.01)
             target.execute("PRAGMA journal_mode = DELETE")
             # Without it the copy never matches the identity file that it is restored beside.
             target.execute("DELETE FROM store WHERE key = 'fingerprint'")

@@ -77,6 +77,18 @@ class History:
         self._before_expiry: Steps[None] | None = None
         self.overdue_ms: int | None = None
         """Journal lines from before this wall time remain to be deleted."""
+        self._expired_quarter: int | None = None
+        self._lacks_draft = False
+        """Counts that `ListChanges` may have listed were discarded."""
+
+    @property
+    def must_commit(self) -> bool:
+        """Whether the open transaction has more than counting that the next query would repeat."""
+        return self._counter.must_commit
+
+    @must_commit.setter
+    def must_commit(self, value: bool) -> None:
+        self._counter.must_commit = value
 
     @classmethod
     def in_memory(cls) -> History:
@@ -113,15 +125,28 @@ class History:
         for erased in batch.journal_erased:
             self._counter.erased.add(erased)
             journal_table.erase_lines(self.connection, erased, self._before_erasure)
-        if batch.journal_before is not None:
-            self.expire(batch.journal_before)
+        if (before_ms := batch.journal_before) is not None:
+            self.overdue_ms = before_ms
+            quarter, self._expired_quarter = self._expired_quarter, before_ms // QUARTER_MS
+            if quarter != self._expired_quarter or self._has_lines_before(before_ms):
+                self.expire(before_ms)  # Otherwise `finish_expiry` only counts, in a draft.
+
+    def _has_lines_before(self, before_ms: int) -> bool:
+        sql = "SELECT 1 FROM journal WHERE at_ms < ?"
+        return self.connection.execute(sql, (before_ms,)).fetchone() is not None
+
+    def on_draft_discarded(self) -> None:
+        """A transaction without `must_commit` was rolled back."""
+        self._quarters.roll_back()
+        self._before_expiry = self._before_latest = self._last_latest = None
+        self._counter.new_copies.clear()
+        self._lacks_draft = True
 
     def roll_back(self) -> None:
         """A transaction was rolled back."""
-        self._quarters.roll_back()
+        self.on_draft_discarded()
         self._latest = LatestLines(self.connection)
-        self._counter.census = self._before_expiry = self._before_latest = self._last_latest = None
-        self._counter.new_copies.clear()
+        self._counter.census = None
 
     def adopt(self) -> None:
         """Judge and count all lines again, in the background: an older version has written the
@@ -166,6 +191,7 @@ class History:
         until_ms = before_ms if dirty is None else min(before_ms, dirty * QUARTER_MS)
         counted = counted_seq(self.connection)
         quarters, has_more = journal_table.expire_lines(self.connection, until_ms, counted)
+        self.must_commit |= bool(quarters)
         for quarter in quarters:
             if quarter >= first_kept(before_ms):
                 self._quarters.close(quarter)
@@ -193,7 +219,9 @@ class History:
             yield from self._counter.catch_up()
         match query:
             case values.TakePage():
-                return (yield from self._copies.take(query))
+                taken = yield from self._copies.take(query)
+                self.must_commit = True
+                return taken
             case values.ListChanges(after=after):
                 return values.Changes(*self._quarters.changed_after(after, values.SUMMARIES_MAX))
             case values.Compare():
@@ -216,6 +244,7 @@ class History:
                 break
             self._before_latest = steps
             yield
+        self.must_commit |= self._before_latest is not None
         key = query, self.connection.total_changes
         if self._last_latest is None or self._last_latest[0] != key:
             lines, failed = yield from self._latest.read()
@@ -235,6 +264,9 @@ class History:
         return values.Wants(tuple(wants))
 
     def _read_page(self, query: values.ReadPage) -> Steps[values.Page]:
+        if self._lacks_draft:
+            yield from self._counter.catch_up()
+            self._lacks_draft = False
         parts: list[Part] = []
         room = min(query.lines_max, values.PAGE_LINES_MAX)
         for want in query.wants[: values.PAGE_PARTS_MAX]:
@@ -246,6 +278,7 @@ class History:
             room -= len(part.lines)
             if part.next is not None or room <= 0:
                 break
+        self.must_commit = True  # The member relies on these counts.
         return values.Page(tuple(parts))
 
     def _read_part(self, want: Want, stored: Quarter, room: int) -> Steps[Part]:

@@ -8,14 +8,15 @@ needs no schema: the caller recognises a table by the types of its columns.
 from __future__ import annotations
 
 import contextlib
+import io
 import struct
 from collections.abc import Callable, Iterator
 from pathlib import Path
-from typing import Final, TypeAlias
+from typing import BinaryIO, Final, TypeAlias
 
 from parkingd.adapters.storage.checksums import Row
 from parkingd.adapters.storage.shared_lines import FIRST_COPY
-from parkingd.adapters.storage.wal_file import PAGE_BYTES, committed_frames, read_at, wal_of
+from parkingd.adapters.storage.wal_file import PAGE_SIZES, committed_frames, read_at, wal_of
 
 INDEX_INNER: Final = 2
 TABLE_INNER: Final = 5
@@ -27,9 +28,6 @@ _MAGIC: Final = b"SQLite format 3\0"
 _FILE_HEADER_BYTES: Final = 100
 _HEADER_BYTES: Final = {INDEX_INNER: 12, TABLE_INNER: 12, INDEX_LEAF: 8, TABLE_LEAF: 8}
 _INTEGER_BYTES: Final = (0, 1, 2, 3, 4, 6, 8)
-_LOCAL_MIN: Final = (PAGE_BYTES - 12) * 32 // 255 - 23
-_INDEX_LOCAL_MAX: Final = (PAGE_BYTES - 12) * 64 // 255 - 23
-_TABLE_LOCAL_MAX: Final = PAGE_BYTES - 35
 _COLUMNS_MAX: Final = 11
 _PAYLOAD_BYTES_MAX: Final = 64 << 20
 
@@ -74,15 +72,32 @@ def _open_pages(path: Path) -> Iterator[tuple[set[int], ReadPage]]:
     """The page numbers of this database, and a function that reads a page's latest version."""
     with contextlib.ExitStack() as files:
         file = files.enter_context(path.open("rb", buffering=0))
-        places = {n + 1: (file, n * PAGE_BYTES) for n in range(-(-file.seek(0, 2) // PAGE_BYTES))}
+        wal: BinaryIO = io.BytesIO()
         if wal_of(path).exists():
             wal = files.enter_context(wal_of(path).open("rb", buffering=0))
-            places |= {frame.page: (wal, frame.offset) for frame in committed_frames(wal)}
+        frames = committed_frames(wal)
+        size = frames[0].size if frames else _page_size(file)
+        places: dict[int, tuple[BinaryIO, int]]
+        places = {n + 1: (file, n * size) for n in range(-(-file.seek(0, 2) // size))}
+        places |= {frame.page: (wal, frame.offset) for frame in frames}
 
         def read(number: int) -> bytes:
-            return read_at(*places[number], PAGE_BYTES) if number in places else bytes(PAGE_BYTES)
+            return read_at(*places[number], size) if number in places else bytes(size)
 
         yield set(places), read
+
+
+def _page_size(file: BinaryIO) -> int:
+    """The size that the header names. If that is damaged, the size that finds more pages."""
+    header, end = read_at(file, 0, _FILE_HEADER_BYTES), file.seek(0, 2)
+    named = int.from_bytes(header[16:18], "big")
+    if header.startswith(_MAGIC) and named in PAGE_SIZES:
+        return named
+
+    def count_pages(size: int) -> int:
+        return sum(bool(_cell_offsets(read_at(file, at, size))) for at in range(0, end, size))
+
+    return max(PAGE_SIZES, key=count_pages)
 
 
 def _rows_of_tree(root: bytes, read: ReadPage) -> Iterator[Row]:
@@ -107,14 +122,14 @@ def unused_spans(page: bytes) -> list[tuple[int, int]]:
     if cells is None:
         return []
     block, _, content = struct.unpack_from(">HHH", page, 1)
-    if content > min(cells, default=PAGE_BYTES):
+    if content > min(cells, default=len(page)):
         return []
     spans = [(_HEADER_BYTES[page[0]] + 2 * len(cells), content)]
     while block:
-        if not spans[-1][1] <= block <= PAGE_BYTES - 4:
+        if not spans[-1][1] <= block <= len(page) - 4:
             return []
         following, size = struct.unpack_from(">HH", page, block)
-        if size < 4 or block + size > PAGE_BYTES:
+        if size < 4 or block + size > len(page):
             return []
         spans.append((block + 4, block + size))
         block = following
@@ -126,10 +141,10 @@ def _cell_offsets(page: bytes) -> tuple[int, ...] | None:
     if page[0] not in _HEADER_BYTES:
         return None
     header, (count, content) = _HEADER_BYTES[page[0]], struct.unpack_from(">HH", page, 3)
-    if not header + 2 * count <= content <= PAGE_BYTES:
+    if not header + 2 * count <= content <= len(page):
         return None
     cells = struct.unpack_from(f">{count}H", page, header)
-    return cells if not cells or content <= min(cells) <= max(cells) < PAGE_BYTES else None
+    return cells if not cells or content <= min(cells) <= max(cells) < len(page) else None
 
 
 def _free_pages(read: ReadPage) -> set[int]:
@@ -139,7 +154,7 @@ def _free_pages(read: ReadPage) -> set[int]:
     while trunk and trunk not in free:
         page = read(trunk)
         following, count = struct.unpack_from(">II", page)
-        if page[0] or count > PAGE_BYTES // 4 - 2:
+        if page[0] or count > len(page) // 4 - 2:
             break
         free.update((trunk, *struct.unpack_from(f">{count}I", page, 8)))
         trunk = following
@@ -180,7 +195,7 @@ def _cell(page: bytes, offset: int, read: ReadPage, *, has_rowid: bool) -> tuple
         types, start = _column_types(page, offset)
         if size > _PAYLOAD_BYTES_MAX or start + sum(map(_size_of, types)) != size:
             return None
-        local = _local_bytes(size, _TABLE_LOCAL_MAX if has_rowid else _INDEX_LOCAL_MAX)
+        local = _local_bytes(size, len(page), has_rowid=has_rowid)
         payload, end = bytearray(page[offset : offset + local]), offset + local
         link = page[end : end + 4]
         while len(payload) < size and any(link):
@@ -195,12 +210,14 @@ def _cell(page: bytes, offset: int, read: ReadPage, *, has_rowid: bool) -> tuple
     return ((rowid, *row[1:]) if has_rowid else row), end
 
 
-def _local_bytes(size: int, local_max: int) -> int:
+def _local_bytes(size: int, page_bytes: int, *, has_rowid: bool) -> int:
     """How many bytes of a payload are on its page; the rest is in overflow pages."""
+    local_max = page_bytes - 35 if has_rowid else (page_bytes - 12) * 64 // 255 - 23
     if size <= local_max:
         return size
-    local = _LOCAL_MIN + (size - _LOCAL_MIN) % (PAGE_BYTES - 4)
-    return local if local <= local_max else _LOCAL_MIN
+    local_min = (page_bytes - 12) * 32 // 255 - 23
+    local = local_min + (size - local_min) % (page_bytes - 4)
+    return local if local <= local_max else local_min
 
 
 def _column_types(page: bytes, start: int) -> tuple[list[int], int]:

@@ -16,10 +16,9 @@ from typing import Final
 from parkingd.adapters.storage.database import Database
 from parkingd.adapters.storage.database_format import OVERWRITES
 from parkingd.adapters.storage.pages import unused_spans
-from parkingd.adapters.storage.wal_file import PAGE_BYTES
 
-STEP_PAGES: Final = 256
-"""Pages in one step: 1 MiB."""
+STEP_PAGES: Final = 512
+"""Pages in one step: about 5 ms."""
 
 
 def scrub_in_steps(database: Database) -> Iterator[None]:
@@ -33,15 +32,15 @@ def scrub_in_steps(database: Database) -> Iterator[None]:
         finally:
             connection.execute("PRAGMA temp_store = MEMORY")
         connection.execute(f"PRAGMA application_id = {OVERWRITES}")
-    offset = PAGE_BYTES  # The first page holds only the schema.
+    offset = size = database.page_bytes  # The first page holds only the schema.
     while True:
         database.checkpoint()
-        pages = os.pread(file, STEP_PAGES * PAGE_BYTES, offset)
+        pages = os.pread(file, STEP_PAGES * size, offset)
         if not pages:
             return
         is_written = False
-        for at in range(0, len(pages) - PAGE_BYTES + 1, PAGE_BYTES):
-            page = pages[at : at + PAGE_BYTES]
+        for at in range(0, len(pages) - size + 1, size):
+            page = pages[at : at + size]
             for start, end in unused_spans(page):
                 if page.count(0, start, end) < end - start:
                     os.pwrite(file, bytes(end - start), offset + at + start)

@@ -321,6 +321,7 @@ class SqliteStore:
         if self._maintenance.wait_s == 0:
             self._latency.begin()
             try:
+                self._database.discard_draft()
                 self._maintenance.step(self._database)
             except sqlite3.Error as error:
                 self._on_error(error)
@@ -436,7 +437,8 @@ class SqliteStore:
     def _commit(self) -> None:
         self._database.commit()
         self._database.require_in_place()  # Afterwards: the file may have gone at any moment.
-        self._report_commit()
+        if self._database.changed_rows:
+            self._report_commit()
         self._report_persisted()
 
     def _report_persisted(self) -> None:
@@ -527,14 +529,16 @@ class SqliteStore:
         try:
             if job.begun is None or job.begun[0] is not database.history:
                 job.begun = database.history, job.start(database.history)
-            database.begin()
+            database.begin_work()
             try:
                 next(job.begun[1])
                 while self._queue.empty() and time.monotonic() < until_s:
                     next(job.begun[1])
             except StopIteration as end:
                 found.append(end.value)
-            database.commit()
+                database.end_work()
+            else:
+                database.commit()  # The next step relies on these.
         except Exception as error:  # noqa: BLE001 - see `request_errors`
             self._on_error(error)
             found = [_failed_query(job.what, error)]

@@ -8,16 +8,17 @@ the frame was damaged after its commit, and acknowledged events would be lost.
 from __future__ import annotations
 
 import struct
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
+from itertools import pairwise
 from pathlib import Path
 from typing import BinaryIO, Final, NamedTuple
 
-PAGE_BYTES: Final = 4_096
-"""SQLite's default page size, which every parkingd database has."""
+PAGE_SIZES: Final = (1_024, 4_096)
+"""The page size of a new database, and that of one which version 0.1.0 or 0.2.0 has created. A car
+changes a few bytes in each of some eight pages, and a commit writes those pages whole."""
 
 _HEADER_BYTES: Final = 32
 _FRAME_HEADER: Final = struct.Struct(">II8sII")
-_FRAME_BYTES: Final = _FRAME_HEADER.size + PAGE_BYTES
 _BIG_ENDIAN_MAGIC: Final = b"\x37\x7f\x06\x83"
 
 
@@ -31,6 +32,7 @@ class Frame(NamedTuple):
     checksum: tuple[int, int]
     offset: int
     """Where the page begins in the file."""
+    size: int
 
 
 def wal_of(database: Path) -> Path:
@@ -49,11 +51,11 @@ def read_at(file: BinaryIO, offset: int, size: int) -> bytes:
 
 def committed_frames(file: BinaryIO) -> list[Frame]:
     """The frames up to the last commit, whether or not their checksums are right."""
-    frames = list(_frames(file))
-    salt = read_at(file, 16, 8)
-    if len(frames) > 1 and not _is_header_intact(read_at(file, 0, _HEADER_BYTES)):
-        salt = frames[1].salt  # The first frame shares a sector with the header.
-    frames = [frame for frame in frames if frame.salt == salt and frame.page]
+    header = read_at(file, 0, _HEADER_BYTES)
+    if _is_header_intact(header):
+        frames = _with_salt(_frames(file, int.from_bytes(header[8:12], "big")), header[16:24])
+    else:
+        frames = max((_without_header(file, size) for size in PAGE_SIZES), key=len)
     while frames and not frames[-1].database_pages:
         frames.pop()
     return frames
@@ -73,17 +75,31 @@ def hides_commits(database: Path) -> bool:
     return sum(1 for frame in frames[valid:] if frame.database_pages) > 1
 
 
-def _frames(file: BinaryIO) -> Iterator[Frame]:
-    for at in range(_HEADER_BYTES, file.seek(0, 2) - _FRAME_BYTES + 1, _FRAME_BYTES):
-        page, size, salt, low, high = _FRAME_HEADER.unpack(read_at(file, at, _FRAME_HEADER.size))
-        yield Frame(page, size, salt, (low, high), at + _FRAME_HEADER.size)
+def _frames(file: BinaryIO, page_bytes: int) -> Iterator[Frame]:
+    frame_bytes = _FRAME_HEADER.size + page_bytes
+    for at in range(_HEADER_BYTES, file.seek(0, 2) - frame_bytes + 1, frame_bytes):
+        page, pages, salt, low, high = _FRAME_HEADER.unpack(read_at(file, at, _FRAME_HEADER.size))
+        yield Frame(page, pages, salt, (low, high), at + _FRAME_HEADER.size, page_bytes)
+
+
+def _with_salt(frames: Iterable[Frame], salt: bytes) -> list[Frame]:
+    return [frame for frame in frames if frame.salt == salt and frame.page]
+
+
+def _without_header(file: BinaryIO, page_bytes: int) -> list[Frame]:
+    """The frames of this size that have the first salt that two neighbours share. The damage of
+    the header may reach into the first frames."""
+    frames = list(_frames(file, page_bytes))
+    salts = (a.salt for a, b in pairwise(frames) if a.salt == b.salt and any(a.salt))
+    return _with_salt(frames, next(salts, b""))
 
 
 def _count_valid(file: BinaryIO, header: bytes, frames: list[Frame]) -> int:
     """How many of the first frames form an unbroken chain of checksums."""
     checksum = _checksum(header, header[:24], (0, 0))
     for count, frame in enumerate(frames):
-        content = read_at(file, _HEADER_BYTES + count * _FRAME_BYTES, _FRAME_BYTES)
+        frame_bytes = _FRAME_HEADER.size + frame.size
+        content = read_at(file, _HEADER_BYTES + count * frame_bytes, frame_bytes)
         checksum = _checksum(header, content[:8] + content[_FRAME_HEADER.size :], checksum)
         if checksum != frame.checksum:
             return count
