@@ -76,6 +76,7 @@ class Drain:
             self.closed = True
             self._loop.remove_reader(self._fd)
             self.socket.close(linger_ms)
+            self._on_frames = lambda _: None  # Ends the reference cycle with the owner.
 
     def _read(self) -> None:
         receive, on_frames, frames_max = self.socket.recv, self._on_frames, self._frames_max

@@ -183,6 +183,7 @@ class Monitor:
         if not self._drain.closed:
             self._watched.disable_monitor()
             self._drain.close()
+            self._on_event = lambda *_: None  # Ends the reference cycle with the owner.
 
     def _on_frames(self, frames: list[zmq.Frame]) -> None:
         event, endpoint = (frame.bytes for frame in frames)

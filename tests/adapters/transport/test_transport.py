@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import gc
 import socket
 import subprocess
 import sys
@@ -234,6 +235,26 @@ def test_only_a_closed_port_is_reported_as_refused() -> None:
         assert client.links[1:] == [(absent, LinkState.REFUSED)]
 
     play(act)
+
+
+def test_a_closed_link_is_freed_without_the_garbage_collector() -> None:
+    """The daemon collects rarely, and dials an absent member for weeks."""
+
+    def links() -> int:
+        return sum(type(it) is dealers._Link for it in gc.get_objects())
+
+    async def act(scene: Scene) -> None:
+        client, before = scene.station(), links()
+        client.transport.send(unused_address(), b"x")
+        assert links() == before + 1
+        await until_async(lambda: client.links)
+        await until_async(lambda: links() == before, timeout_s=5, pause_s_max=0.5)
+
+    gc.disable()
+    try:
+        play(act)
+    finally:
+        gc.enable()
 
 
 def test_a_machine_that_does_not_answer_is_a_timeout() -> None:
