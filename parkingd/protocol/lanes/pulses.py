@@ -125,6 +125,11 @@ class Pulses:
             return now.mono_ms
         return resumed_ms - self._shared.paused_for_ms
 
+    def is_new_by_any_clock(self, at_ms: int, now: Now) -> bool:
+        """Whether some node's clock, right or wrong, has just shown this time."""
+        members_ms = (now.mono_ms + it.clock_offset_ms for it in self._shared.members.all())
+        return any(abs(clock_ms - at_ms) < LIVE_MS for clock_ms in (now.wall_ms, *members_ms))
+
     def open(self, gate: int, request: bytes, read_ms: int, now: Now, *, is_again: bool) -> None:
         """Open the barrier for a request that was decided in favour of its car."""
         duty = self._duty(gate, request, read_ms, now, is_again=is_again)
@@ -192,11 +197,7 @@ class Pulses:
         if effect[EFFECT_ORIGIN] == sender.replica:
             return False
         at_ms = physical_ms(effect[EFFECT_TIME])
-        clocks_ms = [
-            now.wall_ms,
-            *(now.mono_ms + it.clock_offset_ms for it in shared.members.all()),
-        ]
-        if any(abs(clock_ms - at_ms) < LIVE_MS for clock_ms in clocks_ms):
+        if self.is_new_by_any_clock(at_ms, now):
             return False
         return min(opening.wall_ms, shared.clock.cluster_time_ms(now)) - at_ms >= OUTDATED_MS
 

@@ -140,16 +140,20 @@ class LaneRequests:
             self._pulses.open(reading.gate, reading.request, read_ms, now, is_again=is_again)
 
     def _first_effect_ms(self, reading: Reading, now: Now, *, is_known: bool) -> int | None:
-        """When the request id took effect. ``is_known``: it has, perhaps as that of its passage. A
-        time in the future is wrong, and counts as equally far in the past."""
+        """When the request id took effect, by the monotonic clock. A time in the future is wrong,
+        and counts as equally far in the past."""
+        at_ms = self._recorded_ms(reading, is_known=is_known)
+        if at_ms is None:
+            return None
+        return now.mono_ms - abs(self._shared.clock.cluster_time_ms(now) - at_ms)
+
+    def _recorded_ms(self, reading: Reading, *, is_known: bool) -> int | None:
+        """The time of the id's record. ``is_known``: there is one, perhaps that of its passage."""
         stays = self._shared.replica.state.stays
         effect = stays.request_effect(reading.request)
         if effect is None and is_known and reading.passage is not None:
             effect = stays.request_effect(reading.passage.id)
-        if effect is None:
-            return None
-        now_ms = self._shared.clock.cluster_time_ms(now)
-        return now.mono_ms - abs(now_ms - physical_ms(effect[EFFECT_TIME]))
+        return None if effect is None else physical_ms(effect[EFFECT_TIME])
 
     # --- responses -----------------------------------------------------------------------
 
@@ -173,9 +177,11 @@ class LaneRequests:
         outbox.replies = passed
 
     def _result_without_opening(self, client: _Client, now: Now) -> str:
-        """A node that lacks the record of its own retry cannot know whether a member has pulsed."""
-        has_record = self._first_effect_ms(client.reading, now, is_known=True) is not None
-        return PENDING if client.is_retried_here and not has_record else SKIPPED
+        """A node cannot know whether a member has pulsed for its own retry if it lacks the record,
+        or if a wrong clock may just have stamped it."""
+        at_ms = self._recorded_ms(client.reading, is_known=True)
+        may_be_new = at_ms is None or self._pulses.is_new_by_any_clock(at_ms, now)
+        return PENDING if client.is_retried_here and may_be_new else SKIPPED
 
     def release(self, now: Now) -> None:
         """Send the replies whose opening has a result, or whose client cannot wait for it."""

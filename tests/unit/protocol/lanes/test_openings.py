@@ -6,6 +6,7 @@ from dataclasses import replace
 
 import pytest
 
+from parkingd.core.lot.gates import FencingToken
 from parkingd.protocol.api.commands import (
     AskToEnter,
     CheckDevice,
@@ -109,6 +110,19 @@ def test_a_node_that_hears_only_the_answer_to_its_own_retry_does_not_say_skipped
     stage.pass_ms(1_100)
     stage.deliver(stage.waiting(EnterAnswer)[-1])
     assert [it.node for it in relay.commands] == [a.name]
+    assert barrier_of(b, handle) == "pending"
+
+
+def test_a_node_that_gets_only_the_record_of_a_slow_clock_does_not_say_skipped() -> None:
+    relay, (a, b) = lane("a", "b")
+    stage = relay.stage
+    a.submit(CAR)
+    stage.pass_ms(70_000)
+    a.skew_ms = -76_000  # So a will show the time of its record again.
+    stage.pass_ms(6_000)
+    stage.holds = (EnterAnswer,)
+    handle = b.submit(replace(CAR, seen=FencingToken(9, 0, a.name)), wait_ms=1_000)
+    stage.pass_ms(1_000)
     assert barrier_of(b, handle) == "pending"
 
 
