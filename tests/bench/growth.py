@@ -48,7 +48,7 @@ def _day(size: int, exits: int, rest_s: float, seed: int) -> Iterator[tuple[str,
         filled_s, full = processor_s(node.pid), node.rss_bytes()
         yield "CPU for each imported car", "us", 1e6 * (filled_s - begun_s) / size
         yield "memory for each car", "B", (full - empty) / size
-        _leave(client, Random(seed).sample(list(chain.from_iterable(requests)), exits))
+        leave(client, Random(seed).sample(list(chain.from_iterable(requests)), exits))
         time.sleep(rest_s)
         left_s = processor_s(node.pid)
         yield f"CPU for each of {exits:,} exits", "us", 1e6 * (left_s - filled_s) / exits
@@ -59,10 +59,11 @@ def _day(size: int, exits: int, rest_s: float, seed: int) -> Iterator[tuple[str,
         node = lot.start("ann")
         if ask(node.connect(START_S), "lot")["inside"] != size - exits:
             raise BenchError("the node has a different number of cars after its restart")
-        yield "CPU for a restart", "s", processor_s(node.pid)
+        yield "CPU for a restart", "s", sum(node.cpu_s())
 
 
-def _leave(client: ControlClient, rows: Sequence[Row]) -> None:
+def leave(client: ControlClient, rows: Sequence[Row]) -> None:
+    """Record an exit for each of these cars."""
     for first in range(0, len(rows), IN_FLIGHT):
         leaving = rows[first : first + IN_FLIGHT]
         for _, plate, gate, _, request in leaving:

@@ -95,9 +95,10 @@ class Node:
             time.sleep(POLL_S)
 
     def cpu_s(self) -> tuple[float, float]:
-        """User and system CPU time since the start, in seconds."""
+        """User and system CPU time since the start, in seconds, with that of ended children."""
         fields = Path(f"/proc/{self.pid}/stat").read_text().rpartition(")")[2].split()
-        return int(fields[11]) * TICK_S, int(fields[12]) * TICK_S
+        user, system, child_user, child_system = map(int, fields[11:15])
+        return (user + child_user) * TICK_S, (system + child_system) * TICK_S
 
     def rss_bytes(self) -> int:
         """Resident memory now."""
