@@ -8,10 +8,11 @@ See docs/protocol-versions.md#driving-a-node."""
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
+from dataclasses import field
 from enum import Enum
 from typing import NamedTuple, TypeAlias
 
+from parkingd.core.frozen import frozen
 from parkingd.core.time.ids import Dot, ReplicaId
 from parkingd.protocol.api.node_warnings import NodeWarning
 from parkingd.protocol.api.outcomes import Outcome
@@ -84,7 +85,7 @@ class Persist(NamedTuple):
     """Echoed in `facts.Persisted`: counts the batches of this node from 1."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class StoredState:
     """The state that a node starts from: the result of all committed `Persist` batches."""
 
@@ -126,7 +127,7 @@ class Send(NamedTuple):
     message: Message
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Subscribe:
     """Subscribe to the PUB socket of the node at this host. This effect is idempotent."""
 
@@ -134,7 +135,7 @@ class Subscribe:
     pub_port: int
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Disconnect:
     """Close the DEALER to ``address`` and the subscription, if they exist."""
 
@@ -142,7 +143,7 @@ class Disconnect:
     pub_port: int | None
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Probe:
     """Try one TCP connection to ``address``: a refusal comes back as `facts.ConnectionFailed`."""
 
@@ -170,7 +171,7 @@ class Level(Enum):
     ERROR = 40
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Notice:
     """A structured log entry: an event name and its values. The logger masks plates."""
 
@@ -181,7 +182,7 @@ class Notice:
     """The logger limits the rate of the entries that have the same event and key."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Stop:
     """The daemon must exit: it has left, or it may not run (``error``, exit status 2)."""
 

@@ -13,6 +13,7 @@ from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Final, TypeVar
 
+from parkingd.core.frozen import frozen
 from parkingd.core.lot.table_keys import Table
 
 IN: Final = "in"
@@ -82,7 +83,7 @@ class Broker(Endpoint):
     """Home Assistant's discovery prefix; empty: no discovery."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Lane:
     """The devices of one gate."""
 
@@ -93,7 +94,7 @@ class Lane:
 _E = TypeVar("_E", bound=Endpoint)
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Devices:
     """All devices of a lot."""
 

@@ -15,6 +15,7 @@ from dataclasses import dataclass, field, replace
 from typing import Final, NamedTuple, Protocol, TypeAlias, cast
 
 from parkingd.core.events.terms import NO_TERMS, Terms
+from parkingd.core.frozen import frozen
 from parkingd.core.hashes import blake2b
 from parkingd.core.lot import registers
 from parkingd.core.lot.access import ACCOUNT_ROLES, ATTENDANT
@@ -70,7 +71,7 @@ class Track:
     """The name of the token or account; empty for the control socket."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class RecordExit:
     """Record that a car left."""
 
@@ -85,7 +86,7 @@ class RecordExit:
     by: str = ""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class AskToEnter:
     """Ask the owner of the gate to admit a car."""
 
@@ -102,7 +103,7 @@ class AskToEnter:
     by: str = ""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class BackOut:
     """Record that a car turned back at a gate, so that it has not entered, or has not left."""
 
@@ -117,17 +118,17 @@ class BackOut:
     by: str = ""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ReadGates:
     """Read every gate and its owner."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ReadLot:
     """Read the spaces, the number of cars and the state of the lot."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ReadVehicles:
     """Read every stay."""
 
@@ -135,53 +136,53 @@ class ReadVehicles:
     """Return only the plates of this many stays, longest first; None: all."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Where:
     """Read the stays of one plate."""
 
     plate: str
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ReadConflicts:
     """Read the plates that are inside more than once."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ReadUnmatched:
     """Read the exits that matched no car: all that are not settled, or the one with this dot."""
 
     dot: tuple[int, int] | None
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ReadMembers:
     """Read the members that this node knows."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ReadStatus:
     """Read the status of this node and its cluster."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ReadDigest:
     """Ask every member for its root (state checksum)."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ReadCameras:
     """Read what all nodes have heard from their cameras."""
 
     name: str | None = None
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ReadCandidates:
     """Read the addresses that discovery found, and the state of each."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class SetSpaces(Attributed):
     """Change the number of spaces."""
 
@@ -192,7 +193,7 @@ class SetSpaces(Attributed):
     reason: str = ""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class SetGroupSpaces(Attributed):
     """Change the number of spaces that are reserved for a group of known plates."""
 
@@ -205,7 +206,7 @@ class SetGroupSpaces(Attributed):
     reason: str = ""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class SetInside(Attributed):
     """Correct the number of cars inside by a count that names no plates."""
 
@@ -216,7 +217,7 @@ class SetInside(Attributed):
     reason: str = ""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class SetGates(Attributed):
     """Change the number of gates."""
 
@@ -227,7 +228,7 @@ class SetGates(Attributed):
     reason: str = ""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class SetThreshold(Attributed):
     """Change the percentages at which the state *almost full* or *full* starts and ends."""
 
@@ -242,7 +243,7 @@ class SetThreshold(Attributed):
     reason: str = ""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class SetRule(Attributed):
     """Change a setting that is a row of `registers.RULES`."""
 
@@ -254,7 +255,7 @@ class SetRule(Attributed):
     reason: str = ""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class SetMode(Attributed):
     """Hold a gate open or closed, or return it to the normal rules."""
 
@@ -267,7 +268,7 @@ class SetMode(Attributed):
     """As `SetSpaces.current`."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class NameGate(Attributed):
     """Set the display name of a gate."""
 
@@ -278,7 +279,7 @@ class NameGate(Attributed):
     reason: str = ""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class PulseGate(Attributed):
     """Open the barrier of a gate once."""
 
@@ -287,14 +288,14 @@ class PulseGate(Attributed):
     reason: str = ""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class CheckDevice:
     """Let every node read the barrier of a gate without switching it."""
 
     gate: int
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ReadSettings:
     """Read every setting of the lot, with its last change."""
 
@@ -309,7 +310,7 @@ class DeviceTables(NamedTuple):
     warnings: tuple[str, ...] = ()
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ApplyDevices(Attributed):
     """Replace the devices of the lot. The daemon turns ``file`` into ``content``, so the node never
     sees a password."""
@@ -320,17 +321,17 @@ class ApplyDevices(Attributed):
     reason: str = ""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ReadDevices:
     """Read each device, with its state at every node."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ExportDevices:
     """Read the devices as a file, without passwords."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Correct(Attributed):
     """Repair a misread plate."""
 
@@ -339,7 +340,7 @@ class Correct(Attributed):
     request: bytes | None
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class LetIn(Attributed):
     """Record that a car enters whatever the rules say, and open the barrier if there is one."""
 
@@ -349,7 +350,7 @@ class LetIn(Attributed):
     reason: str = ""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class CorrectToExit(Attributed):
     """Turn a car's last entry into an exit at the same gate and time."""
 
@@ -357,7 +358,7 @@ class CorrectToExit(Attributed):
     request: bytes | None
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Remove(Attributed):
     """Remove a car that is not there: all stays of the plate that this node knows, or the stay with
     one dot, or the stays that began before an unmatched exit. That settles the exit."""
@@ -370,28 +371,28 @@ class Remove(Attributed):
     reason: str = ""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ListPlate(Attributed):
     """Add a plate to the list of known plates, or update its entry. Idempotent."""
 
     row: ListRow
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ListPlates(Attributed):
     """The same for at most `limits.IMPORT_ROWS_MAX` plates."""
 
     rows: tuple[ListRow, ...]
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class UnlistPlate(Attributed):
     """Take a plate off the list of known plates."""
 
     plate: str
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ReadList:
     """Read the list of known plates."""
 
@@ -399,40 +400,40 @@ class ReadList:
     """Only plates of this group; empty: all."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ForgetPlate(Attributed):
     """Erase a plate from the history. Idempotent."""
 
     plate: str
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ForgetMember(Attributed):
     """Decommission a dead member."""
 
     name: str
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class WaitFor:
     """Answer when all conditions hold, or at the deadline."""
 
     conditions: tuple[Condition, ...]
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ImportRows(Attributed):
     """At most `limits.IMPORT_ROWS_MAX` rows."""
 
     rows: tuple[ImportRow, ...]
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ReadLog:
     """The events still in the log, oldest first."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Leave(Attributed):
     """Hand over the gates and stop the daemon."""
 
@@ -443,7 +444,7 @@ class Backup(NamedTuple):
     path: str
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Invite(Attributed):
     """Create an invitation: the settings that a new machine needs, including the cookie."""
 
@@ -451,7 +452,7 @@ class Invite(Attributed):
     """The lifetime of the invitation, in seconds."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Join(Attributed):
     """Add this address to the candidates of discovery."""
 

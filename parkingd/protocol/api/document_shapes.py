@@ -7,14 +7,14 @@ itself; and the results of procedures. No code creates instances of these classe
 
 from __future__ import annotations
 
-from dataclasses import dataclass
 from typing import Annotated, Final
 
+from parkingd.core.frozen import frozen
 from parkingd.protocol.api import outcomes
 from parkingd.protocol.api.json_forms import Form, HexDot, HexReplica, Omitted, WallMs
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Stay:
     """A car that is inside."""
 
@@ -31,7 +31,7 @@ class Stay:
     """The command that removes this stay, if the stay may be wrong."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ConflictStay:
     """One of the stays of a plate that is inside more than once."""
 
@@ -43,7 +43,7 @@ class ConflictStay:
     """The command that removes this stay."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Conflict:
     """A plate that is inside more than once."""
 
@@ -51,7 +51,7 @@ class Conflict:
     stays: tuple[ConflictStay, ...]
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class UnmatchedExit:
     """An exit that matched no car, and the cars inside with similar plates."""
 
@@ -63,7 +63,7 @@ class UnmatchedExit:
     alike: tuple[Stay, ...]
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ListedPlate:
     """An entry of the list of known plates."""
 
@@ -96,14 +96,14 @@ ITEMS: Final[dict[type, type]] = {
 """The ``items`` that the rows of an outcome become."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Join:
     """The answer of `join`."""
 
     address: str
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Version:
     """The answer of `version`."""
 
@@ -112,7 +112,7 @@ class Version:
     """The version of the protocol between nodes."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Machine:
     """What `doctor` reads about the machine of a node."""
 
@@ -128,7 +128,7 @@ class Machine:
     """The times of the daily backups, in the order in which they were made."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Finding:
     """One result of a check."""
 
@@ -144,7 +144,7 @@ class Finding:
     """What to do. Empty if the state is ``ok``."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Checkup:
     """The answer of `doctor`."""
 
@@ -153,7 +153,7 @@ class Checkup:
     items: tuple[Finding, ...]
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Invitation:
     """The answer of `invite`. It contains the cluster's secret cookie."""
 
@@ -164,7 +164,7 @@ class Invitation:
     until: WallMs
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Period:
     """The traffic of one hour or day."""
 
@@ -181,7 +181,7 @@ class Period:
     """Only in a report for each gate."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ReportTotal:
     """The traffic of all periods of a report."""
 
@@ -193,7 +193,7 @@ class ReportTotal:
     """The highest occupancy; None in a report for each gate."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Report:
     """The traffic of each hour or day."""
 
@@ -205,7 +205,7 @@ class Report:
     total: ReportTotal
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class TrialReading:
     """What a camera's message says of one car, or that it reports none."""
 
@@ -221,7 +221,7 @@ class TrialReading:
     hint: str
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class CameraTrial:
     """What a camera's message would record."""
 
@@ -229,7 +229,7 @@ class CameraTrial:
     items: tuple[TrialReading, ...]
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Note:
     """No action was needed, and there was no error."""
 
@@ -238,7 +238,7 @@ class Note:
     hint: str
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class PastEvent:
     """An event of the shared past. It has the fields of its ``type``, as in the journal."""
 
@@ -296,7 +296,7 @@ class PastEvent:
     count: Omitted[int]
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Event(PastEvent):
     """An event of the journal. Its ``type`` determines the fields: see docs/reference-events.md."""
 
@@ -304,7 +304,7 @@ class Event(PastEvent):
     """The position in the journal of the responding node."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class PreviewedPlate:
     """A row for `list_rows`."""
 
@@ -320,7 +320,7 @@ class PreviewedPlate:
     permit: str
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ListAnswer:
     """A possible answer: a line for the argument `columns` or `words`."""
 
@@ -332,7 +332,7 @@ class ListAnswer:
     """A cell of a column that has only a number."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ListQuestion:
     """What the reader will not guess about a file."""
 
@@ -340,7 +340,7 @@ class ListQuestion:
     answers: tuple[ListAnswer, ...]
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ListPreview:
     """What a file of known plates holds."""
 
@@ -356,7 +356,7 @@ class ListPreview:
     """If there is one, nothing was read."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class PastList:
     """One page of the shared past."""
 
@@ -365,7 +365,7 @@ class PastList:
     """The ``after`` of the next request; None: this is the last page."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class GateEvent(PastEvent):
     """A car at a gate: it was admitted, tracked or denied, or it left."""
 
@@ -375,7 +375,7 @@ class GateEvent(PastEvent):
     """``failed`` if the barrier has not opened."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class OfficeGate:
     """One gate: its fields in `gates`, its devices and its latest cars."""
 
@@ -400,7 +400,7 @@ class OfficeGate:
     """The latest four, from all nodes, newest first."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class OfficeWarning:
     """One warning of `status`."""
 
@@ -411,7 +411,7 @@ class OfficeWarning:
     """The values in the text, for a translation."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class OfficeMember:
     """One node."""
 
@@ -421,7 +421,7 @@ class OfficeMember:
     """The URL of its office; None: it has none, or this node has not heard it."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Office:
     """Everything that the first view of the office shows."""
 
@@ -440,7 +440,7 @@ class Office:
     """False: the node has no working disk, so cars, counts and changes are missing."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class FoundPlate:
     """One plate that a search has found."""
 
@@ -454,7 +454,7 @@ class FoundPlate:
     last: GateEvent | None
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class SearchResult:
     """The plates by their match, and then the most recently seen first."""
 
@@ -465,7 +465,7 @@ class SearchResult:
     """False: the node has no working disk, so cars that have left were not searched."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class EventList:
     """One page of the journal."""
 

@@ -11,6 +11,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Annotated, Final, NamedTuple, TypeAlias
 
+from parkingd.core.frozen import frozen
 from parkingd.core.lot.gates import FencingToken
 from parkingd.core.lot.groups import GroupRow
 from parkingd.core.lot.registers import DEFAULT_THRESHOLDS, Thresholds
@@ -29,7 +30,7 @@ class Entry:
     warnings: tuple[str, ...] = ()
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Decision:
     """The decision of a gate's owner about a car, or the reason why no owner decided."""
 
@@ -82,14 +83,14 @@ class GateRow(NamedTuple):
     """The name that an operator gave the gate."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class GateList:
     """All gates, by number."""
 
     items: tuple[GateRow, ...]
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Exit:
     """A car was recorded as gone."""
 
@@ -148,7 +149,7 @@ PlateTexts: TypeAlias = Annotated[tuple[PlateText, ...], Form.ROWS, Key("texts",
 """One for each row whose plate was typed with other letters than its key has."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class VehicleList:
     """All cars that are inside, one item per stay."""
 
@@ -157,7 +158,7 @@ class VehicleList:
     texts: PlateTexts = ()
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Vehicle:
     """The stays of one plate."""
 
@@ -168,7 +169,7 @@ class Vehicle:
     texts: PlateTexts = ()
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ConflictList:
     """The plates that are inside more than once, each with its stays."""
 
@@ -179,7 +180,7 @@ UnmatchedRow: TypeAlias = tuple[str, int, int, str, ReplicaId, int, tuple[Vehicl
 """plate, time (wall ms), gate, node, replica, seq, and the most similar stays, best first."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class UnmatchedList:
     """Exits that matched no car and are not settled."""
 
@@ -194,7 +195,7 @@ TermsRow: TypeAlias = tuple[int, int | None, str, str, str, str]
 """The index of a row, and the fields of its `Terms`."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class PlateList:
     """The list of known plates."""
 
@@ -203,7 +204,7 @@ class PlateList:
     """One for each row that has terms."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class MemberRow:
     """One member as this node sees it."""
 
@@ -227,14 +228,14 @@ class MemberRow:
     is the node itself."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class MemberList:
     """The node itself first, then the other members by name."""
 
     items: tuple[MemberRow, ...]
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Majority:
     """The quorum of the admission mode `strong`, as this node sees it."""
 
@@ -255,7 +256,7 @@ class VersionNodes(NamedTuple):
     nodes: tuple[str, ...]
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class PastState:
     """Whether this node has the journal lines and the counts of the other nodes."""
 
@@ -265,7 +266,7 @@ class PastState:
     """One line for people; it says what is awaited."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Verdict:
     """Whether an operator has to act."""
 
@@ -276,7 +277,7 @@ class Verdict:
     """One line for people."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Status:
     """The state of this node and its cluster."""
 
@@ -314,7 +315,7 @@ class Status:
     """None: as for ``verdict``."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class DigestGroup:
     """Nodes whose states are equal."""
 
@@ -322,7 +323,7 @@ class DigestGroup:
     nodes: tuple[str, ...]
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Digest:
     """The roots of all members, and the members that did not answer."""
 
@@ -330,7 +331,7 @@ class Digest:
     unreachable: tuple[str, ...]
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class CandidateRow:
     """One address that discovery proposed."""
 
@@ -341,14 +342,14 @@ class CandidateRow:
     detail: str
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class CandidateList:
     """The addresses that discovery found, with the state of each."""
 
     items: tuple[CandidateRow, ...]
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class RefusalRow:
     """The last message of a device that a node has refused."""
 
@@ -363,7 +364,7 @@ class RefusalRow:
     """False: the fault is over."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class CameraRow:
     """One camera, or a refused sender that may be one. `forget` clears the plate and message."""
 
@@ -388,14 +389,14 @@ class CameraRow:
     """The first 2 KiB of its last message, without pictures and secrets."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class CameraList:
     """The cameras of all nodes."""
 
     items: tuple[CameraRow, ...]
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class DeviceRow:
     """One device, as one node sees it."""
 
@@ -414,7 +415,7 @@ class DeviceRow:
     """When the node last heard or checked it."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class DeviceList:
     """All devices, with one row for each node."""
 
@@ -432,7 +433,7 @@ class DeviceChange(NamedTuple):
     """The keys that differ, in words."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class DeviceChangeList:
     """The tables that differ from those of the car park."""
 
@@ -442,7 +443,7 @@ class DeviceChangeList:
     warnings: tuple[str, ...] = ()
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class DeviceFile:
     """The devices as `devices apply` reads them."""
 
@@ -450,7 +451,7 @@ class DeviceFile:
     """TOML, without passwords."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class EndpointRow:
     """The last contact of one node with a barrier, a sign or the MQTT broker."""
 
@@ -463,14 +464,14 @@ class EndpointRow:
     checked: WallMs | None
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class EndpointList:
     """The state of a device at every node."""
 
     items: tuple[EndpointRow, ...]
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class SettingChange:
     """One setting: its old and its new value."""
 
@@ -480,7 +481,7 @@ class SettingChange:
     new: int | str
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class SettingRow:
     """One setting of the lot, and its last change."""
 
@@ -497,14 +498,14 @@ class SettingRow:
     reason: str
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class SettingList:
     """All settings in a fixed order, the modes and names of gates at the end."""
 
     items: tuple[SettingRow, ...]
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Change:
     """The result of a repair, a removal, a change of a setting, or forgetting a member."""
 
@@ -517,7 +518,7 @@ class Change:
     """The settings that were changed."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Token:
     """A new token. No node can show it again."""
 
@@ -538,14 +539,14 @@ class TokenRow(NamedTuple):
     """The name of its author."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class TokenList:
     """The tokens that have not been removed, by name."""
 
     items: tuple[TokenRow, ...]
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class UserLink:
     """An account that has no password yet."""
 
@@ -568,14 +569,14 @@ class UserRow(NamedTuple):
     """The name of its author."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class UserList:
     """The accounts that have not been removed, by name."""
 
     items: tuple[UserRow, ...]
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Revocation:
     """The removal of the tokens or the accounts of one name."""
 
@@ -587,7 +588,7 @@ class Revocation:
     warnings: tuple[str, ...] = ()
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class RowFailure:
     """A row that was not imported, and why."""
 
@@ -595,7 +596,7 @@ class RowFailure:
     reason: str
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class SkippedRows:
     """Valid rows that changed nothing, and why."""
 
@@ -603,7 +604,7 @@ class SkippedRows:
     lines: tuple[int, ...]
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ImportResult:
     """Counts of one import request."""
 
@@ -616,7 +617,7 @@ class ImportResult:
     """The cars that were inside, and whose later entry began a new stay."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ConditionState:
     """One condition of a wait, and its value at the end."""
 
@@ -625,7 +626,7 @@ class ConditionState:
     value: str
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Wait:
     """Whether all conditions were met before the deadline."""
 
@@ -637,14 +638,14 @@ LogRow: TypeAlias = tuple[ReplicaId, int, int, str, str | None, int | None, str 
 """replica, seq, time (wall ms), type, plate, gate, detail."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class LogPage:
     """One page of the event log."""
 
     rows: Annotated[tuple[LogRow, ...], Form.ROWS]
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Left:
     """The node has left. ``safe_with`` is a node that has all its events on disk; None: there was
     no other node."""
@@ -687,7 +688,7 @@ class ErrorCode:
     INTERNAL_ERROR = "internal_error"
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Failure:
     """The command failed. After ``storage_failed`` or ``no_majority`` it may still have taken
     effect."""

@@ -28,11 +28,11 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable
-from dataclasses import dataclass
 from itertools import islice
 from typing import Final
 
 from parkingd.core.events.kinds import Enter, Event
+from parkingd.core.frozen import frozen
 from parkingd.core.lot.agreed_log import AGREED, EMPTY, Head, head_of
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.node_warnings import WarningKind
@@ -81,7 +81,7 @@ _FAILURE_WARNINGS: Final[dict[str, WarningKind]] = {
 _LOT: Final = re.compile("[0-9a-f]{32}")
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Round:
     """One etcd transaction in flight."""
 

@@ -6,9 +6,9 @@ bytes unchanged."""
 
 from __future__ import annotations
 
-from dataclasses import dataclass
 from typing import Final, NamedTuple, TypeAlias
 
+from parkingd.core.frozen import frozen
 from parkingd.core.lot.gates import FencingToken
 from parkingd.core.lot.levels import FIRST_LEVEL
 from parkingd.core.time.causal import Part
@@ -24,7 +24,7 @@ REFUSED_NAME_TAKEN: Final = "name_taken"
 REFUSED_FENCED: Final = "fenced"
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Address:
     """The address of a ROUTER socket. An IPv6 host has no brackets."""
 
@@ -145,7 +145,7 @@ class Hello(NamedTuple):
     """The lot of which the sender has only a backup: see `access.confirmation`."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Refused:
     """The answer to a hello that cannot be accepted."""
 
@@ -175,7 +175,7 @@ class Handover(NamedTuple):
     """The sender's hybrid time at its start. Later times are from the clock of ``now_ms``."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class HandoverAck:
     """The sender's disk has the content of this handover."""
 
@@ -241,7 +241,7 @@ class Heartbeat(NamedTuple):
     sightings: tuple[Sighting, ...] = ()
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Goodbye:
     """The sender has left."""
 
@@ -325,7 +325,7 @@ class Want(NamedTuple):
     """(origin, first seq, last seq), both included."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class SnapshotRequest:
     """A request for the whole state."""
 
@@ -335,7 +335,7 @@ class SnapshotRequest:
     """The seq of the requester's `Join`."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class SnapshotHeader:
     """The start of a snapshot: the frozen causal context and the metadata of the lot."""
 
@@ -354,7 +354,7 @@ class SnapshotHeader:
     records. Needs level 3."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class SnapshotChunk:
     """Lot metadata, records (stays and marks) or remembered requests, packed by `codec`."""
 
@@ -364,7 +364,7 @@ class SnapshotChunk:
     records: bytes
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class SnapshotAck:
     """Acknowledges the chunks up to ``index``, so that the source of the snapshot may send more."""
 
@@ -372,7 +372,7 @@ class SnapshotAck:
     index: int
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class SnapshotTrailer:
     """The end of a snapshot: the numbers that the receiver must have counted, and the root of the
     frozen state."""
@@ -383,7 +383,7 @@ class SnapshotTrailer:
     root: bytes
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class SnapshotAbort:
     """Aborts the snapshot with this nonce. The receiver of the snapshot discards what it has
     staged."""
@@ -392,14 +392,14 @@ class SnapshotAbort:
     reason: str
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class RootQuery:
     """A request for the root (the state checksum) of a node."""
 
     nonce: int
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class RootAnswer:
     """The answer to a `RootQuery`."""
 
@@ -431,7 +431,7 @@ class Passage(NamedTuple):
     """Orders the messages. None: their order of arrival counts."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class EnterAsk:
     """Asks the owner of a gate, as far as the sender knows, to decide whether a car may enter.
 
@@ -462,7 +462,7 @@ class EnterAsk:
     """The token or account that has sent the reading."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class EnterAnswer:
     """What the owner of a gate decided, or which node owns the gate as far as the sender knows."""
 
