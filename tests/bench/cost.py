@@ -1,8 +1,9 @@
 """What a lane computer pays: disk writes, memory and idle processor time, beside etcd.
 
-Three lots of three nodes run at the same time. At the first, whose files hold 30 days of traffic,
+Four lots of three nodes run at the same time. At the first, whose files hold 30 days of traffic,
 a car comes or leaves every six seconds; three members of etcd store and delete one key per car.
-The second lot and a second etcd are idle. The third lot has the API, the office and a lane.
+The second lot and a second etcd are idle; so is the third, with multicast DNS. The fourth lot has
+the API, the office and a lane.
 
 Written bytes are the kernel's count for the process (`write_bytes` in /proc/PID/io). The window has
 two commits of an idle node, but less than one checkpoint of a busy one. So the share of a car in
@@ -26,6 +27,7 @@ from tests.bench.cars import ask, cars
 from tests.bench.figures import BenchError, Figure, shown
 from tests.bench.gates import arrival, until_shared
 from tests.bench.lane_site import GATE, PATH, TOKEN, Lane, lane
+from tests.bench.office import sign_in
 from tests.bench.past import COPY_S, DAYS, GATES, start_with_past
 from tests.bench.processes import Lot, Node, processor_s, status_bytes, written_bytes
 from tests.bench.strong_site import NAMES, etcd_cluster
@@ -54,6 +56,7 @@ def measure(_runs: int, *, quick: bool) -> list[Figure]:
         lot = stack.enter_context(Lot("--gates", str(GATES), "--spaces", "2000"))
         busy = _start_used(lot, cars_a_day)
         idle = stack.enter_context(Lot()).start_all(*NAMES)
+        with_mdns = stack.enter_context(Lot()).start_all(*NAMES, mdns=True)
         equipped = _use(stack.enter_context(lane(flags=("--office", "127.0.0.1:0"))))
         gates, early = _Gates(busy), EARLY_CARS // (20 if quick else 1)
         _, checkpoints_kb = gates.run(early, EARLY_GAP_S, None)
@@ -77,6 +80,8 @@ def measure(_runs: int, *, quick: bool) -> list[Figure]:
             _beside_etcd("written by an idle node", "MB a day", per_day(), 3,
                          f"over {window_s} s{short}"),
             _beside_etcd("resident memory without ports", "MB", memory, 40),
+            Figure("cost", "the same with multicast DNS, which is the default", "MB",
+                   tuple(node.rss_bytes() / 1e6 for node in with_mdns), must=40),
             Figure("cost", "resident memory with API, office and devices", "MB",
                    tuple(node.rss_bytes() / 1e6 for node in equipped), must=60),
             _beside_etcd("processor of an idle node among three", "% of a core", load(), None),
@@ -93,8 +98,9 @@ def _start_used(lot: Lot, cars_a_day: int) -> list[Node]:
 
 
 def _use(gate: Lane) -> list[Node]:
-    """Send one reading to each node, so that it has loaded the code for a camera."""
+    """Send one reading to each node, and sign in to its office, so that it has loaded that code."""
     for name in NAMES:
+        sign_in(gate.site.nodes[name].connect())
         with closing(http.client.HTTPConnection(gate.api(name), timeout=10)) as camera:
             headers = {"Authorization": f"Bearer {TOKEN}", "Content-Type": "application/json"}
             camera.request("POST", PATH, gate.reading(), headers)

@@ -12,6 +12,7 @@ import http.client
 import json
 import ssl
 import time
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, closing
 from functools import partial
@@ -88,14 +89,9 @@ def _new_car() -> dict[str, object]:
 
 
 def _load_percent(node: Node, client: ControlClient) -> float:
-    account = {"name": f"pages-{time.monotonic_ns()}", "role": "attendant"}
-    link = urlsplit(ask(client, "user_add", account)["link"])
-    with urlopen(f"http://{link.netloc}/ca.crt", timeout=10) as authority:
-        tls = ssl.create_default_context(cadata=authority.read().decode())
-    connect = partial(http.client.HTTPSConnection, link.netloc, timeout=10, context=tls)
+    connect, cookie = sign_in(client)
     with ExitStack() as stack:
         pages = [stack.enter_context(closing(connect())) for _ in range(PAGES)]
-        cookie = _sign_in(pages[0], link.fragment.removeprefix("link="))
         for page in pages:
             _get(page, cookie)
         began_s, before_s = time.monotonic(), sum(node.cpu_s())
@@ -107,7 +103,19 @@ def _load_percent(node: Node, client: ControlClient) -> float:
         return 100 * (sum(node.cpu_s()) - before_s) / (time.monotonic() - began_s)
 
 
-def _sign_in(page: http.client.HTTPConnection, link: str) -> str:
+def sign_in(client: ControlClient) -> tuple[Callable[[], http.client.HTTPConnection], str]:
+    """Add an account and set its password over HTTPS. Returns a function that connects to the
+    office, and the session's cookie."""
+    account = {"name": f"pages-{time.monotonic_ns()}", "role": "attendant"}
+    link = urlsplit(ask(client, "user_add", account)["link"])
+    with urlopen(f"http://{link.netloc}/ca.crt", timeout=10) as authority:
+        tls = ssl.create_default_context(cadata=authority.read().decode())
+    connect = partial(http.client.HTTPSConnection, link.netloc, timeout=10, context=tls)
+    with closing(connect()) as page:
+        return connect, _accept_link(page, link.fragment.removeprefix("link="))
+
+
+def _accept_link(page: http.client.HTTPConnection, link: str) -> str:
     page.request("POST", "/v1/link_accept", json.dumps({"link": link, "password": PASSWORD}), PAGE)
     response = page.getresponse()
     if "name" not in (answer := json.load(response)):
