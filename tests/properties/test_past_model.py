@@ -17,6 +17,7 @@ from parkingd.core.events.erased import erased_key
 from parkingd.protocol.api.event_types import QUARTER_MS
 from parkingd.protocol.effects import Persist
 from parkingd.protocol.lines import ErasedLines, MovedLines, Occurrence
+from parkingd.protocol.past.values import PastAnswer, PastQuery
 from tests.adapters.storage.histories import DAY_MS, MONDAY_MS, all_counts, past_of, pull
 
 KEPT_MS = 3 * DAY_MS
@@ -31,9 +32,27 @@ class Event(NamedTuple):
     request: bytes = b""
 
 
+class DraftingHistory(History):
+    """Discards the counting of two queries in three, as the store does when a batch follows."""
+
+    queries = 0
+
+    def run(self, query: PastQuery) -> PastAnswer:
+        self.connection.execute("BEGIN")
+        self.must_commit, self.queries = False, self.queries + 1
+        answer = super().run(query)
+        if self.must_commit or self.queries % 3 == 0:
+            self.connection.execute("COMMIT")
+        else:
+            self.connection.execute("ROLLBACK")
+            self.on_draft_discarded()
+        return answer
+
+
 class Node:
     def __init__(self, replica: int) -> None:
-        self.replica, self.history = replica, History.in_memory()
+        kind = DraftingHistory if replica % 2 else History
+        self.replica, self.history = replica, kind.in_memory()
         self.context: Counter[int] = Counter()
         self.erased: dict[str, int] = {}
         self.seq = 0
@@ -154,7 +173,7 @@ class Life:
         elif act == "wait":
             self.wait()
         elif act == "restart":
-            node.history = History(node.history.connection)
+            node.history = type(node.history)(node.history.connection)
             self.expire(node)
         elif act != "clock":
             self.lose_something(act, node, other)
