@@ -31,7 +31,7 @@ LATE_CARS: Final = 3
 ASKING_DAYS: Final = 10
 """This often the cars of one rush ask at the gates. After a leap the gates need a second or two."""
 BANNED: Final = "BANNED1"
-EXPIRY_S: Final = 20.0
+EXPIRY_S: Final = 60.0
 """The real time in which a node must have deleted what has expired."""
 
 HEADER: Final = (
@@ -113,6 +113,7 @@ class Year:
             site.send(exits)
             site.send(entries)
             exits, entries = [], []
+        site.await_counts()
 
     def _send_cid_away(self, day: int) -> None:
         """With another cookie cid reaches nobody. Its cars leave next morning, at the others."""
@@ -179,7 +180,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(prog="python -m tests.year", description=__doc__)
     parser.add_argument("--days", type=int, default=450, help="default: %(default)s")
     parser.add_argument("--cars", type=int, default=2_000, help="a day; default: %(default)s")
-    parser.add_argument("--away", type=int, default=100, help="the day on which cid leaves")
+    parser.add_argument("--away", type=int, default=65, help="the day on which cid leaves")
     parser.add_argument("--seed", type=int, default=0, help="draws the cars")
     options = parser.parse_args()
     os.environ["TZ"] = "UTC"

@@ -8,7 +8,7 @@ from typing import Final, NamedTuple
 
 from tests.daemon.harness import Daemon
 from tests.year.cars import DAY, Cars
-from tests.year.site import Stored
+from tests.year.site import TIMEOUT_S, Stored
 
 DAY_MS: Final = 86_400_000
 QUARTER_S: Final = 900
@@ -61,7 +61,8 @@ class Month(NamedTuple):
 def check_cars(daemon: Daemon, expected: Expected, unknown: set[str]) -> Iterator[str]:
     """Exactly the cars of the model are inside, each since its day. ``unknown``: the plates that
     only an absent member has recorded."""
-    shown = [(it["plate"], it["since"][:10]) for it in daemon.read("vehicles")["items"]]
+    vehicles = daemon.ctl("vehicles", timeout_s=TIMEOUT_S).document["items"]
+    shown = [(it["plate"], it["since"][:10]) for it in vehicles]
     inside = expected.cars.inside.items()
     wanted = [(plate, expected.date(at // DAY)) for plate, at in inside if plate not in unknown]
     if sorted(shown) != sorted(wanted):
@@ -72,7 +73,7 @@ def check_cars(daemon: Daemon, expected: Expected, unknown: set[str]) -> Iterato
 def check_counts(daemon: Daemon, expected: Expected) -> Iterator[str]:
     """`report` has the counts of the model for each day that is kept, and none before."""
     period = "--since", expected.date(0), "--until", expected.date(expected.today + 1)
-    report = daemon.read("report", "--by", "day", *period)
+    report = daemon.ctl("report", "--by", "day", *period, timeout_s=TIMEOUT_S).document
     rows = {it["begins"][:10]: it for it in report["items"]}
     for day in range(expected.today + 1):
         row, model = rows.get(expected.date(day), {}), expected.cars.days[day]

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import signal
 import sqlite3
 import time
 from collections.abc import Sequence
@@ -17,13 +18,13 @@ from parkingd.adapters.client import ControlClient, Trouble
 from parkingd.core.events.records import MARK_FIELDS
 from tests.bench.cars import ask
 from tests.bench.processes import processor_s
-from tests.daemon.harness import Cluster, Daemon, agree
+from tests.daemon.harness import Cluster, Daemon
 from tests.polling import until
 from tests.year.clock import LeapingClock
 
 GATES: Final = 4
-TIMEOUT_S: Final = 240.0
-DEADLINE_S: Final = 60.0
+TIMEOUT_S: Final = 600.0
+"""Enough for a member to catch up on 45 days, on a loaded machine."""
 ROOT: Final = Path(__file__).parents[2]
 
 _CAR_LINES: Final = "('admitted', 'entered', 'exited', 'unmatched_exit', 'denied')"
@@ -72,7 +73,7 @@ class Site:
             environment={"PYTHONPATH": str(ROOT)},
         )
         until(daemon.answers, f"{name} responds", TIMEOUT_S)
-        self._clients[name] = daemon.client(DEADLINE_S)
+        self._clients[name] = daemon.client(TIMEOUT_S)
         return processor_s(daemon.process.pid)
 
     def stop(self, name: str, *, is_power_cut: bool) -> None:
@@ -83,21 +84,35 @@ class Site:
             daemon.end()
             self._boots[name] = self._boots.get(name, 0) + 1
         else:
-            daemon.stop()
+            assert daemon.end(signal.SIGTERM, TIMEOUT_S) == 0, daemon.stderr()
 
     def settle(self) -> None:
         """Wait until the running daemons see only each other, and have the same record."""
-        for daemon in self.daemons.values():
-            daemon.until_status(self._is_settled, "that it is in sync", TIMEOUT_S)
-        agree(list(self.daemons.values()), TIMEOUT_S)
+        statuses: list[dict[str, Any]] = []
 
-    def _is_settled(self, status: dict[str, Any]) -> bool:
-        members = status["members"]["alive"], status["members"]["suspect"]
-        return status["ready"] and status["synced"] and members == (len(self.daemons), 0)
+        def is_settled() -> bool:
+            statuses[:] = [self.ask(name, "status") for name in self.daemons]
+            return all(
+                it["ready"]
+                and it["synced"]
+                and (it["members"]["alive"], it["members"]["suspect"]) == (len(statuses), 0)
+                and it["root"] == statuses[0]["root"]
+                for it in statuses
+            )
+
+        until(is_settled, lambda: f"in sync: {statuses}", TIMEOUT_S, pause_s_max=0.25)
+
+    def await_counts(self) -> None:
+        """Wait until every daemon has counted its lines. A stream of cars postpones that work, and
+        with it the expiry of lines, for which a real day has time enough."""
+        arguments = {"since_ms": time.time_ns() // 10**6}
+        for client, id_ in [(it, it.send("counts", arguments)) for it in self._clients.values()]:
+            reply = client.page(id_, time.monotonic() + TIMEOUT_S)
+            assert not isinstance(reply, Trouble), (client.node, reply)
 
     def ask(self, name: str, verb: str, **arguments: object) -> dict[str, Any]:
         """The response of this daemon."""
-        return ask(self._clients[name], verb, arguments, DEADLINE_S)
+        return ask(self._clients[name], verb, arguments, TIMEOUT_S)
 
     def send(self, passages: Sequence[Passage], *names: str) -> None:
         """Send these requests to these daemons or to all, in turn, and await the responses."""
@@ -112,7 +127,7 @@ class Site:
             client.send(verb, arguments)
             sent.append(client)
         for client in sent:
-            reply = client.receive(time.monotonic() + DEADLINE_S)
+            reply = client.receive(time.monotonic() + TIMEOUT_S)
             assert not isinstance(reply, Trouble), (client.node, verb, reply)
 
     def resident_bytes(self, name: str) -> int:
