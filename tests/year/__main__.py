@@ -31,7 +31,7 @@ LATE_CARS: Final = 3
 ASKING_DAYS: Final = 10
 """This often the cars of one rush ask at the gates. After a leap the gates need a second or two."""
 BANNED: Final = "BANNED1"
-EXPIRY_S: Final = 60.0
+EXPIRY_S: Final = 30.0
 """The real time in which a node must have deleted what has expired."""
 
 HEADER: Final = (

@@ -15,7 +15,7 @@ from typing import Any, Final, NamedTuple
 import msgpack
 
 from parkingd.adapters.client import ControlClient, Trouble
-from parkingd.core.events.records import MARK_FIELDS
+from parkingd.core.events.records import MARK_FIELDS, PLATE
 from tests.bench.cars import ask
 from tests.bench.processes import processor_s
 from tests.daemon.harness import Cluster, Daemon
@@ -48,6 +48,7 @@ class Stored(NamedTuple):
     car_lines: int
     oldest_line_ms: int
     marks: int
+    """The plates with an exit mark. Concurrent exits leave two marks."""
     requests: int
     oldest_quarter: int
 
@@ -150,8 +151,10 @@ class Site:
                 " (SELECT min(quarter) FROM gate_count)"
                 " FROM pragma_page_count, pragma_freelist_count, pragma_page_size"
             ).fetchone()
-            records = database.execute("SELECT packed FROM record")
-            marks = sum(len(msgpack.unpackb(packed)) == 1 + MARK_FIELDS for (packed,) in records)
+            rows = [
+                msgpack.unpackb(it)[1:] for (it,) in database.execute("SELECT packed FROM record")
+            ]
+            marks = len({row[PLATE] for row in rows if len(row) == MARK_FIELDS})
         path.unlink()
         file_bytes = sum(it.stat().st_size for it in files)
         return Stored(file_bytes, *numbers[:3], marks, *numbers[3:])
