@@ -17,8 +17,7 @@ from parkingd.adapters.storage.database import Database
 from parkingd.adapters.storage.database_format import OVERWRITES
 from parkingd.adapters.storage.pages import unused_spans
 
-STEP_PAGES: Final = 512
-"""Pages in one step: about 5 ms."""
+STEP_BYTES: Final = 1024 * 1024
 
 
 def scrub_in_steps(database: Database) -> Iterator[None]:
@@ -35,7 +34,7 @@ def scrub_in_steps(database: Database) -> Iterator[None]:
     offset = size = database.page_bytes  # The first page holds only the schema.
     while True:
         database.checkpoint()
-        pages = os.pread(file, STEP_PAGES * size, offset)
+        pages = os.pread(file, STEP_BYTES, offset)
         if not pages:
             return
         is_written = False
