@@ -274,8 +274,10 @@ class Journal:
         add, new, number = self._new.append, tuple.__new__, self.used_seq
         has_erased = bool(self._replica.state.stays.erased)
         is_remote = origin != self._replica.id
-        for seq, _, time, key, gate, request, extra in stays:
-            if is_remote and request and self._has_other_event(request, (origin, seq), True):
+        has_other, is_alone = self._has_other_event, self._replica.state.stays.is_packed_alone
+        for stay in stays:
+            seq, _, time, key, gate, request, extra = stay
+            if is_remote and request and has_other(request, (origin, seq), not is_alone(stay)):
                 continue
             plate = _unless_erased(key) if has_erased else key
             type_, detail = _ENTERED[0 if extra is None else extra[EXTRA_FLAGS]]
@@ -348,9 +350,10 @@ class Journal:
         dot = (event.origin, event.seq)
         return request is not None and self._has_other_event(request, dot, type(body) is Enter)
 
-    def _has_other_event(self, request: bytes, dot: Dot, is_entry: bool) -> bool:
+    def _has_other_event(self, request: bytes, dot: Dot, in_stays: bool) -> bool:
+        """``in_stays``: whether to search the stays too."""
         stays = self._replica.state.stays
-        if is_entry and any(other != dot for other in stays.dots_of_cause(request)):
+        if in_stays and any(other != dot for other in stays.dots_of_cause(request)):
             return True
         effect = stays.requests.get(request)
         return effect is not None and effect_dot(effect) != dot

@@ -67,10 +67,11 @@ class DeadlineTracker:
         """The deadline, which may have passed; the time of the client's first attempt, if it is
         known; and the time of arrival, if the deadline is not the client's own."""
         _, _, _, timeout_ms, until_ms, first_ms = request
-        if first_ms is not None:
+        if first_ms is not None and not now_ms - AGE_MS_MAX <= first_ms <= now_ms:
             first_ms = max(min(first_ms, now_ms), now_ms - AGE_MS_MAX)
         if until_ms is not None:
-            return min(now_ms + timeout_ms, until_ms), first_ms, None
+            latest_ms = now_ms + timeout_ms
+            return until_ms if until_ms < latest_ms else latest_ms, first_ms, None
         if first_ms is not None:
             return now_ms + timeout_ms, first_ms, first_ms
         if now_ms - self._empty_ms > PAUSE_MS:

@@ -57,6 +57,7 @@ def midnight_ms(wall_ms: int) -> int:
     return round(datetime(day.year, day.month, day.day).astimezone().timestamp() * 1_000)
 
 
+@lru_cache(maxsize=64)  # The entries of a batch have the same millisecond.
 def rfc3339(wall_ms: int) -> str:
     """``2026-08-01T12:00:00.000Z``. Times are clamped to the years 1970 to 9999."""
     wall_ms = min(max(wall_ms, 0), WALL_MS_MAX)

@@ -25,6 +25,7 @@ from parkingd.core.events.erased import (
     erased_key,
 )
 from parkingd.core.events.records import (
+    CAUSE,
     ORIGIN,
     PLATE,
     SEQ,
@@ -176,6 +177,15 @@ class StayTable:
         if entry is None and (plate := self._packed.plate_of(cause)) is not None:
             entry = self._packed.unpack(plate, cast("bytes", self._entries[plate]))
         return list(map(dot_of, slot_records(entry)))
+
+    def is_packed_alone(self, stay: Stay) -> bool:
+        """Whether this stay is packed, and no other has its cause. Faster than `dots_of_cause`."""
+        packed = self._entries.get(plate := stay[PLATE])
+        return (
+            type(packed) is bytes
+            and stay[CAUSE] not in self._by_cause
+            and self._packed.unpack(plate, packed) == stay
+        )
 
     def has(self, plate: str, dot: Dot) -> bool:
         """Whether a stay or mark with this dot is stored."""

@@ -15,6 +15,7 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Callable
+from operator import attrgetter
 
 from parkingd.core.lot.groups import KeptSpaces
 from parkingd.core.lot.registers import OPEN
@@ -110,12 +111,13 @@ class LocalAdmission:
         is_late = (
             self._blocked_ms is not None and now.mono_ms - self._blocked_ms >= settings.owner_ack_ms
         )
-        claimants = self._claimants()
+        peers = self._shared.peers_in_lot()
+        claimants = () if all(map(attrgetter("gates"), peers)) else self._claimants()
         # A member without gates has a share too, and claims them all in a partition.
         is_sharing = self.fair_shares.is_on
         others = [
             m
-            for m in self._shared.peers_in_lot()
+            for m in peers
             if (m.gates or m.name in claimants or (is_sharing and m.gates is not None))
             and not self.fair_shares.has_reservation(m)
         ]
@@ -136,7 +138,7 @@ class LocalAdmission:
     def _drop_acked(self, others: list[Member]) -> None:
         for member in others:
             self._accept_ack(member)
-        acked = min((m.holds_own_seq for m in others), default=None)
+        acked = min([m.holds_own_seq for m in others]) if others else None
         while self._unacked and (acked is None or self._unacked[0] <= acked):
             self._unacked.popleft()
 

@@ -93,6 +93,7 @@ class NewCars:
         self._flags = flags
         self._usual_extra = shared_extra((None, None, flags))
         self._physical_ms = physical_ms
+        self._now = hybrid.from_ms(physical_ms)
         self._gates = replica.state.metadata.gates
         self._entries: dict[str, NewCar] = {}
         self._requests: set[bytes] = set()
@@ -103,7 +104,7 @@ class NewCars:
     ) -> str | None:
         """The key of this plate if its car is outside, its request is new, and the gate exists.
         ``at``: when the car came; None: now."""
-        time = hybrid.from_ms(self._physical_ms) if at is None else at
+        time = self._now if at is None else at
         plate = normalise_plate(text) if text.isascii() else None
         if (
             plate is None

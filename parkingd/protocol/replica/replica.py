@@ -17,7 +17,7 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager, nullcontext
 from operator import itemgetter
 from typing import Final, TypeAlias, cast
 
@@ -244,9 +244,14 @@ class Replica:
 
     # --- minting and applying ------------------------------------------------------------
 
-    @contextmanager
-    def acting(self, by: str, kinds: _Kinds = (*WITH_AUTHOR, Correction)) -> Iterator[None]:
+    def acting(
+        self, by: str, kinds: _Kinds = (*WITH_AUTHOR, Correction)
+    ) -> AbstractContextManager[None]:
         """The events of these kinds that are minted in this context name this author."""
+        return self._acting(by, kinds) if by or self._author else nullcontext()
+
+    @contextmanager
+    def _acting(self, by: str, kinds: _Kinds) -> Iterator[None]:
         outer = self._author, self._authored
         self._author, self._authored = by, kinds
         try:

@@ -50,7 +50,7 @@ class DisputedPassages:
             causes = [stay[CAUSE] for stay in events.stays]
         else:
             causes = [body.cause for *_, body in events if isinstance(body, Enter | Correction)]
-        if any(cause is not None and is_later_leg(cause) for cause in causes):
+        if any(map(is_later_leg, filter(None, causes))):
             self._may_have_later_legs = True
 
     def on_event(self, body: Removal | Correction) -> None:
