@@ -27,6 +27,7 @@ GATE_SEEDS: Final[dict[tuple[str, ...], Sequence[int]]] = {
     ("erasures",): (13000, 13001, 13002),
     ("barriers",): (34000, 34001, 34002),
     ("attendants",): (39000,),
+    ("stragglers",): (40000,),
     ("calm-barriers",): (35000, 35001),
     ("cameras",): (31000, 31006),
     ("devices",): (34000, 34001),

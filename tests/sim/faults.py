@@ -672,7 +672,7 @@ def pulse_after_a_restart() -> Iterator[None]:
         yield
 
 
-@plant_in("barriers")
+@plant_in("stragglers")
 def no_objection_to_an_old_id() -> Iterator[None]:
     """A node follows the opening of a member that lacks the first record of its id."""
     with replaced(pulses.Pulses, "_is_outdated", lambda *_: False):

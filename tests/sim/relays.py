@@ -251,6 +251,8 @@ class LaneTraffic:
         self._rng = workload.cluster.streams.stream("lane traffic")
         self._attendant = workload.cluster.streams.stream("attendant")
         self._cars = 0
+        self._exits: list[Opener] = []
+        """Old requests that a node performs without asking the owner of the gate."""
 
     def begin(self, every_ms: int) -> None:
         """Schedule cars at this mean interval."""
@@ -286,7 +288,19 @@ class LaneTraffic:
             command = self._attended(kind(plate, GATE, rng.randbytes(16)))
             for again_ms in (0, rng.randrange(OLD_MS, 4 * OLD_MS))[: rng.randint(1, 2)]:
                 cluster.at(cluster.time_ms + after_ms + again_ms, self._post, command)
+        cluster.at(cluster.time_ms + after_ms + OLD_MS + TURN_MS, self._exits.append, command)
+        self._retry_at_straggler()
         cluster.at(cluster.time_ms + 1 + int(rng.expovariate(1 / every_ms)), self._arrive, every_ms)
+
+    def _retry_at_straggler(self) -> None:
+        """Send an old exit to a node that receives no events, and so lacks its record."""
+        cluster = self._workload.cluster
+        for machine in cluster.running():
+            if machine.node is not None and cluster.network.without_events >> machine.index & 1:
+                effect_of = machine.node.state.stays.request_effect
+                for command in [it for it in self._exits if not effect_of(it.request)][-1:]:
+                    self._exits.remove(command)
+                    cluster.submit(machine, command, PROMISED_MS, lambda *_: None)
 
     def _attended(self, reading: AskToEnter | RecordExit) -> Opener:
         """The reading, or the click of an attendant in its place."""

@@ -374,6 +374,14 @@ def attendants(options: Options, rng: random.Random) -> Options:
 
 
 @world
+def stragglers(options: Options, rng: random.Random) -> Options:
+    """as `barriers`, and one node after another receives no events, so that retries reach nodes
+    which lack the first record of their id
+    """
+    return replace(barriers(options, rng), drop_events_every_ms=2_000, log_events_max=1_000_000)
+
+
+@world
 def calm_barriers(options: Options, rng: random.Random) -> Options:
     """gate 1 has a barrier, readings reach several nodes, and nothing fails"""
     calm = kind.calmed(kind.draw(options.seed))  # Without the faults of other worlds.
