@@ -238,7 +238,7 @@ class ControlClient:
         until_s = time.monotonic() + timeout_s + (GRACE_S if is_wait else 0)
         id_ = self.send(verb, args, timeout_s if is_wait else daemon_s(timeout_s), first_ms)
         try:
-            with _no_collection():
+            with no_collection():
                 items: list[Document] = []
                 while True:
                     page = self.page(id_, until_s)
@@ -265,9 +265,9 @@ def timed_out(node: str) -> Trouble:
 
 
 @contextmanager
-def _no_collection() -> Iterator[None]:
-    """Suspend garbage collection. A large reply allocates hundreds of thousands of lists and no
-    cycles, and scanning them doubles the time."""
+def no_collection() -> Iterator[None]:
+    """Suspend garbage collection. A large reply or import allocates hundreds of thousands of
+    lists and no cycles, and scanning them can double the time."""
     was_enabled = gc.isenabled()
     gc.disable()
     try:

@@ -93,7 +93,7 @@ def in_order(rows: Sequence[Row | LeftRow], written_ms: int, day: str) -> Iterat
     that follows such an exit moves by one millisecond. So does a last entry without a time that
     follows another entry of its car, unless the two rows are equal.
     """
-    events = _Events(rows[::-1] if is_newest_first(rows) else rows, written_ms, day)
+    events = _Events(rows, written_ms, day)
     events.sort()
     return events.sent_rows()
 
@@ -112,6 +112,8 @@ class _Events:
 
     def sort(self) -> None:
         """Apply the rules of `in_order`."""
+        if self._has_times and is_newest_first(self._rows):
+            self._reorder(range(len(self._rows))[::-1])
         keys, repeated = self._keys, set()
         if len(set(keys)) < len(keys):
             repeated = {key for key, count in Counter(keys).items() if count > 1}
@@ -166,7 +168,9 @@ class _Events:
             - (row.since_ms is not None and row.since_ms < at_ms and row.at_ms is not None)
             for row, at_ms in zip(self._rows, self._times, strict=True)
         ]
-        order = sorted(range(len(ranks)), key=ranks.__getitem__)
+        self._reorder(sorted(range(len(ranks)), key=ranks.__getitem__))
+
+    def _reorder(self, order: Sequence[int]) -> None:
         self._rows = [self._rows[place] for place in order]
         self._keys = [self._keys[place] for place in order]
         self._times = [self._times[place] for place in order]
