@@ -54,8 +54,10 @@ def test_every_car_is_kept_on_the_way_to_strong_and_back(
         daemons[number % 3].read("enter", f"KA PI {number}", 1 + number % 4)
     daemons[0].read("track", "Ж 314 ЮЯ", 2)
     daemons[1].read("track", "--no-plate", 3)
+    for daemon in daemons:
+        daemon.wait_for("inside=22")
     daemons[2].read("exit", "KAPI7", 1)
-    until(lambda: len(stays(daemons[0])) == 21, "larry has heard of all")
+    daemons[0].wait_for("inside=21")
     before = stays(daemons[0])
     daemons = move(cluster, daemons, tmp_path / "strong", "--admission", "strong", *one.flags)
     assert [stays(daemon) for daemon in daemons] == [before] * 3
