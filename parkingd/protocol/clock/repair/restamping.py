@@ -100,21 +100,15 @@ class Restamping:
         """Queue the records of periods in which the clock was wrong."""
         shared = self._shared
         wrong = {
-            period: last_line
-            for period, last_line in shared.clock_offsets.unsure()
+            period
+            for period, _ in shared.clock_offsets.unsure()
             if period not in self._repaired and self._differ(offset_ms, period.offset_ms)
         }
         if not wrong:
             return
-        self._repaired |= wrong.keys()
-        resumed = wrong.keys() & shared.clock_offsets.moved  # An earlier process began these.
-        for each, last_line in wrong.items():
-            by_ms = offset_ms - each.offset_ms
-            if each not in shared.clock_offsets.moved:
-                moved = MovedLines(each.line, last_line, each.replica, by_ms)
-                shared.journal.move(moved)
-        shared.clock_offsets.moved |= wrong.keys()
-        shared.clock_offsets.save()
+        self._repaired |= wrong
+        resumed = wrong & shared.clock_offsets.moved.keys()  # An earlier process began these.
+        self._move_lines(wrong, offset_ms)
         records = self._as_by_clock(
             shared.clock_offsets.made_here(shared.replica.state.stays.cut())
         )
@@ -149,6 +143,18 @@ class Restamping:
         earlier = [it for it in found if it[1].offset_ms > offset_ms]
         later = [it for it in reversed(found) if it[1].offset_ms < offset_ms]
         self._waiting.extend(earlier + later)
+
+    def _move_lines(self, wrong: set[Period], offset_ms: int) -> None:
+        """Correct the journal lines that have the time of a wrong period, also from a repair."""
+        shared, offsets = self._shared, self._shared.clock_offsets
+        spread_ms = shared.settings.clock_spread_ms_max
+        for period, last_line in offsets.unsure():
+            then_ms = offsets.moved.get(period, period.offset_ms)
+            sources = wrong if period in offsets.moved else wrong & {period}
+            if any(abs(then_ms - it.offset_ms) <= spread_ms for it in sources):
+                by_ms, offsets.moved[period] = offset_ms - then_ms, offset_ms
+                shared.journal.move(MovedLines(period.line, last_line, period.replica, by_ms))
+        offsets.save()
 
     def _differ(self, now_ms: int, then_ms: int) -> bool:
         """Whether these two offsets are too far apart. They are not if the clock of a member agrees

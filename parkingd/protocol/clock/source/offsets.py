@@ -71,8 +71,8 @@ class ClockOffsets:
         """The monotonic time at which `recorded_ms` was read; None: now."""
         self.periods: list[Period] = []
         """The periods in order of time; the last one is current."""
-        self.moved: set[Period] = set()
-        """The periods whose journal lines have been repaired."""
+        self.moved: dict[Period, int] = {}
+        """The periods whose journal lines have been repaired -> the offset that they have now."""
         self._noted_ms = 0
         """The time of the last `note`, monotonic milliseconds."""
         self._inherited: dict[Dot, Dot] = {}
@@ -92,6 +92,11 @@ class ClockOffsets:
                 Period(int(replica), int(first), int(offset_ms), int(line), int(since_ms), sure)
                 for replica, first, offset_ms, line, since_ms, sure, _ in rows
             ]
+            moved = {  # Version 0.2.0 saved only that the lines were repaired.
+                it: periods[-1].offset_ms if row[-1] is True else int(row[-1])
+                for it, row in zip(periods, rows, strict=True)
+                if row[-1] is not False
+            }
             spans = [(int(replica), int(first), int(last)) for replica, first, last in restamped]
             dots = {(int(replica), int(seq)) for replica, seq in delayed}
         except (ValueError, TypeError, IndexError):
@@ -99,11 +104,11 @@ class ClockOffsets:
         if boot and boot == self._boot and periods:
             self.recorded_ms, self.began_ms = int(recorded_ms), int(began_ms)
             self.periods, self._restamped, self.delayed = periods, spans, dots
-            self.moved = {it for it, row in zip(periods, rows, strict=True) if row[-1]}
+            self.moved = moved
 
     def save(self) -> None:
         """Save the periods with the next batch."""
-        rows = [(*period, period in self.moved) for period in self.periods]
+        rows = [(*period, self.moved.get(period, False)) for period in self.periods]
         delayed = sorted(self.delayed)[-PERIODS_MAX:]
         saved = self._boot, self.recorded_ms, self.began_ms, rows, self._restamped, delayed
         self._replica.saved_values[META_CLOCK_OFFSETS] = json.dumps(saved).encode()

@@ -485,6 +485,20 @@ def test_journal_lines_from_1970_are_corrected_before_retention_deletes_old_line
     assert forgets.index(True) > [bool(move) for move in moves].index(True)
 
 
+def test_journal_lines_that_a_wrong_clock_has_moved_return_when_it_is_corrected() -> None:
+    stage = Stage()
+    (a,) = stage.found("a", boot="first")
+    a.track("KA1")
+    (line,) = a.lines("entered")
+    for skew_ms in (HOUR_MS, 0):
+        a.skew_ms = skew_ms
+        stage.pass_ms(5_000)
+        a.start()
+        stage.pass_ms(5_000)
+    moves = [it.by_ms for batch in a.batches for it in batch.journal_moved if it.has(line)]
+    assert moves == [HOUR_MS, -HOUR_MS]
+
+
 def test_events_restamped_by_a_second_wrong_clock_are_corrected_after_a_restart() -> None:
     stage = Stage()
     _, b = wrong_from_boot(stage, HOUR_MS, boot="first")
