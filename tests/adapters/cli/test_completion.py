@@ -22,6 +22,7 @@ from parkingd.cli.grammar.commands import COMMANDS
 from tests.programs import program_or_skip
 
 WAIT_S = 20.0
+ZSH_LOAD = 'autoload -U compinit; compinit -u -D; eval "$(cat script.zsh)"'
 
 TYPED = {
     "parkingd-ctl tr": "track",
@@ -105,8 +106,7 @@ def zsh(home: Path) -> Iterator[int]:
         os.chdir(home)
         os.execve(program, [program, "-f", "-i"], environment(home))
     try:
-        start = 'autoload -U compinit; compinit -u -D; eval "$(cat script.zsh)"; echo START""ED\n'
-        os.write(terminal, start.encode())
+        os.write(terminal, f'{ZSH_LOAD}; echo START""ED\n'.encode())
         read_until(terminal, "STARTED")
         yield terminal
     finally:
@@ -135,7 +135,7 @@ def test_zsh_completes_what_is_typed(zsh: int) -> None:
 @pytest.mark.parametrize("shell", SHELLS)
 def test_a_new_shell_does_not_ask_for_the_daemons(shell: str, home: Path) -> None:
     """That would delay each shell by seconds, and miss the daemons that start later."""
-    load = 'eval "$(cat script.zsh)"' if shell == "zsh" else f"source script.{shell}"
+    load = ZSH_LOAD if shell == "zsh" else f"source script.{shell}"
     run_shell([program_or_skip(shell), *(["-N"] if shell == "fish" else []), "-c", load], home)
     assert not (home / "asked").exists()
 
