@@ -21,11 +21,4 @@ class OpenSeed(NamedTuple):
     failure: str
 
 
-OPEN_SEEDS: Final[tuple[OpenSeed, ...]] = (
-    OpenSeed(
-        914068,
-        ("late-requests", "disks", "addresses", "readings"),
-        "2fe22cd9",
-        "P12: n2 pulses 5446 ms after its request",
-    ),
-)
+OPEN_SEEDS: Final[tuple[OpenSeed, ...]] = ()

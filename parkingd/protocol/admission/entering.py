@@ -108,7 +108,7 @@ class Entering:
         self._lanes = lanes
         self.waiting: dict[PendingEnter, None] = {}
         """The pending requests, in order of arrival; read only."""
-        self._forwarding = Forwarding(shared, gates)
+        self._forwarding = Forwarding(shared, gates, lanes.has_barrier)
         self._incoming = IncomingAsks(shared)
         self.should_retry = False
         """The state has changed in a way that may decide a pending request."""
@@ -129,7 +129,7 @@ class Entering:
         assert command.request is not None, "`Delegation.watch` gives every request an id"
         car = PendingEnter(command.plate, command.gate, command.request, deadline_ms, handle)
         car.seen, car.waiting_ms, car.passage = command.seen, command.asked_ms, command.passage
-        car.read_ms, car.by = self._lanes.read_ms(handle), command.by
+        car.read_ms, car.by = self._lanes.read_ms(handle, command, now), command.by
         if len(self.waiting) >= CARS_MAX:
             reason = "too many `enter` requests are pending at this node"
             self._respond(car, Failure(ErrorCode.OVERLOADED, reason, "retry later"))

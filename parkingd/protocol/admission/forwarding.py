@@ -13,7 +13,7 @@ been silent for `barrier_takeover_ms`. See docs/protocol-admission.md#broken-lin
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Callable, Collection
 from dataclasses import replace
 from typing import Final
 
@@ -46,9 +46,12 @@ RELAYED_MAX: Final = 4_096
 class Forwarding:
     """The requests that this node has sent on, for its own clients and as a relay."""
 
-    def __init__(self, shared: NodeContext, gates: Gates) -> None:
+    def __init__(
+        self, shared: NodeContext, gates: Gates, has_barrier: Callable[[int], bool]
+    ) -> None:
         self._shared = shared
         self._gates = gates
+        self._has_barrier = has_barrier
         self._forwarded: dict[int, PendingEnter] = {}
         """Nonce of the latest attempt -> the request of a client of this node."""
         self._relayed: dict[int, PendingEnter] = {}
@@ -134,7 +137,7 @@ class Forwarding:
             car.waiting_ms = now_ms
         since_ms = max(min(since_ms, car.waiting_ms), self._shared.resumed_ms or 0)
         due_ms = since_ms + settings.takeover_ms
-        if car.read_ms is not None:
+        if self._has_barrier(car.gate):
             owner = self._shared.members.get(self._route(car.gate, now)[0])
             silent_ms = since_ms if owner is None else max(since_ms, owner.last_heard_ms)
             due_ms = min(due_ms, silent_ms + settings.barrier_takeover_ms)

@@ -45,7 +45,7 @@ class PendingEnter:
     """The nodes that the request has passed, if it may be relayed."""
     passage: Passage | None = None
     read_ms: int | None = None
-    """When the car was read, in monotonic milliseconds, if its gate is known to have a barrier."""
+    """When the car was read, in monotonic milliseconds. Older versions do not forward that."""
     by: str = ""
     """See `AskToEnter`."""
     is_repeated: bool = False

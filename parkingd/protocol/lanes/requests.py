@@ -108,10 +108,11 @@ class LaneRequests:
         """Forget a request whose reply does not pass `screen_replies`."""
         self._clients.pop(handle, None)
 
-    def read_ms(self, handle: int) -> int | None:
-        """When the car of this request was read; None: its gate has no barrier."""
-        client = self._clients.get(handle)
-        return client.reading.read_ms if client and self.has_barrier(client.reading.gate) else None
+    def read_ms(self, handle: int, command: AskToEnter, now: Now) -> int:
+        """When the car of this request was read."""
+        if (client := self._clients.get(handle)) is not None:
+            return client.reading.read_ms
+        return now.mono_ms if command.asked_ms is None else command.asked_ms
 
     def on_granted(self, reading: Reading, warnings: tuple[str, ...]) -> None:
         """Open the barrier, if the gate has one and the request is live."""

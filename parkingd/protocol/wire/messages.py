@@ -457,7 +457,7 @@ class EnterAsk:
     of level 3 that is not the owner relays the request."""
     passage: Passage | None = None
     age_ms: int | None = None
-    """The age of the reading at ``wall_ms``, if the sender knows that the gate has a barrier."""
+    """The age of the reading at ``wall_ms``. The owner may know a barrier that the sender lacks."""
     by: str = ""
     """The token or account that has sent the reading."""
 

@@ -19,7 +19,15 @@ from parkingd.protocol.api.commands import (
 from parkingd.protocol.api.device_refusals import BarrierFault
 from parkingd.protocol.api.outcomes import Change, Decision, EndpointList, Exit, Failure
 from parkingd.protocol.facts import EndpointChecked, LocalBarriers, StorageFailed
-from parkingd.protocol.wire.messages import Delta, EnterAnswer, Opened, Opening, Passage, PullReply
+from parkingd.protocol.wire.messages import (
+    Delta,
+    EnterAnswer,
+    EnterAsk,
+    Opened,
+    Opening,
+    Passage,
+    PullReply,
+)
 from tests.unit.protocol.lanes.relay import CAR, ID, OTHER_ID, Command, Relay, barrier_of, lane
 from tests.unit.scripted import Stage
 from tests.unit.watching import status
@@ -302,6 +310,15 @@ def test_an_open_gate_is_held_by_one_node_at_a_time_until_it_returns_to_auto() -
         ("b", 10_000),
     ]
     assert {it.length_ms for it in relay.commands} == {10_000}
+
+
+def test_a_node_that_knows_no_barrier_forwards_the_age_of_a_reading() -> None:
+    a, b = Stage().found("a", "b", gates=1)
+    a.stage.holds = (EnterAsk,)
+    b.submit(CAR)
+    a.stage.pass_ms(1_500)
+    first, *_, last = b.has_sent(EnterAsk)
+    assert last.age_ms == last.wall_ms - first.wall_ms > 0
 
 
 def test_a_hold_is_not_renewed_in_the_turn_that_ends_it() -> None:
