@@ -203,6 +203,12 @@ class Member:
             if now.mono_ms - self._lower_since_ms >= CLOCK_LOWER_AFTER_MS:
                 self.clock_offset_ms, self._lower_since_ms = self._lower_offset_ms, None
 
+    @property
+    def possible_offsets_ms(self) -> tuple[int, ...]:
+        """`clock_offset_ms`, and a lower offset that is not yet accepted."""
+        lower_ms = () if self._lower_since_ms is None else (self._lower_offset_ms,)
+        return self.clock_offset_ms, *lower_ms
+
     def age_ms(self, wall_ms: int, now: Now) -> int:
         """The age of a message that the member sent at ``wall_ms`` by its clock. If that clock may
         have been set back since, the lower estimate is returned. A backlog of old heartbeats does

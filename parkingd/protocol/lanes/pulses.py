@@ -127,7 +127,8 @@ class Pulses:
 
     def is_new_by_any_clock(self, at_ms: int, now: Now) -> bool:
         """Whether some node's clock, right or wrong, has just shown this time."""
-        members_ms = (now.mono_ms + it.clock_offset_ms for it in self._shared.members.all())
+        members = self._shared.members.all()
+        members_ms = (now.mono_ms + ms for it in members for ms in it.possible_offsets_ms)
         return any(abs(clock_ms - at_ms) < LIVE_MS for clock_ms in (now.wall_ms, *members_ms))
 
     def open(self, gate: int, request: bytes, read_ms: int, now: Now, *, is_again: bool) -> None:

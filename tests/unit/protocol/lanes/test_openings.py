@@ -158,6 +158,16 @@ def test_a_node_does_not_object_to_a_new_record_that_a_slow_clock_has_stamped() 
     assert any(it.is_outdated for it in b.has_sent(Opening))
 
 
+def test_a_node_does_not_object_to_the_record_of_a_clock_that_was_just_set_back() -> None:
+    relay, (a, b, c) = lane("a", "b", "c")
+    c.submit(EXIT)
+    relay.stage.pass_ms(20_000)
+    c.skew_ms = -20_000
+    relay.stage.pass_ms(300)
+    b.receive(a.sender(a.route), Opening(1, OTHER_ID, a.now.wall_ms, 0))
+    assert not any(it.is_outdated for it in b.has_sent(Opening))
+
+
 def test_a_node_does_not_object_to_the_member_that_has_recorded_the_id() -> None:
     relay, (a, b) = lane("a", "b")
     a.submit(EXIT)
