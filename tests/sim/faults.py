@@ -271,7 +271,7 @@ def imports_stamped_with_the_current_time() -> Iterator[None]:
         yield
 
 
-@plant
+@plant_in("broken-links")
 def death_without_confirmation() -> Iterator[None]:
     """A node declares a member dead after two seconds of silence, without confirmation by peers."""
 
@@ -793,7 +793,7 @@ def counts_not_copied() -> Iterator[None]:
 @plant_in("bookkeeping")
 def repeated_requests_counted() -> Iterator[None]:
     """A request that two nodes have recorded counts twice, on every node alike."""
-    with replaced(verdicts, "REPEAT_MS", 0):
+    with replaced(verdicts, "REPEAT_MS", 0), replaced(verdicts, "TWIN_MS", -1):
         yield
 
 
