@@ -51,8 +51,8 @@ def clients_of(path: Path) -> Iterator[list[zmq.Socket[bytes]]]:
         context.destroy(linger=0)
 
 
-def flood(sockets: list[zmq.Socket[bytes]], seconds: float) -> int:
-    """Send a new request for each response, and return the number of responses."""
+def flood(sockets: list[zmq.Socket[bytes]], seconds: float) -> None:
+    """Send a new request for each response: this long, and until such a request is answered."""
     answered = 0
     poller = zmq.Poller()
     for socket in sockets:
@@ -60,7 +60,7 @@ def flood(sockets: list[zmq.Socket[bytes]], seconds: float) -> int:
         for _ in range(PIPELINED):
             socket.send(IMPORT)
     end_s = time.monotonic() + seconds
-    while time.monotonic() < end_s:
+    while time.monotonic() < end_s or answered <= CLIENTS * PIPELINED:
         ready = dict(poller.poll(int(TIMEOUT_S * 1_000)))
         assert ready, "no answer"
         for socket in ready:
@@ -68,7 +68,6 @@ def flood(sockets: list[zmq.Socket[bytes]], seconds: float) -> int:
             assert reply.kind == "ImportResult", reply
             answered += 1
             socket.send(IMPORT)
-    return answered
 
 
 def times_logged(peer: Daemon, event: str, other: Daemon) -> int:
@@ -80,8 +79,7 @@ def test_a_loop_that_never_idles_still_sends_heartbeats(cluster: Cluster) -> Non
     """A timer that is rearmed in every iteration of a busy loop would never fire."""
     gary, diane, joe = cluster.start_all("gary", "diane", "joe")
     with clients_of(gary.control) as sockets:
-        answered = flood(sockets, FLOOD_S)
-    assert answered > CLIENTS * PIPELINED, "more than were on their way at once"
+        flood(sockets, FLOOD_S)
     for peer in (diane, joe):
         # An overloaded machine may stall a process for a second, but not repeatedly.
         assert times_logged(peer, "member_suspect", gary) <= 1
