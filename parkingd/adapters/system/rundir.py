@@ -31,6 +31,9 @@ from parkingd.protocol.limits import NAME_LENGTH_MAX
 SOCKET_SUFFIX: Final = ".ctl"
 LOCK_SUFFIX: Final = ".lock"
 
+TOUCH_S: Final = 3_600
+"""The lock file's time is updated this often. On a disk, each update writes a block."""
+
 SOCKET_PATH_BYTES_MAX: Final = 100
 """sun_path has 104 bytes on macOS and 108 on Linux, the terminating NUL included."""
 
@@ -268,8 +271,9 @@ class ControlLock:
         Raises OSError or ConfigError when that is not possible now.
         """
         with contextlib.suppress(FileNotFoundError):
-            if os.path.samestat(os.fstat(self._fd), self.path.lstat()):
-                os.utime(self._fd)
+            if os.path.samestat(held := os.fstat(self._fd), self.path.lstat()):
+                if abs(time.time() - held.st_mtime) >= TOUCH_S:
+                    os.utime(self._fd)
                 return
         name = self.path.name.removesuffix(LOCK_SUFFIX) + SOCKET_SUFFIX
         renewed = ControlLock.acquire(self.path.with_name(name))

@@ -140,6 +140,15 @@ def test_refreshing_a_lock_updates_its_modification_time(tmp_path: Path) -> None
     lock.release()
 
 
+def test_refreshing_a_recent_lock_writes_nothing(tmp_path: Path) -> None:
+    lock = ControlLock.acquire(control_socket_path(tmp_path, "default", "gary"))
+    earlier_s = int(lock.path.stat().st_mtime) - 60
+    os.utime(lock.path, (earlier_s, earlier_s))
+    lock.refresh()
+    assert lock.path.stat().st_mtime == earlier_s
+    lock.release()
+
+
 def test_a_lock_file_removed_with_its_directory_is_recreated(tmp_path: Path) -> None:
     socket = control_socket_path(tmp_path / "run", "default", "gary")
     lock = ControlLock.acquire(socket)
