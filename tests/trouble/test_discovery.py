@@ -39,11 +39,12 @@ def all_members(daemons: list[Daemon]) -> bool:
     )
 
 
-def test_three_daemons_of_one_machine_with_only_a_name_find_each_other(cluster: Cluster) -> None:
-    started = [cluster.start(name, mdns=True, answers=False) for name in ("gary", "diane")]
+def test_three_daemons_of_one_machine_without_peers_find_each_other(cluster: Cluster) -> None:
+    host = ("--host", "127.0.0.1")  # No multicast leaves this machine.
+    started = [cluster.start(name, *host, mdns=True, answers=False) for name in ("gary", "diane")]
     for daemon in started:
         until(daemon.answers, "it answers")
-    started.append(cluster.start("joe", mdns=True, lot=False))
+    started.append(cluster.start("joe", *host, mdns=True, lot=False))
     last_s = time.monotonic()
     until(lambda: all_members(started), "three members", FOUND_S)
     print(f"three members {time.monotonic() - last_s:.2f} s after the last answered")
