@@ -39,7 +39,9 @@ MUST_KB: Final = {1: 1.0, 1_000: 40.0}
 IDLE_S: Final = 15.0
 REPAIR_S: Final = 30.0
 DRAIN_S: Final = 30.0
-SETTLE_S: Final = 5.0
+SETTLE_S: Final = 25.0
+"""Longer than the rounds of the past with both other nodes."""
+SETTLED_BYTES: Final = 50_000
 
 _SETUP: Final = (
     "ip link set lo up",
@@ -98,6 +100,14 @@ def _without_push(sender: Node, receiver: Node, pub_port: int) -> Iterator[None]
         time.sleep(POLL_S)
 
 
+def _settle(meter: _Meter) -> None:
+    """Wait until the nodes have compared the journal lines of the cars."""
+    before = -SETTLED_BYTES
+    while (total := meter.read()) - before >= SETTLED_BYTES:
+        before = total
+        time.sleep(SETTLE_S)
+
+
 def _push(sender: Node, receiver: Node, pub_port: int) -> Ports:
     """The connection of the push. After a stall of some seconds it is closed and reopened."""
     until_s = time.monotonic() + DRAIN_S
@@ -144,9 +154,9 @@ def run_inside(runs: int, *, quick: bool) -> list[Figure]:
         inside = CARS_QUICK if quick else CARS
         record([clients[0]], batches(rows, inside))
         equal_roots(clients)
-        time.sleep(SETTLE_S)
         routers = _router_ports(ann, [node.name for node in nodes])
         meter = _Meter(cid, set(routers.values()))
+        _settle(meter)
         before, begun = meter.read(), time.monotonic()
         time.sleep(IDLE_S)
         idle_rate = (meter.read() - before) / (time.monotonic() - begun)

@@ -13,12 +13,11 @@ A disk that keeps journal lines has the product's own `History`, on SQLite in me
 from __future__ import annotations
 
 import random
-import sqlite3
 from bisect import bisect_left
 from dataclasses import dataclass, field, replace
 from operator import attrgetter
 
-from parkingd.adapters.storage.history import History
+from parkingd.adapters.storage.history import History, MemoryDatabase
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.ids import ReplicaId
 from parkingd.protocol.api.node_warnings import WarningKind
@@ -253,7 +252,7 @@ class FakeDisk:
         if self.keeps_lines and saved is None:
             self.history = History.in_memory()
         elif self.keeps_lines:
-            connection = sqlite3.connect(":memory:", isolation_level=None)
+            connection = MemoryDatabase()
             connection.deserialize(saved)
             self.history = History(connection)
 

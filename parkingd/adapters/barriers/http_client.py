@@ -61,8 +61,10 @@ class HttpClient:
     def _exchange(
         self, request: HttpRequest, not_after_ms: int
     ) -> tuple[int, http.client.HTTPMessage, str]:
-        with self._connector.request(self._encode(request), not_after_ms) as stream:
-            response = http.client.HTTPResponse(cast(socket.socket, _Readable(stream)))
+        with (
+            self._connector.request(self._encode(request), not_after_ms) as stream,
+            http.client.HTTPResponse(cast(socket.socket, _Readable(stream))) as response,
+        ):
             try:
                 response.begin()
                 is_needed = response.status == HTTPStatus.OK

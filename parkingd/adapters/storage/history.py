@@ -62,6 +62,16 @@ def run_steps(steps: Steps[_T]) -> _T:
         return result
 
 
+class MemoryDatabase(sqlite3.Connection):
+    """A database without a file. It has nothing to save, so its owner need not close it."""
+
+    def __init__(self) -> None:
+        super().__init__(":memory:", isolation_level=None, check_same_thread=False)
+
+    def __del__(self) -> None:
+        self.close()
+
+
 class History:
     """Used by one thread at a time."""
 
@@ -93,7 +103,7 @@ class History:
     @classmethod
     def in_memory(cls) -> History:
         """An empty history without a file."""
-        connection = sqlite3.connect(":memory:", isolation_level=None)
+        connection = MemoryDatabase()
         meta = "CREATE TABLE meta (key TEXT PRIMARY KEY, value BLOB)"
         for statement in (meta, *journal_table.JOURNAL_SCHEMA, *HISTORY_SCHEMA):
             connection.execute(statement)

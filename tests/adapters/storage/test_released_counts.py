@@ -6,13 +6,12 @@ A report computes peaks backwards from the cars inside, so the changes must add 
 from __future__ import annotations
 
 import json
-import sqlite3
 from pathlib import Path
 
 import pytest
 
 from parkingd.adapters.storage.database_format import create_or_migrate
-from parkingd.adapters.storage.history import History
+from parkingd.adapters.storage.history import History, MemoryDatabase
 from tests.adapters.storage.histories import all_counts, pull
 from tests.daemon.samples import GOLDEN, Sample
 
@@ -25,7 +24,7 @@ BOTH_LEAVE: Row = ("exited", "TWICE2", {"more": -2, "matched": "conflict", "stay
 
 def migrated(sample: str, rows: list[Row]) -> History:
     """The history of a sample whose journal has these further lines, one each second."""
-    connection = sqlite3.connect(":memory:", isolation_level=None)
+    connection = MemoryDatabase()
     connection.executescript((GOLDEN / sample / "gary/database.sql").read_text())
     (last_ms,) = connection.execute("SELECT max(at_ms) FROM journal").fetchone()
     for n, (type_, plate, detail) in enumerate(rows, 1):
