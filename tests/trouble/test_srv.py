@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Iterator
+from functools import partial
 from typing import Any
 
 import pytest
@@ -64,6 +65,7 @@ def test_three_daemons_find_each_other_through_the_name_server_only(
 ) -> None:
     daemons = [start(cluster, stub, name) for name in NAMES]
     for daemon in daemons:
+        until(partial(found, daemon), "the name server has answered")
         assert not daemon.events("member_found"), "it has no other source of peers"
         (row,) = found(daemon)
         assert (row["source"], row["address"], row["state"]) == ("srv", SERVICE, "nxdomain")
