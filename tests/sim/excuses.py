@@ -57,7 +57,6 @@ class Excuse(Enum):
     SLOW_COMMIT = "The time assumes commits of at most 0.15 s"
 
     # P16
-    NO_DISK = "Only nodes that have a disk and run version 0.3.0 or later take part"
     INEXACT_PEAK = "After a fault, peaks can be wrong by some cars"
     EXPIRED_PEAK = "A line that arrives after its quarter of an hour has expired"
     MISDATED_LINE = "A line with a wrong time can be missing from the counts, or count twice"

@@ -4,8 +4,7 @@ In the world `lots`, each group founds its lot with different settings. Only the
 checked: one lot has more nodes than the other, and does not have far fewer events. No operator sets
 or configures these settings. A node forgets a merge when its process ends, so the check is skipped
 if all nodes of the winning lot have ended since. It is also skipped if a node starts with a part of
-the other lot's events and counts them as its own, or starts with an empty disk before the merge is
-over, because it then adds to the weight of either lot.
+the other lot's events and counts them as its own.
 """
 
 from __future__ import annotations
@@ -73,15 +72,9 @@ class MergeChecker:
         cluster, state = self._cluster, node.state
         names = {join.name for join in state.metadata.names.values()}
         groups = {cluster.options.lots[m.index] for m in cluster.machines if m.name in names}
-        others = (it.node for it in cluster.machines if it.node is not None)
-        joins_early = node.lot is None and any(self._foundings(it) == 1 for it in others)
-        if joins_early or len(groups) > self._foundings(node) > 0:
+        foundings = cluster.checkers.history.founded.values()
+        if len(groups) > sum(state.context.contains(*each[:2]) for each in foundings) > 0:
             self._defended_by = frozenset()
-
-    def _foundings(self, node: Node) -> int:
-        """The number of lots whose founding the node holds."""
-        foundings = self._cluster.checkers.history.founded.values()
-        return sum(node.state.context.contains(*each[:2]) for each in foundings)
 
     def _weight_of(self, group: int) -> Weight | None:
         """The weight of this group's lot; None if it has no lot yet or results from a merge."""

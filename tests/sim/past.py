@@ -12,7 +12,6 @@ from collections import Counter
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from parkingd.adapters.documents.quarters import GateCount, LotCount, Quarters
-from parkingd.adapters.storage.counts_table import KEPT_LONGER_MS
 from parkingd.adapters.storage.journal_table import LineQuery, read_lines
 from parkingd.core.events.erased import erased_key
 from parkingd.core.time.hybrid import physical_ms
@@ -178,10 +177,9 @@ class PastChecker:
         return EPOCH_MS + self._cluster.time_ms - self._cluster.machines[0].settings.journal_ms
 
     def _summary(self, machine: Machine) -> Shown:
-        """As `_shown`, but with the digests of the quarters, which are much quicker to read.
-        Counts that a wrong clock has put before their retention period are left out."""
+        """As `_shown`, but with the digests of the quarters, which are much quicker to read."""
         history, gates, lot = machine.disk.history, [], []
-        next_ms: int | None = self._oldest_ms() - KEPT_LONGER_MS
+        next_ms: int | None = 0
         while next_ms is not None:
             counts = history.run_counts(next_ms)
             gates += [GateCount(*row) for row in counts.gates if any(row[2:])]

@@ -42,9 +42,6 @@ COLUMNS: Final = {
 
 DENIALS: Final = ("denied", DENIAL_SUMMARY)
 
-JOIN_MS: Final = 1_000
-"""The time that a new node needs for its snapshot, in a cluster without faults."""
-
 Identity: TypeAlias = tuple[int, ...]
 """The dot of a line. For a denial: its origin, its negated seq there, and its first time."""
 
@@ -132,14 +129,6 @@ class PastOracle:
     @property
     def _clock_excuse(self) -> Excuse | None:
         return Excuse.MISDATED_LINE if self._cluster.options.boot_errors_ms else None
-
-    def _disk_excuse(self, time_ms: int = 0) -> Excuse | None:
-        """The excuse for events of this time, if the only node with a disk had not joined yet."""
-        *others, _ = self._cluster.machines
-        late_ms = self._cluster.options.late_ms
-        is_early = late_ms > 0 and time_ms < late_ms + JOIN_MS
-        has_disk = any(it.disk.keeps_lines for it in others)
-        return Excuse.NO_DISK if is_early and not has_disk else None
 
     def _check_survivors(self, kept: list[StoredLine], kept_ms: int) -> None:
         """Every line is there that was written to a disk which still exists."""
@@ -229,20 +218,15 @@ class PastOracle:
 
     def _check_drivers(self, workload: Workload, shown: list[Occurrence]) -> None:
         """Without faults, a gate event has a line exactly if its driver got a confirmation. That of
-        a second reading names the first. An ephemeral node that is alone keeps no line."""
+        a second reading names the first."""
         cars = [it for it in shown if it.type in COLUMNS and it.type not in DENIALS]
         requests, dots = {it.request for it in cars}, {(it.replica, it.event) for it in shown}
-        stored = set().union(*self._durable.values())
-        names = {it.name for it in self._cluster.machines if it.settings.ephemeral}
-        dots |= {dot for dot, it in self._lines.items() if it.member in names} - stored
         for car in workload.cars:
             for event in car.events:
                 is_named = any(it.dot in dots for it in event.acknowledged)
-                excuse = self._disk_excuse(event.time_ms) if event.acknowledged else None
-                with self._cluster.checkers.excuses.under(excuse):
-                    if (is_named or event.request in requests) != bool(event.acknowledged):
-                        text = f"the past is wrong about {car.plate} at {event.time_ms}"
-                        raise Violation("P16", text, car.plate)
+                if (is_named or event.request in requests) != bool(event.acknowledged):
+                    text = f"the past is wrong about {car.plate} at {event.time_ms}"
+                    raise Violation("P16", text, car.plate)
 
     def _check_peaks(self, machine: Machine, quarters: Quarters, first_kept: int) -> None:
         assert machine.node is not None
@@ -250,7 +234,7 @@ class PastOracle:
         for quarter, peak in dict(self._peaks(machine)).items():
             since, until = _time(quarter), _time(quarter + 1)
             (period,) = counted(quarters, HOUR, inside=inside, since=since, until=until)
-            excuse = self._disk_excuse() if is_faultless else Excuse.INEXACT_PEAK
+            excuse = None if is_faultless else Excuse.INEXACT_PEAK
             with self._cluster.checkers.excuses.under(
                 Excuse.EXPIRED_PEAK if quarter < first_kept else excuse
             ):

@@ -14,8 +14,8 @@ from pathlib import Path
 from typing import BinaryIO, Final, NamedTuple
 
 PAGE_SIZES: Final = (1_024, 4_096)
-"""The page size of a new database, and that of one which version 0.1.0 or 0.2.0 has created. A car
-changes a few bytes in each of some eight pages, and a commit writes those pages whole."""
+"""A new database has the first page size, and a database of version 0.1.0 or 0.2.0 the second. A
+car changes a few bytes in each of some eight pages, and a commit writes those pages whole."""
 
 _HEADER_BYTES: Final = 32
 _FRAME_HEADER: Final = struct.Struct(">II8sII")
