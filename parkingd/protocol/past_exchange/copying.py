@@ -40,6 +40,13 @@ ROUND_MS: Final = 10_000
 """The interval between routine rounds, which visit all members in turn. Half: twice the idle
 traffic. Double: a line that a push has missed reaches the other nodes later."""
 
+BUSY_LINES: Final = 100
+"""More new lines than this between two ticks postpone the routine round. The digests of the current
+quarter then differ by the events in flight, and the round would fetch all its lines for nothing."""
+
+POSTPONED_MS_MAX: Final = 60_000
+"""The longest delay of a routine round."""
+
 STEP_MS_MAX: Final = 10_000
 """A round is abandoned if a response, or the events of a page, take longer than this."""
 
@@ -91,6 +98,9 @@ class Copying:
         self._page: PastPage | None = None
         """The page of the round, while it waits for its events."""
         self._next_round_ms = now.mono_ms + ROUND_MS
+        self._journal_seq = shared.journal.used_seq
+        """Its value at the last tick."""
+        self._busy_until_ms = _NEVER
         self._missed_ms = now.mono_ms
         """When this node may last have missed lines."""
         self._has_copied = False
@@ -155,6 +165,9 @@ class Copying:
     def tick(self, now: Now) -> None:
         """Begin a round, repeat its request or abandon it. Call this about once a second."""
         shared, round_ = self._shared, self._round
+        if shared.journal.used_seq - self._journal_seq > BUSY_LINES:
+            self._busy_until_ms = now.mono_ms + RETRY_MS
+        self._journal_seq = shared.journal.used_seq
         offset_ms = shared.clock.offset_ms(now)
         if abs(offset_ms - self._clock_offset_ms) > shared.settings.clock_spread_ms_max:
             self._clock_offset_ms = offset_ms
@@ -175,7 +188,8 @@ class Copying:
 
     def _begin(self, now: Now) -> None:
         """Begin a round with the member that has waited longest, if one is due."""
-        is_routine = now.mono_ms >= self._next_round_ms
+        delay_ms = POSTPONED_MS_MAX if now.mono_ms < self._busy_until_ms else 0
+        is_routine = now.mono_ms >= self._next_round_ms + delay_ms
         due = self._access.sources() if is_routine else self._awaited()
         if not (due and self._access.is_usable(now)):
             return

@@ -24,7 +24,7 @@ from parkingd.protocol.past.values import (
     TakePage,
 )
 from parkingd.protocol.past_exchange.access import RETRY_MS
-from parkingd.protocol.past_exchange.copying import ROUND_MS
+from parkingd.protocol.past_exchange.copying import POSTPONED_MS_MAX, ROUND_MS
 from parkingd.protocol.settings import DAY_MS
 from parkingd.protocol.wire import messages as msg
 from tests.properties.strategies import messages
@@ -124,6 +124,21 @@ def test_an_idle_round_is_two_messages_of_under_500_bytes_together() -> None:
     assert not b.has_sent(msg.PastWant)
     assert changes.quarters == ()
     assert len(b.encode(ask) + a.encode(changes)) < 500
+
+
+def test_a_stream_of_events_postpones_the_routine_round_for_a_bounded_time(monkeypatch) -> None:
+    monkeypatch.setattr("parkingd.protocol.past_exchange.copying.BUSY_LINES", 1)
+    stage = PastStage()
+    a, b = stage.found("a", "b", gates=1, spaces=1_000)
+    stage.pass_ms(ROUND_MS + 1_000)
+    b.sent.clear()
+    seconds = 0
+    while not b.has_sent(msg.PastAsk) and seconds < 100:
+        for lane in "ABC":
+            a.track(f"{lane}{seconds}")
+        stage.pass_ms(1_000)
+        seconds += 1
+    assert POSTPONED_MS_MAX < seconds * 1_000 <= POSTPONED_MS_MAX + ROUND_MS + 1_000
 
 
 def test_a_page_waits_for_its_events_so_that_none_gets_two_lines() -> None:
