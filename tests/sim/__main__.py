@@ -32,7 +32,7 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from tests.sim import faults, strong_mode
-from tests.sim.corpus import GATE_SEEDS, ONCE_FAILED
+from tests.sim.corpus import GATE_SEEDS, ONCE_FAILED, ONCE_FAILED_IN
 from tests.sim.excuses import Tally
 from tests.sim.open_seeds import OPEN_SEEDS
 from tests.sim.run import CRASHED, PASSED, Result, run
@@ -166,10 +166,13 @@ def tasks_of(arguments: argparse.Namespace) -> list[Task]:
         return [Task(entry.seed, plant, entry.worlds) for entry in OPEN_SEEDS]
     seeds = ONCE_FAILED if arguments.corpus else arguments.seeds
     worlds = arguments.world or faults.SHOWN_IN.get(plant, ())
-    return [
+    tasks = [
         Task(seed, plant, worlds_for(seed) if arguments.every_world else worlds)
         for seed in (seeds if arguments.seed is None else [arguments.seed])
     ]
+    if arguments.corpus:
+        tasks += [Task(seed, plant, worlds_of(names)) for seed, names in ONCE_FAILED_IN]
+    return tasks
 
 
 def seeds_of(text: str) -> range:

@@ -10,22 +10,12 @@ import pytest
 
 from tests.sim import __main__ as command
 from tests.sim import corpus, options
-from tests.sim.corpus import GATE_SEEDS, ONCE_FAILED
+from tests.sim.corpus import GATE_SEEDS, ONCE_FAILED, ONCE_FAILED_IN
 from tests.sim.open_seeds import OPEN_SEEDS, OpenSeed
 from tests.sim.run import CRASHED, PASSED, UNSAFE, Result
 from tests.sim.worlds import WORLDS
 
 EVERY_WORLD = {(), command.STRONG, *((name,) for name in WORLDS)}
-
-
-def test_the_command_plays_every_seed_of_the_corpus(
-    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
-) -> None:
-    seed = min(ONCE_FAILED)
-    monkeypatch.setattr(command, "ONCE_FAILED", {seed: ONCE_FAILED[seed], 2: "nothing"})
-    monkeypatch.setattr("sys.argv", ["tests.sim", "--corpus"])
-    assert command.main() == 0
-    assert "2 seeds, 0 failed" in capsys.readouterr().out
 
 
 def test_the_command_accepts_a_seed_range_and_rejects_an_invalid_one(
@@ -64,6 +54,12 @@ class Player:
 @pytest.fixture
 def player(monkeypatch: pytest.MonkeyPatch) -> Player:
     return Player(monkeypatch)
+
+
+def test_the_command_plays_every_seed_of_the_corpus_in_its_worlds(player: Player) -> None:
+    assert player.main("--corpus") == 0
+    played = {(task.seed, ",".join(task.worlds)) for task in player.tasks}
+    assert played == {(seed, "") for seed in ONCE_FAILED} | ONCE_FAILED_IN.keys()
 
 
 def test_the_gate_plays_every_world_with_seeds_that_are_not_calm(player: Player) -> None:

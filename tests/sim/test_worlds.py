@@ -69,24 +69,3 @@ def test_a_fault_that_needs_a_world_is_caught(plant: str) -> None:
     """Nearly every seed catches each of these; `.ci/search` plants all faults, in more seeds."""
     tasks = [command.Task(seed, plant, faults.SHOWN_IN[plant]) for seed in range(10)]
     assert any(task.play().code == UNSAFE for task in tasks)
-
-
-@pytest.mark.parametrize(
-    ("world", "seed"),
-    [
-        pytest.param("blackout", 9119, id="a late entry of a wrong clock is corrected elsewhere"),
-        pytest.param("lots", 9120, id="two lots share the join event of a new machine"),
-        pytest.param("lots", 720032, id="a node has overheard an event of the other lot"),
-        pytest.param("lots", 721101, id="a node has overheard events before the first hello"),
-        pytest.param("copies", 722052, id="no join is minted under a retired replica id"),
-        pytest.param("copies", 720166, id="a disk is full before it has the level of a new id"),
-        pytest.param("lots,copies,clocks", 902032, id="a clone has merged two lots early"),
-        pytest.param("lots,copies,clocks", 902115, id="a witness without a lot hears no peer"),
-        pytest.param("late-requests,disks,addresses", 903054, id="a restamped event is lost"),
-        pytest.param("late-requests,disks,addresses,readings", 914068, id="a new id hides the lot"),
-        pytest.param("copies,disks,erasures", 138325174, id="a node dies while its clone runs"),
-    ],
-)
-def test_a_seed_that_once_failed_in_a_world_passes(world, seed):
-    result = command.Task(seed, None, tuple(world.split(","))).play()
-    assert result.code == 0, result.text
