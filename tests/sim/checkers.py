@@ -7,6 +7,7 @@ the new dots and the plates that they touch are checked again. At every step:
   context          holds only dots that a node minted (or a seal voided), and never shrinks
   view             equals the reference function of the own context, for each touched plate, and a
                    plate shown more than once is listed as a conflict (P3, P4, P9)
+  known plates     the list has no entry that an event of the own context replaces or removes
   commit first     no message and no reply names an own event that is not on the own disk
   seal             a seal omits no event held by a replica that must be consulted
   count            the lines of a journal add up to the number of cars inside
@@ -22,7 +23,16 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final
 
-from parkingd.core.events.kinds import Claim, Correction, Enter, Event, Exit, Removal, Setting
+from parkingd.core.events.kinds import (
+    Claim,
+    Correction,
+    Enter,
+    Event,
+    Exit,
+    Listing,
+    Removal,
+    Setting,
+)
 from parkingd.core.events.records import ORIGIN, SEQ
 from parkingd.core.time.causal import CausalContext, Span
 from parkingd.core.time.ids import Dot, ReplicaId
@@ -216,7 +226,18 @@ class Checkers:
             )
         if isinstance(event.body, GATE_EVENTS) and self.history.holds(context, origin, seq):
             self.owners.learned(machine, event)
+        if isinstance(event.body, Listing):
+            self._check_listed(machine, (origin, seq), *event.body.covers)
         plates.update(self.history.plates_of(event))
+
+    def _check_listed(self, machine: Machine, *dots: Dot) -> None:
+        """Check these entries at once: a repair of the list would later hide a wrong join."""
+        assert machine.node is not None
+        state = machine.node.state
+        for dot in dots:
+            if dot in state.plate_list.entries and self.history.is_covered(state.context, dot):
+                text = f"{machine.name} lists {dot_text(dot)}, although it holds a later change"
+                raise Violation("known plates", text, dot_text(dot))
 
     def check_plate(self, machine: Machine, node: Node, plate: str) -> None:
         """Check one plate of one node against the reference function."""

@@ -207,7 +207,7 @@ def published_before_the_commit() -> Iterator[None]:
         yield
 
 
-@plant
+@plant_in("listings")
 def removals_of_a_covered_event_skipped() -> Iterator[None]:
     """An event that was covered before it arrived does not remove the dots that it covers."""
     apply = LotState.apply
@@ -506,9 +506,9 @@ def retries_stamped_with_the_current_time() -> Iterator[None]:
         yield
 
 
-@plant_in("late-requests")
+@plant_in("shares")
 def late_requests_performed_as_new() -> Iterator[None]:
-    """A resumed node admits a car whose driver has given up."""
+    """A resumed node admits a car whose driver has given up, mostly because the lot was full."""
 
     def deadline_ms(_: LateRequests, *request: Any) -> int:
         *_, until_ms, _, now = request

@@ -6,7 +6,8 @@ claim or must stop serving. The invariants:
   - P5: among connected nodes every gate has one owner, from `DETECTION_MS`, four message delays and
   four commits after the last fault or connection. A gate that moves may have none for those delays
   and commits. A node that leaves a calm view hands over all its gates.
-  - P5: no node claims a gate from a live owner that serves it and that all nodes can hear.
+  - P5: no node claims a gate from a live owner that serves it and that all nodes can hear. A node
+  that has asked no member yet claims no gate from an owner that it could hear.
   - P6: no fencing token belongs to two incarnations, and a node shows the greatest claim in its
   context, so the token that it shows never decreases.
   - P5: a gate moves at most once in 5 s, and never to a node whose recent start the owner can know
@@ -245,7 +246,7 @@ class OwnershipChecker:
             assert serving is not None
             if before is not None and fence_of(before) > fence_of(serving):
                 continue
-            if not self._is_quiet(machine):
+            if not (self._is_quiet(machine) or self._has_not_asked(machine, owner)):
                 continue
             with self._cluster.checkers.excuses.under(self._why_taken(machine, owner, claim.gate)):
                 raise Violation(
@@ -272,6 +273,16 @@ class OwnershipChecker:
         running = self._cluster.running()
         are_stable = all(machine is newcomer or self._is_stable(machine) for machine in running)
         return are_stable and self._have_links(frozenset(machine.index for machine in running))
+
+    def _has_not_asked(self, newcomer: Machine, owner: Machine) -> bool:
+        """Whether the newcomer could reach the owner, but has neither exchanged with a member nor
+        waited for one. No fault of other nodes explains a claim then."""
+        assert newcomer.node is not None
+        lived_ms = self._cluster.time_ms - newcomer.started_ms
+        has_waited = lived_ms >= newcomer.settings.amnesia_check_ms * DRIFT
+        if has_waited or newcomer.node._replication.full_exchanges:
+            return False
+        return self._have_links(frozenset((newcomer.index, owner.index)))
 
     def _have_links(self, members: frozenset[int]) -> bool:
         """Whether all links among these machines have been up for long."""
