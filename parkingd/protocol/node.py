@@ -17,6 +17,7 @@ daemon and in the simulator.
 from __future__ import annotations
 
 from collections.abc import Container, Mapping, Sequence
+from dataclasses import replace
 from random import Random
 from typing import Final, assert_never
 
@@ -499,7 +500,8 @@ class Node:
             return
         deadline_ms = until_ms
         if isinstance(command, AskToEnter):
-            command = self._entering.with_denied_guess(command, now)
+            read_ms = self._lanes.requests.read_ms(command, arrived_ms, now)
+            command = replace(self._entering.with_denied_guess(command, now), read_ms=read_ms)
         if isinstance(command, LaneCommand):
             _, command, _ = self._delegation.watch((handle, command, deadline_ms))
         # Except for an `enter`, the node that has the client opens: it may know that the id is old.

@@ -449,6 +449,7 @@ messages: dict[type, st.SearchStrategy[msg.Message]] = {
         passages,
         st.text(max_size=40),
         st.text(max_size=40),
+        walls,
     ),
     msg.DelegatedAnswer: every_field(
         msg.DelegatedAnswer,

@@ -201,6 +201,9 @@ LATER: dict[str, msg.Message] = {
     "message/DelegatedRequest/reason": msg.DelegatedRequest(
         16, "let_in", "AB12", 3, CAUSE, 4_900, WALL_MS, by="anna", reason="ticket seen"
     ),
+    "message/DelegatedRequest/read_age": msg.DelegatedRequest(
+        16, "enter", "AB12", 3, CAUSE, 4_900, WALL_MS, read_age_ms=100
+    ),
     "message/Hello/unconfirmed": msg.Hello(
         False, LOT, 7744, 7745, WALL_MS, (), False, "0.3.0", True, (), 3, unconfirmed=LOT
     ),

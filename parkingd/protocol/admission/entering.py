@@ -129,7 +129,7 @@ class Entering:
         assert command.request is not None, "`Delegation.watch` gives every request an id"
         car = PendingEnter(command.plate, command.gate, command.request, deadline_ms, handle)
         car.seen, car.waiting_ms, car.passage = command.seen, command.asked_ms, command.passage
-        car.read_ms, car.by = self._lanes.read_ms(handle, command, now), command.by
+        car.read_ms, car.by = command.read_ms, command.by
         if len(self.waiting) >= CARS_MAX:
             reason = "too many `enter` requests are pending at this node"
             self._respond(car, Failure(ErrorCode.OVERLOADED, reason, "retry later"))

@@ -101,6 +101,8 @@ class AskToEnter:
     guess: str | None = None
     """What a camera has read with too little confidence. It counts only if it is a denied plate."""
     by: str = ""
+    read_ms: int | None = None
+    """The monotonic time from which the pulse for this car counts; `Node.submit` sets it."""
 
 
 @frozen

@@ -11,7 +11,7 @@ The response waits until the relay has confirmed or the opening has failed, and 
 from __future__ import annotations
 
 from dataclasses import dataclass, replace
-from typing import Final, NamedTuple
+from typing import Final, NamedTuple, TypeAlias
 
 from parkingd.core.events.records import EFFECT_TIME
 from parkingd.core.time.hybrid import physical_ms
@@ -25,6 +25,8 @@ from parkingd.protocol.lanes.pulses import FAILED, LIVE_MS, OPENED, SKIPPED, Dut
 from parkingd.protocol.lanes.relays import Relays
 from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.wire.messages import Passage
+
+Opener: TypeAlias = AskToEnter | RecordExit | PulseGate | LetIn
 
 PENDING: Final = "pending"
 
@@ -79,40 +81,37 @@ class LaneRequests:
         return bool(self._clients or self._decided or self.held)
 
     def watch(
-        self,
-        handle: int,
-        command: AskToEnter | RecordExit | PulseGate | LetIn,
-        deadline_ms: int,
-        arrived_ms: int | None,
-        now: Now,
+        self, handle: int, command: Opener, deadline_ms: int, arrived_ms: int | None, now: Now
     ) -> None:
         """Note a request, if its gate has a barrier. The arguments are those of `Node.submit`."""
-        shared = self._shared
         # While the request is queued, the node may learn of a barrier.
-        may_learn = isinstance(command, PulseGate | LetIn) or not shared.has_lot
-        if not (self.has_barrier(command.gate) or may_learn):
-            return
-        assert command.request is not None
-        passage, times_ms = None, [self._pulses.earliest_arrival_ms(now), arrived_ms]
-        if isinstance(command, AskToEnter | RecordExit):
-            passage = command.passage
-            times_ms.append(command.asked_ms)
-        if isinstance(command, RecordExit) and command.time_ms is not None:
-            times_ms.append(now.mono_ms + command.time_ms - shared.clock.cluster_time_ms(now))
-        reading = Reading(command.gate, command.request, now.mono_ms, passage)
-        times_ms.append(self._first_effect_ms(reading, now, is_known=False))
-        read_ms = min(ms for ms in times_ms if ms is not None)
-        self._clients[handle] = _Client(reading._replace(read_ms=read_ms), deadline_ms)
+        may_learn = isinstance(command, PulseGate | LetIn) or not self._shared.has_lot
+        if may_learn or self.has_barrier(command.gate):
+            assert command.request is not None
+            passage = command.passage if isinstance(command, AskToEnter | RecordExit) else None
+            read_ms = self.read_ms(command, arrived_ms, now)
+            reading = Reading(command.gate, command.request, read_ms, passage)
+            self._clients[handle] = _Client(reading, deadline_ms)
 
     def unwatch(self, handle: int) -> None:
         """Forget a request whose reply does not pass `screen_replies`."""
         self._clients.pop(handle, None)
 
-    def read_ms(self, handle: int, command: AskToEnter, now: Now) -> int:
-        """When the car of this request was read."""
-        if (client := self._clients.get(handle)) is not None:
-            return client.reading.read_ms
-        return now.mono_ms if command.asked_ms is None else command.asked_ms
+    def read_ms(self, command: Opener, arrived_ms: int | None, now: Now) -> int:
+        """When the car of a new request was read. An `enter` takes this time to the nodes that it
+        is passed on to, which may know of a barrier that this node does not."""
+        times_ms = [self._pulses.earliest_arrival_ms(now), arrived_ms]
+        if isinstance(command, AskToEnter):
+            times_ms.append(command.read_ms)
+        elif isinstance(command, RecordExit):
+            times_ms.append(command.asked_ms)
+            if command.time_ms is not None:
+                ahead_ms = command.time_ms - self._shared.clock.cluster_time_ms(now)
+                times_ms.append(now.mono_ms + ahead_ms)
+        if command.request is not None:
+            reading = Reading(command.gate, command.request, now.mono_ms)
+            times_ms.append(self._first_effect_ms(reading, now, is_known=False))
+        return min(ms for ms in times_ms if ms is not None)
 
     def on_granted(self, reading: Reading, warnings: tuple[str, ...]) -> None:
         """Open the barrier, if the gate has one and the request is live."""

@@ -35,17 +35,20 @@ def request_of(nonce: int, command: LaneCommand, deadline_ms: int, now: Now) -> 
         verb, plate = (LET_IN, command.plate) if isinstance(command, LetIn) else (PULSE_GATE, "")
         asked = (verb, plate, command.gate, command.request, remaining_ms, now.wall_ms)
         return DelegatedRequest(nonce, *asked, by=command.by, reason=command.reason)
-    age_ms = 0 if command.asked_ms is None else now.mono_ms - command.asked_ms
-    age_ms = min(max(0, age_ms), WALL_MS_MAX)
+    age_ms = _age_ms(command.asked_ms, now)
     fields = (command.plate, command.gate, command.request, remaining_ms, now.wall_ms, age_ms)
     if isinstance(command, AskToEnter):
-        return DelegatedRequest(
-            nonce, ENTER, *fields, None, command.seen, command.passage, command.by
-        )
+        car = (command.seen, command.passage, command.by)
+        read_age_ms = _age_ms(command.read_ms, now)
+        return DelegatedRequest(nonce, ENTER, *fields, None, *car, read_age_ms=read_age_ms)
     verb = next(verb for verb, reading in _READINGS.items() if isinstance(command, reading))
     return DelegatedRequest(
         nonce, verb, *fields, command.time_ms, passage=command.passage, by=command.by
     )
+
+
+def _age_ms(since_ms: int | None, now: Now) -> int:
+    return 0 if since_ms is None else min(max(0, now.mono_ms - since_ms), WALL_MS_MAX)
 
 
 def command_of(request: DelegatedRequest, sent_ms: int) -> LaneCommand:
@@ -57,7 +60,8 @@ def command_of(request: DelegatedRequest, sent_ms: int) -> LaneCommand:
     if request.verb == PULSE_GATE:
         return PulseGate(request.gate, request.request, request.reason, by=request.by)
     if request.verb == ENTER:
-        return AskToEnter(*car, request.seen, asked_ms, request.passage, by=request.by)
+        read_ms = sent_ms - request.read_age_ms
+        return AskToEnter(*car, request.seen, asked_ms, request.passage, None, request.by, read_ms)
     return _READINGS[request.verb](*car, request.time_ms, asked_ms, request.passage, request.by)
 
 

@@ -168,7 +168,7 @@ LAYOUTS: Final[dict[int, Layout[messages.Message]]] = {
         nonce=NONCE, verb=checked(parts.lane_verb), plate=text(RAW_LENGTH_MAX), gate=GATE_AS_TYPED,
         request=REQUEST, remaining_ms=integer(0, REMAINING_MS_MAX), wall_ms=WALL_MS,
         age_ms=WALL_MS, time_ms=optional(WALL_MS), seen=optional(checked(parts.fencing_token)),
-        passage=PASSAGE, by=TEXT, reason=TEXT,
+        passage=PASSAGE, by=TEXT, reason=TEXT, read_age_ms=WALL_MS,
     ),
     24: layout(
         messages.DelegatedAnswer, 2,

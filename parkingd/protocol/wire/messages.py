@@ -510,6 +510,8 @@ class DelegatedRequest(NamedTuple):
     passage: Passage | None = None
     by: str = ""
     reason: str = ""
+    read_age_ms: int = 0
+    """For an `enter`: how long before ``wall_ms`` the car was read."""
 
 
 class DelegatedAnswer(NamedTuple):

@@ -14,6 +14,8 @@ from tests.unit.scripted import Box, Stage
 
 ID, OTHER_ID = b"1" * 16, b"2" * 16
 CAR = AskToEnter("KAPI314", 1, ID)
+_TABLE = {"direction": "both", "barrier": {"kind": "shelly", "host": "relay", "input": "open-only"}}
+ADD_BARRIER = ApplyDevices(DeviceTables({"gates.1": text_of(_TABLE)}))
 
 
 class Command(NamedTuple):
@@ -69,9 +71,7 @@ def lane(*names: str, **settings: object) -> tuple[Relay, list[Box]]:
     """The first node owns the gate."""
     boxes = Stage().found(*names, **{"gates": 1, **settings})
     relay = Relay(boxes[0].stage)
-    barrier = {"kind": "shelly", "host": "relay", "input": "open-only"}
-    tables = {"gates.1": text_of({"direction": "both", "barrier": barrier})}
-    boxes[0].submit(ApplyDevices(DeviceTables(tables)))
+    boxes[0].submit(ADD_BARRIER)
     relay.stage.pass_ms(3_000)
     relay.reset()
     return relay, boxes

@@ -20,6 +20,7 @@ from parkingd.protocol.api.device_refusals import BarrierFault
 from parkingd.protocol.api.outcomes import Change, Decision, EndpointList, Exit, Failure
 from parkingd.protocol.facts import EndpointChecked, LocalBarriers, StorageFailed
 from parkingd.protocol.wire.messages import (
+    DelegatedRequest,
     Delta,
     EnterAnswer,
     EnterAsk,
@@ -28,7 +29,16 @@ from parkingd.protocol.wire.messages import (
     Passage,
     PullReply,
 )
-from tests.unit.protocol.lanes.relay import CAR, ID, OTHER_ID, Command, Relay, barrier_of, lane
+from tests.unit.protocol.lanes.relay import (
+    ADD_BARRIER,
+    CAR,
+    ID,
+    OTHER_ID,
+    Command,
+    Relay,
+    barrier_of,
+    lane,
+)
 from tests.unit.scripted import Stage
 from tests.unit.watching import status
 
@@ -238,6 +248,29 @@ def test_a_node_whose_disk_fails_opens_for_a_new_exit_and_not_for_an_old_id() ->
     assert len(relay.commands) == 1
     assert barrier_of(a, a.submit(RecordExit("OTHER77", 1, ID))) == "opened"
     assert len(relay.commands) == 2
+
+
+def test_a_delegated_entry_is_as_old_as_its_reading_and_not_as_its_last_attempt() -> None:
+    relay, (a, _) = lane("a", "b")
+    relay.stage.holds = (DelegatedRequest,)
+    a.observe(StorageFailed("disk full"))
+    handle = a.submit(CAR, wait_ms=9_000)
+    relay.stage.pass_ms(5_500)
+    relay.stage.packets.clear()
+    relay.stage.release()
+    relay.stage.pass_ms(2_000)
+    assert barrier_of(a, handle) == "skipped"
+    assert not relay.commands
+
+
+def test_an_entry_keeps_its_age_at_a_node_that_does_not_know_the_barrier() -> None:
+    a, b = Stage().found("a", "b", gates=1)
+    relay = Relay(a.stage)
+    relay.stage.holds = (Delta, PullReply, EnterAsk)
+    a.submit(ADD_BARRIER)
+    relay.stage.pass_ms(100)
+    b.submit(CAR, arrived_ms=b.now.mono_ms - 1_500)
+    assert [it.age_ms for it in b.has_sent(EnterAsk)] == [1_500]
 
 
 def test_a_client_that_cannot_wait_is_told_that_the_pulse_is_pending() -> None:
