@@ -140,7 +140,7 @@ requests = st.none() | ids16
 
 terms = st.just(NO_TERMS) | every_field(Terms, optional_walls, *[st.text(max_size=40)] * 4)
 bodies: dict[type, st.SearchStrategy[ev.Body]] = {
-    ev.Join: every_field(ev.Join, names, st.booleans(), st.none() | levels),
+    ev.Join: every_field(ev.Join, names, st.booleans(), st.none() | levels, st.none() | replicas),
     ev.Found: every_field(
         ev.Found, ids16, below(SPACES_MAX), upwards(GATES_MAX), st.sampled_from(("local", "escrow"))
     ),

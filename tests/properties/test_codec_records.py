@@ -73,7 +73,7 @@ def test_fields_that_a_newer_node_appended_to_an_event_are_ignored_or_kept(kind:
         event = ev.Event(5, 6, 7, body)
         fields = msgpack.unpackb(codec.pack_event(event))
         full = {
-            ev.Join: 5,
+            ev.Join: 6,
             ev.Enter: 9,
             ev.Exit: 12,
             ev.Removal: 11,

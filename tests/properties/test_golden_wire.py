@@ -230,6 +230,7 @@ TERMS = Terms(WALL_MS, "mon-fri", "07:00-19:00", "Europe/Berlin CET-1CEST,M3.5.0
 LATER_BODIES: dict[str, ev.Body] = {
     "event/Listing/terms": ev.Listing("AB12", ev.ACCESS_ALLOWED, (), None, "season", "", TERMS),
     "event/Join/level": ev.Join("gary", False, 3),
+    "event/Join/founder": ev.Join("gary", False, 3, 7),
     "event/Setting/reason": ev.Setting("almostfull", 85, CAUSE, "fair week", 90),
     "event/Removal/causes": ev.Removal("AB12", CAUSE, ((OTHER, 5),), (CAUSE,)),
     "event/Removal/reason": ev.Removal("AB12", CAUSE, ((OTHER, 5),), (CAUSE,), "towed"),

@@ -24,18 +24,6 @@ class OpenSeed(NamedTuple):
 OPEN_SEEDS: Final[tuple[OpenSeed, ...]] = (
     OpenSeed(752105, (), "669c44be", "P16: the past is wrong about CAR0 at 8006"),
     OpenSeed(
-        752206,
-        ("clones", "readings", "listings"),
-        "9162f068",
-        "settings: n0 has 11 spaces, but the lot with more nodes had 6",
-    ),
-    OpenSeed(
-        752233,
-        ("blackout",),
-        "9162f068",
-        "settings: n0 has 6 spaces, but the lot with more nodes had 11",
-    ),
-    OpenSeed(
         752242,
         ("clocks", "lists", "listings"),
         "9162f068",

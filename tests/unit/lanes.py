@@ -118,8 +118,8 @@ class Lane:
         return Hello(False, replica.lot, 1, 2, self.now.wall_ms, context, False, "0", True, ())
 
 
-def take(lane: Lane, source: Lane) -> None:
-    """Replicate all events of the source to the lane."""
+def take(lane: Lane, source: Lane, *, only: ReplicaId | None = None) -> None:
+    """Replicate the events of the source to the lane: all, or those of one origin."""
     more = True
     while more:
         runs, more, behind = source.replica.log.missing_runs(
@@ -127,7 +127,8 @@ def take(lane: Lane, source: Lane) -> None:
         )
         assert not behind
         for run in runs:
-            lane.replica.apply_run(run)
+            if only in (None, run.origin):
+                lane.replica.apply_run(run)
     lane.commit()
 
 

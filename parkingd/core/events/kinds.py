@@ -45,7 +45,10 @@ class Join(NamedTuple):
     name: str
     ephemeral: bool
     level: int | None = None
-    """The feature level of the node: see `core.lot.levels`. Versions up to 0.2.0 omit it."""
+    """The feature level of the node: see `core.lot.levels`. Versions up to 0.2.0 omit it and the
+    next field."""
+    founder: ReplicaId | None = None
+    """The founder of the lot that the replica joins. A merge counts it for that lot alone."""
 
 
 class Found(NamedTuple):

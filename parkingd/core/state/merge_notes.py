@@ -9,6 +9,7 @@ other nodes read, names the lots that arrived, their values, and the weight of t
 from __future__ import annotations
 
 import re
+from collections.abc import Mapping
 from typing import Final, NamedTuple, TypeAlias
 
 from parkingd.core.events.kinds import Setting
@@ -26,7 +27,7 @@ from parkingd.core.state.lot_state import LotState
 from parkingd.core.state.merge_rules import Proposal, Source, Values, Weight
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.hybrid import physical_ms
-from parkingd.core.time.ids import DOT_ORIGIN, Dot, HybridTime
+from parkingd.core.time.ids import DOT_ORIGIN, Dot, HybridTime, ReplicaId
 
 Keys: TypeAlias = tuple[str, ...]
 """Registers that are always written together."""
@@ -162,13 +163,17 @@ def _note_text(kept: Proposal, dropped: tuple[Dropped, ...]) -> str:
     return f"{said} {came} (names: {names}, events: {events}, set: {kept.set_ms})"
 
 
+def size_of(metadata: LotMetadata, vector: Mapping[ReplicaId, int]) -> tuple[int, int]:
+    """The number of node names and the number of events in this version vector."""
+    return len({metadata.name_of(it) for it, upto in vector.items() if upto}), sum(vector.values())
+
+
 def weight_of(state: LotState, context: CausalContext) -> Weight:
     """The weight of the history in ``context``, whose events ``state`` must contain."""
     origins = {origin: upto for origin, upto in context.vector.items() if upto}
     settings = (held(state.metadata, keys) for keys in keys_of(state.metadata))
     return Weight(
-        len({state.metadata.name_of(origin) for origin in origins}),
-        sum(origins.values()),
+        *size_of(state.metadata, origins),
         any(record[ORIGIN] in origins for record in state.stays.cut())
         or any(
             it.note.source is Source.TYPED and it.dot is not None and it.dot[DOT_ORIGIN] in origins

@@ -16,7 +16,7 @@ from parkingd.core.cars.stays import stay_since_ms
 from parkingd.core.events.kinds import FLAG_MERGED, Enter, Found, Join, Setting
 from parkingd.core.events.records import EXTRA, EXTRA_RAW, GATE, PLATE, Stay, dot_of, stay_cause
 from parkingd.core.lot.levels import LEVEL
-from parkingd.core.lot.metadata import lot_id
+from parkingd.core.lot.metadata import founder_of, lot_id
 from parkingd.core.lot.registers import THRESHOLD_KEYS
 from parkingd.core.state.merge_notes import CONFIGURED_REASON, FOUNDING_VALUES
 from parkingd.core.time.hybrid import from_ms, physical_ms
@@ -100,7 +100,11 @@ class Founding:
         replica = shared.replica
         is_barred = replica.is_id_old or replica.is_id_given_up or shared.is_yielding
         if replica.own_seq == 0 and not is_barred:
-            join = Join(settings.name, settings.ephemeral, LEVEL)
+            # Early in a merge, a node has the id of the other lot, but still its own record.
+            founding = replica.state.metadata.founding()
+            lot = shared.lot if founding is None else founding.lot
+            assert lot is not None
+            join = Join(settings.name, settings.ephemeral, LEVEL, founder_of(lot) or None)
             replica.mint(join, shared.event_time_ms(now))
 
     # --- time ----------------------------------------------------------------------------

@@ -25,10 +25,12 @@ from parkingd.core.state.merge_notes import (
     FOUNDING_VALUES,
     Dropped,
     Keys,
+    Note,
     RegisterState,
     held,
     keys_of,
     read,
+    size_of,
     weight_of,
     write,
 )
@@ -81,13 +83,11 @@ class PreMergeState:
         replicas may simply have joined this lot through another member."""
         self.since_ms = now.mono_ms
         self._founding = state.metadata.founding_dot()
-        self._names = state.metadata.names
-        self._never_set = Proposal((AUTO,), Source.DEFAULT, self.weight, name)
+        self._metadata = state.metadata
+        self._name = name
         self._dropped: dict[Keys, tuple[Dropped, ...]] = {}
-        self._proposals = {
-            keys: self.proposal_of(held(state.metadata, keys), self.weight)
-            for keys in keys_of(state.metadata)
-        }
+        self._registers = {keys: held(state.metadata, keys) for keys in keys_of(state.metadata)}
+        self._adopted: dict[Keys, Proposal] = {}
 
     def on_hello(self, sender: Sender, hello: Hello, now: Now) -> None:
         """Note the new replicas in the context of a hello, and detect another lot."""
@@ -99,7 +99,7 @@ class PreMergeState:
         # A new machine may have sent its join, its first event, to both lots. And the node that got
         # the first hello may already have received the latest events of the other lot.
         common = (min(self.context.upto(each), theirs.upto(each)) for each in origins)
-        members = frozenset(join.name for join in self._names.values())
+        members = frozenset(join.name for join in self._metadata.names.values())
         if (
             hello.founded
             and origins
@@ -109,6 +109,15 @@ class PreMergeState:
         for origin in new:
             events = CausalContext({origin: theirs.highest(origin)})
             self.new_replicas.setdefault(origin, NewReplica(sender.name, events, members))
+        own = {it: upto for it, upto in self.context.vector.items() if not self._is_foreign(it)}
+        self.weight = Weight(*size_of(self._metadata, own), self.weight.is_used)
+
+    def _is_foreign(self, replica: ReplicaId) -> bool:
+        """Whether this replica has joined one of the other lots. Its events may be here already:
+        they came with a member's record, or the replica got this lot's record instead."""
+        join = self._metadata.names.get(replica)
+        is_founder = self._founding is not None and replica == self._founding[DOT_ORIGIN]
+        return join is not None and join.founder in self.new_replicas and not is_founder
 
     def _is_other_lot(self, lot: bytes | None, theirs: CausalContext) -> bool:
         """Whether neither lot has the other's founding event. Common events prove nothing, because
@@ -120,7 +129,10 @@ class PreMergeState:
     def brought_by(self, dot: Dot, set_ms: int) -> NewReplica | None:
         """The new replica that brought this write from another lot, or None. A member that has
         taken a new id and set the value since the merge began does not count."""
-        newcomer, join = self.new_replicas.get(dot[DOT_ORIGIN]), self._names.get(dot[DOT_ORIGIN])
+        newcomer, join = (
+            self.new_replicas.get(dot[DOT_ORIGIN]),
+            self._metadata.names.get(dot[DOT_ORIGIN]),
+        )
         if newcomer is None or not newcomer.events.contains(*dot):
             return None
         is_member = join is not None and join.name in newcomer.members
@@ -132,10 +144,10 @@ class PreMergeState:
 
     def proposal_of(self, current: RegisterState, behind: Weight) -> Proposal:
         """The registers as a proposal of the lot that wrote them."""
-        by = self._never_set.by
+        by = self._name
         if current.dot is not None:
             origin = current.dot[DOT_ORIGIN]
-            join, newcomer = self._names.get(origin), self.new_replicas.get(origin)
+            join, newcomer = self._metadata.names.get(origin), self.new_replicas.get(origin)
             by = (
                 join.name
                 if join is not None
@@ -149,11 +161,15 @@ class PreMergeState:
 
     def proposal(self, keys: Keys) -> Proposal:
         """The proposal that is winning as far as this node knows; initially that of its own lot."""
-        return self._proposals.get(keys, self._never_set)
+        if keys in self._adopted:
+            return self._adopted[keys]
+        own = self._registers.get(keys, RegisterState((AUTO,), Note(Source.DEFAULT)))
+        is_foreign = own.dot is not None and self._is_foreign(own.dot[DOT_ORIGIN])
+        return self.proposal_of(own, (is_foreign and own.note.behind) or self.weight)
 
     def adopt(self, keys: Keys, proposal: Proposal) -> None:
         """Make this proposal the winning one."""
-        self._proposals[keys] = proposal
+        self._adopted[keys] = proposal
 
     def dropped_values(self, keys: Keys) -> tuple[Dropped, ...]:
         """The dropped values that this node knows to deserve a warning."""

@@ -79,7 +79,11 @@ CAUSES: Final = checked(lambda item: checks.request_ids(item, CAUSES_MAX, "cause
 VALUE: Final = checked(_register_value)
 
 LAYOUTS: Final[dict[int, Layout[Body]]] = {
-    1: layout(kinds.Join, 2, name=NAME, ephemeral=BOOLEAN, level=optional(integer(1, LEVEL_MAX))),
+    1: layout(
+        kinds.Join, 2,
+        name=NAME, ephemeral=BOOLEAN, level=optional(integer(1, LEVEL_MAX)),
+        founder=optional(REPLICA),
+    ),
     2: layout(
         kinds.Found, 4,
         lot=LOT, spaces=integer(0, SPACES_MAX), gates=integer(1, GATES_MAX), admission=NAME,

@@ -7,7 +7,7 @@ ten years behind, and ten years ahead until shortly before the merge.
 from __future__ import annotations
 
 from collections.abc import Callable
-from itertools import combinations
+from itertools import combinations, product
 from random import Random
 from typing import TypeAlias
 
@@ -278,15 +278,76 @@ def test_a_car_park_keeps_its_settings_when_several_machines_join_at_once(seed: 
 def test_a_blank_machine_that_meets_both_lots_adds_its_weight_to_neither() -> None:
     clock = Clock()
     lanes, (spare,) = record(clock, LANES[:2], 500, spaces=400), tried(clock, 0, 4)
-    blank = Lane(clock, "blank", 40)
-    for lane in (lanes[0], spare):
-        blank.lot_merge.on_hello(lane.sender, lane.hello(), blank.now)
-        blank.founding.on_hello(lane.sender, lane.hello(), blank.now)
+    blank = joined(Lane(clock, "blank", 40), spare, lanes[0])
     take(blank, spare)
     for one, other in combinations([blank, *lanes, spare], 2):
         exchange_hellos(one, other)
     settle([blank, *lanes, spare])
     assert blank.metadata.spaces == 400
+
+
+def joined(blank: Lane, *lanes: Lane) -> Lane:
+    """Give a blank machine the hellos of these lanes. It joins the lot of the first."""
+    for lane in lanes:
+        blank.lot_merge.on_hello(lane.sender, lane.hello(), blank.now)
+        blank.founding.on_hello(lane.sender, lane.hello(), blank.now)
+    blank.commit()
+    return blank
+
+
+def test_a_machine_adds_no_weight_to_a_lot_that_it_has_not_joined() -> None:
+    clock = Clock()
+    lanes, (spare,) = record(clock, LANES[:2], 500, spaces=400), tried(clock, 0, 4)
+    blank = joined(Lane(clock, "blank", 40), lanes[0], spare)
+    exchange(blank, spare)
+    assert {it.metadata.spaces for it in merge([lanes, [spare, blank]], "at once")} == {400}
+
+
+def about_to_merge(clock: Clock) -> tuple[Lanes, Lanes]:
+    """Three lanes and two spare machines that have exchanged hellos, but no events."""
+    spares = record(clock, ["spare-1", "spare-2"], 10, spaces=100)
+    lanes = record(clock, LANES, 500, spaces=400)
+    for each in (lanes, spares):
+        each[0].park(10)
+        settle(each)
+    for lane, spare in product(lanes, spares):
+        exchange_hellos(lane, spare)
+    return lanes, spares
+
+
+def test_members_of_the_other_lot_in_a_first_snapshot_add_no_weight() -> None:
+    clock = Clock()
+    lanes, spares = about_to_merge(clock)
+    take(spares[0], lanes[2], only=lanes[2].replica.id)
+    blank = joined(Lane(clock, "blank", 40), lanes[0])
+    take(blank, spares[0])
+    exchange_hellos(blank, lanes[0])
+    settle([blank, *lanes, *spares])
+    assert blank.metadata.spaces == 400
+
+
+def test_a_value_of_the_other_lot_in_a_first_snapshot_keeps_the_weight_of_that_lot() -> None:
+    clock = Clock()
+    lanes, spares = about_to_merge(clock)
+    take(spares[1], lanes[0])
+    spares[1].lot_merge.reconcile(spares[1].now)
+    spares[1].commit()
+    take(lanes[0], spares[1], only=spares[1].replica.id)
+    blank = joined(Lane(clock, "blank", 40), lanes[0])
+    take(blank, lanes[0])
+    assert blank.metadata.spaces == 100
+    exchange_hellos(blank, spares[0])
+    settle([blank, *lanes, *spares])
+    assert blank.metadata.spaces == 400
+
+
+def test_a_machine_that_founded_a_lot_after_a_failed_join_keeps_its_weight() -> None:
+    clock = Clock()
+    (spare,) = tried(clock, 0, 1)
+    lane = joined(Lane(clock, LANES[0], 500, spaces=400), spare).found()
+    clock.ms += lane.shared.settings.orphan_ms
+    lane.found().park(40)
+    assert {it.metadata.spaces for it in merge([[lane], [spare]], "at once")} == {400}
 
 
 @pytest.mark.parametrize("first", range(3))
