@@ -207,7 +207,7 @@ def published_before_the_commit() -> Iterator[None]:
         yield
 
 
-@plant_in("listings")
+@plant_in("listings", "stragglers")
 def removals_of_a_covered_event_skipped() -> Iterator[None]:
     """An event that was covered before it arrived does not remove the dots that it covers."""
     apply = LotState.apply
