@@ -23,10 +23,4 @@ class OpenSeed(NamedTuple):
 
 OPEN_SEEDS: Final[tuple[OpenSeed, ...]] = (
     OpenSeed(752105, (), "669c44be", "P16: the past is wrong about CAR0 at 8006"),
-    OpenSeed(
-        752242,
-        ("clocks", "lists", "listings"),
-        "9162f068",
-        "P16: after 120 s: n0 and n1 differ in gates",
-    ),
 )

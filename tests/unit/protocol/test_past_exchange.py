@@ -13,6 +13,7 @@ from parkingd.protocol.api.commands import AskToEnter, ForgetPlate, ReadStatus, 
 from parkingd.protocol.api.event_types import QUARTER_MS
 from parkingd.protocol.api.list_arguments import Condition
 from parkingd.protocol.api.outcomes import Change, Decision, PastState, Status, Wait
+from parkingd.protocol.clock.repair.restamping import Restamping
 from parkingd.protocol.denial_budget import BURST
 from parkingd.protocol.facts import StorageRebuilt
 from parkingd.protocol.lines import ErasedLines, LineFilter, Occurrence
@@ -25,11 +26,12 @@ from parkingd.protocol.past.values import (
 )
 from parkingd.protocol.past_exchange.access import RETRY_MS
 from parkingd.protocol.past_exchange.copying import POSTPONED_MS_MAX, ROUND_MS
+from parkingd.protocol.requests.queries.warning_monitor import EXPIRY_MS
 from parkingd.protocol.settings import DAY_MS
 from parkingd.protocol.wire import messages as msg
 from tests.properties.strategies import messages
 from tests.sim.disk import FakeDisk, Image
-from tests.unit.scripted import Box, Stage
+from tests.unit.scripted import WALL_MS, Box, Stage
 
 PAST_KINDS = (msg.PastAsk, msg.PastChanges, msg.PastWant, msg.PastPage, msg.PastPush, msg.PastAck)
 CAR_TYPES = ("entered", "exited", "denied")
@@ -214,6 +216,39 @@ def test_an_ephemeral_node_keeps_its_denials_until_a_disk_has_them_and_erases_th
     assert cars(a) - THE_PAST == {("denied", None): 1, ("denied", "GH4"): 1}
     assert not e.has_sent(msg.PastAsk) + a.has_sent(msg.PastAsk)
     assert past(e) == PastState(False, "this node has no working disk")
+
+
+def lot_of_1970() -> tuple[Stage, Box]:
+    """One node, which has founded its lot and recorded a car before its clock was set."""
+    stage = PastStage()
+    a = stage.box("a", 1)
+    a.skew_ms = -WALL_MS
+    a.start()
+    stage.pass_ms(6_000)
+    a.track("AB1")
+    return stage, a
+
+
+def test_a_line_of_1970_expires_although_that_clock_has_founded_the_lot() -> None:
+    stage, a = lot_of_1970()
+    a.stop()
+    a.start()  # Without a boot id, the node can no longer repair the time.
+    stage.pass_ms(3_000)
+    assert cars(a) == {("entered", "AB1"): 1}
+    b = stage.box("b", 2).start(knows=["a"])
+    stage.pass_ms(EXPIRY_MS + ROUND_MS)
+    assert a.disk.history.run_counts(0).gates == b.disk.history.run_counts(0).gates == []
+    assert cars(a) == cars(b)
+
+
+def test_a_line_of_1970_waits_for_a_late_repair(monkeypatch: pytest.MonkeyPatch) -> None:
+    stage, a = lot_of_1970()
+    with monkeypatch.context() as patch:
+        patch.setattr(Restamping, "_find", lambda *_: None)
+        a.skew_ms = 0
+        stage.pass_ms(EXPIRY_MS + ROUND_MS)
+    stage.pass_ms(EXPIRY_MS)
+    assert cars(a) == {("entered", "AB1"): 1}
 
 
 def test_the_past_reaches_every_tip_of_a_star_with_more_tips_than_neighbours() -> None:

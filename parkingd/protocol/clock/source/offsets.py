@@ -29,6 +29,7 @@ from parkingd.core.events.records import (
 )
 from parkingd.core.time.hybrid import AHEAD_MS_MAX, physical_ms
 from parkingd.core.time.ids import SEQ_MAX, Dot, Now, ReplicaId
+from parkingd.protocol.clock.source.selection import EARLIEST_MS
 from parkingd.protocol.replica.replica import Replica
 from parkingd.protocol.replica.saved_values import META_CLOCK_OFFSETS
 
@@ -148,6 +149,14 @@ class ClockOffsets:
     def repairable_since_ms(self) -> int:
         """The start of the oldest period, in the current cluster time."""
         return self.periods[0].since_ms + self.periods[-1].offset_ms
+
+    @property
+    def certain_ms(self) -> int:
+        """A wall time that has passed whatever the clocks show, and that is not later than any
+        journal line which this node may still repair."""
+        periods = [it for it, _ in self.unsure()] + self.periods[-1:]
+        starts = (it.since_ms + self.moved.get(it, it.offset_ms) for it in periods)
+        return min(EARLIEST_MS, min(starts, default=0))
 
     def trust(self) -> None:
         """Mark the current offset as correct, because it has been stable for long. A later jump

@@ -57,8 +57,8 @@ class WarningMonitor:
         if now.mono_ms >= self._next_expiry_ms and not self._shared.clock_offsets.has_jumped(now):
             self._next_expiry_ms = now.mono_ms + EXPIRY_MS
             shared = self._shared
-            oldest_ms = shared.clock.expiry_time_ms(now) - shared.settings.journal_ms
-            shared.journal.forget(max(0, oldest_ms))
+            time_ms = max(shared.clock.expiry_time_ms(now), shared.clock_offsets.certain_ms)
+            shared.journal.forget(max(0, time_ms - shared.settings.journal_ms))
 
     def _check_warnings(self, rows: tuple[GateRow, ...], now: Now) -> None:
         shared = self._shared
