@@ -286,13 +286,13 @@ shares = st.none() | every_field(
 )
 
 
-def shared_lines(events: st.SearchStrategy[int]) -> st.SearchStrategy[Occurrence]:
-    """Shared lines with these numbers."""
+def shared_lines() -> st.SearchStrategy[Occurrence]:
+    """Shared lines of events and denials."""
     details = up_to(3, st.tuples(codes, st.none() | st.booleans() | setting_values))
     return every_field(
         Occurrence,
         *(st.just(0), walls, st.sampled_from(("denied", "entered", "exited")) | codes),
-        *(st.none() | codes, st.none() | counts, st.none() | names, replicas, events),
+        *(st.none() | codes, st.none() | counts, st.none() | names, replicas, seqs | seqs.map(neg)),
         *(st.none() | texts, st.none() | ids16, details),
     )
 
@@ -315,7 +315,7 @@ past_parts = every_field(
         *(counts, counts, counts, up_to(4, st.tuples(*[counts] * 6)), st.booleans()),
         st.none() | st.tuples(walls, counts, below(1)),
     ),
-    up_to(4, shared_lines(seqs | seqs.map(neg))),
+    up_to(4, shared_lines()),
     positions,
 )
 
@@ -394,7 +394,7 @@ messages: dict[type, st.SearchStrategy[msg.Message]] = {
     ),
     msg.PastWant: every_field(msg.PastWant, nonces, up_to(past.PAGE_PARTS_MAX, past_wants)),
     msg.PastPage: every_field(msg.PastPage, nonces, up_to(4, past_parts), contexts),
-    msg.PastPush: every_field(msg.PastPush, nonces, up_to(4, shared_lines(seqs.map(neg)))),
+    msg.PastPush: every_field(msg.PastPush, nonces, up_to(4, shared_lines())),
     msg.PastAck: every_field(msg.PastAck, nonces),
     msg.Heartbeat: st.builds(
         lambda *fields: msg.Heartbeat(*fields[:-3], *fields[-3], *fields[-2:]),

@@ -21,6 +21,4 @@ class OpenSeed(NamedTuple):
     failure: str
 
 
-OPEN_SEEDS: Final[tuple[OpenSeed, ...]] = (
-    OpenSeed(752105, (), "669c44be", "P16: the past is wrong about CAR0 at 8006"),
-)
+OPEN_SEEDS: Final[tuple[OpenSeed, ...]] = ()

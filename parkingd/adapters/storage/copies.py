@@ -3,7 +3,8 @@
 A copy arrives with the verdict that its sender has given it. Judging it again costs as much as all
 other work on it, so a node that fills its journal skips that if the line's quarter was empty and
 its own journal lacks the plate. A verdict that is wrong all the same differs from that of a node
-which has recorded the car, and is judged again when the two compare it.
+which has recorded the car, and is judged again when the two compare it. A pushed line has neither
+a verdict nor counts, and is always judged.
 """
 
 from __future__ import annotations
@@ -80,6 +81,7 @@ class Copies:
         counter.new_copies.clear()
         lines = [line for part in page.parts for line in part.lines if _is_shared(line)]
         filled = set(quarters.filled_among(it.at_ms // QUARTER_MS for it in lines))
+        filled.update(it.quarter for it in page.parts if it.lines and not it.counts.lines)
         count = STEP_LINES if filled else 2 * STEP_LINES  # Few lines need to be judged.
         for start in range(0, len(lines), count):
             taken += self._take_lines(lines[start : start + count], page.oldest_ms, filled)
@@ -104,7 +106,7 @@ class Copies:
         self, theirs: Sequence[Occurrence], oldest_ms: int, filled: Container[int]
     ) -> int:
         """Store new lines as copies, and merge the others. Returns the number of copies.
-        ``filled``: the quarters that had lines before."""
+        ``filled``: the quarters that had lines before, or whose lines were pushed."""
         connection, erased = self._connection, self._counter.erased
         theirs = list(map(erased.without, theirs))
         lines = list(map(line_of, theirs))

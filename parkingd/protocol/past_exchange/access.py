@@ -10,7 +10,7 @@ from parkingd.core.time.ids import Now
 from parkingd.protocol.effects import PastJob
 from parkingd.protocol.facts import PastDone
 from parkingd.protocol.journal import erasures
-from parkingd.protocol.lines import ErasedLines
+from parkingd.protocol.lines import ErasedLines, Occurrence
 from parkingd.protocol.members import Member
 from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.past.values import Part, PastAnswer, PastQuery, Taken, TakePage
@@ -62,6 +62,11 @@ class Access:
         """The wall time before which no line is copied. It follows the cluster time, because the
         time by which a new disk expires its lines may be months behind."""
         return max(0, self._shared.clock.cluster_time_ms(now) - self._shared.settings.journal_ms)
+
+    def has_event_of(self, line: Occurrence) -> bool:
+        """Whether this node has applied the event of this shared line. A denial needs none."""
+        origin, seq = line.replica or 0, line.event or 0
+        return seq < 0 or self._shared.replica.state.context.contains(origin, seq)
 
     def erased(self) -> ErasedLines:
         """Every erasure, for shared lines."""

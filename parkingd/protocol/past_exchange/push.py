@@ -2,6 +2,9 @@
 
 A denial is no event, so nothing else replicates it at once. Rounds would find it within seconds,
 but only on a disk that is still there, and an ephemeral node has none.
+
+An ephemeral node without a neighbour also keeps the lines of events, because the next node with a
+disk may get these events in a snapshot.
 """
 
 from __future__ import annotations
@@ -12,20 +15,24 @@ from itertools import islice
 from typing import Final
 
 from parkingd.core.time.ids import Now
+from parkingd.protocol.api.event_types import RECOUNTED
+from parkingd.protocol.journal import MORE
+from parkingd.protocol.limits import FRAME_BYTES_MAX
 from parkingd.protocol.lines import DENIAL_SUMMARY, LOCAL, Occurrence
 from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.past_exchange.access import RETRY_MS, Access
+from parkingd.protocol.wire.codec import fits
 from parkingd.protocol.wire.messages import PastAck, PastPush
 from parkingd.protocol.wire.past_arrays import PUSH_LINES_MAX
 
 PENDING_MAX: Final = 2_000
-"""Denials that wait for a neighbour: 1 MB. Further ones are left to the rounds."""
+"""Lines that wait for a neighbour: 1 MB. Further ones are left to the rounds."""
 
-_PUSHED: Final = ("denied", DENIAL_SUMMARY)
+_DENIALS: Final = ("denied", DENIAL_SUMMARY)
 
 
 class Push:
-    """The denials of this node that no other disk is known to have."""
+    """The lines of this node that no other disk is known to have."""
 
     def __init__(self, shared: NodeContext, access: Access) -> None:
         self._shared = shared
@@ -37,13 +44,14 @@ class Push:
         self._erasure_stamp: object = None
 
     def on_durable(self, lines: Iterable[Occurrence], now: Now) -> None:
-        """Push the denials among these new lines of the journal."""
-        denials = [it for it in lines if it.type in _PUSHED and LOCAL not in dict(it.detail)]
-        if denials and (self._shared.settings.ephemeral or self._access.neighbours()):
-            room = PENDING_MAX - len(self._pending)
-            erased = self._access.erased()
-            shared = (line._replace(seq=0, event=-line.seq) for line in denials[:room])
-            self._pending += map(erased.without, shared)
+        """Push those of these new lines of the journal that a neighbour may never get."""
+        is_ephemeral = self._shared.settings.ephemeral
+        # Until the pending lines are acknowledged, a neighbour may still be joining its snapshot.
+        has_events = is_ephemeral and (bool(self._pending) or not self._access.neighbours())
+        pushed = [it for it in lines if (has_events and it.event) or _is_shared_denial(it)]
+        del pushed[PENDING_MAX - len(self._pending) :]
+        if pushed and (is_ephemeral or self._access.neighbours()):
+            self._pending += map(self._access.erased().without, map(_as_shared, pushed))
             self.tick(now)
 
     def on_ack(self, ack: PastAck, now: Now) -> None:
@@ -56,18 +64,32 @@ class Push:
 
     def tick(self, now: Now) -> None:
         """Send the first pending lines, unless they are on their way."""
+        shared = self._shared
+        if self._pending and self._erasure_stamp is not shared.replica.state.stays.erasure_stamp:
+            # A plate was erased, or the node has discarded its state.
+            self._erasure_stamp, self._sent = shared.replica.state.stays.erasure_stamp, None
+            kept = filter(self._access.has_event_of, self._pending)
+            self._pending = deque(map(self._access.erased().without, kept))
         if not self._pending:
             return
-        shared = self._shared
-        if self._erasure_stamp is not shared.replica.state.stays.erasure_stamp:
-            self._erasure_stamp, self._sent = shared.replica.state.stays.erasure_stamp, None
-            self._pending = deque(map(self._access.erased().without, self._pending))
         receivers = self._access.neighbours()
         if self._sent is None:
             receivers = self._access.sources()  # The office of every node shows a denial at once.
             self._sent = PastPush(shared.next_nonce(), tuple(islice(self._pending, PUSH_LINES_MAX)))
+            while not fits(self._sent, FRAME_BYTES_MAX):
+                self._sent = self._sent._replace(lines=self._sent.lines[:-1])
         elif now.mono_ms - self._sent_ms < RETRY_MS:
             return
         self._sent_ms = now.mono_ms
         for member in receivers:
             shared.outbox.send(member.link, self._sent)
+
+
+def _is_shared_denial(line: Occurrence) -> bool:
+    return line.type in _DENIALS and LOCAL not in dict(line.detail)
+
+
+def _as_shared(line: Occurrence) -> Occurrence:
+    """The line as a page would have it."""
+    detail = tuple(it for it in line.detail if it[0] != MORE or line.type == RECOUNTED)
+    return line._replace(seq=0, event=line.event or -line.seq, detail=detail)

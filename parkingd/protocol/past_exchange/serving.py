@@ -1,4 +1,4 @@
-"""Answers the requests of members for the past of this node, and stores their denials.
+"""Answers the requests of members for the past of this node, and stores their pushes.
 
 No state outlives a request. A member has at most one request of each kind at the store, and any
 further one is dropped: the member repeats it.
@@ -12,7 +12,9 @@ from typing import NamedTuple, TypeAlias
 
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.event_types import QUARTER_MS
+from parkingd.protocol.journal import AHEAD_MS_MAX
 from parkingd.protocol.limits import CHUNK_FRAME_BYTES_MAX
+from parkingd.protocol.lines import Occurrence
 from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.past.values import (
     Changes,
@@ -64,6 +66,8 @@ class Serving:
         asker = _Asker(link, request.nonce, (name, type(request)), self.epoch)
         if asker.slot in self._slots or not self._access.is_usable(now):
             return
+        if isinstance(request, PastPush) and not all(map(self._access.has_event_of, request.lines)):
+            return  # An event that arrived after its line would get a second one.
         self._slots.add(asker.slot)
         match request:
             case PastAsk(epoch=epoch, after=after):
@@ -72,17 +76,10 @@ class Serving:
             case PastWant(wants=wants):
                 self._read(asker, ReadPage(wants))
             case PastPush(lines=lines):
-                quarters = sorted({line.at_ms // QUARTER_MS for line in lines})
-                parts = tuple(
-                    Part(
-                        quarter,
-                        QuarterCounts(),
-                        tuple(line for line in lines if line.at_ms // QUARTER_MS == quarter),
-                        None,
-                    )
-                    for quarter in quarters
-                )
-                self._access.take(parts, now, partial(self._respond, asker, False))
+                # No node would repair the time of an event's line, so it might never expire.
+                latest_ms = self._shared.clock.cluster_time_ms(now) + AHEAD_MS_MAX
+                taken = [it for it in lines if (it.event or 0) < 0 or it.at_ms <= latest_ms]
+                self._access.take(_parts(taken), now, partial(self._respond, asker, False))
 
     def _respond(self, asker: _Asker, is_filling: bool, answer: PastAnswer | None, _: Now) -> None:
         self._slots.remove(asker.slot)
@@ -105,3 +102,11 @@ class Serving:
                 return
             self._shared.outbox.send(asker.link, page)
         self._slots.remove(asker.slot)
+
+
+def _parts(lines: list[Occurrence]) -> tuple[Part, ...]:
+    """The lines by quarter, without counts."""
+    return tuple(
+        Part(at, QuarterCounts(), tuple(it for it in lines if it.at_ms // QUARTER_MS == at), None)
+        for at in sorted({line.at_ms // QUARTER_MS for line in lines})
+    )

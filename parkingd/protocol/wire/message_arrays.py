@@ -205,7 +205,7 @@ LAYOUTS: Final[dict[int, Layout[messages.Message]]] = {
     KIND_PAST_PAGE: layout(
         messages.PastPage, 3, nonce=NONCE, parts=past_arrays.PARTS, context=CONTEXT,
     ),
-    34: layout(messages.PastPush, 2, nonce=NONCE, lines=past_arrays.DENIALS),
+    34: layout(messages.PastPush, 2, nonce=NONCE, lines=past_arrays.PUSHED),
     35: layout(messages.PastAck, 1, nonce=NONCE),
 }  # fmt: skip
 

@@ -664,7 +664,7 @@ class PastPage(NamedTuple):
 
 
 class PastPush(NamedTuple):
-    """New denials of the sender, as shared lines. Needs level 3."""
+    """New denials of the sender, or any shared lines of an ephemeral one. Needs level 3."""
 
     nonce: int
     lines: tuple[Occurrence, ...]

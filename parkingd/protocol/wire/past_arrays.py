@@ -35,7 +35,7 @@ T = TypeVar("T")
 GROUPS_MAX: Final = 2_000
 """The groups in one request, over all its quarters: 40 KB."""
 PUSH_LINES_MAX: Final = 100
-"""The denials in one push: at most 50 KB."""
+"""The lines in one push: about 10 KB."""
 DETAILS_MAX: Final = 32
 
 _INTEGER: Final = (-(2**63), 2**63 - 1)
@@ -77,11 +77,12 @@ def _detail(item: object) -> tuple[str, str | int | None]:
     return checks.text(name, "detail", NAME_LENGTH_MAX), cast("str | int | None", value)
 
 
-def _lines(event: FieldType, count_max: int) -> FieldType:
+def _lines(count_max: int) -> FieldType:
     fields = (
         integer(0, 0), WALL_MS, text(NAME_LENGTH_MAX),  # seq, at_ms, type
         optional(text(RAW_LENGTH_MAX)), optional(integer(*_COUNT)),  # plate, gate
-        optional(text(NAME_LENGTH_MAX)), checked(checks.replica_id), event,  # member, replica
+        optional(text(NAME_LENGTH_MAX)), checked(checks.replica_id),  # member, replica
+        integer(-SEQ_MAX, SEQ_MAX),  # event
         optional(text(TEXT_LENGTH_MAX)), optional(REQUEST),  # reason, request
         array(_detail, DETAILS_MAX),
     )  # fmt: skip
@@ -102,11 +103,10 @@ _COUNTS: Final = layout(
 _PART: Final = layout(
     values.Part, 4,
     quarter=integer(*_QUARTER), counts=checked(_reader(_COUNTS)),
-    lines=_lines(integer(-SEQ_MAX, SEQ_MAX), values.PAGE_LINES_MAX), next=_POSITION,
+    lines=_lines(values.PAGE_LINES_MAX), next=_POSITION,
 )  # fmt: skip
 
 SUMMARIES: Final = array(_integers(_QUARTER, _DIGEST), values.SUMMARIES_MAX)
 WANTS: Final = array(_reader(_WANT), values.PAGE_PARTS_MAX)
 PARTS: Final = array(_reader(_PART), values.PAGE_PARTS_MAX)
-DENIALS: Final = _lines(integer(-SEQ_MAX, -1), PUSH_LINES_MAX)
-"""A push has no causal context, so it may hold no line of an event."""
+PUSHED: Final = _lines(PUSH_LINES_MAX)

@@ -218,6 +218,60 @@ def test_an_ephemeral_node_keeps_its_denials_until_a_disk_has_them_and_erases_th
     assert past(e) == PastState(False, "this node has no working disk")
 
 
+def ephemeral_lot(*plates: str) -> tuple[Stage, Box]:
+    """One ephemeral node, whose log no longer has the entries of these cars."""
+    stage = PastStage()
+    (e,) = stage.found("e", gates=1, ephemeral=True)
+    for plate in plates:
+        e.track(plate)
+    stage.pass_ms(3_000)
+    return stage, e
+
+
+def test_the_first_node_with_a_disk_gets_the_past_of_an_ephemeral_node() -> None:
+    stage, e = ephemeral_lot("AB1", "EF3")
+    stage.pass_ms(30_000)
+    e.track("AB1")  # Its exit was missed.
+    stage.mono_ms += QUARTER_MS
+    stage.pass_ms(5_000)
+    e.exit("EF3")
+    e.ask(ForgetPlate("EF3"), Change)
+    stage.holds = (msg.SnapshotRequest,)
+    a = stage.box("a", 2).start(knows=["e"])
+    stage.pass_ms(RETRY_MS + 1_000)
+    e.track("GH4")
+    assert not cars(a)
+    stage.release()
+    stage.pass_ms(2 * RETRY_MS)
+    assert cars(a) == {
+        ("entered", "AB1"): 2,
+        ("entered", None): 1,
+        ("exited", None): 1,
+        ("entered", "GH4"): 1,
+    }
+    assert [more for _, more, _ in a.disk.history.run_counts(0).lot] == [2]
+    e.sent.clear()
+    e.track("IJ5")
+    assert not e.has_sent(msg.PastPush)
+
+
+def test_a_pushed_line_waits_for_its_event() -> None:
+    stage, e = ephemeral_lot()
+    a = stage.box("a", 2).start(knows=["e"])
+    stage.pass_ms(2 * RETRY_MS)
+    stage.partition("a")
+    stage.pass_ms(5_000)
+    e.track("AB1")
+    stage.holds = (msg.Delta, msg.PullReply)
+    stage.heal()
+    stage.pass_ms(3 * RETRY_MS)
+    assert "AB1" in [line.plate for line in e.has_sent(msg.PastPush)[-1].lines]
+    assert not cars(a)
+    stage.release()
+    stage.pass_ms(2 * RETRY_MS)
+    assert cars(a) == {("entered", "AB1"): 1}
+
+
 def lot_of_1970() -> tuple[Stage, Box]:
     """One node, which has founded its lot and recorded a car before its clock was set."""
     stage = PastStage()
