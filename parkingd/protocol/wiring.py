@@ -121,8 +121,16 @@ def _wire_lifecycle(parts: Parts, readiness: Readiness, now: Now) -> None:
     parts.pausing = Pausing(shared, parts.failure_detector, parts.gates, parts.replication)
     parts.own_level = OwnLevel(shared, readiness.may_mint_unprompted, now)
     parts.own_goodbye = OwnGoodbye(shared, readiness.may_mint_unprompted)
+    parts.past = PastExchange(
+        shared, lambda: parts.snapshots.is_joining, parts.replication.pull_soon, now
+    )
     parts.leaving = Leaving(
-        shared, parts.replication, parts.gates, parts.decommissioning, parts.own_goodbye
+        shared,
+        parts.replication,
+        parts.gates,
+        parts.decommissioning,
+        parts.own_goodbye,
+        parts.past.push,
     )
     parts.heartbeat_sender = HeartbeatSender(
         shared, parts.failure_detector, parts.claims, parts.gates, parts.leaving, now
@@ -242,9 +250,6 @@ def _wire_requests(parts: Parts, readiness: Readiness, now: Now) -> None:
     parts.handovers = Handovers(shared, parts.intake.late_exits, readiness.may_mint_unprompted)
     parts.delegation = Delegation(shared, parts.lanes.requests, now)
     parts.spelling_erasure = SpellingErasure(shared, readiness.may_mint_unprompted)
-    parts.past = PastExchange(
-        shared, lambda: parts.snapshots.is_joining, parts.replication.pull_soon, now
-    )
     parts.waits = Waits(
         shared, parts.gate_rows, readiness.is_synced, readiness.is_ready, parts.past.copying.state
     )

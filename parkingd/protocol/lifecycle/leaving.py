@@ -2,7 +2,8 @@
 
 A node waits at most `leave_wait_ms` until its gates are accepted and some member has all of its
 events on disk. A node that is alone does not wait. After the handover, an ephemeral node
-decommissions its own replica, because its disk will not come back.
+decommissions its own replica, because its disk will not come back. It also waits until a member
+has its journal lines.
 """
 
 from __future__ import annotations
@@ -13,6 +14,7 @@ from parkingd.protocol.effects import Level, Stop
 from parkingd.protocol.gates.serving import Gates
 from parkingd.protocol.lifecycle.own_goodbye import OwnGoodbye
 from parkingd.protocol.node_context import NodeContext
+from parkingd.protocol.past_exchange.push import Push
 from parkingd.protocol.replication.decommissioning import Decommissioning
 from parkingd.protocol.replication.replication import Replication
 from parkingd.protocol.wire.messages import Goodbye
@@ -30,12 +32,14 @@ class Leaving:
         gates: Gates,
         decommissioning: Decommissioning,
         own_goodbye: OwnGoodbye,
+        push: Push,
     ) -> None:
         self._shared = shared
         self._gates = gates
         self._replication = replication
         self._decommissioning = decommissioning
         self._own_goodbye = own_goodbye
+        self._push = push
         self._handles: list[int] = []
         self._deadline_ms: int | None = None
         self._pull_ms = 0
@@ -83,12 +87,14 @@ class Leaving:
         settled = replica.durable_seq >= replica.own_seq or replica.failing
         is_drained = not self._must_decommission and self._gates.is_drained(now)
         is_safe = settled and is_drained and (safe_with is not None or not peers)
-        if is_safe or now.mono_ms >= self._deadline_ms:
+        if (is_safe and not self._push.has_only_copy) or now.mono_ms >= self._deadline_ms:
             self._finish(safe_with, now)
         elif now.mono_ms >= self._pull_ms:
             self._pull_ms = now.mono_ms + PULL_RETRY_MS
             for member in peers:
                 self._replication.pull(member, now)
+            if self._push.has_only_copy:
+                self._push.tick(now, PULL_RETRY_MS)
 
     def _finish(self, safe_with: str | None, now: Now) -> None:
         shared = self._shared

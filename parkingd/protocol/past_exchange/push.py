@@ -62,8 +62,13 @@ class Push:
             self._sent = None
             self.tick(now)
 
-    def tick(self, now: Now) -> None:
-        """Send the first pending lines, unless they are on their way."""
+    @property
+    def has_only_copy(self) -> bool:
+        """Whether lines would end with this process, although a neighbour could store them."""
+        return self._shared.settings.ephemeral and bool(self._pending and self._access.neighbours())
+
+    def tick(self, now: Now, retry_ms: int = RETRY_MS) -> None:
+        """Send the first pending lines, unless they were sent within ``retry_ms``."""
         shared = self._shared
         if self._pending and self._erasure_stamp is not shared.replica.state.stays.erasure_stamp:
             # A plate was erased, or the node has discarded its state.
@@ -78,7 +83,7 @@ class Push:
             self._sent = PastPush(shared.next_nonce(), tuple(islice(self._pending, PUSH_LINES_MAX)))
             while not fits(self._sent, FRAME_BYTES_MAX):
                 self._sent = self._sent._replace(lines=self._sent.lines[:-1])
-        elif now.mono_ms - self._sent_ms < RETRY_MS:
+        elif now.mono_ms - self._sent_ms < retry_ms:
             return
         self._sent_ms = now.mono_ms
         for member in receivers:

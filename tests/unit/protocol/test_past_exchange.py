@@ -9,7 +9,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from parkingd.protocol.api.commands import AskToEnter, ForgetPlate, ReadStatus, WaitFor
+from parkingd.protocol.api.commands import AskToEnter, ForgetPlate, Leave, ReadStatus, WaitFor
 from parkingd.protocol.api.event_types import QUARTER_MS
 from parkingd.protocol.api.list_arguments import Condition
 from parkingd.protocol.api.outcomes import Change, Decision, PastState, Status, Wait
@@ -253,6 +253,19 @@ def test_the_first_node_with_a_disk_gets_the_past_of_an_ephemeral_node() -> None
     e.sent.clear()
     e.track("IJ5")
     assert not e.has_sent(msg.PastPush)
+
+
+def test_an_ephemeral_node_hands_its_lines_over_before_it_leaves() -> None:
+    stage, e = ephemeral_lot("AB1")
+    stage.holds = (msg.PastPush,)
+    a = stage.box("a", 2).start(knows=["e"])
+    stage.pass_ms(2 * RETRY_MS)
+    e.submit(Leave())
+    stage.packets.clear()
+    stage.release()
+    stage.pass_ms(1_000)
+    assert not e.runs
+    assert cars(a) == {("entered", "AB1"): 1}
 
 
 def test_a_pushed_line_waits_for_its_event() -> None:
