@@ -329,7 +329,8 @@ class Entering:
         claim, car.is_repeated = state.metadata.claim(car.gate), True
         own = (WARNING_READ_AGAIN,) if effect[EFFECT_VERB] == VERB_REREAD else ()
         warnings = own if car.attempts else (WARNING_REPEATED,)
-        self._admit(car, claim, warnings + near_match_warnings(state, car.plate, car.key))
+        counted = near_match_warnings(state, car.plate, car.key, car.request)
+        self._admit(car, claim, warnings + counted)
         return True
 
     def _decide(self, car: PendingEnter, now: Now) -> bool:
@@ -379,7 +380,7 @@ class Entering:
         """What the list of known plates has to say about an admitted car."""
         shared, gate = self._shared, car.gate if is_new else None
         return (
-            *near_match_warnings(shared.replica.state, car.plate, car.key),
+            *near_match_warnings(shared.replica.state, car.plate, car.key, car.request),
             *likeness_warnings(shared, car.plate, car.key, gate, now),
             *([f"{car.lapse.hint}; admitted as a visitor"] if car.lapse else []),
         )
@@ -491,7 +492,7 @@ class Entering:
         is_new = not is_judged or self._arrivals.is_new_denial(car, reason, now)
         if is_new:
             shared.replies.when_decided(note)
-        warnings += near_match_warnings(shared.replica.state, car.plate, car.key)
+        warnings += near_match_warnings(shared.replica.state, car.plate, car.key, car.request)
         if is_judged:
             gate = car.gate if is_new else None
             warnings += likeness_warnings(shared, car.plate, car.key, gate, now, is_denied=True)

@@ -10,8 +10,8 @@ from __future__ import annotations
 from functools import partial
 from typing import Final
 
-from parkingd.core.events.records import EFFECT_PLATE
-from parkingd.core.lot.registers import LOOK_ALIKES, OFF
+from parkingd.core.events.records import EFFECT_PLATE, EXTRA, EXTRA_RAW, PLATE
+from parkingd.core.lot.registers import LOOK_ALIKES, NEAR_MATCH, OFF
 from parkingd.core.plates.normalization import (
     UNREADABLE,
     is_unreadable,
@@ -34,16 +34,32 @@ NAMED_MAX: Final = 3
 def counted_key(shared: NodeContext, key: str, request: bytes | None, *, is_entry: bool) -> str:
     """The key under which a reading with this key is recorded."""
     state = shared.replica.state
-    if state.metadata.near_match == OFF or state.plate_list.same_text(key):
+    if not _was_ever_set(state):
         return key
-    stays, matches = state.stays, _matches(state, key)
+    stays, is_listed = state.stays, bool(state.plate_list.same_text(key))
     effect = None if request is None else stays.request_effect(request)
-    if effect is not None and effect[EFFECT_PLATE] in (key, *matches):
-        return effect[EFFECT_PLATE]  # A retry keeps its plate although the list has changed.
+    if effect is not None:  # A retry keeps its plate although the setting or the list has changed.
+        first = effect[EFFECT_PLATE]
+        is_match = not is_listed and first in state.plate_list.alike(key)
+        if first == key or is_match or _was_counted_as(state, request, key, first):
+            return first
+    matches = () if is_listed else _matches(state, key)
     if len(matches) != 1 or stays.visible(key):
         return key
     listed = key_of(shared, matches[0]) or key
     return listed if is_entry or stays.visible(listed) or stays.marks_of(listed) else key
+
+
+def _was_ever_set(state: LotState) -> bool:
+    return state.metadata.setting_event(NEAR_MATCH) is not None
+
+
+def _was_counted_as(state: LotState, request: bytes | None, reading: str, key: str) -> bool:
+    """Whether the stay of this request has this key, and keeps this other reading."""
+    stays = () if request is None else state.stays.stays_of_cause(request)
+    extras = (stay[EXTRA] for stay in stays if stay[PLATE] == key)
+    misread = (misread_key(extra[EXTRA_RAW] or key, key) for extra in extras if extra)
+    return any(it is not None and may_be_same_car(it, reading) for it in misread)
 
 
 def may_be_named(state: LotState, key: str) -> bool:
@@ -51,13 +67,18 @@ def may_be_named(state: LotState, key: str) -> bool:
     return bool(state.plate_list.alike(key, only_denied=state.metadata.near_match == OFF))
 
 
-def near_match_warnings(state: LotState, text: str, key: str) -> tuple[str, ...]:
+def near_match_warnings(
+    state: LotState, text: str, key: str, request: bytes | None
+) -> tuple[str, ...]:
     """The warning that this reading counts as the listed plate with this key, if it does. Every
     response with that key needs it: see `other_plates.near_match_in`."""
-    if state.metadata.near_match == OFF or not state.plate_list.same_text(key):
+    if not _was_ever_set(state):
         return ()
     reading = normalise_plate(text) or UNREADABLE
-    return () if may_be_same_car(reading, key) else (other_plates.counted_as(reading, key),)
+    if may_be_same_car(reading, key):
+        return ()
+    is_counted = state.plate_list.same_text(key) or _was_counted_as(state, request, reading, key)
+    return (other_plates.counted_as(reading, key),) if is_counted else ()
 
 
 def likeness_warnings(

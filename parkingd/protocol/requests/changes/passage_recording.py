@@ -58,7 +58,7 @@ class PassageRecording:
             return outcome
         said, text, key = outcome.warnings, command.plate, outcome.plate
         is_new = WARNING_CORRECTED in said or _NOT_NEW.isdisjoint(said)
-        said += near_match_warnings(shared.replica.state, text, key)
+        said += near_match_warnings(shared.replica.state, text, key, command.request)
         said += likeness_warnings(shared, text, key, outcome.gate if is_new else None, now)
         return replace(outcome, warnings=said)
 

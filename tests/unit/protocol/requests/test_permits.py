@@ -12,6 +12,7 @@ from parkingd.core.state.stored_level import stored_level
 from parkingd.protocol.api.commands import (
     AskToEnter,
     BackOut,
+    Command,
     ForgetPlate,
     ListPlate,
     ListPlates,
@@ -21,6 +22,7 @@ from parkingd.protocol.api.commands import (
     SetMode,
     SetRule,
     Track,
+    UnlistPlate,
 )
 from parkingd.protocol.api.list_arguments import ListRow
 from parkingd.protocol.api.outcomes import (
@@ -149,6 +151,37 @@ def test_the_setting_says_how_near_a_match_must_be(setting: str, reading: str, r
     response = enter(a, reading)
     assert response.reason == reason
     assert response.warnings[0].endswith("the listed plate AB1230")
+
+
+@pytest.mark.parametrize(
+    "change",
+    [
+        SetRule("nearmatch", "off", None),
+        SetRule("nearmatch", "look-alikes", None),
+        UnlistPlate("AB1230"),
+        ListPlate(ListRow(1, "AB1237")),
+    ],
+)
+def test_the_retry_of_a_near_match_keeps_its_plate_after_a_change(change: Command) -> None:
+    (a,) = lot_with("a", nearmatch="on")
+    put(a, "AB1230")
+    enter(a, "AB1237", request=bytes(16))
+    a.ask(change, Change)
+    retry = enter(a, "AB1237", request=bytes(16))
+    assert (retry.plate, retry.warnings[0]) == ("AB1230", "repeated")
+    assert "AB1230" not in seen_by_a_lane(retry)
+    assert a.ask(AskToEnter("XY9876", 1, bytes(16)), Failure).code == ErrorCode.REQUEST_REUSED
+
+
+def test_the_retry_of_an_exit_keeps_its_near_match_after_the_setting_is_off() -> None:
+    (a,) = lot_with("a", nearmatch="on")
+    put(a, "AB1230")
+    a.track("AB1230")
+    a.ask(RecordExit("AB1237", 1, bytes(16)), Exit)
+    a.ask(SetRule("nearmatch", "off", None), Change)
+    retry = a.ask(RecordExit("AB1237", 1, bytes(16)), Exit)
+    assert (retry.plate, retry.warnings[0]) == ("AB1230", "repeated")
+    assert "AB1230" not in seen_by_a_lane(retry)
 
 
 def test_a_reading_like_two_listed_plates_counts_as_neither() -> None:
