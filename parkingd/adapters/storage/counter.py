@@ -56,7 +56,7 @@ class Counter:
         without reading it. A change of a stored line must clear the list."""
         self.must_commit = False
         """See `History.must_commit`."""
-        self._is_anchor_due = True
+        self._is_anchor_due = self._are_twins_due = True
         self._oldest_new: int | None = None
         """The oldest quarter of an own line that was counted since the last anchor."""
         self._work = 0
@@ -87,6 +87,10 @@ class Counter:
             if not self.has_backlog:
                 break
             yield from self.pause(self._judge_backlog())
+        if self._are_twins_due:
+            # A wrong clock puts twins into distant quarters, which are counted separately.
+            self._are_twins_due = False
+            self._put_twins(shared_lines.recent_twins(self._connection))
         yield from self.count_dirty()
         self._anchor()
 
@@ -145,12 +149,15 @@ class Counter:
             shared_lines.index_plates(self._connection, counted_seq(self._connection) + 1)
         self.judge(lines)
         seqs = str([it.seq for it in lines])
-        stored = select(self._connection, "seq IN (SELECT value FROM json_each(?))", seqs)
-        self._put([(it, Twins.VERDICT) for it in Twins().among(stored)])
+        self._put_twins(select(self._connection, "seq IN (SELECT value FROM json_each(?))", seqs))
+
+    def _put_twins(self, lines: Sequence[Line]) -> None:
+        self._put([(it, Twins.VERDICT) for it in Twins().among(lines)])
 
     def touch(self, times_ms: Iterable[int]) -> None:
         """Shared lines of these times have changed. Their twins may be in the next quarter."""
         times = set(times_ms)
+        self._are_twins_due |= bool(times)
         quarters = {max(0, it) for it in {at_ms // QUARTER_MS for at_ms in times}}
         following = {(at_ms + TWIN_MS) // QUARTER_MS for at_ms in times}
         self._quarters.mark_dirty([*quarters, *self._quarters.filled_among(following - quarters)])

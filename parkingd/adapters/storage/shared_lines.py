@@ -26,6 +26,7 @@ from parkingd.protocol.lines import AFTER, DENIAL_SUMMARY, LOCAL, WAS, Occurrenc
 from parkingd.protocol.past.released import CONFLICT, kept_verdicts
 from parkingd.protocol.past.values import Position
 from parkingd.protocol.past.verdicts import (
+    ARRIVALS_MAX,
     JUDGED_TYPES,
     REPEAT_LINES,
     REPEAT_MS,
@@ -149,6 +150,11 @@ seq IN (SELECT seq FROM json_each(?1) CROSS JOIN journal INDEXED BY journal_dot
     UNION ALL SELECT -json_extract(value, '$[1]') FROM json_each(?1)
         WHERE json_extract(value, '$[1]') < 0)"""
 
+_ARRIVALS: Final = f"""(seq > max(0, (SELECT max(seq) FROM journal) - {ARRIVALS_MAX})
+    OR seq BETWEEN ?1 - {ARRIVALS_MAX} AND ?1)"""
+_RECENT_TWINS: Final = f"""{_ARRIVALS} AND request IN (SELECT request FROM journal
+    WHERE {_ARRIVALS} GROUP BY request HAVING min(plate) < max(plate))"""
+
 _new_line: Final = partial(tuple.__new__, Line)
 _new_occurrence: Final = partial(tuple.__new__, Occurrence)
 
@@ -192,6 +198,11 @@ def count_between(connection: sqlite3.Connection, since_ms: int, until_ms: int) 
     """The number of lines of this period, shared or not."""
     sql = "SELECT count(*) FROM journal WHERE at_ms >= ? AND at_ms < ?"
     return int(connection.execute(sql, (since_ms, until_ms)).fetchone()[0])
+
+
+def recent_twins(connection: sqlite3.Connection) -> list[Line]:
+    """Those of the newest own lines and copies whose request has several plates among them."""
+    return select(connection, _RECENT_TWINS, last_copy(connection))
 
 
 def versions_of(connection: sqlite3.Connection, lines: Iterable[Line]) -> list[Line]:

@@ -17,9 +17,11 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import lru_cache
 from typing import Final, NamedTuple, TypeAlias
 
+from parkingd.core.plates.normalization import may_be_same_car
+from parkingd.core.plates.similarity import plate_distance
 from parkingd.protocol.api.event_types import DENIED, ENTRIES, EXITS, RECOUNTED
 from parkingd.protocol.journal import MORE
-from parkingd.protocol.lines import AFTER, WAS
+from parkingd.protocol.lines import AFTER, MOVED, WAS
 
 VERDICT: Final = "verdict"
 """The detail key of a stored verdict."""
@@ -30,6 +32,8 @@ REPEAT_LINES: Final = 64
 TWIN_MS: Final = 120_000
 TWINS_MAX: Final = 4_096
 """A repeat under another plate follows within this time, and within this many requests."""
+ARRIVALS_MAX: Final = 1_024
+"""If a wrong clock has put the two further apart, they arrive within this many lines."""
 
 NO_BASIS: Final = 0
 """The basis of a verdict that does not depend on a line of the same plate. A replay changes such a
@@ -242,7 +246,9 @@ class Twins:
             request = _request_of(line)
             first = firsts.get(request)
             if first is not None and _are_twins(first, line):
-                line, later = sorted((first, line), key=order)
+                # The choice must agree with `judge`, or else outlast a repair of either time.
+                key = order if first.plate == line.plate else _original_order
+                line, later = sorted((first, line), key=key)
                 found.append(later)
             firsts[request] = line
         if len(firsts) > 2 * TWINS_MAX:
@@ -250,7 +256,21 @@ class Twins:
         return found
 
 
+def _original_order(line: Line) -> tuple[int, ...]:
+    return order(line._replace(at_ms=line.at_ms - line.integer(MOVED)))
+
+
 def _are_twins(one: Line, other: Line) -> bool:
-    if abs(one.at_ms - other.at_ms) > TWIN_MS:
+    apart_ms = abs(one.at_ms - other.at_ms)
+    if one.type == DENIED:
+        return apart_ms <= TWIN_MS
+    if one.replica == other.replica or apart_ms >= REPEAT_MS:
         return False
-    return one.type == DENIED or one.replica != other.replica
+    return apart_ms <= TWIN_MS or _are_similar(one.plate, other.plate)
+
+
+def _are_similar(one: str | None, other: str | None) -> bool:
+    """Whether these are two readings of one plate. They continue a passage after `TWIN_MS`."""
+    if not one or not other or one == other or not (one + other).isprintable():
+        return False  # A copied line may have any text as its plate.
+    return may_be_same_car(one, other) or plate_distance(one, other) is not None

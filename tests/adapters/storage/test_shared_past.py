@@ -17,7 +17,7 @@ from parkingd.adapters.storage.rebuild import rebuild_at_start
 from parkingd.core.events.erased import erased_key
 from parkingd.protocol.api.event_types import QUARTER_MS
 from parkingd.protocol.effects import Persist
-from parkingd.protocol.lines import ErasedLines, LineFilter, Occurrence
+from parkingd.protocol.lines import ErasedLines, LineFilter, MovedLines, Occurrence
 from parkingd.protocol.past.anchors import EPOCH_QUARTERS, EPOCHS_SUMMED
 from parkingd.protocol.past.values import (
     Part,
@@ -119,6 +119,41 @@ def test_a_retry_counts_once_if_a_wrong_clock_puts_ten_visits_before_it() -> Non
         history = history_of(early, *visits)
         all_counts(history)
         assert totals(write(history, late)) == [11, 11, 0]
+
+
+@pytest.mark.parametrize(
+    ("plate", "origin", "apart_ms", "entries"),
+    [
+        ("AB1284", 2, 4 * QUARTER_MS, 1),
+        ("AB1284", 2, -4 * QUARTER_MS, 1),
+        ("AB1284", 2, DAY_MS, 2),
+        ("AB1284", 1, 4 * QUARTER_MS, 2),
+        ("XY987", 2, 4 * QUARTER_MS, 2),
+        ("AB\n1234", 2, 4 * QUARTER_MS, 2),
+    ],
+)
+def test_a_passage_with_similar_plates_counts_once_if_one_node_has_a_wrong_clock(
+    plate: str, origin: int, apart_ms: int, entries: int
+) -> None:
+    history = history_of(line(DAY_MS, "entered", "AB1234", 1, 7))
+    other = history_of(line(DAY_MS + apart_ms, "entered", plate, origin, 7))
+    pull(history, other)
+    pull(other, history)
+    assert totals(history) == totals(other) == [entries, 0, 0]
+
+
+def test_a_passage_still_counts_once_after_the_wrong_time_is_repaired() -> None:
+    """One node sees the wrong time, which is the later one, and the other the repaired time."""
+    wrong = line(4 * QUARTER_MS, "entered", "AB1284", 2, 7)
+    history, other = history_of(line(1_000, "entered", "AB1234", 1, 7)), history_of(wrong)
+    pull(history, other)
+    assert totals(history) == [1, 0, 0]
+    write(other, journal_moved=(MovedLines(1, 1, 2, -4 * QUARTER_MS),))
+    write(other, line(1_000, "entered", "AB1234", 1, 7))
+    assert totals(other) == [1, 0, 0]
+    pull(history, other)
+    pull(other, history)
+    assert totals(history) == totals(other) == [1, 0, 0]
 
 
 def test_a_corrected_plate_and_a_withdrawn_exit_change_which_car_is_inside() -> None:
