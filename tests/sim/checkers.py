@@ -89,7 +89,7 @@ class Checkers:
         self.excuses = Excuses()
         self.acknowledged: list[Acknowledged] = []
         self._free_above: dict[tuple[int, ReplicaId], int] = {}
-        """(machine, replica) of a rolled-back disk -> the highest seq that any node holds."""
+        """(machine, replica) of a rolled-back disk -> the highest seq that it still has."""
         self._committed: dict[ReplicaId, int] = {}
         self.rolled_back: set[int] = set()
         """Machines whose disk was rolled back and that have not started since."""
@@ -404,7 +404,7 @@ class Checkers:
         self._reset_view(machine)
         if machine.index in self.rolled_back:
             self.rolled_back.remove(machine.index)
-            self._on_rollback(machine, node)
+            self._free_above[machine.index, machine.replica] = node.own_seq
         self.merges.started(node)
         self.after_verb(machine, node)
         for one in self.acknowledged:
@@ -424,18 +424,14 @@ class Checkers:
         heads = [clone.head_of(machine.replica) for clone in clones]
         self.history.take_back(machine.replica, max([committed, *heads]))
 
-    def _on_rollback(self, machine: Machine, node: Node) -> None:
-        """Allow reuse of the sequence numbers that existed only on the disk before its rollback."""
-        others = [each for each in self._cluster.machines if each is not machine]
-        heads = [each.head_of(machine.replica) for each in others]
-        self._free_above[machine.index, machine.replica] = max(node.own_seq, *heads)
-
     def _reuse_seqs(self, machine: Machine) -> None:
-        """A node with a rolled-back disk mints under its old id. No node can know the events that
-        had these sequence numbers, so they are removed from the history.
+        """A node with a rolled-back disk mints under its old id. Those of its later events that no
+        other node holds now are lost, so they are removed from the history.
         """
         above = self._free_above.pop((machine.index, machine.replica), None)
         if above is not None:
+            others = [each for each in self._cluster.machines if each is not machine]
+            above = max(above, *(each.head_of(machine.replica) for each in others))
             self._committed[machine.replica] = above
             self.history.take_back(machine.replica, above)
 
