@@ -26,11 +26,15 @@ from parkingd.core.time.ids import DOT_ORIGIN, DOT_SEQ, Dot, Now, make_later_rep
 from parkingd.protocol.effects import Level
 from parkingd.protocol.membership.peering import RUNS_TWICE
 from parkingd.protocol.node_context import NodeContext
+from parkingd.protocol.replica.saved_values import META_ABANDONED_ID, pack_id
 
 HELD_ELSEWHERE = "members hold events of this replica that are missing from its disk"
 UNCONFIRMED = "not every member confirmed that it holds no later event of this replica"
 MOVED = "this replica was last seen on another machine, which may still be running"
 SUPERSEDED = "another node with this name has joined since, so no member waits for this replica"
+
+_NOBODY = ""
+"""Stands for the member that objected to the id before a restart. It never confirms."""
 
 
 class OwnId:
@@ -50,6 +54,8 @@ class OwnId:
         }
         has_minted = shared.replica.own_seq or shared.replica.is_id_old
         self._unconfirmed = others - {shared.settings.name} if has_minted else set()
+        if shared.replica.saved_values[META_ABANDONED_ID] == pack_id(shared.replica_id):
+            self._unconfirmed.add(_NOBODY)
         shared.replica.is_id_old = bool(self._unconfirmed)
         self._awaits_discovery = bool(shared.replica.own_seq) and not self._unconfirmed
         """The disk names no member, but a reachable node may know later events of this id."""
@@ -93,9 +99,11 @@ class OwnId:
         self._awaits_discovery = False
 
     def give_up(self, reason: str) -> None:
-        """Record nothing more under this id."""
+        """Record nothing more under this id, also if the process ends before it has a new one."""
+        replica = self._shared.replica
         self._given_up = self._given_up or reason
-        self._shared.replica.is_id_given_up = True
+        replica.is_id_given_up = True
+        replica.saved_values[META_ABANDONED_ID] = pack_id(replica.id)
 
     def tick(self, now: Now, *, has_waited: bool) -> bool:
         """Take a new id if one is due. Returns True if the id has changed.

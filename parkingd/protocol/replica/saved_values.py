@@ -44,6 +44,8 @@ META_CLOCK_OFFSETS = "dating"
 `clock.source.offsets`."""
 META_JOIN_KNOWN = "join_known"
 """The replica id whose join a member is known to hold."""
+META_ABANDONED_ID = "abandoned_id"
+"""The last replica id that this node has given up: see `lifecycle.own_id`."""
 META_INCOMPLETE = "incomplete"
 """Not empty while the state may lack records that its context covers: see `salvage`."""
 META_UNCONFIRMED = "unconfirmed"
@@ -56,7 +58,7 @@ BATCH_STARTING_KEYS = (
     META_KEPT_SPACES,
     META_LATE_EXITS,
 )
-OPAQUE_KEYS = (*BATCH_STARTING_KEYS, META_CLOCK_OFFSETS, META_TIME_LOWER_BOUND)
+OPAQUE_KEYS = (*BATCH_STARTING_KEYS, META_CLOCK_OFFSETS, META_TIME_LOWER_BOUND, META_ABANDONED_ID)
 """The keys of `Replica.saved_values`. A change of one of `BATCH_STARTING_KEYS` causes a commit; the
 other values are saved with the next commit that happens anyway."""
 

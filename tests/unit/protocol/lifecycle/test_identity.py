@@ -53,6 +53,36 @@ def test_a_node_takes_a_new_id_before_minting_if_a_peer_holds_later_events_of_it
     assert fresh[DOT_ORIGIN] == b.replica
 
 
+def test_an_abandoned_id_stays_abandoned_after_a_crash_before_its_replacement() -> None:
+    """The only member that knew of the later events has lost them by the second start."""
+    stage = Stage()
+    a, b = stage.found("a", "b")
+    older, old = [it.disk.snapshot() for it in (a, b)], b.replica
+    b.track("KB1")
+    b.stop()
+    b.disk.restore(older[1], noticed=False)
+    objection = a.has_sent(Hello)[-1]._replace(last_announced=(old, 99))
+    left, entered = a.exit("KB1"), a.track("KA1")
+    a.stop()
+    b.commits = False
+    b.start()
+    b.receive(a.sender(a.address), objection._replace(answer=False, last_announced=None))
+    b.receive_events(a, left)  # The new id waits for this commit.
+    b.receive(a.sender(a.address), objection)
+    b.receive_events(a, entered)
+    b.persist()
+    b.stop()
+    a.disk.restore(older[0], noticed=False)
+    b.commits = True
+    a.start()
+    b.start(knows=["a"])
+    assert b.replica == old
+    stage.pass_ms(5_000)
+    entry = b.track("KB2")
+    assert entry[DOT_ORIGIN] != old
+    assert a.shown("KB2") == b.shown("KB2") == {entry}
+
+
 def test_a_copied_disk_that_has_recorded_nothing_yet_mints_under_another_id() -> None:
     """Its replica id was new, and the machine from which the disk was copied has used that id."""
     stage = Stage()
