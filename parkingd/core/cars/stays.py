@@ -51,7 +51,7 @@ from parkingd.core.events.erased import (
     erased_key,
     is_erased,
 )
-from parkingd.core.events.kinds import FLAG_ADMITTED, FLAG_IMPORTED, FLAG_MERGED
+from parkingd.core.events.kinds import FLAG_ADMITTED, FLAG_IMPORTED, FLAG_MERGED, FLAG_REREAD
 from parkingd.core.events.records import (
     CAUSE,
     CAUSES,
@@ -152,6 +152,11 @@ def is_corrected(stay: Stay) -> bool:
 def is_imported(stay: Stay) -> bool:
     """Whether this stay was imported."""
     return stay[EXTRA] is not None and bool(stay[EXTRA][EXTRA_FLAGS] & FLAG_IMPORTED)
+
+
+def is_restamped(stay: Stay) -> bool:
+    """Whether a further reading of its car has recorded this stay again."""
+    return stay[EXTRA] is not None and bool(stay[EXTRA][EXTRA_FLAGS] & FLAG_REREAD)
 
 
 def stay_rank(stay: Stay) -> tuple[bool, HybridTime, ReplicaId, int]:

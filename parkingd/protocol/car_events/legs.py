@@ -14,6 +14,7 @@ from parkingd.core.cars.stays import (
     VERB_REREAD,
     Stays,
     is_imported,
+    is_restamped,
     stay_since_ms,
 )
 from parkingd.core.cars.unmatched import settling_request
@@ -32,9 +33,7 @@ from parkingd.core.events.records import (
     CAUSES,
     EFFECT_GATE,
     EFFECT_TIME,
-    EXTRA,
     EXTRA_FIELDS,
-    EXTRA_FLAGS,
     GATE,
     MATCHED,
     ORIGIN,
@@ -140,7 +139,7 @@ def leg_of(stays: Stays, request: bytes, gate: int) -> Leg | None:
     elif len(record) == STAY_FIELDS:  # A second reading may have restamped the stay.
         is_entry = stays.is_settled(request) if is_reread else verb != VERB_EXIT
         is_earlier = is_reread and time_of(record) <= time
-        is_same = is_entry and not is_imported(record) and (is_earlier or _is_restamped(record))
+        is_same = is_entry and not is_imported(record) and (is_earlier or is_restamped(record))
         is_same = is_same and stays.latest_mark_time(plate) < time
     else:
         is_exit = is_reread and not stays.is_settled(request)
@@ -239,7 +238,7 @@ class _Ended(NamedTuple):
 def _replaced_by(stays: Stays, stay: Stay) -> _Ended | None:
     """The earlier stay that this one has replaced. The event after a replacing entry closes its
     request: see `mint_entry`. So does the event after a second reading, which replaces no visit."""
-    entries = (it for it in stays.stays_of_cause(stay_cause(stay)) if not _is_restamped(it))
+    entries = (it for it in stays.stays_of_cause(stay_cause(stay)) if not is_restamped(it))
     following = {(it[ORIGIN], it[SEQ] + 1) for it in entries}
     left = stays.latest_mark_time(stay[PLATE])
     found = [
@@ -251,10 +250,6 @@ def _replaced_by(stays: Stays, stay: Stay) -> _Ended | None:
         if left < effect[EFFECT_TIME] < time_of(stay)
     ]
     return max(found, key=lambda it: it.since_ms, default=None)
-
-
-def _is_restamped(stay: Stay) -> bool:
-    return stay[EXTRA] is not None and bool(stay[EXTRA][EXTRA_FLAGS] & FLAG_REREAD)
 
 
 def _restore(shared: NodeContext, plate: str, ended: _Ended | None, at: HybridTime) -> None:

@@ -7,13 +7,17 @@ two decisions leave no stay.
 
 Every node that sees both decisions records the car again. The cause is derived from the request id,
 so the records of several nodes are one car.
+
+If the first node has restamped the earlier stay, and the second node restamps its stay for a
+further reading, two stays remain. The second node then removes the earlier one. No other node may,
+because the second node may have removed its own stay meanwhile: see `Rereads.on_entered`.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable
 
-from parkingd.core.cars.stays import VERB_REREAD, Stays, is_corrected
+from parkingd.core.cars.stays import VERB_REREAD, Stays, is_corrected, is_restamped
 from parkingd.core.events.kinds import Removal
 from parkingd.core.events.records import (
     CAUSES,
@@ -33,7 +37,7 @@ from parkingd.protocol.requests.changes.rereads import reread_entry, restamp_cau
 
 
 class DisputedRereads:
-    """Finds the cars that two such decisions have hidden, and records them again."""
+    """Finds the cars that two such decisions have hidden or doubled, and repairs them."""
 
     def __init__(self, shared: NodeContext, may_mint: Callable[[Now], bool]) -> None:
         self._shared = shared
@@ -58,11 +62,31 @@ class DisputedRereads:
         stays = self._shared.replica.state.stays
         if self._is_all_due:
             self._due |= {stay[PLATE]: None for stay in stays.removed_stays()}
+            self._due |= dict.fromkeys(sorted(stays.conflicts))
         due, self._due, self._is_all_due = self._due, {}, False
         for plate in due:
             for stay in stays.stays_of(plate):
                 if not stays.visible(plate):
                     self._repair(stay)
+            if plate in stays.conflicts:
+                self._remove_doubles(plate, now)
+
+    def _remove_doubles(self, plate: str, now: Now) -> None:
+        shared = self._shared
+        stays = shared.replica.state.stays
+        *earlier, latest = sorted(stays.visible(plate), key=lambda it: (time_of(it), dot_of(it)))
+        name = shared.replica.state.metadata.name_of(latest[ORIGIN])
+        if name != shared.settings.name or not is_restamped(latest):
+            return
+        # The event after a restamp closes the request of the stay that it has replaced.
+        closing = [
+            it for it in stays.marks_of(plate) if dot_of(it) == (latest[ORIGIN], latest[SEQ] + 1)
+        ]
+        doubles = {restamp_cause(request) for mark in closing for request in mark[CAUSES]}
+        for stay in earlier:
+            if (cause := stay_cause(stay)) in doubles:
+                removal = Removal(plate, None, (dot_of(stay),), (cause,))
+                shared.replica.mint(removal, shared.event_time_ms(now))
 
     def _repair(self, stay: Stay) -> None:
         replica, request = self._shared.replica, stay_cause(stay)

@@ -456,6 +456,26 @@ def test_a_reading_that_is_a_duplicate_here_and_an_entry_there_leaves_one_stay(
     assert len(a.shown("KA1")) == len(b.shown("KA1")) == 1
 
 
+def test_a_disputed_reading_that_is_read_again_leaves_one_stay(
+    stage: Stage, pair: tuple[Box, Box]
+) -> None:
+    a, b = pair
+    stage.partition("a")
+    stage.pass_ms(3_000)
+    a.track("KA1", b"1" * 16)
+    stage.pass_ms(1_000)
+    assert a.ask(Track("KA1", 1, REQUEST), Entry).warnings == ("read_again",)
+    stage.pass_ms(1_000)  # The response is lost, and the client retries at the other node.
+    assert b.ask(Track("KA1", 1, REQUEST), Entry).warnings == ()
+    stage.pass_ms(1_000)
+    last = b.ask(Track("KA1", 1, b"3" * 16), Entry)
+    assert last.warnings == ("read_again",)
+    stage.pass_ms(1_000)
+    stage.heal()
+    stage.pass_ms(8_000)
+    assert a.shown("KA1") == b.shown("KA1") == {last.dot}
+
+
 def test_a_second_exit_ends_a_stay_that_a_forgotten_member_has_recorded(stage: Stage) -> None:
     a, b = stage.found("a", "b", gates=1)
     stage.partition("b")
