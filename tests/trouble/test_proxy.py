@@ -40,7 +40,7 @@ def proxy(shared_cluster: Cluster) -> Iterator[int]:
     root = shared_cluster.root
     (root / "api.toml").write_text(CAMERAS)
     flags = ("--api", 0, "--api-tokens", tokens(shared_cluster), "--ops", 0)
-    gary = shared_cluster.start("gary", *flags, "--config", root / "api.toml")
+    gary = shared_cluster.start("gary", *flags, "--config", root / "api.toml", "--cluster", "proxy")
     with socket.create_server(("127.0.0.1", 0)) as free:
         port = free.getsockname()[1]
     ops = gary.wait_for_events("ops_listening", 1)[0]["address"]
