@@ -203,10 +203,11 @@ class Member:
             if now.mono_ms - self._lower_since_ms >= CLOCK_LOWER_AFTER_MS:
                 self.clock_offset_ms, self._lower_since_ms = self._lower_offset_ms, None
 
-    @property
-    def possible_offsets_ms(self) -> tuple[int, ...]:
-        """`clock_offset_ms`, and a lower offset that is not yet accepted."""
-        lower_ms = () if self._lower_since_ms is None else (self._lower_offset_ms,)
+    def possible_offsets_ms(self, resumed_ms: int | None) -> tuple[int, ...]:
+        """`clock_offset_ms`, and a lower offset that is not yet accepted. The latter counts only if
+        the member was heard after the backlog of this node's pause that ended at ``resumed_ms``."""
+        is_stale = resumed_ms is not None and self._sampled_ms - resumed_ms < BACKLOG_READ_MS
+        lower_ms = () if self._lower_since_ms is None or is_stale else (self._lower_offset_ms,)
         return self.clock_offset_ms, *lower_ms
 
     def age_ms(self, wall_ms: int, now: Now) -> int:

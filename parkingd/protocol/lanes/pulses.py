@@ -127,8 +127,9 @@ class Pulses:
 
     def is_new_by_any_clock(self, at_ms: int, now: Now) -> bool:
         """Whether some node's clock, right or wrong, has just shown this time."""
-        members = self._shared.members.all()
-        members_ms = (now.mono_ms + ms for it in members for ms in it.possible_offsets_ms)
+        members, resumed_ms = self._shared.members.all(), self._shared.resumed_ms
+        offsets_ms = (ms for it in members for ms in it.possible_offsets_ms(resumed_ms))
+        members_ms = (now.mono_ms + ms for ms in offsets_ms)
         return any(abs(clock_ms - at_ms) < LIVE_MS for clock_ms in (now.wall_ms, *members_ms))
 
     def open(self, gate: int, request: bytes, read_ms: int, now: Now, *, is_again: bool) -> None:

@@ -178,6 +178,20 @@ def test_a_node_does_not_object_to_the_record_of_a_clock_that_was_just_set_back(
     assert not any(it.is_outdated for it in b.has_sent(Opening))
 
 
+def test_heartbeats_that_have_waited_through_a_pause_do_not_make_an_old_id_look_new() -> None:
+    relay, (a, b, c) = lane("a", "b", "c")
+    b.submit(EXIT)
+    relay.stage.pass_ms(1_000)
+    b.pause()
+    relay.stage.pass_ms(1_000)
+    c.pause()
+    relay.stage.pass_ms(20_000)
+    b.wake(sockets_first=True)
+    relay.stage.pass_ms(1_000)
+    b.receive(a.sender(a.route), Opening(1, OTHER_ID, a.now.wall_ms, 0))
+    assert any(it.is_outdated for it in b.has_sent(Opening))
+
+
 def test_a_node_does_not_object_to_the_member_that_has_recorded_the_id() -> None:
     relay, (a, b) = lane("a", "b")
     a.submit(EXIT)
