@@ -233,26 +233,30 @@ class Twins:
     VERDICT: Final = Verdict(0, 0)
 
     def __init__(self) -> None:
-        self._firsts: dict[tuple[str, str], Line] = {}
+        self._firsts: dict[tuple[str, str], tuple[Line, int]] = {}
+        """By request: its line, and the place of that line among those of its plate."""
+        self._places: dict[str | None, int] = {}
 
     def among(self, lines: Sequence[Line]) -> list[Line]:
         """The new repeats among these lines and those of earlier calls, which are not later."""
-        firsts, found = self._firsts, []
+        firsts, places, found = self._firsts, self._places, []
         for line in lines:
+            place = places[line.plate] = places.get(line.plate, 0) + 1
             if not line.request or line.type not in _TWIN_TYPES:
                 continue
             if VERDICT in line.detail and (it := stored_verdict(line)) and not it.is_counted:
                 continue
             request = _request_of(line)
-            first = firsts.get(request)
-            if first is not None and _are_twins(first, line):
+            first, first_place = firsts.get(request, (None, 0))
+            if first is not None and _are_twins(first, line, place - first_place):
                 # The choice must agree with `judge`, or else outlast a repair of either time.
                 key = order if first.plate == line.plate else _original_order
                 line, later = sorted((first, line), key=key)
                 found.append(later)
-            firsts[request] = line
-        if len(firsts) > 2 * TWINS_MAX:
+            firsts[request] = line, place
+        if max(len(firsts), len(places)) > 2 * TWINS_MAX:
             self._firsts = dict(list(firsts.items())[-TWINS_MAX:])
+            self._places = {it.plate: places[it.plate] for it, _ in self._firsts.values()}
         return found
 
 
@@ -260,11 +264,14 @@ def _original_order(line: Line) -> tuple[int, ...]:
     return order(line._replace(at_ms=line.at_ms - line.integer(MOVED)))
 
 
-def _are_twins(one: Line, other: Line) -> bool:
+def _are_twins(one: Line, other: Line, lines_apart: int) -> bool:
     apart_ms = abs(one.at_ms - other.at_ms)
     if one.type == DENIED:
         return apart_ms <= TWIN_MS
     if one.replica == other.replica or apart_ms >= REPEAT_MS:
+        return False
+    # Only a verdict of `judge` changes when a time is repaired. It may count more lines between.
+    if one.plate is not None and one.plate == other.plate and lines_apart <= REPEAT_LINES // 2:
         return False
     return apart_ms <= TWIN_MS or _are_similar(one.plate, other.plate)
 

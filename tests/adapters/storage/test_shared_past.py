@@ -156,6 +156,22 @@ def test_a_passage_still_counts_once_after_the_wrong_time_is_repaired() -> None:
     assert totals(history) == totals(other) == [1, 0, 0]
 
 
+def test_a_retry_counts_once_if_a_repair_moves_it_before_the_first_record() -> None:
+    """A copy makes the node count the quarter while its own lines have no verdicts yet."""
+    history = history_of(line(5_000, "entered", "A", 1, 7), line(6_000, "entered", "A", 2, 7))
+    other = history_of(line(0, "entered", "B", 3))
+    all_counts(other)
+    history.run(TakePage(other.run(ReadPage((Want(FIRST, ()),), 9)).parts, 0, NOTHING_ERASED))
+    write(history, journal_moved=(MovedLines(2, 2, 2, -2_000),))
+    assert totals(history) == [2, 0, 0]
+
+
+def test_a_retry_counts_once_after_very_many_lines_of_its_plate() -> None:
+    visits = [line(n, ("entered", "exited")[n % 2], "A") for n in range(1, 100)]
+    first, retry = line(0, "entered", "A", 1, 7), line(100, "entered", "A", 2, 7)
+    assert totals(history_of(first, *visits, retry)) == [50, 50, 0]
+
+
 def test_a_corrected_plate_and_a_withdrawn_exit_change_which_car_is_inside() -> None:
     history = history_of(
         line(0, "entered", "A"),
