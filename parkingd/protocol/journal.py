@@ -474,14 +474,19 @@ class Journal:
         return (erasures(self._replica.state, new, self.used_seq),) if new else ()
 
     def _without_erased_spellings(self, line: Occurrence) -> Occurrence:
-        """The line of a late event, whose spelling of an erased plate has no register yet."""
-        plates = (line.plate, *(value for name, value in line.detail if name in SECOND_PLATES))
-        until = tuple(
-            (erased_key(plate), physical_ms(time))
-            for plate in plates
-            if isinstance(plate, str) and (time := covered_until(self._replica.state, plate))
-        )
-        return ErasedLines(line.seq, until).without(line) if until else line
+        """The line of a late event, whose spelling of an erased plate has no register yet.
+
+        A second plate is erased with the margin of `erasures`, as at a node that had the line
+        first, because the exchange of lines does not compare second plates.
+        """
+        state, until = self._replica.state, {}
+        if line.plate is not None and (time := covered_until(state, line.plate)):
+            until[erased_key(line.plate)] = physical_ms(time)
+        for plate in (str(value) for name, value in line.detail if name in SECOND_PLATES):
+            key = erased_key(plate)
+            if time := max(covered_until(state, plate), state.stays.erased.get(key, 0)):
+                until[key] = physical_ms(time) + CLOCKS_DIFFER_MS
+        return ErasedLines(line.seq, tuple(until.items())).without(line) if until else line
 
     def submitted(self, token: int, lines: tuple[Occurrence, ...]) -> None:
         """Record that the batch with this token contains these lines."""

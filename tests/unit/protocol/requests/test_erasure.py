@@ -292,6 +292,23 @@ def test_journal_lines_are_kept_but_lose_the_plate() -> None:
     assert not any("KA31" in repr(line) for line in lines)
 
 
+@pytest.mark.parametrize(("after_ms", "was"), [(2_000, None), (6_000, "KA314")])
+def test_the_old_plate_of_a_correction_does_not_depend_on_when_the_erasure_arrives(
+    after_ms: int, was: str | None
+) -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b")
+    stage.pass_ms(2_000)
+    stage.partition("a")
+    forget(a)
+    stage.pass_ms(after_ms)
+    b.track("KA314", CAME)
+    b.ask(Correct("KA314", "XY987", None), Change)
+    stage.heal()
+    stage.pass_ms(6_000)
+    assert [dict(it.detail).get("was") for it in a.lines("corrected")] == [was]
+
+
 def test_a_member_of_version_0_1_0_has_to_be_upgraded_first(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
