@@ -474,14 +474,19 @@ class Journal:
         return (erasures(self._replica.state, new, self.used_seq),) if new else ()
 
     def _without_erased_spellings(self, line: Occurrence) -> Occurrence:
-        """The line of a late event, whose spelling of an erased plate has no register yet.
+        """The line of a late event, whose spelling of an erased plate has no register yet, or any
+        other line that a different clock has dated before the erasure.
 
         A second plate is erased with the margin of `erasures`, as at a node that had the line
         first, because the exchange of lines does not compare second plates.
         """
         state, until = self._replica.state, {}
-        if line.plate is not None and (time := covered_until(state, line.plate)):
-            until[erased_key(line.plate)] = physical_ms(time)
+        if line.plate is not None:
+            key = erased_key(line.plate)
+            # An event may follow an erasure within its millisecond.
+            before_ms = physical_ms(state.stays.erased.get(key, 0)) - 1
+            if until_ms := max(physical_ms(covered_until(state, line.plate)), before_ms):
+                until[key] = until_ms
         for plate in (str(value) for name, value in line.detail if name in SECOND_PLATES):
             key = erased_key(plate)
             if time := max(covered_until(state, plate), state.stays.erased.get(key, 0)):

@@ -23,6 +23,7 @@ from parkingd.protocol.api.commands import (
     ReadVehicles,
     RecordExit,
     Remove,
+    SetMode,
     Track,
     UnlistPlate,
 )
@@ -38,6 +39,7 @@ from parkingd.protocol.api.outcomes import (
 )
 from parkingd.protocol.wire.messages import Delta
 from tests.rows import ROW_PLATE
+from tests.unit.protocol.admission.test_admission import enter_soon
 from tests.unit.scripted import WALL_MS, Box, Stage
 from tests.unit.watching import warns
 
@@ -290,6 +292,22 @@ def test_journal_lines_are_kept_but_lose_the_plate() -> None:
         lines = [each.without(line) for line in lines]
     assert [line.type for line in lines] == [line.type for line in a.journal]
     assert not any("KA31" in repr(line) for line in lines)
+
+
+@pytest.mark.parametrize(("after_ms", "plate"), [(0, None), (2_000, "KA314")])
+def test_a_denial_that_is_dated_before_an_erasure_has_no_plate(
+    after_ms: int, plate: str | None
+) -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=1)
+    a.ask(SetMode(1, "closed", None), Change)
+    a.skew_ms = 1_000
+    forget(a)
+    stage.pass_ms(after_ms)
+    a.skew_ms = 0
+    assert enter_soon(stage, b, "KA314", 1).decision == "denied"
+    stage.pass_ms(100)
+    assert [it.plate for box in (a, b) for it in box.lines("denied")] == [plate]
 
 
 @pytest.mark.parametrize(("after_ms", "was"), [(2_000, None), (6_000, "KA314")])
