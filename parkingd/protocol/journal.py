@@ -437,8 +437,11 @@ class Journal:
     # --- saving and publishing -----------------------------------------------------------
 
     def move(self, lines: MovedLines) -> None:
-        """Correct the times of these lines with the next batch."""
+        """Correct the times of these lines with the next batch. It also repeats every erasure,
+        because a line may move to a time before one."""
         self._moved.append(lines)
+        if lines.by_ms < 0 and self._erased:
+            self._erasure_stamp, self._erased = object(), {}
 
     def forget(self, before_ms: int) -> None:
         """The next batch deletes the lines from before this wall time."""

@@ -296,6 +296,22 @@ def lot_of_1970() -> tuple[Stage, Box]:
     return stage, a
 
 
+def test_a_line_that_is_repaired_to_a_time_before_an_erasure_loses_its_plate() -> None:
+    stage = PastStage()
+    (a,) = stage.found("a", gates=1)
+    a.skew_ms = DAY_MS
+    stage.pass_ms(4_000)
+    a.track("AB1")
+    a.exit("AB1")
+    a.skew_ms = 0
+    stage.pass_ms(1_000)
+    b = stage.box("b", 2).start(knows=["a"])
+    stage.pass_ms(500)
+    b.ask(ForgetPlate("AB1"), Change)
+    stage.pass_ms(ROUND_MS)
+    assert cars(a) == {("entered", None): 1, ("exited", None): 1}
+
+
 def test_a_line_of_1970_expires_although_that_clock_has_founded_the_lot() -> None:
     stage, a = lot_of_1970()
     a.stop()
