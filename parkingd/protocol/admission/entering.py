@@ -325,7 +325,8 @@ class Entering:
         if isinstance(effect, Failure):
             self._respond(car, effect)
             return True
-        car.gate = effect[EFFECT_GATE] or car.gate  # A second reading has no gate on record.
+        if car.handle is not None:  # The claim in an `EnterAnswer` is to the gate of its question.
+            car.gate = effect[EFFECT_GATE] or car.gate  # A second reading has no gate on record.
         claim, car.is_repeated = state.metadata.claim(car.gate), True
         own = (WARNING_READ_AGAIN,) if effect[EFFECT_VERB] == VERB_REREAD else ()
         warnings = own if car.attempts else (WARNING_REPEATED,)

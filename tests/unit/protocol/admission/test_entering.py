@@ -601,3 +601,16 @@ def test_an_admitted_car_is_not_denied_by_an_owner_that_lacks_its_admission() ->
     stage.release()
     stage.pass_ms(1_500)
     assert decision(a, handle).decision == "admitted"
+
+
+def test_a_forwarded_retry_at_another_gate_gets_a_token_that_was_claimed() -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=4)
+    wait_until(stage, lambda: len(serves(a)) == 2)
+    stage.holds = (Delta, PullReply)
+    first, second = sorted(serves(a))
+    seen = FencingToken(9, 0, "gone")
+    assert a.ask(AskToEnter("AB123", first, bytes(16), seen), Decision).epoch == 10
+    retry = b.ask(AskToEnter("AB123", second, bytes(16)), Decision)
+    assert "repeated" in retry.warnings
+    assert retry.fence == a.node._gates.served_under(retry.gate)
