@@ -133,6 +133,7 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
                 parts.disputed_rereads.on_removal(body)
                 parts.disputed_passages.on_event(body)
             elif isinstance(body, Correction):
+                parts.disputed_rereads.on_correction(body, (event.origin, event.seq))
                 parts.disputed_passages.on_event(body)
                 parts.shared.clock_offsets.note_inherited((event.origin, event.seq), body.covers)
             elif isinstance(body, Claim):

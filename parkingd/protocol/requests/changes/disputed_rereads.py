@@ -11,14 +11,19 @@ so the records of several nodes are one car.
 If the first node has restamped the earlier stay, and the second node restamps its stay for a
 further reading, two stays remain. The second node then removes the earlier one. No other node may,
 because the second node may have removed its own stay meanwhile: see `Rereads.on_entered`.
+
+Two nodes may also each take another car for the second reading of one unreadable entry. Only one
+correction of that entry is shown, and one exit ends both. So every node that sees both records each
+car again, with a cause of its own.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable
+from itertools import combinations
 
-from parkingd.core.cars.stays import VERB_REREAD, Stays, is_corrected, is_restamped
-from parkingd.core.events.kinds import Removal
+from parkingd.core.cars.stays import VERB_REREAD, Stays, is_corrected, is_restamped, stay_rank
+from parkingd.core.events.kinds import Correction, Removal
 from parkingd.core.events.records import (
     CAUSES,
     EFFECT_TIME,
@@ -31,9 +36,12 @@ from parkingd.core.events.records import (
     stay_cause,
     time_of,
 )
-from parkingd.core.time.ids import Now
+from parkingd.core.plates.similarity import folded
+from parkingd.core.time.ids import Dot, Now
+from parkingd.protocol.car_events.entries import open_dots
 from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.requests.changes.rereads import reread_entry, restamp_cause
+from parkingd.protocol.requests.changes.waiting_cars import may_be_one_car
 
 
 class DisputedRereads:
@@ -44,6 +52,8 @@ class DisputedRereads:
         self._may_mint = may_mint
         self._due: dict[str, None] = {}
         """The plates to check."""
+        self._corrected: dict[bytes, dict[Dot, str]] = {}
+        """The causes to check, each with the plates of its received corrections."""
         self._is_all_due = True
 
     def check_all(self) -> None:
@@ -55,21 +65,49 @@ class DisputedRereads:
         if removal.causes and not removal.covers:
             self._due[removal.plate] = None
 
+    def on_correction(self, correction: Correction, dot: Dot) -> None:
+        """Note a correction of another node."""
+        self._corrected.setdefault(correction.cause, {})[dot] = correction.plate
+
     def tick(self, now: Now) -> None:
         """Call this once a second."""
-        if not (self._due or self._is_all_due) or not self._may_mint(now):
+        if not (self._due or self._corrected or self._is_all_due) or not self._may_mint(now):
             return
         stays = self._shared.replica.state.stays
         if self._is_all_due:
             self._due |= {stay[PLATE]: None for stay in stays.removed_stays()}
             self._due |= dict.fromkeys(sorted(stays.conflicts))
+            self._corrected = {it: {} for it in sorted(stays.shared_causes())} | self._corrected
         due, self._due, self._is_all_due = self._due, {}, False
+        while self._corrected:
+            self._separate_cars(*self._corrected.popitem(), now)
         for plate in due:
             for stay in stays.stays_of(plate):
                 if not stays.visible(plate):
                     self._repair(stay)
             if plate in stays.conflicts:
                 self._remove_doubles(plate, now)
+
+    def _separate_cars(self, cause: bytes, received: dict[Dot, str], now: Now) -> None:
+        """``received``: the plates of corrections, whose cars may have left already."""
+        replica = self._shared.replica
+        stays = replica.state.stays
+        held = sorted(filter(is_corrected, stays.stays_of_cause(cause)), key=stay_rank)
+        plates = received | {dot_of(stay): stay[PLATE] for stay in held}
+        readings = {dot: it for dot in plates if (it := _reading_before(stays, plates[dot], dot))}
+        if all(may_be_one_car(plates[a], plates[b]) for a, b in combinations(readings, 2)):
+            return
+        cars = {folded(it[PLATE]): it for it in held if dot_of(it) in readings}
+        for stay in cars.values():
+            plate, own_cause = stay[PLATE], restamp_cause(readings[dot_of(stay)])
+            is_inside = time_of(stay) > stays.latest_mark_time(plate)
+            is_only = all(it == stay for it in stays.visible(plate))
+            if is_inside and is_only and stays.request_effect(own_cause) is None:
+                same = tuple(it for it in held if folded(it[PLATE]) == folded(plate))
+                body = reread_entry(stay, own_cause)._replace(covers=open_dots(same))
+                replica.mint_at(body, time_of(stay))
+                # No copy of the unreadable entry may take the place of the stay.
+                replica.mint(Removal(plate, None, (), (cause,)), self._shared.event_time_ms(now))
 
     def _remove_doubles(self, plate: str, now: Now) -> None:
         shared = self._shared
@@ -97,6 +135,15 @@ class DisputedRereads:
         read = min(time_of(stay), effect[EFFECT_TIME])
         if read > stays.latest_mark_time(stay[PLATE]) and _has_ended_a_stay(stays, stay):
             replica.mint_at(reread_entry(stay, cause), read)
+
+
+def _reading_before(stays: Stays, plate: str, correction: Dot) -> bytes | None:
+    """The request of the second reading that has caused this correction, if any. The event before
+    the correction closes that request: see `WaitingCars.read_again`."""
+    origin, seq = correction
+    marks = (it for it in stays.marks_of(plate) if dot_of(it) == (origin, seq - 1))
+    effects = ((it, stays.requests.get(it)) for mark in marks for it in mark[CAUSES])
+    return next((it for it, made in effects if made and made[EFFECT_VERB] == VERB_REREAD), None)
 
 
 def _has_ended_a_stay(stays: Stays, stay: Stay) -> bool:

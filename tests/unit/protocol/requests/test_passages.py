@@ -235,6 +235,30 @@ def test_unreadable_readings_of_a_waiting_car_are_one_car(lot: list[Box]) -> Non
     assert "KA1" in inside(a)
 
 
+@pytest.mark.parametrize(
+    ("second", "has_left", "cars"),
+    [("M77", False, 2), ("M77", True, 1), ("KA1", False, 1), ("KAI", False, 1), ("KA1", True, 0)],
+)
+def test_two_cars_that_a_partition_takes_for_one_unreadable_car_both_stay(
+    second: str, has_left: bool, cars: int
+) -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=1)
+    enter(a, "unknown")
+    stage.partition("a")
+    stage.pass_ms(3_000)
+    assert "corrected" in enter(a, "KA1")
+    assert "corrected" in enter(b, second)
+    if has_left:
+        send(b, "exit", second)
+    stage.heal()
+    stage.pass_ms(8_000)
+    assert len(inside(a, b)) == cars
+    for gone, plate in enumerate(inside(a, b), 1):
+        send(a, "exit", plate)
+        assert len(inside(a, b)) == cars - gone
+
+
 def test_a_push_button_counts_another_car(lot: list[Box]) -> None:
     a, b = lot
     enter(a, "KA1")
