@@ -17,6 +17,7 @@ from parkingd.core.events.erased import erased_key
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import HybridTime
 from parkingd.protocol.api.event_types import QUARTER_MS
+from parkingd.protocol.clock.source.offsets import REPAIR_DELAY_MS
 from parkingd.protocol.effects import Persist
 from parkingd.protocol.facts import PastDone
 from parkingd.protocol.lines import LineFilter, Occurrence
@@ -132,7 +133,16 @@ class PastChecker:
             self._replace_disk(keepers[self._cluster.options.seed % len(keepers)], keepers)
 
     def _replace_disk(self, machine: Machine, keepers: list[Machine]) -> None:
-        cluster, before = self._cluster, self._shown(machine)
+        cluster = self._cluster
+        assert machine.node is not None
+        if not machine.node._shared.clock.is_agreed:
+            # Among clocks that all differ, the longest uptime wins. So any restart may change the
+            # cluster time and move lines to other quarters. Let that happen with the old disk.
+            cluster.kill(machine, keep=True, torn=False)
+            cluster.start(machine)
+            cluster.run(cluster.time_ms + REPAIR_DELAY_MS)
+            self._settle(keepers)
+        before = self._shown(machine)
         cluster.kill(machine, keep=False, torn=False)
         cluster.start(machine)
         after = self._settle(keepers)
