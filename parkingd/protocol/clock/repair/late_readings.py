@@ -14,6 +14,7 @@ from collections.abc import Callable
 from typing import Final, NamedTuple
 
 from parkingd.core.cars.restamping import restamped_exit
+from parkingd.core.cars.stays import is_corrected
 from parkingd.core.events.kinds import Enter, Event, Removal
 from parkingd.core.events.records import PLATE, STAY_FIELDS, Mark, Stay, stay_cause, time_of
 from parkingd.core.time import hybrid
@@ -124,8 +125,11 @@ class LateReadings:
         left_open = [stay for stay in stays.visible(plate) if stay_cause(stay) in causes]
         own = tuple(stay for stay in stays.visible(plate) if stay_cause(stay) == reading.entry)
         earlier = tuple(stay for stay in left_open if is_before(stay, at, latest))
-        if earlier:  # Their causes stay open: an absent member may have restamped them.
-            shared.replica.mint(Removal(plate, None, open_dots(earlier), ()), physical_ms)
+        if earlier:
+            # An absent member may have restamped them, so their causes stay open. Closing that of a
+            # corrected stay ends only its misread copies.
+            misread = requests_of(stays, tuple(filter(is_corrected, earlier)))
+            shared.replica.mint(Removal(plate, None, open_dots(earlier), misread), physical_ms)
         if own and len(earlier) < len(left_open):
             removal = Removal(plate, None, open_dots(own), requests_of(stays, own))
             shared.replica.mint(removal, physical_ms)

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from parkingd.protocol.api.commands import RecordExit, Track
-from parkingd.protocol.api.outcomes import Entry, Exit
+from parkingd.protocol.api.commands import Correct, RecordExit, Track
+from parkingd.protocol.api.outcomes import Change, Entry, Exit
 from parkingd.protocol.clock.repair.late_readings import WAIT_MS_MAX
 from tests.unit.protocol.clock.test_restamping import (
     HOUR_MS,
@@ -98,6 +98,23 @@ def test_a_late_exit_ends_a_future_stay_whose_node_never_returns() -> None:
     a.ask(RecordExit("KA1", 1, REQUEST, asked_ms=stage.mono_ms - 2_000), Exit)
     stage.pass_ms(WAIT_MS_MAX + 1_000)
     assert not a.shown("KA1")
+
+
+def test_a_late_entry_that_ends_a_corrected_stay_does_not_reveal_its_misread_copy() -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=2)
+    reboot_apart(stage, b, HOUR_MS)
+    for box in (a, b):
+        box.track("XY987", b"2" * 16)
+    corrected = b.ask(Correct("XY987", "KA1", None), Change).created[0]
+    stage.heal()
+    wait_until(stage, lambda: has_received(a, corrected))
+    stage.partition("b")
+    stage.pass_ms(10_000)
+    came = a.ask(Track("KA1", 2, REQUEST, asked_ms=stage.mono_ms - 2_000), Entry)
+    stage.pass_ms(WAIT_MS_MAX + 1_000)
+    assert a.shown("KA1") == {came.dot}
+    assert not a.shown("XY987")
 
 
 def test_a_late_exit_spares_a_later_stay_of_a_slow_clock_that_is_corrected_already() -> None:
