@@ -58,8 +58,8 @@ class PastChecker:
         """By machine: the time before which its process has last deleted lines."""
         self._due_ms: dict[int, int] = {}
         """The same without the lines that only a wrong clock has expired."""
-        self._written: set[tuple[int, str, int | None, int | None]] = set()
-        """The seq, type and dot of every line that any node has written into its own journal."""
+        self._written: set[tuple[object, ...]] = set()
+        """The seq, type, member and dot of every line that a node has written into its journal."""
         self._changed: set[int] = set()
         """The machines that have erased plates or taken lines since their disk was checked."""
         self.copies = 0
@@ -213,11 +213,11 @@ class PastChecker:
             raise Violation("P16", f"the journal of {machine.name} begins at {found.oldest}")
         for line in found.lines:
             if line.seq > disk.journal_seq or _as_written(line) not in self._written:
-                raise Violation("P16", f"{machine.name} shows a copy as news: {line}")
+                raise Violation("P16", f"{machine.name} shows a line that it never wrote: {line}")
 
 
-def _as_written(line: Occurrence) -> tuple[int, str, int | None, int | None]:
-    return line.seq, line.type, line.replica, line.event
+def _as_written(line: Occurrence) -> tuple[object, ...]:
+    return line.seq, line.type, line.member, line.replica, line.event
 
 
 def _odd(one: Shown, other: Shown) -> str:

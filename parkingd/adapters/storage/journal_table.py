@@ -30,8 +30,8 @@ from parkingd.protocol.lines import (
     MovedLines,
     Occurrence,
 )
-from parkingd.protocol.past.merging import MOVES
-from parkingd.protocol.past.verdicts import VERDICT
+from parkingd.protocol.past.merging import MOVES, NAMED_LATER
+from parkingd.protocol.past.verdicts import VERDICT, placeholder_name
 
 LINES_READ_MAX: Final = 10_000
 """Lines scanned in one slice: 10 ms, after which commits can proceed."""
@@ -39,7 +39,7 @@ LINES_READ_MAX: Final = 10_000
 LINES_EXPIRED_MAX: Final = 500
 """Lines deleted in one step: 5 ms."""
 
-INTERNAL_DETAILS: Final = (VERDICT, MOVES, DUPLICATE)
+INTERNAL_DETAILS: Final = (VERDICT, MOVES, NAMED_LATER, DUPLICATE)
 """The detail keys that only the store uses."""
 
 META_JOURNAL_SEQ: Final = "journal_seq"
@@ -181,9 +181,13 @@ def filter_conditions(
 
 
 def _published(line: Occurrence) -> Occurrence:
-    """The line without `INTERNAL_DETAILS`."""
+    """The line with the member that it was written with, and without `INTERNAL_DETAILS`."""
     detail = tuple([it for it in line.detail if it[0] not in INTERNAL_DETAILS])
-    return line if detail == line.detail else line._replace(detail=detail)
+    if detail == line.detail:
+        return line
+    if line.replica is not None and NAMED_LATER in dict(line.detail):
+        line = line._replace(member=placeholder_name(line.replica))
+    return line._replace(detail=detail)
 
 
 def _line(row: tuple[object, ...]) -> Occurrence:

@@ -15,6 +15,9 @@ from parkingd.protocol.past.verdicts import VERDICT, IsGone, Line, stored_verdic
 MOVES: Final = "moves"
 """The detail key for how often its origin has corrected the time of a line."""
 
+NAMED_LATER: Final = "named_later"
+"""The detail key of a line that was written with the replica id in place of the member's name."""
+
 
 class Erasures:
     """The union of erasures, for lines that arrive after them."""
@@ -59,7 +62,9 @@ def merged_line(own: Line, other: Line, is_gone: IsGone, oldest_ms: int) -> Line
     A time before ``oldest_ms`` loses, because no node copies it. Otherwise the time that was
     corrected more often wins, then the earlier one.
     """
-    line = own._replace(member=other.member) if other.has_name and not own.has_name else own
+    line = own
+    if other.has_name and not own.has_name:
+        line = own._replace(member=other.member, detail=own.detail | {NAMED_LATER: 1})
     if (
         min(own, other, key=lambda it: (it.at_ms < oldest_ms, -it.integer(MOVES), it.at_ms))
         is other

@@ -76,7 +76,7 @@ class Line(NamedTuple):
     @property
     def has_name(self) -> bool:
         """False: the node that wrote the line knew only the replica id of its origin."""
-        return self.member != _placeholder_name(self.replica)
+        return self.member != placeholder_name(self.replica)
 
     def integer(self, key: str, default: int = 0) -> int:
         """The detail of this key, if it is a number that can be summed."""
@@ -85,7 +85,8 @@ class Line(NamedTuple):
 
 
 @lru_cache(maxsize=256)
-def _placeholder_name(replica: int) -> str:
+def placeholder_name(replica: int) -> str:
+    """The member of a line whose node knew only the replica id of the origin."""
     return f"{replica % 2**64:016x}"
 
 

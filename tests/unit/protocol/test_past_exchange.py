@@ -9,6 +9,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from parkingd.adapters.storage.journal_table import LineQuery, read_lines
 from parkingd.protocol.api.commands import AskToEnter, ForgetPlate, Leave, ReadStatus, WaitFor
 from parkingd.protocol.api.event_types import QUARTER_MS
 from parkingd.protocol.api.list_arguments import Condition
@@ -141,6 +142,24 @@ def test_a_stream_of_events_postpones_the_routine_round_for_a_bounded_time(monke
         stage.pass_ms(1_000)
         seconds += 1
     assert POSTPONED_MS_MAX < seconds * 1_000 <= POSTPONED_MS_MAX + ROUND_MS + 1_000
+
+
+def test_a_name_that_arrives_later_changes_the_shared_past_but_no_published_line() -> None:
+    stage = PastStage()
+    (a,) = stage.found("a", gates=1)
+    a.track("AB1")
+    stage.pass_ms(1_000)
+    history = a.disk.history
+    history.connection.execute("UPDATE journal SET member = printf('%016x', replica)")
+    cars_only = LineFilter(types=CAR_TYPES)
+    query = LineQuery(0, 100, 100, cars_only)
+    published = read_lines(history.connection, query).lines
+    named = published[0]._replace(seq=0, member="a")
+    part = Part(named.at_ms // QUARTER_MS, QuarterCounts(), (named,), None)
+    history.run(TakePage((part,), 0, ErasedLines(0, ())))
+    (shared,) = history.run(ReadPast(cars_only, 10)).lines
+    assert (shared.member, shared.detail) == ("a", named.detail)
+    assert read_lines(history.connection, query).lines == published
 
 
 def test_a_page_waits_for_its_events_so_that_none_gets_two_lines() -> None:
