@@ -155,15 +155,21 @@ class Journal:
     """Buffers a node's occurrences until they are durable and can be published to clients."""
 
     def __init__(
-        self, replica: Replica, own: str, last_seq: int, wall_ms: Callable[[Now], int]
+        self,
+        replica: Replica,
+        own: str,
+        last_seq: int,
+        wall_ms: Callable[[Now], int],
+        is_time_agreed: Callable[[], bool],
     ) -> None:
         """``own``: the name of this node. ``last_seq``: the highest seq on disk, or 0. ``wall_ms``:
-        returns the cluster time."""
+        returns the cluster time, and ``is_time_agreed`` whether several clocks show it."""
         self._replica = replica
         self._own = own
         self.used_seq = last_seq
         """The highest seq assigned, durable or not."""
         self._wall_ms = wall_ms
+        self._is_time_agreed = is_time_agreed
         self._new: list[Occurrence] = []
         self._deferred = self._deferred_until_ms = 0
         """How many of the new lines cause no commit, and until when: see `denial_budget`."""
@@ -258,18 +264,21 @@ class Journal:
     def events(self, parts: Iterable[Events], now: Now) -> None:
         """Add the lines for events that were applied in this order."""
         wall_ms, more = self._wall_ms(now), 0
+        # A single clock may be slow, and the earlier time of a line would win on every node.
+        present_ms = wall_ms if self._is_time_agreed() else max(wall_ms, now.wall_ms)
+        latest_ms = present_ms + AHEAD_MS_MAX
         for part in parts:
             if isinstance(part, PlainEntries):
-                more += self._entries(part.stays, wall_ms)
+                more += self._entries(part.stays, wall_ms, latest_ms)
             else:
                 for event in part:
-                    more += self._event(event, wall_ms)
+                    more += self._event(event, wall_ms, latest_ms)
         self._reconcile_count(more)
         self._check_occupancy(now)
 
-    def _entries(self, stays: Sequence[Stay], wall_ms: int) -> int:
+    def _entries(self, stays: Sequence[Stay], wall_ms: int, latest_ms: int) -> int:
         """Add the lines of plain entries of one origin, each as `_event` does."""
-        origin, latest_ms = stays[0][ORIGIN], wall_ms + AHEAD_MS_MAX
+        origin = stays[0][ORIGIN]
         name = self._replica.state.metadata.name_of(origin)
         add, new, number = self._new.append, tuple.__new__, self.used_seq
         has_erased = bool(self._replica.state.stays.erased)
@@ -291,8 +300,9 @@ class Journal:
         added, self.used_seq = number - self.used_seq, number
         return added
 
-    def _event(self, event: Event, wall_ms: int) -> int:
-        """Add the line for this event, if it has one. Returns the change in the number of cars."""
+    def _event(self, event: Event, wall_ms: int, latest_ms: int) -> int:
+        """Add the line for this event, if it has one. Returns the change in the number of cars.
+        A time after ``latest_ms`` is replaced by ``wall_ms``."""
         origin, seq, time, body = event
         at_ms, reason, more = physical_ms(time), None, 1
         plate: str | None
@@ -324,7 +334,7 @@ class Journal:
             )
             detail += (("by", by),) if by else ()
             reason = body.reason or None if isinstance(body, _EVENTS_WITH_REASON) else None
-        if at_ms > wall_ms + AHEAD_MS_MAX:
+        if at_ms > latest_ms:
             at_ms = wall_ms
         state = self._replica.state
         if state.stays.erased:

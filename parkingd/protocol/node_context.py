@@ -57,7 +57,9 @@ class NodeContext:
         trusted = TimeLowerBound(replica, recorded_ms)
         self.clock = ClusterClock(settings, self.members, trusted, recorded_ms, began_ms)
         self.outbox = Outbox()
-        self.journal = Journal(replica, settings.name, journal_seq, self.event_time_ms)
+        self.journal = Journal(
+            replica, settings.name, journal_seq, self.event_time_ms, lambda: self.clock.is_agreed
+        )
         self.replies = Replies(replica, self.outbox)
         self.counters: Counter[str] = Counter()
         self.warnings: dict[WarningKind, tuple[NodeWarning, ...]] = {}

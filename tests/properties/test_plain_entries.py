@@ -158,7 +158,9 @@ def test_applying_a_run_of_entries_equals_applying_each_event(
 @given(st.lists(st.tuples(st.integers(1, 99_000), entered | erased), min_size=4, max_size=8))
 def test_plain_entries_produce_the_same_journal_lines_as_their_events(run):
     replica = replica_with([])
-    at_once, one_by_one = (Journal(replica, "x", 7, lambda _: 1_000) for _ in range(2))
+    at_once, one_by_one = (
+        Journal(replica, "x", 7, lambda _: 1_000, lambda: True) for _ in range(2)
+    )
     packed = [codec.pack_event(Event(ORIGIN, 1, from_ms(time), body)) for time, body in run]
     entries = replica.apply_run(Run(ORIGIN, 1, tuple(packed)))
     assert isinstance(entries, PlainEntries)

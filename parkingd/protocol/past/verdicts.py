@@ -274,7 +274,9 @@ def _are_twins(one: Line, other: Line, lines_apart: int) -> bool:
     # Only a verdict of `judge` changes when a time is repaired. It may count more lines between.
     if one.plate is not None and one.plate == other.plate and lines_apart <= REPEAT_LINES // 2:
         return False
-    return apart_ms <= TWIN_MS or _are_similar(one.plate, other.plate)
+    # The later time of an own line may yet yield to its time of arrival at another node.
+    is_later_copied = max(one, other, key=order).seq < 0
+    return apart_ms <= TWIN_MS or (is_later_copied and _are_similar(one.plate, other.plate))
 
 
 def _are_similar(one: str | None, other: str | None) -> bool:

@@ -137,8 +137,9 @@ def test_a_passage_with_similar_plates_counts_once_if_one_node_has_a_wrong_clock
 ) -> None:
     history = history_of(line(DAY_MS, "entered", "AB1234", 1, 7))
     other = history_of(line(DAY_MS + apart_ms, "entered", plate, origin, 7))
-    pull(history, other)
-    pull(other, history)
+    for _ in range(2):
+        pull(history, other)
+        pull(other, history)
     assert totals(history) == totals(other) == [entries, 0, 0]
 
 

@@ -113,6 +113,20 @@ def test_a_remote_event_from_the_future_gets_its_arrival_time() -> None:
     assert own.at_ms > a.now.wall_ms + 39 * DAY_MS
 
 
+def test_a_node_that_follows_one_slow_clock_does_not_date_right_events_by_it() -> None:
+    stage = Stage()
+    a, b, slow = stage.found("a", "b", "slow", gates=1)
+    a.stop()
+    slow.skew_ms = -3_600_000
+    stage.pass_ms(30_000)
+    entered_ms, _ = b.now.wall_ms, b.track("KA1")
+    b.stop()
+    a.start(knows=["slow"])
+    stage.pass_ms(3_000)
+    (line,) = a.lines("entered")
+    assert line.at_ms == entered_ms
+
+
 def test_a_conflict_gets_a_line_when_it_begins_and_when_it_is_settled() -> None:
     stage = Stage()
     a, b = stage.found("a", "b", gates=2)
