@@ -232,7 +232,8 @@ def play(tasks: Sequence[Task], arguments: argparse.Namespace) -> list[tuple[Tas
 def _results(tasks: Sequence[Task], arguments: argparse.Namespace) -> Iterator[Result]:
     """Yield the results in task order, so that the first failure is the same in every run."""
     if arguments.jobs > 1 and len(tasks) > 1:
-        with multiprocessing.Pool(arguments.jobs) as pool:
+        # A worker that is not forked cannot import `Task` from the `__main__` of a package.
+        with multiprocessing.get_context("fork").Pool(arguments.jobs) as pool:
             yield from pool.imap(Task.play, tasks)
         return
     for task in tasks:
