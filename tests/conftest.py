@@ -11,19 +11,12 @@ import fcntl
 import gc
 import os
 import signal
-import sys
 from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path
 
 import pytest
-
-# Hundreds of processes start, and each would otherwise recompile the whole program. This precedes
-# the import of Hypothesis, whose assertions pytest rewrites.
-sys.dont_write_bytecode = False
-os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
-
-from hypothesis import HealthCheck, settings  # noqa: E402
+from hypothesis import HealthCheck, settings
 
 # A script that runs the tests in the background makes them ignore Ctrl-C, and so would every
 # process that a test starts and interrupts.
