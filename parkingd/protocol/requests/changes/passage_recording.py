@@ -54,13 +54,13 @@ class PassageRecording:
         """Decide and mint. None: the events so far are drafts, and the command has to be performed
         again when the quorum has confirmed them."""
         outcome, shared = self._perform(command, now), self._shared
-        if not isinstance(outcome, Entry | Exit) or not shared.replica.state.plate_list.entries:
+        if not isinstance(outcome, Entry | Exit):
             return outcome
         said, text, key = outcome.warnings, command.plate, outcome.plate
         is_new = WARNING_CORRECTED in said or _NOT_NEW.isdisjoint(said)
         said += near_match_warnings(shared.replica.state, text, key, command.request)
         said += likeness_warnings(shared, text, key, outcome.gate if is_new else None, now)
-        return replace(outcome, warnings=said)
+        return outcome if said == outcome.warnings else replace(outcome, warnings=said)
 
     def _perform(self, command: Reading, now: Now) -> Outcome | None:
         if isinstance(command, BackOut):

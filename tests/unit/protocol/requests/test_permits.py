@@ -173,6 +173,14 @@ def test_the_retry_of_a_near_match_keeps_its_plate_after_a_change(change: Comman
     assert a.ask(AskToEnter("XY9876", 1, bytes(16)), Failure).code == ErrorCode.REQUEST_REUSED
 
 
+def test_the_retry_of_a_track_hides_its_near_match_from_a_lane_after_the_list_is_emptied() -> None:
+    (a,) = lot_with("a", nearmatch="on")
+    put(a, "AB1230")
+    a.track("AB1237", bytes(16))
+    a.ask(UnlistPlate("AB1230"), Change)
+    assert "AB1230" not in seen_by_a_lane(a.ask(Track("AB1237", 1, bytes(16)), Entry))
+
+
 def test_the_retry_of_an_exit_keeps_its_near_match_after_the_setting_is_off() -> None:
     (a,) = lot_with("a", nearmatch="on")
     put(a, "AB1230")
