@@ -211,10 +211,10 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
         parts.founding.on_snapshot_ended()
         behind_of, self._behind_of = self._behind_of, None
         if member is None:
-            # Without a snapshot gates may have no owner, so pull at once to request another.
+            # Without a snapshot gates may have no owner, so pull soon to request another.
             again = parts.shared.members.get(behind_of) if behind_of is not None else None
             if again is not None and again.state is ALIVE:
-                parts.replication.pull_soon(again)
+                parts.replication.pull_soon(again, parts.snapshots.retry_ms)
         else:
             parts.shared.journal.joined(member, now)
             parts.past.copying.on_lines_missed(now)

@@ -254,9 +254,9 @@ class Replication:
 
     # --- anti-entropy --------------------------------------------------------------------
 
-    def pull_soon(self, member: Member) -> None:
-        """Exchange with this member at the next tick."""
-        self._scheduled[member.name] = 0
+    def pull_soon(self, member: Member, not_before_ms: int = 0) -> None:
+        """Exchange with this member at the next tick, but not before this monotonic time."""
+        self._scheduled[member.name] = not_before_ms
 
     def pull_all(self) -> None:
         """Exchange with every member of the lot at the next tick."""

@@ -55,6 +55,12 @@ STALL_MS: Final = 4_000
 busy disk at the sender is mistaken for a network fault. Double: an operator who adds a node checks
 `status` before the warning appears."""
 
+RETRY_STEP_MS: Final = 100
+RETRY_MS_MAX: Final = 500
+"""The time between two requests grows by one step with each failed transfer after the first, up to
+this limit. Each request makes the sender copy its state. Double: gates wait longer for an owner
+after the fault has ended."""
+
 
 class Repair(Enum):
     """Why a node replaces its records with those of a member."""
@@ -77,6 +83,7 @@ class Receiving:
 
     member: str
     nonce: int
+    requested_ms: int
     deadline_ms: int
     repair: Repair | None
     streams: bool = False
@@ -115,6 +122,9 @@ class Snapshots:
         self._listener = listener
         self.receiving: Receiving | None = None
         """The transfer in progress, if any; read only."""
+        self.retry_ms = 0
+        """No snapshot is requested before this monotonic time; read only."""
+        self._backoff_ms = 0
         self.server = SnapshotServer(shared, is_joining=lambda: self.is_joining)
 
     @property
@@ -131,10 +141,12 @@ class Snapshots:
     # --- receiving -----------------------------------------------------------------------
 
     def request(self, member: Member, now: Now, repair: Repair | None = None) -> None:
-        """Request a snapshot from this member, unless a transfer is already in progress."""
+        """Request a snapshot from this member, unless a transfer is in progress or just failed."""
         shared = self._shared
         replica = shared.replica
         if self.receiving is not None or shared.lot is None or replica.is_id_given_up:
+            return
+        if now.mono_ms < self.retry_ms:
             return
         if repair in _BY_VOTE and not self._may_mint(now):
             return  # What the repair drops must be recorded again in the same transaction.
@@ -142,7 +154,7 @@ class Snapshots:
             return  # The join event must be on disk before another node may see it.
         nonce = shared.next_nonce()
         deadline_ms = now.mono_ms + shared.settings.snapshot_header_ms
-        self.receiving = Receiving(member.name, nonce, deadline_ms, repair)
+        self.receiving = Receiving(member.name, nonce, now.mono_ms, deadline_ms, repair)
         first = replica.log.floor(replica.id) + 1
         for run in replica.own_runs(first, replica.durable_seq)[:1]:
             shared.outbox.send(member.link, Delta((run,)))
@@ -349,7 +361,7 @@ class Snapshots:
 
     def _finish(self, receiving: Receiving, now: Now) -> None:
         shared = self._shared
-        self.receiving = None
+        self.receiving, self._backoff_ms = None, 0
         shared.replica.release_commits()
         self._listener.on_join_paused(False)
         shared.counters["snapshots_joined"] += 1
@@ -362,6 +374,8 @@ class Snapshots:
     def _abort(self, reason: str, now: Now) -> None:
         receiving, self.receiving = self.receiving, None
         assert receiving is not None
+        self.retry_ms = receiving.requested_ms + self._backoff_ms
+        self._backoff_ms = min(self._backoff_ms + RETRY_STEP_MS, RETRY_MS_MAX)
         shared = self._shared
         shared.counters["snapshots_dropped"] += 1
         shared.outbox.notice(Level.INFO, "snapshot_dropped", member=receiving.member, reason=reason)

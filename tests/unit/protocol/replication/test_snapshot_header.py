@@ -107,6 +107,19 @@ def test_a_lost_header_causes_a_new_request(rest: str) -> None:
     assert c.node.state.root() == a.node.state.root()
 
 
+def test_transfers_that_keep_failing_are_retried_with_backoff() -> None:
+    """A network that drops large messages delivers only the trailer."""
+    stage, a, c = a_joiner(cars=10)
+    for _ in range(500):
+        deliver(stage, SnapshotTrailer)
+        stage.pass_ms(10)
+    assert 5 < len(c.has_sent(SnapshotRequest)) < 20
+    stage.packets.clear()
+    stage.release()
+    stage.pass_ms(HEADER_MS + SLACK_MS)
+    assert c.node.state.root() == a.node.state.root()
+
+
 def test_a_header_that_arrives_before_the_timeout_is_accepted() -> None:
     stage, a, c = a_joiner()
     stage.pass_ms(HEADER_MS - 200)
