@@ -285,7 +285,10 @@ class Nemesis:
         self._leave_and_rejoin(self._random_machine(rng), rng.randrange(4_000, 9_000))
 
     def _leave_and_rejoin(self, machine: Machine, away_ms: int) -> None:
-        if machine.is_up and len(self.cluster.running()) > 1:
+        others = [it.node for it in self.cluster.running() if it.node and it is not machine]
+        if self.cluster.options.calm:  # A node that returns to an empty cluster is partitioned.
+            others = [it for it in others if not it.is_leaving]
+        if machine.is_up and others:
             self.cluster.submit(machine, Leave(), COMMAND_WAIT_MS, _ignore)
             self.cluster.at(self.cluster.time_ms + away_ms, self._start, machine)
 
