@@ -224,9 +224,13 @@ class Pulses:
         self.due_ms = now.mono_ms
         if answer.fault is None:
             barrier.retry_ms, is_holding = 0, barrier.is_holding
-            self._confirm(pulse.gate, served, now.mono_ms, is_holding=is_holding)
+            # The confirmation may have waited for a paused node.
+            age_ms = max(0, now.mono_ms - pulse.not_after_ms)
+            self._confirm(pulse.gate, served, now.mono_ms - age_ms, is_holding=is_holding)
             requests = tuple(duty.request for duty in served[-OPENED_REQUESTS_MAX:])
-            self._relays.send_to_peers(Opened(pulse.gate, requests, now.wall_ms, 0, is_holding))
+            self._relays.send_to_peers(
+                Opened(pulse.gate, requests, now.wall_ms, age_ms, is_holding)
+            )
         elif answer.fault is BarrierFault.UNAUTHORIZED:
             barrier.retry_ms = now.mono_ms + LIVE_MS  # Some devices lock a user that insists.
 

@@ -18,7 +18,7 @@ from parkingd.protocol.api.commands import (
 )
 from parkingd.protocol.api.device_refusals import BarrierFault
 from parkingd.protocol.api.outcomes import Change, Decision, EndpointList, Exit, Failure
-from parkingd.protocol.facts import EndpointChecked, LocalBarriers, StorageFailed
+from parkingd.protocol.facts import BarrierAnswered, EndpointChecked, LocalBarriers, StorageFailed
 from parkingd.protocol.wire.messages import (
     DelegatedRequest,
     Delta,
@@ -220,6 +220,22 @@ def test_a_pause_does_not_move_a_second_reading_closer_to_the_last_pulse() -> No
     a.wake(sockets_first=True)
     handle = a.submit(replace(EXIT, request=ID))
     relay.stage.pass_ms(2_000)
+    assert (barrier_of(a, handle), len(relay.commands)) == ("opened", 2)
+
+
+def test_a_confirmation_that_is_read_after_a_pause_is_no_recent_pulse() -> None:
+    relay, (a,) = lane("a")
+    relay.stalled["a"] = []
+    a.submit(EXIT)
+    (order,) = relay.stalled.pop("a")
+    relay.write(a, order)
+    a.pause()
+    relay.stage.pass_ms(6_000)
+    a.is_paused = False
+    a.observe(BarrierAnswered(order.number, None))
+    relay.stage.pass_ms(1_000)
+    handle = a.submit(replace(EXIT, request=ID))
+    relay.stage.pass_ms(1_000)
     assert (barrier_of(a, handle), len(relay.commands)) == ("opened", 2)
 
 
