@@ -16,7 +16,7 @@ from parkingd.protocol.wire.messages import Address, Route, Sender, Suspicion
 
 CLOCK_LOWER_AFTER_MS: Final = 3_000
 CLOCK_STEP_MS: Final = 250
-"""A sample that is lower than the previous ones by more than this is not just jitter."""
+"""A sample that differs from the previous ones by more than this is not just jitter."""
 BACKLOG_READ_MS: Final = 400
 """A node reads the messages that queued up during a pause or a partition within this time. Half:
 old requests in a long backlog count as new. Double: two attempts fail after a clock is set back."""
@@ -148,6 +148,7 @@ class Member:
     _lower_since_ms: int | None = None
     _lower_offset_ms: int = 0
     _sampled_ms: int = 0
+    _jumped_ms: int = 0
 
     @property
     def link(self) -> Address | Route:
@@ -194,6 +195,8 @@ class Member:
         """
         offset_ms, self._sampled_ms = wall_ms - now.mono_ms, now.mono_ms
         if offset_ms >= self.clock_offset_ms:
+            if offset_ms > self.clock_offset_ms + CLOCK_STEP_MS:
+                self._jumped_ms = now.mono_ms
             self.clock_offset_ms, self._lower_since_ms = offset_ms, None
         elif self._lower_since_ms is None or offset_ms < self._lower_offset_ms - CLOCK_STEP_MS:
             self._lower_since_ms, self._lower_offset_ms = now.mono_ms, offset_ms
@@ -209,6 +212,10 @@ class Member:
         is_stale = resumed_ms is not None and self._sampled_ms - resumed_ms < BACKLOG_READ_MS
         lower_ms = () if self._lower_since_ms is None or is_stale else (self._lower_offset_ms,)
         return self.clock_offset_ms, *lower_ms
+
+    def has_jumped_ahead(self, since_ms: int) -> bool:
+        """Whether a sample since this monotonic time has shown a step forward of the clock."""
+        return self._jumped_ms >= since_ms
 
     def age_ms(self, wall_ms: int, now: Now) -> int:
         """The age of a message that the member sent at ``wall_ms`` by its clock. If that clock may

@@ -25,7 +25,7 @@ from parkingd.protocol.clock.source.lower_bound import TimeLowerBound
 from parkingd.protocol.clock.source.offsets import ClockOffsets
 from parkingd.protocol.effects import Level
 from parkingd.protocol.journal import Journal
-from parkingd.protocol.members import ALIVE, Member, Members
+from parkingd.protocol.members import ALIVE, BACKLOG_READ_MS, CLOCK_STEP_MS, Member, Members
 from parkingd.protocol.outbox import Outbox, Replies
 from parkingd.protocol.replica.replica import Replica
 from parkingd.protocol.settings import ADMISSION_MODES, STRONG, NodeSettings
@@ -278,9 +278,19 @@ class NodeContext:
 
     def transit_ms(self, sender: Sender, wall_ms: int | None, now: Now) -> int:
         """How much longer than usual a message was in transit; 0 if that is unknown. ``wall_ms`` is
-        the time of sending, by the sender's clock."""
-        member = self.members.get(sender.name)
-        return 0 if member is None or wall_ms is None else max(0, member.age_ms(wall_ms, now))
+        the time of sending, by the sender's clock. If that clock has jumped ahead while this node
+        was paused, a message in the backlog counts as old as the pause."""
+        member, resumed_ms = self.members.get(sender.name), self.resumed_ms
+        if member is None or wall_ms is None:
+            return 0
+        age_ms = member.age_ms(wall_ms, now)
+        if (
+            resumed_ms is not None
+            and now.mono_ms - resumed_ms < BACKLOG_READ_MS
+            and (age_ms < -CLOCK_STEP_MS or member.has_jumped_ahead(resumed_ms))
+        ):
+            return max(age_ms, self.paused_for_ms)
+        return max(0, age_ms)
 
     def context_wire(self) -> ContextWire:
         """The causal context that this node announces."""

@@ -311,6 +311,27 @@ def test_a_node_that_was_paused_does_not_forward_an_expired_request(
     assert inside(a, b, c) == {0}
 
 
+@pytest.mark.parametrize("after_ms", [0, 300])
+def test_a_clock_that_jumps_ahead_does_not_renew_a_request_for_a_paused_owner(
+    after_ms: int,
+) -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b")
+    gate = gate_of(b)
+    b.pause()
+    a.skew_ms = 60_000
+    stage.pass_ms(after_ms)
+    handle = ask_in(a, "KA1", gate, REQUEST, wait_ms=500)
+    stage.partition("a")
+    stage.pass_ms(10_000)
+    assert decision(a, handle).reason == "no_owner"
+    b.wake(sockets_first=True)
+    assert b.node.counters["enter_asks_late"] == 1
+    stage.heal()
+    stage.pass_ms(3_000)
+    assert inside(a, b) == {0}
+
+
 def test_a_request_from_a_node_whose_clock_was_set_back_is_still_decided() -> None:
     stage = Stage()
     a, b, _ = stage.found("a", "b", "c")
