@@ -239,6 +239,7 @@ class FinalChecker:
         # Another node may have taken the same request for a second reading, and restamped the stay.
         restamped = self.history.by_cause.get(restamp_cause(last.request), ())
         expected.update(self._cause((it.origin, it.seq)) for it in restamped)
+        expected.update(self._corrected_by(last.request))
         if expected.isdisjoint(causes):
             raise Violation("P3", f"{name} does not show {car.plate}, which is inside", car.plate)
         if self.cluster.options.boot_errors_ms:
@@ -252,6 +253,16 @@ class FinalChecker:
             self.checkers.excuses.grant(Excuse.READ_APART, is_needed=clean)
         elif clean and len(causes) != 1:
             raise Violation("P3", f"{name} shows {car.plate} {len(causes)} times", car.plate)
+
+    def _corrected_by(self, request: bytes) -> list[bytes]:
+        """The causes of the stays that got their plate from this request, as a second reading."""
+        events = self.history.events
+        following = (
+            events.get((it.origin, it.seq + 1))
+            for it in events.values()
+            if isinstance(it.body, Removal) and it.body.request == request
+        )
+        return [it.body.cause for it in following if it and isinstance(it.body, Correction)]
 
     def _admissions(self, event: GateEvent) -> list[Dot]:
         """The entries that were first recorded for this request. An entry that is recovered from a
