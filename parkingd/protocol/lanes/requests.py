@@ -57,6 +57,7 @@ class _Client:
     reading: Reading
     deadline_ms: int
     is_decided: bool = False
+    """The request was granted while its gate had a barrier."""
     is_retried_here: bool = False
     """This node has forwarded the request twice, and a member has found its id repeated."""
 
@@ -123,7 +124,7 @@ class LaneRequests:
         ``is_repeated``: its id had an effect before, even if the response does not say so."""
         client = self._clients.get(handle)
         if client is not None and (granted := _granted(outcome)) is not None:
-            client.is_decided = True
+            client.is_decided = self.has_barrier(client.reading.gate)
             client.is_retried_here = is_repeated and WARNING_REPEATED not in granted.warnings
             repeated = (WARNING_REPEATED,) if is_repeated else ()
             self.on_granted(client.reading, granted.warnings + repeated)
@@ -165,8 +166,9 @@ class LaneRequests:
             if not (client and _granted(reply.outcome) and self.has_barrier(client.reading.gate)):
                 passed.append(reply)
             else:
-                if not client.is_decided:  # A member has performed it, or it is a late exit.
-                    self.on_outcome(reply.handle, reply.outcome)
+                # A member has performed it, it is a late exit, or the barrier is new.
+                if not client.is_decided:
+                    self.on_outcome(reply.handle, reply.outcome, is_repeated=client.is_retried_here)
                 self.start_openings(now)
                 duty = self._pulses.known(client.reading.gate, client.reading.request)
                 if duty is None:

@@ -303,6 +303,15 @@ def test_an_entry_keeps_its_age_at_a_node_that_does_not_know_the_barrier() -> No
     assert [it.age_ms for it in b.has_sent(EnterAsk)] == [1_500]
 
 
+def test_an_exit_opens_a_barrier_that_is_added_between_its_decision_and_its_response() -> None:
+    a = Stage().box("a", 1, gates=1).start()
+    relay = Relay(a.stage)
+    handle = a.submit(EXIT)
+    a.submit(ADD_BARRIER)
+    relay.stage.pass_ms(4_000)
+    assert (barrier_of(a, handle), len(relay.commands)) == ("opened", 1)
+
+
 def test_a_client_that_cannot_wait_is_told_that_the_pulse_is_pending() -> None:
     relay, (a,) = lane("a")
     relay.fail()
