@@ -54,6 +54,8 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
     def on_member_admitted(self, member: Member, before: Member | None, now: Now) -> None:
         """See `PeeringListener`."""
         self._parts.failure_detector.admitted(member, before, now)
+        if before is not None:
+            self._parts.device_exchange.on_new_process(member, before)
 
     def on_member_joined(self, member: Member, now: Now) -> None:
         """See `PeeringListener`."""

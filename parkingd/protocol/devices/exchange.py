@@ -40,8 +40,8 @@ class Held:
     report: DeviceReport
     heard_ms: int
     """When the device last contacted the report's node, in local monotonic milliseconds."""
-    acknowledged: dict[str, int] = field(default_factory=dict)
-    """Member -> the incarnation that has this version."""
+    acknowledged: set[str] = field(default_factory=set)
+    """The members whose current process has this version."""
 
 
 class ReportExchange:
@@ -74,6 +74,14 @@ class ReportExchange:
         report = DeviceReport(name, shared.replica_id, shared.incarnation, slot, version, state)
         self._held[name, slot] = Held(report, heard_ms)
 
+    def on_new_process(self, member: Member, before: Member) -> None:
+        """The new process of a member has no reports. After a rollback of its disk it may repeat an
+        incarnation, and then also the versions of its reports."""
+        for key, held in list(self._held.items()):
+            held.acknowledged.discard(member.name)
+            if held.report.node == member.name and member.incarnation == before.incarnation:
+                del self._held[key]
+
     def receive(self, member: Member, message: DeviceReport | DeviceAck, now: Now) -> None:
         """Keep and acknowledge a report, or note an acknowledgement."""
         self._erase()
@@ -83,7 +91,7 @@ class ReportExchange:
         old_version = (0, 0) if old is None else (old.report.incarnation, old.report.version)
         if isinstance(message, DeviceAck):
             if old is not None and version == old_version:
-                old.acknowledged[member.name] = member.incarnation
+                old.acknowledged.add(member.name)
             return
         if message.erasures == self._erasures:
             self._shared.outbox.send(member.link, DeviceAck(*key, *version))
@@ -112,8 +120,7 @@ class ReportExchange:
             lacking = [
                 held
                 for held in (every if may_miss_nodes else unsourced)
-                if held.acknowledged.get(member.name) != member.incarnation
-                and held.report.node != member.name
+                if member.name not in held.acknowledged and held.report.node != member.name
             ]
             for held in lacking[:SENT_MAX]:
                 quiet_ms = now.mono_ms - held.heard_ms

@@ -88,6 +88,24 @@ def test_a_node_that_restarts_without_its_camera_ends_its_warning() -> None:
     assert cameras(b) == ()
 
 
+@pytest.mark.parametrize("name", ["a", "b"])
+def test_reports_are_renewed_if_a_rolled_back_disk_repeats_an_incarnation(name: str) -> None:
+    a, b = with_camera("a", "b")
+    box, incarnations = a.stage.boxes[name], set()
+    image, box.skew_ms = box.disk.snapshot(), -3_600_000
+    for causes in ([Cause.WRONG_TOKEN] * 3, []):
+        box.kill()
+        box.disk.restore(image.copy(), noticed=False)
+        incarnations.add(box.start(knows={"a", "b"} - {name}).incarnation)
+        if box is a:
+            a.observe(DevicesConfigured(CAMERA, ("north",)))
+        for cause in causes:
+            post(a, cause)
+        a.stage.pass_ms(4 * SPREAD_MS)
+    assert len(incarnations) == 1
+    assert cameras(b) == cameras(a) != ()
+
+
 def test_nothing_is_stored_and_only_changes_are_sent() -> None:
     a, b = with_camera("a", "b")
     a.stage.pass_ms(SPREAD_MS)
