@@ -53,8 +53,12 @@ def _day(size: int, exits: int, rest_s: float, seed: int) -> Iterator[tuple[str,
         left_s = processor_s(node.pid)
         yield f"CPU for each of {exits:,} exits", "us", 1e6 * (left_s - filled_s) / exits
         yield "memory for each exit", "B", (node.rss_bytes() - full) / exits
+        ask(client, "counts", {"since_ms": 0}, START_S)  # Waits for the background work.
         time.sleep(rest_s)
-        yield "CPU when idle", "% of a core", 100 * (processor_s(node.pid) - left_s) / rest_s
+        counted_s = processor_s(node.pid)
+        yield "CPU to finish counting the journal", "s", counted_s - left_s
+        time.sleep(rest_s)
+        yield "CPU when idle", "% of a core", 100 * (processor_s(node.pid) - counted_s) / rest_s
         node.stop()
         node = lot.start("ann")
         if ask(node.connect(START_S), "lot")["inside"] != size - exits:
