@@ -93,3 +93,8 @@ def end_wait(client: ControlClient, id_: int, timeout_s: float) -> int:
     if not page.body["met"]:
         raise BenchError(f"wait: not met: {page.body['conditions']}")
     return arrived_ns
+
+
+def wait_until_counted(client: ControlClient, timeout_s: float = 600.0) -> None:
+    """Return when the node has counted its journal, which it otherwise does in the background."""
+    ask(client, "counts", {"since_ms": 0}, timeout_s)

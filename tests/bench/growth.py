@@ -13,7 +13,7 @@ from random import Random
 from typing import Final
 
 from parkingd.adapters.client import ControlClient, Trouble
-from tests.bench.cars import REQUEST_TIMEOUT_S, Row, ask, batches, cars, record
+from tests.bench.cars import REQUEST_TIMEOUT_S, Row, ask, batches, cars, record, wait_until_counted
 from tests.bench.figures import BenchError, Figure
 from tests.bench.processes import Lot, processor_s
 
@@ -53,7 +53,7 @@ def _day(size: int, exits: int, rest_s: float, seed: int) -> Iterator[tuple[str,
         left_s = processor_s(node.pid)
         yield f"CPU for each of {exits:,} exits", "us", 1e6 * (left_s - filled_s) / exits
         yield "memory for each exit", "B", (node.rss_bytes() - full) / exits
-        ask(client, "counts", {"since_ms": 0}, START_S)  # Waits for the background work.
+        wait_until_counted(client)
         time.sleep(rest_s)
         counted_s = processor_s(node.pid)
         yield "CPU to finish counting the journal", "s", counted_s - left_s

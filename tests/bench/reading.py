@@ -6,7 +6,7 @@ import subprocess
 import time
 from typing import Final
 
-from tests.bench.cars import ask, batches, cars, record
+from tests.bench.cars import ask, batches, cars, record, wait_until_counted
 from tests.bench.figures import BenchError, Figure
 from tests.bench.processes import Lot, ctl_command
 
@@ -24,6 +24,8 @@ def measure(runs: int, *, quick: bool) -> list[Figure]:
     with Lot() as lot:
         clients = [node.connect() for node in lot.start_all("ann", "bob", "cid")]
         record([clients[0]], batches(cars(0), count))
+        for client in clients:
+            wait_until_counted(client)
         time.sleep(SETTLE_S)
         for _ in range(READS):
             begun = time.perf_counter()

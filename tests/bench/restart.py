@@ -12,10 +12,10 @@ from itertools import chain, count
 from random import Random
 from typing import Final
 
-from tests.bench.cars import ask, batches, cars, record
+from tests.bench.cars import ask, batches, cars, record, wait_until_counted
 from tests.bench.figures import BenchError, Figure
 from tests.bench.growth import EXITS, QUICK_PART, START_S, leave
-from tests.bench.past import CARS_A_DAY, COPY_S, DAYS, GATES, start_with_past
+from tests.bench.past import CARS_A_DAY, DAYS, GATES, start_with_past
 from tests.bench.processes import Lot
 
 CARS: Final = 100_000
@@ -47,7 +47,7 @@ def measure(runs: int, *, quick: bool) -> list[Figure]:
 
 def _restart_s(lot: Lot, plates: Iterator[str], stop: int) -> float:
     client = lot.nodes["ann"].connect()
-    ask(client, "counts", {"since_ms": 0}, COPY_S)
+    wait_until_counted(client)
     for _ in range(KILLED_AFTER_CARS if stop == signal.SIGKILL else 0):
         ask(client, "track", {"plate": next(plates), "gate": 1})
     lot.nodes["ann"].stop(stop)
