@@ -68,6 +68,8 @@ def _idle(nodes: list[Node], idle_s: float) -> list[Figure]:
     cpu_later, seen_later = [sum(node.cpu_s()) for node in nodes], sockets.ends()
     took_s = time.monotonic() - begun_s
     percent = [(later - now) / took_s * 100 for now, later in zip(cpu, cpu_later, strict=True)]
+    # A connection that has closed meanwhile would subtract all that it has ever received.
+    seen = {ports: end for ports, end in seen.items() if ports in seen_later}
     rates = [
         (sockets.received(seen_later, node) - sockets.received(seen, node)) / took_s
         for node in nodes
