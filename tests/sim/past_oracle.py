@@ -119,9 +119,10 @@ class PastOracle:
         """Describe a line that some node still lacks; None if there is none."""
         held = {it.name: stored_lines(it) for it in keepers}
         needed = {it.identity for lines in held.values() for it in lines if it.at_ms >= kept_ms}
-        for machine in keepers:
+        for machine in self._cluster.running():
             if count := self._unsummarized[machine.index, machine.process]:
                 return f"{machine.name} has not shared the number of {count} denials"
+        for machine in keepers:
             if missing := needed - {line.identity for line in held[machine.name]}:
                 return f"{machine.name} lacks {self._lines.get(min(missing), min(missing))}"
         return None
