@@ -101,9 +101,12 @@ def _periods(first: str, last: str) -> str:
     )
 
 
-_EARLIER: Final = _periods(
-    f"max(?2 - {PERIODS_REACHED}, (SELECT min(at_ms) FROM journal) / {PERIOD_MS})", "?2"
+_FIRST_PERIOD: Final = (
+    f"SELECT {_PERIOD} FROM journal INDEXED BY journal_plate WHERE {_IS_JUDGED}"
+    f" ORDER BY {_PERIOD} LIMIT 1"
 )
+"""Not the period of the oldest line: a correction may be replayed before that."""
+_EARLIER: Final = _periods(f"max(?2 - {PERIODS_REACHED}, ({_FIRST_PERIOD}))", "?2")
 _LATER: Final = _periods(
     "?2", f"min(?2 + {PERIODS_REACHED}, (SELECT max(at_ms) FROM journal) / {PERIOD_MS})"
 )

@@ -192,6 +192,18 @@ def corrected(at_ms: int, plate: str, was: str, origin: int = 1) -> Occurrence:
     return line(at_ms, "corrected", plate, origin, was=was, after_ms=at_ms)._replace(request=None)
 
 
+def test_a_correction_counts_although_it_is_replayed_before_the_oldest_line() -> None:
+    """Its entry has expired. The verdicts must not depend on which other old lines a node has."""
+    late_ms, changes = 2_000 * QUARTER_MS, []
+    for older in ((), (line(0, "entered", "C"),)):
+        history = History.in_memory()
+        write(history, *older, corrected(late_ms, "B", "A"))
+        all_counts(history)
+        write(history, line(late_ms + 1, "entered", "B"))
+        changes.append(sum(more for at, more, _ in all_counts(history).lot if at > FIRST))
+    assert changes == [0, 0]
+
+
 @pytest.mark.parametrize(
     ("lines", "inside"),
     [
