@@ -4,7 +4,8 @@ A claim is a replicated event, and the node with the greatest claim to a gate se
 computes the same plan from the same claims and live members, and carries out its own part:
 
     orphan         the owner is dead, has left, has restarted, or has given the gate up: the node
-                   that the plan chooses claims the gate at once, one epoch higher
+                   that the plan chooses claims the gate at once, one epoch higher. If it does not,
+                   a second plan leaves out the suspects that have been silent for 2 s
     move           only the owner moves a gate while it is alive: it stops serving, then releases
                    the gate to the target, one epoch higher. The target accepts at once. If it has
                    not accepted after 2 s, the owner reclaims the gate, two epochs above the release
@@ -56,8 +57,11 @@ has died after all, the gate waits longer for a claim, unless a car asks."""
 UNSERVED_MS: Final = 600
 """A gate that its owner's heartbeats have not named for this long (more than two heartbeats) is
 shown as unowned, and no gate moves to a member that was not heard for this long."""
+UNCLAIMED_MS: Final = 500
+"""How long orphans wait for the claims of silent suspects. Half: a suspect behind a broken link
+claims the same gate more often. Double: the gates of a dead node lack an owner for longer."""
 RETRY_MS: Final = 100
-"""How often the plan is checked while a release waits for its target, and during `POLL_FOR_MS`."""
+"""How often the plan is checked while a release or an orphan waits, and during `POLL_FOR_MS`."""
 POLL_FOR_MS: Final = 3_000
 """The waits of a starting node, and the wait for a silent unknown owner, end without any input. So
 the plan is checked often for this long after they begin."""
@@ -90,6 +94,8 @@ class Gates:
         """By gate: when this node released it. Removed once the release is resolved."""
         self._outbid: dict[int, tuple[int, int]] = {}
         """By gate: how often, in the present view, a dead owner has outbid this node, and when."""
+        self._orphaned_ms: dict[int, int] = {}
+        """By gate: since when it has been an orphan."""
         self._recovered_ms = -UNSERVED_MS
         """When the disk or the quorum last recovered. Other nodes may have claimed gates before
         they learned of the recovery."""
@@ -438,13 +444,16 @@ class Gates:
             elif owner in live:
                 owners[gate] = owner
         assigned = assign_orphans(owners, live)
+        self._orphaned_ms = {it: self._orphaned_ms.get(it, now.mono_ms) for it in orphans}
         if orphans and (self._is_heartbeat_awaited(now) or not self._has_quorum(now)):
             return
+        reassigned = self._plan_without_suspects(owners, live, now) if orphans else {}
         for gate in sorted(orphans):
-            if assigned[gate] == own:
+            if own in (assigned[gate], reassigned.get(gate)):
                 claim = self._claims.greatest(gate)
                 self._mint(gate, 1 if claim is None else claim.epoch + 1, now)
         if orphans:
+            self._is_polling, self._next_ms = True, now.mono_ms + RETRY_MS
             return
         if is_balanced(assigned, live):
             self._is_steady = len(assigned) == self._claims.count
@@ -455,6 +464,17 @@ class Gates:
         for gate, target in balance(assigned, live, receivers).items():
             if assigned[gate] == own and target != own and self._may_move(gate, now):
                 self._release(gate, target, now)
+
+    def _plan_without_suspects(
+        self, owners: dict[int, str | None], live: dict[str, int], now: Now
+    ) -> dict[int, str]:
+        """New owners for the orphans that may be waiting for a suspect. The suspect may be dead,
+        although a witness cannot confirm that yet."""
+        silent = live.keys() & self._failure_detector.unconfirmed_suspects(now)
+        others = {gate: owner for gate, owner in owners.items() if owner not in silent}
+        plan = assign_orphans(others, [name for name in live if name not in silent])
+        due_ms = now.mono_ms - UNCLAIMED_MS
+        return {gate: plan[gate] for gate, at_ms in self._orphaned_ms.items() if at_ms <= due_ms}
 
     def _is_heartbeat_awaited(self, now: Now) -> bool:
         """Whether a new member has not sent a heartbeat yet. It may serve a gate that looks like an
