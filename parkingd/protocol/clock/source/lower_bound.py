@@ -56,7 +56,10 @@ class TimeLowerBound:
 
     def follow(self, mono_ms: int, cluster_time_ms: int, confirmed_ms: int) -> None:
         """Advance the trusted time. Call this about once a second."""
-        if self._checked_ms is not None and mono_ms - self._checked_ms < STEP_MS:
+        is_due = self._checked_ms is None or mono_ms - self._checked_ms >= STEP_MS
+        # A time that was far ahead must not confirm the same wrong clock at the next start.
+        is_set_back = cluster_time_ms < self._trusted_ms - LEAP_MS_MAX
+        if not (is_due or is_set_back):
             return
         passed_ms = 0 if self._checked_ms is None else mono_ms - self._checked_ms
         self._doubted_ms += passed_ms
