@@ -20,7 +20,7 @@ from parkingd.core.events.kinds import (
     Exit,
     Removal,
 )
-from parkingd.core.events.records import ORIGIN, SEQ, dot_of, stay_cause
+from parkingd.core.events.records import ORIGIN, SEQ
 from parkingd.core.lot.registers import SHARE
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import Dot
@@ -81,10 +81,6 @@ class AdmissionChecker:
         """The overbooking that arose before every node knew the rule `share`."""
         self._without_rule: list[Dot] = []
         """The entries that nodes have recorded without that rule."""
-        self._left_open: set[tuple[int, str]] = set()
-        """(machine, plate) of each late entry that has left a known stay of its plate open."""
-        self.ordered_late: set[str] = set()
-        """The plates for which such a machine has then removed a stay: see `late_readings`."""
 
     def sent(self, machine: Machine, effect: Send) -> None:
         """Check a request that is forwarded or delegated, or the reply to it."""
@@ -178,7 +174,6 @@ class AdmissionChecker:
         if isinstance(body, Enter):
             self._check_idempotent(machine, event, body)
             self._check_shown(machine, event, body)
-            self._note_left_open(machine, event, body)
             self._inside.add(body.plate)
             if self._cluster.options.calm:
                 self._check_capacity(machine, body, self._cluster.checkers.owners.count())
@@ -188,16 +183,6 @@ class AdmissionChecker:
             self._inside.discard(body.plate)
         elif isinstance(body, Removal) and body.request is not None and not body.covers:
             self._noted.setdefault(body.request, []).append(event)
-        elif isinstance(body, Removal) and (machine.index, body.plate) in self._left_open:
-            self.ordered_late.add(body.plate)
-
-    def _note_left_open(self, machine: Machine, event: Event, enter: Enter) -> None:
-        node, knew = machine.node, self._cluster.checkers.knew
-        assert node is not None
-        if event[:2] in node._shared.clock_offsets.delayed and not enter.flags & FLAG_REDATED:
-            stays = node.state.stays.visible(enter.plate)
-            if any(stay_cause(it) != enter.cause and knew(machine, dot_of(it)) for it in stays):
-                self._left_open.add((machine.index, enter.plate))
 
     def _check_idempotent(self, machine: Machine, event: Event, enter: Enter) -> None:
         if enter.cause is None or enter.flags & FLAG_MERGED:

@@ -324,8 +324,6 @@ class FinalChecker:
             return
         if any(map(self._was_superseded, (*firsts, *seconds))):
             return
-        if causes and twin.plate in self.checkers.admissions.ordered_late:
-            return
         for event in twin.events:
             if event.request not in causes:
                 raise Violation("P4", f"{name} hides one of the two {twin.plate}", twin.plate)

@@ -21,4 +21,11 @@ class OpenSeed(NamedTuple):
     failure: str
 
 
-OPEN_SEEDS: Final[tuple[OpenSeed, ...]] = ()
+OPEN_SEEDS: Final[tuple[OpenSeed, ...]] = (
+    OpenSeed(
+        754034,
+        ("batches", "crowds", "broken-links"),
+        "ca711952",
+        "P4: n0 hides one of the two TWIN2",
+    ),
+)
