@@ -137,6 +137,7 @@ def test_barriers_open_while_a_node_is_dead_with_or_without_the_extra(
         with lanes.relay, closing(lanes):
             lanes.start(*NAMES)
             lanes.apply_devices()
+            assert lanes.call("larry", "wait", {"conditions": [["balanced", 1, True]]}, 30)["met"]
             gates = lanes.call("larry", "gates", {})["items"]
             lanes.kill(gates[0]["owner"])
             for request, enters in enumerate((True, False)):

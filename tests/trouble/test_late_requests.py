@@ -138,13 +138,8 @@ def test_a_client_that_closes_only_its_sending_side_gets_its_decision(cluster: C
 
 def test_a_paused_owner_does_not_admit_a_car_whose_client_has_given_up(cluster: Cluster) -> None:
     gary, diane = start_pair(cluster)
-
-    def gate_of_gary() -> int | None:
-        rows = diane.read("gates")["items"]
-        is_even = 2 * sum(row["owner"] == "gary" for row in rows) == len(rows)
-        return next(row["gate"] for row in rows if row["owner"] == "gary") if is_even else None
-
-    gate = until(gate_of_gary, "both nodes serve gates")
+    diane.wait_for("balanced")
+    gate = next(row["gate"] for row in diane.read("gates")["items"] if row["owner"] == "gary")
     with frozen(gary):
         give_up(post(connect(diane), "enter", plate="GHOST1", gate=gate))
         last(0.7)

@@ -27,7 +27,8 @@ def test_barrier_and_signs_outlive_the_owner_of_their_gate(
         nodes["gary"].read("set", "spaces", 1)
         nodes["gary"].read("devices", "apply", str(tmp_path / "devices.toml"))
         until(lambda: relay.registers.get(7) == 1, "the sign shows one space")
-        owner = until(lambda: nodes["gary"].read("gates")["items"][0]["owner"])
+        nodes["gary"].wait_for("balanced")
+        owner = nodes["gary"].read("gates")["items"][0]["owner"]
         agree(list(nodes.values()))
         nodes.pop(owner).end()
         (survivor,) = nodes.values()

@@ -12,7 +12,7 @@ from datetime import datetime
 from functools import cache
 from typing import Any, Final, NamedTuple, cast
 
-from parkingd.adapters.ctl_client.conventions import CONDITION_FORMS, COUNTED, FLAGS, condition_of
+from parkingd.adapters.ctl_client.conventions import CONDITION_FORMS, condition_of
 from parkingd.adapters.ctl_client.import_rows import timed_rows
 from parkingd.adapters.documents.document_values import ms_of
 from parkingd.core.time.ids import SEQ_MAX
@@ -37,6 +37,7 @@ from parkingd.protocol.api.arguments import (
     required,
 )
 from parkingd.protocol.api.commands import Verb
+from parkingd.protocol.api.conditions import COUNTED, FLAGS
 from parkingd.protocol.api.event_types import EVENT_TYPES
 from parkingd.protocol.api.list_arguments import TERM_ARGUMENTS
 from parkingd.protocol.limits import EPOCH_SEEN_MAX, IMPORT_ROWS_MAX

@@ -13,6 +13,7 @@ from typing import Final
 
 from parkingd.adapters.client import CODE_DAEMON_STOPPED, CODE_TIMED_OUT
 from parkingd.errors import UsageError
+from parkingd.protocol.api.conditions import COUNTED, FLAGS
 
 STORAGE_FAILED: Final = "storage_failed"
 SAID: Final = frozenset({STORAGE_FAILED, "no_majority", "internal_error"})
@@ -35,10 +36,7 @@ REQUEST_ID_DIGITS: Final = 32
 _REQUEST_ID: Final = re.compile(rf"[0-9a-fA-F]{{{REQUEST_ID_DIGITS}}}")
 _UUID: Final = re.compile(r"[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}")
 
-COUNTED: Final = ("members", "gates", "inside")
-FLAGS: Final = ("synced", "ready", "past")
-"""The conditions of `wait`: numeric and boolean."""
-CONDITION_FORMS: Final = "members=N, gates=N, inside=N, members>=N, past, synced or ready"
+CONDITION_FORMS: Final = "members=N, gates=N, inside=N, members>=N, balanced, past, synced or ready"
 
 THRESHOLDS: Final = ("almost-full", "full")
 """The lot settings with hysteresis: one percentage sets the state, a lower one clears it."""

@@ -25,6 +25,7 @@ from parkingd.cli.grammar.flags import PROGRAM, add_global_flags
 from parkingd.cli.parkingd import daemon_parser
 from parkingd.cli.session.ctl_session import EXIT_DONE, Session, local_document
 from parkingd.config.loading import LOG_FORMATS, LOG_LEVELS
+from parkingd.protocol.api.conditions import FLAGS
 from parkingd.protocol.settings import ADMISSION_MODES
 
 _LIST_NODES: Final = f"{PROGRAM} completion {NODES} 2>/dev/null"
@@ -37,7 +38,7 @@ _BY_METAVAR: Final = {
     "NODE": {**shtab.cmd(_LIST_NODES), "zsh": rf"(\$({_LIST_NODES}))"},
 }
 
-_WORDS_BY_METAVAR: Final = {"WHAT": SETTINGS, "COND": ("past", "ready", "synced")}
+_WORDS_BY_METAVAR: Final = {"WHAT": SETTINGS, "COND": FLAGS}
 _WORDS_BY_SETTING: Final = {
     "log_level": LOG_LEVELS,
     "log_format": LOG_FORMATS,

@@ -15,8 +15,6 @@ from parkingd.adapters.client import CODE_NO_DAEMON, Trouble
 from parkingd.adapters.control.control_wire import CONTROL_VERSION
 from parkingd.adapters.ctl_client.conventions import (
     CONDITION_FORMS,
-    COUNTED,
-    FLAGS,
     THRESHOLDS,
     condition_of,
     setting_of,
@@ -36,6 +34,7 @@ from parkingd.cli.text.camera_table import camera_details
 from parkingd.cli.text.flag_parser import did_you_mean
 from parkingd.cli.text.times import parse_event_time
 from parkingd.errors import UsageError
+from parkingd.protocol.api.conditions import COUNTED, FLAGS
 from parkingd.protocol.api.denials import UNDECIDED, WARNING_UNKNOWN_MODE
 
 START_POLL_S: Final = 0.1

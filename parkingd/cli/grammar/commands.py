@@ -379,7 +379,8 @@ COMMANDS: Final = {
             metavar="COND",
             action="append",
             dest="conditions",
-            help="members=N, gates=N (gates that exactly one node serves), inside=N, synced, ready"
+            help="members=N, gates=N (gates that exactly one node serves), inside=N, synced, ready,"
+            " balanced (the running nodes share the gates evenly, so no gate is about to move)"
             " or past (this node has copied the journal and the counts of the others); KEY>=N works"
             " too; repeat the flag for several conditions; at least one is needed; default: none",
         ),

@@ -26,11 +26,12 @@ from parkingd.protocol.api.arguments import (
     check_request_id,
     check_text,
 )
+from parkingd.protocol.api.conditions import COUNTED, FLAGS
 from parkingd.protocol.limits import IMPORT_ROWS_MAX, RAW_LENGTH_MAX, TEXT_LENGTH_MAX
 
 CONDITIONS_MAX: Final = 16
 CONDITION_VALUE_MAX: Final = 2**31 - 1
-CONDITION_KEYS: Final = ("members", "gates", "inside", "synced", "ready", "past")
+CONDITION_KEYS: Final = (*COUNTED, *FLAGS)
 
 LINE_MAX: Final = 2**32 - 1
 _LINE: Final = Number(1, LINE_MAX)

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from typing import Final
 
 from parkingd.core.events.kinds import Claim
-from parkingd.core.lot.gates import PHASE_RELEASED
+from parkingd.core.lot.gates import PHASE_RELEASED, is_balanced
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.node_warnings import NodeWarning, Value, WarningKind
 from parkingd.protocol.api.outcomes import GateRow
@@ -60,6 +60,15 @@ class GateRows:
             record.mode_reason(gate),
             record.gate_name(gate),
         )
+
+    def are_balanced(self, now: Now) -> bool:
+        """Whether every gate is served, and no move is pending. A member that cannot serve yet
+        counts too, because it will receive gates."""
+        rows = self.rows(now)
+        members = *self._claims.up(), *self._shared.members.alive()
+        names = {self._shared.settings.name, *(it.name for it in members)}
+        owners = {it.gate: it.owner for it in rows if it.state == SERVED and it.owner in names}
+        return 0 < len(owners) == len(rows) and is_balanced(owners, names)
 
     def warnings(self, rows: Sequence[GateRow], now: Now) -> Iterator[NodeWarning]:
         """The warnings about gates that have not had exactly one owner for `FAILOVER_MS`. ``rows``:

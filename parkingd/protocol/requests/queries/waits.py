@@ -6,6 +6,7 @@ from collections.abc import Callable
 
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.commands import WaitFor
+from parkingd.protocol.api.conditions import FLAGS
 from parkingd.protocol.api.list_arguments import Condition
 from parkingd.protocol.api.outcomes import ConditionState, PastState, Wait
 from parkingd.protocol.node_context import NodeContext
@@ -59,6 +60,8 @@ class Waits:
             value = int(self._is_synced())
         elif condition.key == "ready":
             value = int(self._is_ready())
+        elif condition.key == "balanced":
+            value = int(self._gates.are_balanced(now))
         elif condition.key == "members":
             value = 1 + len(self._shared.members.alive())
         elif condition.key == "gates":
@@ -77,7 +80,7 @@ class Waits:
             waiting = replica.own_seq - replica.durable_seq
             value = replica.state.inside if not waiting else -1
         met = value >= condition.value if condition.at_least else value == condition.value
-        if condition.key in ("synced", "ready"):
+        if condition.key in FLAGS:
             return ConditionState(condition.key, met, "true" if value else "false")
         sign = ">=" if condition.at_least else "="
         return ConditionState(f"{condition.key}{sign}{condition.value}", met, str(value))

@@ -447,6 +447,20 @@ def test_wait_for_gates_holds_when_each_is_served_once_and_none_is_contested() -
     assert reached.met
 
 
+def test_wait_for_balanced_returns_after_the_last_move_to_a_new_member() -> None:
+    stage = Stage()
+    (a,) = stage.found("a")
+    b = stage.box("b", 2)
+    b.start(knows=["a"])
+    wanted = Condition("members", 2, at_least=False), Condition("balanced", 1, at_least=True)
+    handle = a.submit(WaitFor(wanted), 20_000)
+    stage.pass_ms(2_000)
+    assert a.answer(handle) is None
+    wait_until(stage, lambda: a.answer(handle) is not None)
+    assert a.answer(handle).met
+    assert shares([a, b]) == [2, 2]
+
+
 def test_an_unmet_wait_for_gates_reports_how_many_are_served() -> None:
     stage = Stage()
     (a,) = stage.found("a")

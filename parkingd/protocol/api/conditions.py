@@ -1,0 +1,8 @@
+"""The conditions of `wait`. Clients import this module at every start, so it has only names."""
+
+from typing import Final
+
+COUNTED: Final = ("members", "gates", "inside")
+"""Compared with a number."""
+FLAGS: Final = ("synced", "ready", "past", "balanced")
+"""True or false."""
