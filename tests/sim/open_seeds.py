@@ -21,11 +21,4 @@ class OpenSeed(NamedTuple):
     failure: str
 
 
-OPEN_SEEDS: Final[tuple[OpenSeed, ...]] = (
-    OpenSeed(
-        754034,
-        ("batches", "crowds", "broken-links"),
-        "ca711952",
-        "P4: n0 hides one of the two TWIN2",
-    ),
-)
+OPEN_SEEDS: Final[tuple[OpenSeed, ...]] = ()

@@ -16,7 +16,7 @@ from typing import Final, NamedTuple
 from parkingd.core.cars.restamping import restamped_exit
 from parkingd.core.cars.stays import is_corrected
 from parkingd.core.events.kinds import Enter, Event, Removal
-from parkingd.core.events.records import PLATE, STAY_FIELDS, Mark, Stay, stay_cause, time_of
+from parkingd.core.events.records import GATE, PLATE, STAY_FIELDS, Mark, Stay, stay_cause, time_of
 from parkingd.core.time import hybrid
 from parkingd.core.time.ids import HybridTime, Now, dot_cause
 from parkingd.protocol.car_events.entries import is_before, open_dots, requests_of
@@ -130,7 +130,9 @@ class LateReadings:
             # corrected stay ends only its misread copies.
             misread = requests_of(stays, tuple(filter(is_corrected, earlier)))
             shared.replica.mint(Removal(plate, None, open_dots(earlier), misread), physical_ms)
-        if own and len(earlier) < len(left_open):
+        # A later stay at the same gate is the same car. One at another gate remains a conflict,
+        # because no client would learn of the merge.
+        if own and any(it[GATE] == own[0][GATE] for it in left_open if it not in earlier):
             removal = Removal(plate, None, open_dots(own), requests_of(stays, own))
             shared.replica.mint(removal, physical_ms)
 

@@ -45,7 +45,8 @@ def test_the_restamped_time_orders_a_future_stay_against_a_late_reading(
     wait_until(stage, lambda: has_received(a, came))
     assert since_ms(a, "KA1") > wall_ms(stage)
     off_ms = -3_000 if is_entry_later else 3_000
-    a.ask(kind("KA1", 2, REQUEST, asked_ms=came_mono_ms + off_ms), outcome, wait_ms=0)
+    gate = 1 if is_entry_later and kind is Track else 2
+    a.ask(kind("KA1", gate, REQUEST, asked_ms=came_mono_ms + off_ms), outcome, wait_ms=0)
     b.skew_ms = 0
     stage.pass_ms(15_000)
     assert a.shown("KA1") == b.shown("KA1")
@@ -53,6 +54,21 @@ def test_the_restamped_time_orders_a_future_stay_against_a_late_reading(
         assert abs(since_ms(a, "KA1") - came_ms - max(0, off_ms)) < 100
     else:
         assert not a.shown("KA1")
+
+
+def test_a_late_entry_at_another_gate_conflicts_with_a_stay_that_turns_out_later() -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=2)
+    reboot_apart(stage, b, HOUR_MS)
+    asked_ms = stage.mono_ms - 3_000
+    came = b.track("KA1")
+    stage.heal()
+    wait_until(stage, lambda: has_received(a, came))
+    a.ask(Track("KA1", 2, REQUEST, asked_ms=asked_ms), Entry, wait_ms=0)
+    b.skew_ms = 0
+    stage.pass_ms(WAIT_MS_MAX + 1_000)
+    assert len(a.shown("KA1")) == 2
+    assert "KA1" in b.node.state.stays.conflicts
 
 
 @pytest.mark.parametrize("is_exit_later", [True, False])
