@@ -112,11 +112,12 @@ class Candidates:
             known.state = candidate.mismatch.value
             known.detail = "according to its announcement"
 
-    def on_gossip(self, address: Address, name: str, now: Now) -> None:
+    def on_gossip(self, address: Address, name: str, now: Now, interval_ms: int = 0) -> None:
         """Handle a report from the member ``name`` that a node listens at this address.
 
         The node that was known there may have moved, and a node that did not respond may respond
         now. So the next hello is sent soon, without the long backoff of a dead address.
+        ``interval_ms``: the least time since the last hello; 0: the usual retry interval.
         """
         self.propose(Candidate(address, f"from {name}"), now)
         known = self._entries.get(address)
@@ -126,7 +127,8 @@ class Candidates:
         is_elsewhere = member is not None and member.address != address
         if known.state == STATE_CONNECTED and not is_elsewhere:
             return
-        if now.mono_ms - known.last_hello_ms >= self._shared.settings.hello_retry_ms:
+        interval_ms = interval_ms or self._shared.settings.hello_retry_ms
+        if now.mono_ms - known.last_hello_ms >= interval_ms:
             if known.state == STATE_CONNECTED:
                 known.state, known.name = STATE_TRYING, None
             known.next_ms = self._due_ms = now.mono_ms

@@ -24,7 +24,7 @@ from parkingd.protocol.membership.address_book import AddressBook
 from parkingd.protocol.membership.candidates import STATE_SELF, Candidates
 from parkingd.protocol.membership.first_contact import FirstContact
 from parkingd.protocol.membership.name_conflicts import NameConflicts
-from parkingd.protocol.membership.reachability import Reachability
+from parkingd.protocol.membership.reachability import REDIAL_MS, Reachability
 from parkingd.protocol.membership.search_warnings import SearchWarnings
 from parkingd.protocol.node_context import NodeContext, from_wire
 from parkingd.protocol.replica.saved_values import META_UNCONFIRMED
@@ -138,12 +138,15 @@ class Peering:
 
     def heard_elsewhere(self, member: Member, host: str, now: Now) -> None:
         """Handle a request that came from an unexpected host. If no heartbeats arrive from the
-        member's known address, the member may have moved."""
+        member, or its known address cannot be dialled, the member may have moved."""
+        address = Address(host, member.address.port)
         if not self._has_heartbeats(member, now):
-            self.table.on_gossip(Address(host, member.address.port), member.name, now)
+            self.table.on_gossip(address, member.name, now)
+        elif member.reach.return_route and not (member.advertised or member.dials_out_only):
+            self.table.on_gossip(address, member.name, now, REDIAL_MS)
 
     def _has_heartbeats(self, member: Member, now: Now) -> bool:
-        """Whether heartbeats are arriving from the member's known address."""
+        """Whether heartbeats are arriving, by subscription or as copies: see `reachability`."""
         last_ms = max(member.beat_ms, member.alive_since_ms)
         return now.mono_ms - last_ms < self._shared.settings.suspect_after_ms + member.pause_ms
 
@@ -308,7 +311,7 @@ class Peering:
         self.name_conflicts.admitted(sender, is_answer=hello.answer)
         self.table.connected(address, sender.name)
         is_second_address = known is not None and same and not returned and known.address != address
-        if known is not None and is_second_address and self._has_heartbeats(known, now):
+        if known is not None and is_second_address and self._keeps_address(known, sender, now):
             address = known.address  # A second address of the same node: keep one subscription.
         elif (
             known is not None
@@ -366,6 +369,12 @@ class Peering:
         if has_changed:
             self._announce_newer_members(member, now)
             self._listener.on_member_joined(member, now)
+
+    def _keeps_address(self, member: Member, sender: Sender, now: Now) -> bool:
+        """Whether the member keeps its address after this hello from another one. An address that
+        has answered replaces one that cannot be dialled."""
+        is_better = isinstance(sender.link, Address) and member.reach.return_route is not None
+        return self._has_heartbeats(member, now) and not is_better
 
     def _first_clock_offset_ms(self, hello: Hello, now: Now) -> int:
         """The clock offset of a new member. A hello that is read just after a pause may have waited

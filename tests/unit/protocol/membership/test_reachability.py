@@ -196,3 +196,29 @@ def test_lanes_without_a_link_to_each_other_learn_what_the_others_have_on_disk()
         state = lane.node.state
         settled = state.roster.settled(state.context.vector, state.metadata.released)
         assert settled.get(origin, 0) >= seq, lane.name
+
+
+def test_a_member_is_followed_to_a_new_address_while_its_heartbeats_come_as_copies() -> None:
+    stage, office = an_office()
+    lane = a_lane(stage, "lane", BOTH)
+    stage.pass_ms(10_000)
+    lane.address = Address("10.0.0.99", PORT)
+    lane.blocked_ports.clear()
+    office.subscribed.discard("lane")
+    stage.pass_ms(3_000)
+    assert office.node.members[0].address == lane.address
+    assert not warns(office, WarningKind.PORT_UNREACHABLE)
+    assert_steady(office, lane)
+
+
+def test_a_lane_whose_router_gets_a_new_address_stays_a_steady_member() -> None:
+    stage, office = an_office()
+    lane = a_lane(stage, "lane", BOTH)
+    stage.pass_ms(10_000)
+    lane.address = Address("10.0.0.99", PORT)
+    stage.pass_ms(20_000)
+    office.sent.clear()
+    stage.pass_ms(20_000)
+    assert len(office.has_sent(Hello)) <= 20
+    assert_steady(office, lane)
+    assert_every_gate_decides(stage, office)
