@@ -252,7 +252,8 @@ class Rereads:
             return
         # An old entry may also arrive just now, ahead of its exit.
         others = (stay for stay in inside if dot_of(stay) != dot_of(latest))
-        if any(abs(_read_ms(latest) - _read_ms(stay)) < PARTITION_WINDOW_MS for stay in others):
+        within_ms = shared.settings.ambiguous_ms
+        if any(abs(_read_ms(latest) - _read_ms(stay)) < within_ms for stay in others):
             requests = requests_of(stays, (latest,))
             removal = Removal(body.plate, None, (dot_of(latest),), requests)
             shared.replica.mint(removal, shared.event_time_ms(now))

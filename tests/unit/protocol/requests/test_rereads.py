@@ -140,13 +140,14 @@ def test_two_nodes_that_read_one_car_at_the_same_moment_record_one(
         assert len(box.shown("KA1")) == 1
 
 
+@pytest.mark.parametrize("age_ms", [4_000, 60_000])
 def test_an_old_entry_that_arrives_right_after_a_reading_removes_no_stay(
-    stage: Stage, pair: tuple[Box, Box]
+    stage: Stage, pair: tuple[Box, Box], age_ms: int
 ) -> None:
     a, b = pair
     stage.partition("b")
     a.track("KA1")
-    stage.pass_ms(60_000)
+    stage.pass_ms(age_ms)
     b.track("KA1")
     for delta in a.has_sent(Delta):
         b.receive(a.sender(None), delta)
