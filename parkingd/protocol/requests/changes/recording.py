@@ -187,7 +187,7 @@ class Recording:
         marks = () if at is None else replica.state.stays.marks_of(plate)
         if at is not None and any(at <= time_of(mark) <= plausible for mark in marks):
             warnings = (WARNING_LEFT_LATER,)
-        elif not all(is_before(stay, at, plausible) for stay in inside):
+        elif not all(is_before(s, at, plausible) for s in inside) and self._is_dated(command, now):
             # The car has entered again since then, and the later stay takes precedence.
             causes = () if command.request is None else (command.request,)
             replica.mint(Removal(plate, None, ((event.origin, event.seq),), causes), physical_ms)
@@ -314,7 +314,8 @@ class Recording:
         self._note_reading(command, plate if is_inside or not latest else latest[PLATE], now)
         if is_inside:
             return None
-        is_late = command.time_ms is None and self._shared.replica.state.metadata.reread_ms
+        reread_ms = self._shared.replica.state.metadata.reread_ms
+        is_late = command.time_ms is None and reread_ms and self._is_dated(command, now)
         if latest is not None:
             dot = self._rereads.left_again(latest, command.request, now, at)
         elif is_late and (latest := _exit_of_stay_at(stays, plate, at, plausible)) is not None:
@@ -397,6 +398,11 @@ class Recording:
                 ErrorCode.USAGE, "the time is in the future", "omit --time to use the current time"
             )
         return backdated_time(time_ms, physical_ms, is_exit=is_exit)
+
+    def _is_dated(self, command: Track | RecordExit, now: Now) -> bool:
+        """Whether the time of this reading is more than a lower bound. If it is not, the reading
+        must not yield to a record that looks later."""
+        return command.time_ms is not None or not self._shared.clock.is_time_unknown(now)
 
     def _latest_plausible(self, command: Track | RecordExit, now: Now) -> HybridTime:
         """The latest time of a record against which this reading is ordered: see `is_before`."""

@@ -192,3 +192,27 @@ def test_a_future_exit_that_a_retry_has_restamped_does_not_hide_a_second_reading
     a.ask(Track("KA1", 1, REQUEST), Entry)
     heal_and_sync(stage)
     assert a.shown("KA1") == c.shown("KA1") == {again}
+
+
+@pytest.mark.parametrize("enters", [True, False])
+def test_a_late_reading_at_a_node_without_the_time_does_not_yield_to_an_earlier_visit(
+    enters: bool,
+) -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=2)
+    a.track("KA1")
+    if not enters:
+        stage.pass_ms(30_000)
+        a.exit("KA1")
+    stage.pass_ms(100)
+    b.stop()
+    stage.pass_ms(20_000)
+    (a.exit if enters else a.track)("KA1")
+    stage.pass_ms(20_000)
+    reboot_apart(stage, b, -HOUR_MS)
+    b.submit((Track if enters else RecordExit)("KA1", 2, REQUEST, asked_ms=stage.mono_ms - 15_000))
+    stage.pass_ms(1_000)
+    b.skew_ms = 0
+    heal_and_sync(stage)
+    stage.pass_ms(10_000)
+    assert len(a.shown("KA1")) == len(b.shown("KA1")) == enters
