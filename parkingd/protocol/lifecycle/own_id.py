@@ -50,7 +50,8 @@ class OwnId:
         others = {
             join.name
             for replica, join in metadata.names.items()
-            if replica not in metadata.released
+            # A clone with a new name has the id of its original, even if that was forgotten.
+            if replica not in metadata.released or replica == shared.replica_id
         }
         has_minted = shared.replica.own_seq or shared.replica.is_id_old
         self._unconfirmed = others - {shared.settings.name} if has_minted else set()

@@ -13,6 +13,7 @@ from parkingd.core.cars.stays import stay_since_ms
 from parkingd.core.events.records import CAUSE, PLATE, TIME
 from parkingd.protocol.api.commands import (
     Correct,
+    ForgetMember,
     ListPlate,
     ListRow,
     RecordExit,
@@ -26,7 +27,7 @@ from parkingd.protocol.api.outcomes import Change, Entry, Exit
 from parkingd.protocol.facts import Candidate
 from parkingd.protocol.lifecycle.handover import ITEMS_MAX
 from parkingd.protocol.replication.recovery import exits_first, record_again
-from parkingd.protocol.wire.messages import HandoverAck, Pull, PullReply, RootQuery
+from parkingd.protocol.wire.messages import Delta, HandoverAck, Pull, PullReply, RootQuery
 from tests.sim.disk import FakeDisk
 from tests.unit.scripted import Box, Stage
 from tests.unit.watching import gates_are_settled, member, serves, wait_until, warns
@@ -484,3 +485,19 @@ def test_a_clone_hands_over_the_exits_that_wait_for_a_quorum(names: str, skew_ms
     wait_until(stage, lambda: has_exited(clone), 60_000)
     stage.pass_ms(12_000)
     assert all(inside(box) == ["BACK22", "STAYS1"] for box in boxes)
+
+
+def test_a_renamed_clone_of_a_forgotten_member_takes_a_new_id() -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=1)
+    stage.partition("b")
+    stage.pass_ms(5_000)
+    a.ask(ForgetMember("b"), Change)
+    for delta in a.has_sent(Delta):
+        b.receive(a.sender(None), delta)
+    clone = clone_of(b)
+    clone.settings = replace(b.settings, name="clone")
+    clone.start(knows=["a"])
+    assert clone.node.state.metadata.is_forgotten(b.replica)
+    stage.pass_ms(5_000)
+    assert clone.replica != b.replica
