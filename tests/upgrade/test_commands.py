@@ -16,6 +16,7 @@ from typing import Final
 import pytest
 
 from tests.daemon.harness import COMMAND, Cluster, Daemon
+from tests.net.lab import shared_out, taken_over
 from tests.polling import until
 from tests.upgrade.answers import Response, lost
 from tests.upgrade.release import ROOT, Release
@@ -26,6 +27,7 @@ FILES: Final = "FILES"
 """A placeholder in the commands below: a folder for files."""
 PORT: Final = "PORT"
 """A placeholder in the commands below: the port of the second node."""
+GATES: Final = 4
 CARS: Final = "plate,gate\nIMPORT1,1\nIMPORT2,2\n"
 REQUEST: Final = "3f0a9c5e7d214b86a1c2d3e4f5061728"
 
@@ -191,7 +193,11 @@ def answers(version: str, python: str, command: Sequence[str], root: Path) -> di
 
 
 def two_with_a_conflict(cluster: Cluster, command: Sequence[str]) -> tuple[Daemon, Daemon]:
-    """Two daemons that each recorded the car TWICE1 while the other was down."""
+    """Two daemons that each recorded the car TWICE1 while the other was down.
+
+    The owner of a gate journals its denials, so the responses depend on the owners. In every run
+    the second daemon takes all gates over, and has handed half of them back when this returns.
+    """
     first, second = (cluster.start(name, command=command) for name in ("first", "second"))
     first.wait_for("members=2", "synced")
     second.stop()
@@ -199,7 +205,10 @@ def two_with_a_conflict(cluster: Cluster, command: Sequence[str]) -> tuple[Daemo
     first.stop()
     second = cluster.start("second", command=command)
     second.read("track", "TWICE1", 2)
-    return cluster.start("first", command=command), second
+    taken_over([second], "first", GATES)
+    first = cluster.start("first", command=command)
+    shared_out([first, second], GATES)
+    return first, second
 
 
 def states(daemon: Daemon) -> list[str]:
