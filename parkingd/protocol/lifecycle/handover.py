@@ -18,7 +18,7 @@ from parkingd.core.events.records import LISTED_FIELDS, ORIGIN, TIME, UNREAD_FIE
 from parkingd.core.lot.levels import is_level_key
 from parkingd.core.lot.registers import HELD_KEYS, is_recount_key
 from parkingd.core.time.causal import CausalContext
-from parkingd.core.time.hybrid import from_ms
+from parkingd.core.time.hybrid import from_ms, latest_of
 from parkingd.core.time.ids import HybridTime, Now, ReplicaId
 from parkingd.errors import WireError
 from parkingd.protocol.effects import Stop
@@ -167,14 +167,18 @@ class Handovers:
             known = shared.replica.state.metadata.events.values()
             is_of_lot = handover.lot == shared.lot  # The settings of another lot do not apply.
             events = [it for it in events if is_of_lot and it not in known]
-            error_ms = handover.now_ms - shared.clock.cluster_time_ms(now)
+            now_ms = shared.clock.cluster_time_ms(now)
+            error_ms, ahead_ms = handover.now_ms - now_ms, 0
             if handover.now_ms and abs(error_ms) > CLOCK_ERROR_MS:
                 correct = partial(_corrected, error_ms=error_ms, started=handover.started)
-                records = [_with_time(it, correct) for it in records]
+                if handover.started > latest_of(now_ms):  # The clock was ahead before that start.
+                    ahead_ms = error_ms
+                else:
+                    records = [_with_time(it, correct) for it in records]
                 events = [it._replace(time=correct(it.time)) for it in events]
             if not shared.is_strong:
                 source = f"a second {sender.name} at {sender.link.host}"
-                record_again(shared, records, events, source, now)
+                record_again(shared, records, events, source, now, ahead_ms=ahead_ms)
             elif not self._late_exits.adopt(events, now):
                 return
             self._received = (sender, handover.nonce, shared.replica.covering_token)

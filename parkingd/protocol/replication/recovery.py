@@ -6,9 +6,10 @@ one history with the other (`snapshots`). Such records are compared by content i
 that is missing here is minted again with its time and its request id, so a car counts once even if
 its first record arrives later, and an exit that followed it still ends it.
 
-A record with a future time is minted with the current time. An exit then stays before a later visit
-of its car, as in `clock.repair.future_exits`. If the clock of this node turns out to be the wrong
-one, the record gets its own time back.
+A future time is corrected by the error of the sender's clock, if that gives a recent time.
+Otherwise the record is minted with the current time, and an exit stays before a later visit of its
+car, as in `clock.repair.future_exits`. If the clock of this node turns out to be the wrong one, the
+record gets its own time back.
 """
 
 from __future__ import annotations
@@ -63,7 +64,7 @@ from parkingd.core.time.ids import REQUEST_ID_BYTES, Dot, HybridTime, Now, dot_c
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.effects import Level
 from parkingd.protocol.node_context import NodeContext
-from parkingd.protocol.replication.exit_marks import exits_known_since_ms
+from parkingd.protocol.replication.exit_marks import MARKS_MS, exits_known_since_ms
 
 
 def exits_first(records: Iterable[Record]) -> list[Record]:
@@ -72,10 +73,17 @@ def exits_first(records: Iterable[Record]) -> list[Record]:
 
 
 def record_again(
-    shared: NodeContext, records: Iterable[Record], events: Iterable[Event], source: str, now: Now
+    shared: NodeContext,
+    records: Iterable[Record],
+    events: Iterable[Event],
+    source: str,
+    now: Now,
+    *,
+    ahead_ms: int = 0,
 ) -> None:
     """Mint the records that are missing here, and the events that are not outdated here. The node
-    must be allowed to mint. ``source`` names the node that had them, for the journal."""
+    must be allowed to mint. ``source`` names the node that had them, for the journal.
+    ``ahead_ms``: how far the clock of that node is ahead."""
     replica, state = shared.replica, shared.replica.state
     now_ms, count = shared.event_time_ms(now), 0
     known_since, latest = from_ms(exits_known_since_ms(shared, now)), latest_of(now_ms)
@@ -86,8 +94,8 @@ def record_again(
         if time <= latest:
             replica.mint_at(body, time)
         else:
-            came = _next_visit(state, record, latest)
-            made = replica.mint(body, now_ms) if came is None else replica.mint_at(body, came - 1)
+            at = _estimated_time(state, record, time - ahead_ms * from_ms(1), now_ms)
+            made = replica.mint(body, now_ms) if at is None else replica.mint_at(body, at)
             replica.intended_times_ms[made.origin, made.seq] = physical_ms(time)
         count += 1
     for event in events:
@@ -129,6 +137,18 @@ def displaced(
             cause = blake2b(repr(record).encode(), digest_size=REQUEST_ID_BYTES).digest()
             kept.append((seq, origin, time, plate, gate, cause, extra))
     return kept
+
+
+def _estimated_time(
+    state: LotState, record: Record, corrected: HybridTime, now_ms: int
+) -> HybridTime | None:
+    """The time for a record from the future; None: now. ``corrected`` is its time without the
+    error of the sender's clock, which need not be the clock that stamped it."""
+    is_recent = max(0, now_ms - MARKS_MS) < physical_ms(corrected) <= now_ms
+    times = [corrected] if is_recent else []
+    if (came := _next_visit(state, record, latest_of(now_ms))) is not None:
+        times.append(came - 1)
+    return min(times, default=None)
 
 
 def _next_visit(state: LotState, record: Record, latest: HybridTime) -> HybridTime | None:

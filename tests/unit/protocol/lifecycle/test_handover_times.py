@@ -1,0 +1,65 @@
+"""A handover of records that a fast clock stamped before their disk was copied."""
+
+from __future__ import annotations
+
+from tests.unit.protocol.clock.test_restamping import since_ms, wall_ms
+from tests.unit.protocol.lifecycle.test_clones import HOUR_MS, clone_of, has_exited, inside, track
+from tests.unit.scripted import Box, Stage
+from tests.unit.watching import wait_until
+
+
+def only_on_a_clone(stage: Stage, skew_ms: int) -> tuple[Box, Box, int]:
+    """Node a records cars with this clock error, and is rolled back. Returns that node, its
+    unstarted clone, and the true time of the records."""
+    a = stage.box("a", 1)
+    a.skew_ms = skew_ms
+    a.start()
+    stage.pass_ms(5_000)
+    backup = a.disk.snapshot()
+    track(a, "GONE1", "STAYS1")
+    a.exit("BACK1")
+    recorded_ms = wall_ms(stage)
+    clone = clone_of(a)
+    a.stop()
+    a.disk.restore(backup, noticed=True)
+    stage.partition("clone")
+    clone.skew_ms = skew_ms
+    return a, clone, recorded_ms
+
+
+def hand_over(stage: Stage, clone: Box) -> None:
+    stage.heal()
+    wait_until(stage, lambda: has_exited(clone))
+
+
+def test_records_of_a_fast_clock_are_ordered_by_the_error_of_that_clock() -> None:
+    stage = Stage()
+    a, clone, recorded_ms = only_on_a_clone(stage, 24 * 3_650 * HOUR_MS)
+    a.skew_ms = 0
+    a.start()
+    stage.pass_ms(20_000)
+    clone.start(knows=["a"])
+    stage.pass_ms(5_000)
+    track(clone, "GONE2")
+    stage.pass_ms(3_000)
+    a.exit("GONE1")
+    a.exit("GONE2")
+    track(a, "BACK1")
+    stage.pass_ms(3_000)
+    hand_over(stage, clone)
+    assert inside(a) == ["BACK1", "STAYS1"]
+    assert abs(since_ms(a, "STAYS1") - recorded_ms) < 1_000
+
+
+def test_records_get_their_times_back_if_the_clock_of_the_receiver_was_the_wrong_one() -> None:
+    stage = Stage()
+    a, clone, recorded_ms = only_on_a_clone(stage, 0)
+    a.skew_ms = -400 * 24 * HOUR_MS
+    a.start()
+    stage.pass_ms(20_000)
+    clone.start(knows=["a"])
+    stage.pass_ms(5_000)
+    hand_over(stage, clone)
+    a.skew_ms = 0
+    stage.pass_ms(10_000)
+    assert abs(since_ms(a, "STAYS1") - recorded_ms) < 1_000
