@@ -141,14 +141,10 @@ GROWTH: Final = {"entered": 1, "admitted": 1, "exited": -1} | dict.fromkeys(
 
 def count_change(line: Occurrence) -> int:
     """The change in the number of cars inside that this line represents."""
-    return _more(line.type, line.detail)
-
-
-def _more(type_: str, detail: Detail) -> int:
-    for name, value in detail:
+    for name, value in line.detail:
         if name in (MORE, CLOSED) and isinstance(value, int):
             return value if name == MORE else -value
-    return GROWTH.get(type_, 0)
+    return GROWTH.get(line.type, 0)
 
 
 class Journal:
@@ -261,23 +257,39 @@ class Journal:
             Occurrence(seq, at_ms, type_, None, None, name, replica, None, reason, None, detail)
         )
 
-    def events(self, parts: Iterable[Events], now: Now) -> None:
-        """Add the lines for events that were applied in this order."""
-        wall_ms, more = self._wall_ms(now), 0
+    def events(self, parts: Iterable[Events], now: Now) -> set[Dot]:
+        """Add the lines for events that were applied in this order. Returns the events that get no
+        line because another event has recorded their request."""
+        wall_ms, more, repeats = self._wall_ms(now), 0, set[Dot]()
         # A single clock may be slow, and the earlier time of a line would win on every node.
         present_ms = wall_ms if self._is_time_agreed() else max(wall_ms, now.wall_ms)
         latest_ms = present_ms + AHEAD_MS_MAX
         for part in parts:
             if isinstance(part, PlainEntries):
-                more += self._entries(part.stays, wall_ms, latest_ms)
-            else:
-                for event in part:
-                    more += self._event(event, wall_ms, latest_ms)
+                more += self._entries(part.stays, wall_ms, latest_ms, repeats)
+                continue
+            for event in part:
+                if self._is_copy(event):
+                    repeats.add((event.origin, event.seq))
+                elif line := self._line(event, self.used_seq + 1, wall_ms, latest_ms):
+                    self._new.append(line)
+                    self.used_seq += 1
+                    more += count_change(line)
         self._reconcile_count(more)
         self._check_occupancy(now)
+        return repeats
 
-    def _entries(self, stays: Sequence[Stay], wall_ms: int, latest_ms: int) -> int:
-        """Add the lines of plain entries of one origin, each as `_event` does."""
+    def shared_line(self, event: Event) -> Occurrence | None:
+        """The line that the origin of this event about a car has written. It has no seq, and is not
+        added to the journal."""
+        at_ms = physical_ms(event.time)
+        return self._line(event, 0, at_ms, at_ms)
+
+    def _entries(
+        self, stays: Sequence[Stay], wall_ms: int, latest_ms: int, repeats: set[Dot]
+    ) -> int:
+        """Add the lines of plain entries of one origin, each as `_line` makes it, and collect the
+        ``repeats``. Returns the number of lines."""
         origin = stays[0][ORIGIN]
         name = self._replica.state.metadata.name_of(origin)
         add, new, number = self._new.append, tuple.__new__, self.used_seq
@@ -287,6 +299,7 @@ class Journal:
         for stay in stays:
             seq, _, time, key, gate, request, extra = stay
             if is_remote and request and has_other(request, (origin, seq), not is_alone(stay)):
+                repeats.add((origin, seq))
                 continue
             plate = _unless_erased(key) if has_erased else key
             type_, detail = _ENTERED[0 if extra is None else extra[EXTRA_FLAGS]]
@@ -300,15 +313,13 @@ class Journal:
         added, self.used_seq = number - self.used_seq, number
         return added
 
-    def _event(self, event: Event, wall_ms: int, latest_ms: int) -> int:
-        """Add the line for this event, if it has one. Returns the change in the number of cars.
-        A time after ``latest_ms`` is replaced by ``wall_ms``."""
+    def _line(self, event: Event, number: int, wall_ms: int, latest_ms: int) -> Occurrence | None:
+        """The line for this event, if it has one, with ``number`` as its seq. A time after
+        ``latest_ms`` is replaced by ``wall_ms``."""
         origin, seq, time, body = event
-        at_ms, reason, more = physical_ms(time), None, 1
+        at_ms, reason = physical_ms(time), None
         plate: str | None
         gate: int | None
-        if self._is_copy(event):
-            return 0
         if type(body) is Enter and not body.flags & _RECORDED_AGAIN:
             plate, gate, request, _, _, _, flags, later = body
             type_, detail = _ENTERED[flags & _ENTERED_FLAGS]
@@ -316,12 +327,11 @@ class Journal:
                 detail += (("author" if detail else "by", body.by),)
         elif isinstance(body, Setting) and body[:2] == (ACTION, ""):
             self._announced[origin, seq + 1] = body.by
-            return 0
+            return None
         elif isinstance(body, Unknown) or _has_no_line(body):
-            return 0  # `status` warns that there are unknown events.
+            return None  # `status` warns that there are unknown events.
         else:
             type_, plate, gate, request, detail = _line_fields(body, time)
-            more = _more(type_, detail)
             if type_ == "lot_founded":
                 self._cache_settings(is_early=True)
             elif type_ == "setting":
@@ -342,11 +352,9 @@ class Journal:
             detail = detail and tuple(it for it in detail if _unless_erased(it[1]) == it[1])
         if isinstance(body, _EVENTS_WITH_TEXT) and body.raw is not None:
             detail += _text(body.raw, plate)
-        self.used_seq = number = self.used_seq + 1
         name = state.metadata.name_of(origin)
         what = (number, at_ms, type_, plate, gate, name, origin, seq, reason, request, detail)
-        self._new.append(tuple.__new__(Occurrence, what))
-        return more
+        return tuple.__new__(Occurrence, what)
 
     def _is_copy(self, event: Event) -> bool:
         """Whether another event has recorded the same request, as when a reading has reached

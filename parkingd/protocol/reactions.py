@@ -115,7 +115,8 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
     def on_events_applied(self, events: Events, now: Now) -> None:
         """See `ReplicationListener`."""
         parts = self._parts
-        parts.shared.journal.events((events,), now)
+        repeats = parts.shared.journal.events((events,), now)
+        parts.past.repeats.store(events, repeats, now)
         has_just_read, has_setting = parts.rereads.has_just_read(now), False
         parts.rereads.note_remote(events)
         parts.disputed_passages.on_events(events)

@@ -2,18 +2,26 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from typing import Final, TypeAlias
 
 from parkingd.core.lot.levels import LEVEL_OF_PAST
 from parkingd.core.time.ids import Now
+from parkingd.protocol.api.event_types import QUARTER_MS, RECOUNTED
 from parkingd.protocol.effects import PastJob
 from parkingd.protocol.facts import PastDone
-from parkingd.protocol.journal import erasures
+from parkingd.protocol.journal import MORE, erasures
 from parkingd.protocol.lines import ErasedLines, Occurrence
 from parkingd.protocol.members import Member
 from parkingd.protocol.node_context import NodeContext
-from parkingd.protocol.past.values import Part, PastAnswer, PastQuery, Taken, TakePage
+from parkingd.protocol.past.values import (
+    Part,
+    PastAnswer,
+    PastQuery,
+    QuarterCounts,
+    Taken,
+    TakePage,
+)
 
 NEIGHBOURS: Final = 3
 """The members with which a node compares its past at once, and to which it repeats denials."""
@@ -40,9 +48,7 @@ class Access:
         members = [
             it
             for it in shared.peers_in_lot()
-            if it.level >= LEVEL_OF_PAST
-            and shared.is_linked(it)
-            and not (it.ephemeral or it.is_disk_failing)
+            if keeps_past(it) and shared.is_linked(it) and not it.is_disk_failing
         ]
         return sorted(members, key=lambda it: it.name < shared.settings.name)
 
@@ -83,8 +89,27 @@ class Access:
         """Store the lines and counts of another node."""
         self.query(TakePage(parts, self.oldest_ms(now), self.erased()), on_answer)
 
+    def take_lines(self, lines: Sequence[Occurrence], now: Now, on_answer: OnAnswer) -> None:
+        """Store lines of other nodes that come without counts."""
+        quarters: dict[int, list[Occurrence]] = {}
+        for line in lines:
+            quarters.setdefault(line.at_ms // QUARTER_MS, []).append(line)
+        parts = [Part(at, QuarterCounts(), tuple(quarters[at]), None) for at in sorted(quarters)]
+        self.take(tuple(parts), now, on_answer)
+
     def on_done(self, fact: PastDone, now: Now) -> None:
         """Pass an answer of the store to the part that has asked."""
         if isinstance(fact.answer, Taken):
             self._shared.counters["past_lines_copied"] += fact.answer.lines
         self._jobs.pop(fact.number)(fact.answer, now)
+
+
+def keeps_past(member: Member) -> bool:
+    """Whether this member stores shared lines, and offers them in rounds."""
+    return member.level >= LEVEL_OF_PAST and not member.ephemeral
+
+
+def as_shared(line: Occurrence) -> Occurrence:
+    """The line as a page would have it."""
+    detail = tuple(it for it in line.detail if it[0] != MORE or line.type == RECOUNTED)
+    return line._replace(seq=0, event=line.event or -line.seq, detail=detail)

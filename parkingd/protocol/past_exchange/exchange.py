@@ -1,4 +1,4 @@
-"""Routes the messages and the store's answers to the three parts of the exchange."""
+"""Routes the messages and the store's answers to the parts of the exchange."""
 
 from __future__ import annotations
 
@@ -10,6 +10,7 @@ from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.past_exchange.access import Access
 from parkingd.protocol.past_exchange.copying import Copying
 from parkingd.protocol.past_exchange.push import Push
+from parkingd.protocol.past_exchange.repeats import Repeats
 from parkingd.protocol.past_exchange.serving import Request, Serving
 from parkingd.protocol.wire.messages import Address, PastAck, PastChanges, PastPage, Route
 
@@ -29,6 +30,7 @@ class PastExchange:
         self.on_done, self.oldest_ms = access.on_done, access.oldest_ms
         self.copying = Copying(shared, access, pull, now)
         self.push = Push(shared, access)
+        self.repeats = Repeats(shared, access)
         self._serving = Serving(shared, access, lambda: bool(self.copying.unread()))
 
     def receive(

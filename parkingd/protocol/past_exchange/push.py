@@ -15,12 +15,10 @@ from itertools import islice
 from typing import Final
 
 from parkingd.core.time.ids import Now
-from parkingd.protocol.api.event_types import RECOUNTED
-from parkingd.protocol.journal import MORE
 from parkingd.protocol.limits import FRAME_BYTES_MAX
 from parkingd.protocol.lines import DENIAL_SUMMARY, LOCAL, Occurrence
 from parkingd.protocol.node_context import NodeContext
-from parkingd.protocol.past_exchange.access import RETRY_MS, Access
+from parkingd.protocol.past_exchange.access import RETRY_MS, Access, as_shared
 from parkingd.protocol.wire.codec import fits
 from parkingd.protocol.wire.messages import PastAck, PastPush
 from parkingd.protocol.wire.past_arrays import PUSH_LINES_MAX
@@ -51,7 +49,7 @@ class Push:
         pushed = [it for it in lines if (has_events and it.event) or _is_shared_denial(it)]
         del pushed[PENDING_MAX - len(self._pending) :]
         if pushed and (is_ephemeral or self._access.neighbours()):
-            self._pending += map(self._access.erased().without, map(_as_shared, pushed))
+            self._pending += map(self._access.erased().without, map(as_shared, pushed))
             self.tick(now)
 
     def on_ack(self, ack: PastAck, now: Now) -> None:
@@ -92,9 +90,3 @@ class Push:
 
 def _is_shared_denial(line: Occurrence) -> bool:
     return line.type in _DENIALS and LOCAL not in dict(line.detail)
-
-
-def _as_shared(line: Occurrence) -> Occurrence:
-    """The line as a page would have it."""
-    detail = tuple(it for it in line.detail if it[0] != MORE or line.type == RECOUNTED)
-    return line._replace(seq=0, event=line.event or -line.seq, detail=detail)

@@ -11,18 +11,14 @@ from functools import partial
 from typing import NamedTuple, TypeAlias
 
 from parkingd.core.time.ids import Now
-from parkingd.protocol.api.event_types import QUARTER_MS
 from parkingd.protocol.journal import AHEAD_MS_MAX
 from parkingd.protocol.limits import CHUNK_FRAME_BYTES_MAX
-from parkingd.protocol.lines import Occurrence
 from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.past.values import (
     Changes,
     ListChanges,
     Page,
-    Part,
     PastAnswer,
-    QuarterCounts,
     ReadPage,
     Taken,
 )
@@ -79,7 +75,7 @@ class Serving:
                 # No node would repair the time of an event's line, so it might never expire.
                 latest_ms = self._shared.clock.cluster_time_ms(now) + AHEAD_MS_MAX
                 taken = [it for it in lines if (it.event or 0) < 0 or it.at_ms <= latest_ms]
-                self._access.take(_parts(taken), now, partial(self._respond, asker, False))
+                self._access.take_lines(taken, now, partial(self._respond, asker, False))
 
     def _respond(self, asker: _Asker, is_filling: bool, answer: PastAnswer | None, _: Now) -> None:
         self._slots.remove(asker.slot)
@@ -102,11 +98,3 @@ class Serving:
                 return
             self._shared.outbox.send(asker.link, page)
         self._slots.remove(asker.slot)
-
-
-def _parts(lines: list[Occurrence]) -> tuple[Part, ...]:
-    """The lines by quarter, without counts."""
-    return tuple(
-        Part(at, QuarterCounts(), tuple(it for it in lines if it.at_ms // QUARTER_MS == at), None)
-        for at in sorted({line.at_ms // QUARTER_MS for line in lines})
-    )

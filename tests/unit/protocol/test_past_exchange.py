@@ -36,6 +36,7 @@ from tests.unit.scripted import WALL_MS, Box, Stage
 
 PAST_KINDS = (msg.PastAsk, msg.PastChanges, msg.PastWant, msg.PastPage, msg.PastPush, msg.PastAck)
 CAR_TYPES = ("entered", "exited", "denied")
+REQUEST = b"r" * 16
 
 
 class PastStage(Stage):
@@ -285,6 +286,66 @@ def test_an_ephemeral_node_hands_its_lines_over_before_it_leaves() -> None:
     stage.pass_ms(1_000)
     assert not e.runs
     assert cars(a) == {("entered", "AB1"): 1}
+
+
+def peak(box: Box) -> int:
+    ((_, _, rise),) = box.disk.history.run_counts(0).lot
+    return rise
+
+
+@pytest.mark.parametrize("is_ephemeral", [False, True])
+def test_an_exit_that_two_nodes_have_recorded_counts_at_the_earlier_time(
+    is_ephemeral: bool,
+) -> None:
+    stage, a = lot_with_a_past()
+    b = stage.box("b", 2, ephemeral=is_ephemeral).start(knows=["a"])
+    stage.pass_ms(2 * RETRY_MS)
+    a.track("EF3")
+    stage.pass_ms(2_000)
+    stage.holds = (msg.Delta, msg.PullReply)
+    b.exit("EF3", REQUEST)
+    stage.pass_ms(100)
+    a.track("GH4")
+    stage.pass_ms(100)
+    a.exit("EF3", REQUEST)
+    stage.release()
+    stage.pass_ms(2 * ROUND_MS)
+    assert peak(a) == 1
+    assert cars(a)["exited", "EF3"] == 1
+    assert [line.plate for line in a.lines("exited")] == ["AB1", "EF3"]
+
+
+def test_an_entry_that_an_ephemeral_node_has_recorded_first_counts_at_that_time() -> None:
+    stage, a = lot_with_a_past()
+    e = stage.box("e", 2, ephemeral=True).start(knows=["a"])
+    stage.pass_ms(2 * RETRY_MS)
+    a.track("EF3")
+    stage.pass_ms(2_000)
+    stage.holds = (msg.Delta, msg.PullReply)
+    dots = [e.track(letter * 5, letter.encode() * 16) for letter in "KLMN"]
+    stage.pass_ms(100)
+    a.exit("EF3")
+    stage.pass_ms(100)
+    a.track("KKKKK", b"K" * 16)
+    plain_entries = msg.Run(*dots[0], tuple(stage.packed(*dot) for dot in dots))
+    a.receive(e.sender(None), msg.Delta((plain_entries,)))
+    stage.release()
+    stage.pass_ms(1_000)
+    assert peak(a) == 5
+    assert cars(a)["entered", "KKKKK"] == 1
+
+
+def test_a_repeat_of_an_ephemeral_node_is_not_counted_after_its_plate_is_forgotten() -> None:
+    stage, a = lot_with_a_past()
+    e = stage.box("e", 2, ephemeral=True).start(knows=["a"])
+    stage.pass_ms(2 * RETRY_MS)
+    stage.holds = (msg.Delta, msg.PullReply)
+    e.exit("EF3", REQUEST)
+    a.exit("EF3", REQUEST)
+    a.ask(ForgetPlate("EF3"), Change)
+    stage.release()
+    stage.pass_ms(1_000)
+    assert sum(exits for _, _, _, exits, *_ in a.disk.history.run_counts(0).gates) == 2
 
 
 def test_a_pushed_line_waits_for_its_event() -> None:
