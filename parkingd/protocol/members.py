@@ -190,21 +190,27 @@ class Member:
 
         A higher offset is therefore accepted at once, and a lower one only if nothing higher
         arrives for `CLOCK_LOWER_AFTER_MS`. A node that was paused finds a minute of old heartbeats
-        in its sockets, and must not conclude that its own clock is wrong. A step down
-        restarts that wait, so that the samples from before the step do not prolong it.
+        in its sockets, and must not conclude that its own clock is wrong. A step in either
+        direction restarts that wait: the samples of a clock that was set back agree with each
+        other, and those of two backlogs do not.
         """
         offset_ms, self._sampled_ms = wall_ms - now.mono_ms, now.mono_ms
         if offset_ms >= self.clock_offset_ms:
             if offset_ms > self.clock_offset_ms + CLOCK_STEP_MS:
                 self._jumped_ms = now.mono_ms
             self.clock_offset_ms, self._lower_since_ms = offset_ms, None
-        elif self._lower_since_ms is None or offset_ms < self._lower_offset_ms - CLOCK_STEP_MS:
+        elif self._lower_since_ms is None or abs(offset_ms - self._lower_offset_ms) > CLOCK_STEP_MS:
             self._lower_since_ms, self._lower_offset_ms = now.mono_ms, offset_ms
         else:
             if offset_ms > self._lower_offset_ms:
                 self._lower_offset_ms = offset_ms
             if now.mono_ms - self._lower_since_ms >= CLOCK_LOWER_AFTER_MS:
                 self.clock_offset_ms, self._lower_since_ms = self._lower_offset_ms, None
+
+    def restart_clock_wait(self) -> None:
+        """Drop a lower offset that is not yet accepted, because this node was paused. No sample
+        has confirmed it during the pause, and the next ones are from the backlog."""
+        self._lower_since_ms = None
 
     def possible_offsets_ms(self, resumed_ms: int | None) -> tuple[int, ...]:
         """`clock_offset_ms`, and a lower offset that is not yet accepted. The latter counts only if

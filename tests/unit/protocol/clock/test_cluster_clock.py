@@ -13,9 +13,10 @@ from parkingd.protocol.api.node_warnings import Value, WarningKind
 from parkingd.protocol.api.outcomes import Entry, Exit, ImportResult
 from parkingd.protocol.clock.source.cluster_clock import STEADY_MS
 from parkingd.protocol.members import CLOCK_LOWER_AFTER_MS
+from parkingd.protocol.requests.delegated_forms import request_of
 from parkingd.protocol.wire.messages import Heartbeat
 from tests.unit.scripted import WALL_MS, Box, Stage
-from tests.unit.watching import warnings
+from tests.unit.watching import REQUEST, member, warnings
 
 HOUR_MS = 3_600_000
 
@@ -354,3 +355,36 @@ def test_hellos_that_waited_through_a_pause_do_not_outvote_the_clock() -> None:
     assert len(a.node._shared.members.all()) == 2
     stage.pass_ms(5_000)
     assert minted_ms(a, "KA1") == wall_ms(stage)
+
+
+@pytest.mark.parametrize(
+    ("delayed_by", "first_ms"), [("pause", 18_000), ("pause", 9_000), ("network", 18_000)]
+)
+def test_two_backlogs_do_not_confirm_that_a_clock_was_set_back(delayed_by, first_ms) -> None:
+    """The member is silent between them. Its exit in the second one must not count as new."""
+    stage = Stage()
+    a, b = stage.found("a", "b")
+
+    def delay() -> None:
+        if delayed_by == "pause":
+            b.pause()
+        stage.auto_deliver = False
+
+    def catch_up(after_ms: int) -> None:
+        a.pause()
+        stage.pass_ms(after_ms)
+        stage.auto_deliver = True
+        b.wake(sockets_first=True)
+
+    delay()
+    stage.pass_ms(250)
+    catch_up(first_ms)
+    stage.pass_ms(4_000)
+    again = b.track("KA1")
+    delay()
+    a.wake(sockets_first=False)
+    exit_request = request_of(99, RecordExit("KA1", 1, REQUEST), stage.mono_ms + 60_000, a.now)
+    stage.post(a, b, 0, a.sender(a.route), exit_request)
+    catch_up(9_000)
+    assert member(b, "a").clock_offset_ms == WALL_MS
+    assert b.shown("KA1") == {again}
