@@ -140,7 +140,8 @@ class Delegation:
         """Remove the replies that no client may see from the outbox, and act on them."""
         outbox, opened = self._shared.outbox, self._open
         is_active = self.delegated or self._answered or self._accepted or self._given_up
-        if is_active or self._shared.replica.failing:
+        # The replies decide, not the disk: it may have recovered since it failed a request.
+        if is_active or any(isinstance(reply[1], Failure) for reply in outbox.replies):
             outbox.replies = [reply for reply in outbox.replies if self._passes(reply, now)]
         elif opened:
             for reply in outbox.replies:

@@ -7,6 +7,7 @@ import pytest
 from parkingd.protocol.api.commands import AskToEnter, Leave, ReadLot, RecordExit, SetSpaces, Track
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Change, Decision, Entry, ErrorCode, Exit, Failure, Lot
+from parkingd.protocol.facts import StorageFailed, StorageRecovered
 from parkingd.protocol.requests.delegated_forms import request_of
 from parkingd.protocol.wire.messages import DelegatedAnswer, DelegatedRequest, EnterAsk, Heartbeat
 from tests.unit.scripted import Box, Stage, decoded
@@ -37,6 +38,18 @@ def test_the_first_request_at_a_full_disk_succeeds_and_counts_once(
     recover(stage, a)
     assert [box.ask(ReadLot(), Lot).inside for box in (a, b, c)] == [0, 0, 0]
     assert not warns(b, WarningKind.MEMBER_DISK_FAILING)
+
+
+@pytest.mark.parametrize("verb", [Track, RecordExit, AskToEnter])
+def test_a_request_is_delegated_if_the_disk_recovers_in_the_turn_that_refused_it(
+    stage: Stage, verb: type[Track | RecordExit | AskToEnter]
+) -> None:
+    a, _ = stage.found("a", "b", gates=1)
+    a.node.observe(StorageFailed("disk full"), a.now)
+    a.node.submit(1, verb("KA1", 1, REQUEST), a.now.mono_ms + 5_000, a.now)
+    a.observe(StorageRecovered())
+    stage.pass_ms(500)
+    assert isinstance(a.answer(1), Entry | Exit | Decision)
 
 
 def test_a_batch_of_tracks_is_delegated(pair: tuple[Box, Box]) -> None:
