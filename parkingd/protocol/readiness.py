@@ -107,10 +107,16 @@ class Readiness:
         return ready and not is_ending and not parts.snapshots.is_joining
 
     def may_mint(self, now: Now) -> bool:
-        """Whether this node may mint events."""
+        """Whether this node may mint events. A node that serves gates does not wait for a member to
+        store its join, because no other node would decide for the cars at those gates."""
         parts = self._parts
         if parts.snapshots.is_joining or not parts.own_id.is_sure or parts.shared.is_yielding:
             return False
+        return self._has_joined(now) or (parts.shared.has_lot and bool(parts.gates.served()))
+
+    def _has_joined(self, now: Now) -> bool:
+        """Whether this node has a lot, and no longer waits for a member to store its join."""
+        parts = self._parts
         return parts.founding.may_mint(now) or (self._is_exchange_overdue and parts.shared.has_lot)
 
     def may_know_requests(self) -> bool:
@@ -129,7 +135,7 @@ class Readiness:
         node contacted may just have left, while the others have not answered yet.
         """
         parts = self._parts
-        if not self.may_mint(now):
+        if not (self._has_joined(now) and self.may_mint(now)):
             return False
         if parts.replication.full_exchanges or parts.founding.founded_here or self._is_needed:
             return True

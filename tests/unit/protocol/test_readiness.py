@@ -7,9 +7,11 @@ import pytest
 from parkingd.protocol.api.commands import AskToEnter, SetGates, Track
 from parkingd.protocol.api.outcomes import Decision, Entry
 from parkingd.protocol.facts import StorageFailed
+from parkingd.protocol.lifecycle.own_id import SUPERSEDED
 from parkingd.protocol.readiness import FIRST_EXCHANGE_TIMEOUT_MS
 from parkingd.protocol.wire.messages import PullReply
 from tests.unit.scripted import Box, Stage
+from tests.unit.watching import wait_until
 
 
 def admits(box: Box, plate: str) -> bool:
@@ -48,6 +50,33 @@ def test_a_node_that_worked_alone_keeps_working_if_no_exchange_completes() -> No
     handle = a.submit(Track("KB2", 1, None), 4_000)
     stage.pass_ms(4_000)
     assert isinstance(a.answer(handle), Entry)
+
+
+def test_an_owner_keeps_deciding_when_it_meets_a_member_that_cannot_store_its_join() -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=1)
+    stage.partition("a")
+    a.start(knows=["b"])
+    stage.pass_ms(5_000)
+    assert a.has_logged("replica_renewed")
+    b.commits = False
+    stage.heal()
+    wait_until(stage, lambda: bool(a.node.members))
+    assert admits(a, "KB1")
+
+
+def test_an_owner_keeps_deciding_under_a_new_id_whose_join_no_member_can_store() -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=1)
+    a.stop()
+    stage.pass_ms(5_000)
+    a.start(knows=["b"])
+    stage.pass_ms(5_000)
+    assert b.node._gates.served() == [1]
+    a.commits = False
+    b.node._own_id.give_up(SUPERSEDED)
+    wait_until(stage, lambda: b.has_logged("replica_renewed"))
+    assert admits(b, "KB1")
 
 
 @pytest.mark.parametrize("names", ["ab", "abc"])
