@@ -2,7 +2,8 @@
 
 The checker judges the journal line of each decision by a reference model of its own, from the
 events in the deciding node's context. It skips a line if the same batch changes what the decision
-depends on, because the order of the two is then not known.
+depends on, because the order of the two is then not known. An exit under another plate counts only
+if its line precedes that of the decision.
 """
 
 from __future__ import annotations
@@ -13,6 +14,7 @@ from zoneinfo import ZoneInfo
 
 from parkingd.core.cars.unmatched import likely_exit
 from parkingd.core.events.kinds import ACCESS_DENIED, ACCESS_NONE, Event, Listing, Setting
+from parkingd.core.events.records import RequestEffect, effect_dot
 from parkingd.core.events.terms import Terms
 from parkingd.core.plates.similarity import folded
 from parkingd.protocol.api.commands import (
@@ -163,7 +165,7 @@ class Permits:
             outcome = line.reason
         else:
             return
-        model = _Model(self._workload, machine, line)
+        model = _Model(self._workload, machine, line, batches)
         keys = model.keys(str(dict(line.detail).get("read_as", line.plate)))
         # The time of an event may be ahead of the clock by which the node decided.
         now_ms = machine.node._shared.clock.cluster_time_ms(
@@ -198,9 +200,11 @@ class Permits:
 class _Model:
     """The list, the settings and the cars inside that a node had when it made a decision."""
 
-    def __init__(self, workload: Workload, machine: Machine, line: Occurrence) -> None:
+    def __init__(
+        self, workload: Workload, machine: Machine, line: Occurrence, batches: tuple[Persist, ...]
+    ) -> None:
         assert machine.node is not None
-        self._state, self._line = machine.node.state, line
+        self._state, self._line, self._batches = machine.node.state, line, batches
         self._history = history = workload.cluster.checkers.history
         self._entries: dict[str, Listing] = {}
         self._settings: dict[str, int | str] = {}
@@ -254,7 +258,21 @@ class _Model:
             and other != plate
             and self._is_inside(other)
         ]
-        stays = self._state.stays
-        if users and all(likely_exit(stays.requests, stays.visible(it)) for it in users):
+        if not users:
+            return by_space
+        requests, visible = self._earlier_requests(), self._state.stays.visible
+        if all(likely_exit(requests, visible(it)) for it in users):
             return by_space  # They have probably left under a misread plate.
-        return {"permit_in_use"} if users else by_space
+        return {"permit_in_use"}
+
+    def _earlier_requests(self) -> dict[bytes, RequestEffect]:
+        """The remembered requests, without those that took effect after the decision: their line
+        follows its line, or their event follows its event."""
+        own = self._line
+        lines = (it for batch in self._batches for it in batch.journal if it.seq > own.seq)
+        later = {(it.replica, it.event) for it in lines}
+        if own.type == "admitted" and own.replica is not None and own.event is not None:
+            last = self._history.highest[own.replica]
+            later.update((own.replica, seq) for seq in range(own.event + 1, last + 1))
+        requests = self._state.stays.requests
+        return {request: it for request, it in requests.items() if effect_dot(it) not in later}
