@@ -59,6 +59,7 @@ from tests.sim.merges import MergeChecker
 from tests.sim.owners import OwnershipChecker
 from tests.sim.past import PastChecker
 from tests.sim.relays import Relay
+from tests.sim.replacements import Replacements
 from tests.sim.rereads import Rereads
 from tests.sim.trace import dot_text, event_text, short
 
@@ -111,6 +112,7 @@ class Checkers:
         self.on_persist: Callable[[Machine, tuple[Persist, ...]], None] = lambda *_: None
         """A workload's check of the batches that a node is about to store."""
         self.rereads = Rereads(cluster)
+        self.replacements = Replacements(self.history)
 
     @property
     def acknowledged_entries(self) -> dict[bytes, list[Acknowledged]]:
@@ -281,7 +283,9 @@ class Checkers:
     def _check_minted(self, machine: Machine, event: Event) -> None:
         if self._cluster.trace is not None:
             self._cluster.trace_line(machine, "mint", event_text(event))
+        assert machine.node is not None
         self.rereads.minted(machine, event)
+        self.replacements.minted(event, machine.node.state.context)
         match event.body:
             case Claim() as claim:
                 self.owners.minted(machine, event, claim)
@@ -290,7 +294,6 @@ class Checkers:
             case Enter() | Exit():
                 self._cluster.boot_clocks.recorded(machine, event)
                 self.admissions.minted(machine, event)
-                assert machine.node is not None
                 if event[:2] not in machine.node._shared.replica.intended_times_ms:
                     self.minted_ms[event.origin, event.seq] = self._cluster.time_ms
             case Correction():
@@ -342,6 +345,8 @@ class Checkers:
     def _check_reply(self, machine: Machine, reply: Reply) -> None:
         outcome = reply.outcome
         dots: tuple[Dot, ...] = ()
+        if isinstance(outcome, outcomes.Entry):
+            self.replacements.replied(outcome)
         match outcome:
             case outcomes.Entry() | outcomes.Exit() | outcomes.Change():
                 dots = outcome.created if isinstance(outcome, outcomes.Change) else (outcome.dot,)

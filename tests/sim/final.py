@@ -311,7 +311,7 @@ class FinalChecker:
     # --- P4 -----------------------------------------------------------------------------------
 
     def _check_twins(self, name: str, node: Node, twin: Car) -> None:
-        """Both stays must be shown and listed as a conflict, unless one covers the other."""
+        """Both stays must be shown and listed as a conflict, unless one replaces the other."""
         dots = [self._surviving(event) for event in twin.events]
         if len(dots) < 2 or not all(dots):
             return
@@ -323,6 +323,12 @@ class FinalChecker:
         ):
             return
         if any(map(self._was_superseded, (*firsts, *seconds))):
+            return
+        first, second = (event.request for event in twin.events[:2])
+        is_replaced = self.checkers.replacements.is_replaced
+        if (causes == [second] and is_replaced(firsts, seconds)) or (
+            causes == [first] and is_replaced(seconds, firsts)
+        ):
             return
         for event in twin.events:
             if event.request not in causes:
