@@ -30,11 +30,13 @@ cannot restamp its entry in time. Double: a car that has left is shown for longe
 
 
 class _Postponed(NamedTuple):
-    """A late reading that has left records open. Its times are monotonic."""
+    """A late reading that has left records open. Its times in milliseconds are monotonic."""
 
     doubtful: tuple[Stay | Mark, ...]
     entry: bytes | None
     """The cause of the reading's own stay; None: it was an exit."""
+    time: HybridTime
+    """The timestamp of the reading's event."""
     read_ms: int
     recorded_ms: int
 
@@ -83,7 +85,7 @@ class LateReadings:
         if isinstance(event.body, Enter):
             entry = event.body.cause or dot_cause((event.origin, event.seq))
         read_ms = now.mono_ms - self._shared.event_time_ms(now) + hybrid.physical_ms(event.time)
-        reading = _Postponed(doubtful, entry, read_ms, now.mono_ms)
+        reading = _Postponed(doubtful, entry, event.time, read_ms, now.mono_ms)
         if self._are_times_final(now):
             self._decide(reading, now)
         else:
@@ -124,7 +126,12 @@ class LateReadings:
         causes = {stay_cause(it) for it in reading.doubtful if len(it) == STAY_FIELDS}
         left_open = [stay for stay in stays.visible(plate) if stay_cause(stay) in causes]
         own = tuple(stay for stay in stays.visible(plate) if stay_cause(stay) == reading.entry)
-        earlier = tuple(stay for stay in left_open if is_before(stay, at, latest))
+        # A small step of the clock restamps nothing, so it must not reorder two original times.
+        moved_ms = hybrid.physical_ms(at) - hybrid.physical_ms(reading.time)
+        unchanged = reading.doubtful if abs(moved_ms) <= shared.settings.clock_spread_ms_max else ()
+        earlier = tuple(
+            it for it in left_open if is_before(it, reading.time if it in unchanged else at, latest)
+        )
         if earlier:
             # An absent member may have restamped them, so their causes stay open. Closing that of a
             # corrected stay ends only its misread copies.

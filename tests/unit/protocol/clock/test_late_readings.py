@@ -216,3 +216,22 @@ def test_a_late_reading_at_a_node_without_the_time_does_not_yield_to_an_earlier_
     heal_and_sync(stage)
     stage.pass_ms(10_000)
     assert len(a.shown("KA1")) == len(b.shown("KA1")) == enters
+
+
+@pytest.mark.parametrize("is_entry_later", [True, False])
+@pytest.mark.parametrize(("kind", "outcome"), [(RecordExit, Exit), (Track, Entry)])
+def test_a_clock_step_that_restamps_nothing_does_not_reorder_a_postponed_reading(
+    kind: type[RecordExit | Track], outcome: type, is_entry_later: bool
+) -> None:
+    stage = Stage()
+    a, b, c = stage.found("a", "b", "c", gates=2)
+    c.skew_ms = -10_000
+    stage.pass_ms(10_000)
+    asked_ms = stage.mono_ms + (-2_500 if is_entry_later else 2_500)
+    came = a.track("KA1")
+    stage.pass_ms(7_000)
+    late = a.ask(kind("KA1", 2, REQUEST, asked_ms=asked_ms), outcome)
+    a.skew_ms = b.skew_ms = c.skew_ms = 4_000 if is_entry_later else -4_000
+    stage.pass_ms(WAIT_MS_MAX + 1_000)
+    expected = {came} if is_entry_later else {late.dot} if kind is Track else set()
+    assert a.shown("KA1") == b.shown("KA1") == expected
