@@ -34,7 +34,8 @@ MOVED = "this replica was last seen on another machine, which may still be runni
 SUPERSEDED = "another node with this name has joined since, so no member waits for this replica"
 
 _NOBODY = ""
-"""Stands for the member that objected to the id before a restart. It never confirms."""
+"""Stands for the member that objected to the id before a restart, or that joined with this id under
+another name. It never confirms."""
 
 
 class OwnId:
@@ -50,12 +51,14 @@ class OwnId:
         others = {
             join.name
             for replica, join in metadata.names.items()
-            # A clone with a new name has the id of its original, even if that was forgotten.
-            if replica not in metadata.released or replica == shared.replica_id
+            if replica not in metadata.released
         }
         has_minted = shared.replica.own_seq or shared.replica.is_id_old
         self._unconfirmed = others - {shared.settings.name} if has_minted else set()
-        if shared.replica.saved_values[META_ABANDONED_ID] == pack_id(shared.replica_id):
+        own_join = metadata.names.get(shared.replica_id)
+        is_foreign = own_join is not None and own_join.name != shared.settings.name
+        is_abandoned = shared.replica.saved_values[META_ABANDONED_ID] == pack_id(shared.replica_id)
+        if is_foreign or is_abandoned:
             self._unconfirmed.add(_NOBODY)
         shared.replica.is_id_old = bool(self._unconfirmed)
         self._awaits_discovery = bool(shared.replica.own_seq) and not self._unconfirmed

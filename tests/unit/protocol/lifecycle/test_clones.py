@@ -501,3 +501,20 @@ def test_a_renamed_clone_of_a_forgotten_member_takes_a_new_id() -> None:
     assert clone.node.state.metadata.is_forgotten(b.replica)
     stage.pass_ms(5_000)
     assert clone.replica != b.replica
+
+
+def test_a_renamed_clone_takes_a_new_id_although_its_original_has_lost_its_disk() -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=1)
+    stage.partition("b")
+    clone, shared_id = clone_of(b), b.replica
+    track(b, "LOST1")
+    b.stop(keep=False)
+    stage.heal()
+    b.start(knows=["a"])
+    stage.pass_ms(3_000)
+    clone.settings = replace(b.settings, name="clone")
+    clone.start(knows=["a", "b"])
+    stage.pass_ms(2_500)
+    assert clone.replica != shared_id
+    assert a.node.state.metadata.name_of(clone.replica) == "clone"
