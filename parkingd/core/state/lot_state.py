@@ -195,7 +195,7 @@ class LotState:
                 self._cover(plate, covers)
                 if causes and not covered:
                     mark = (seq, origin, 0, plate, 0, None, causes, MATCHED_NONE, physical_ms(time))
-                    stays.add_mark(mark)
+                    self.add_record(mark)  # Its time is rounded, so an erasure may cover it.
                 verb = VERB_REMOVE if covers else VERB_REREAD
                 self._remember(event, request, verb, plate)
             case Correction(old_plate=old_plate, covers=covers, request=request, plate=plate):
@@ -452,7 +452,10 @@ class LotState:
         for record in records:
             dot = dot_of(record)
             if context.contains(*dot):
-                is_intact = sent.get(dot) == record
+                theirs = sent.get(dot)
+                is_intact = theirs == record or (
+                    theirs is not None and self._erased_form(theirs) == self._erased_form(record)
+                )
                 dropped += () if is_intact else (record,)
             else:
                 is_intact = self.context.contains(*dot)
@@ -470,7 +473,7 @@ class LotState:
         """Second step of a repair: insert the sender's records that are missing here, except those
         that are ``closed`` by events outside the sender's context."""
         stays = self.stays
-        for record in records:
+        for record in filter(None, map(self._erased_form, records)):
             dot = dot_of(record)
             if len(record) == UNREAD_FIELDS:
                 self.unknown.add(record)
@@ -480,6 +483,13 @@ class LotState:
                 self.plate_list.add(record)
             elif not stays.has(record[PLATE], dot):
                 stays.restore(record)
+
+    def _erased_form(self, record: Record) -> Record | None:
+        """The record as the known erasures leave it; None for a list entry that they remove."""
+        erased = self.stays.erased
+        if len(record) == LISTED_FIELDS:
+            return None if is_entry_erased(record, erased) else record
+        return erased_record(record, erased) if erased else record
 
     def join_context(
         self,

@@ -7,8 +7,7 @@ even if etcd has deleted the beginning of the log.
 
 from __future__ import annotations
 
-from parkingd.core.events.erased import erased_record, is_entry_erased
-from parkingd.core.events.records import LISTED_FIELDS, Record, dot_of
+from parkingd.core.events.records import dot_of
 from parkingd.core.lot.agreed_log import AGREED, EMPTY, Head, head_of
 from parkingd.core.state.lot_state import LotState
 from parkingd.errors import WireError
@@ -70,12 +69,6 @@ class LogReplay:
 
     def _restore(self) -> None:
         state = self._replica.state
-        erased = state.stays.erased
-        records: list[Record] = []
-        for record in self._state.records():
-            if len(record) != LISTED_FIELDS:
-                records.append(erased_record(record, erased))
-            elif not is_entry_erased(record, erased):
-                records.append(record)
+        records = self._state.records()
         state.drop_damaged(state.cut(), self._state.context, {dot_of(it): it for it in records})
         state.restore(records, frozenset())

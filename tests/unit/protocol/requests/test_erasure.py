@@ -8,6 +8,7 @@ import pytest
 
 from parkingd.core.events import kinds as ev
 from parkingd.core.events.erased import erased_key, erasure_register
+from parkingd.core.events.records import PLATE, dot_of
 from parkingd.core.lot.levels import FIRST_LEVEL
 from parkingd.core.plates.normalization import REGION_MARK
 from parkingd.core.state.lot_state import LotState
@@ -427,3 +428,28 @@ def test_a_car_that_returns_with_a_region_is_recorded_under_its_plate() -> None:
     stage.pass_ms(3_000)
     assert FRENCH in stored_lines(a)
     assert listed(a, ReadVehicles()) == [FRENCH]
+
+
+@pytest.mark.parametrize("is_erasure_first", [True, False])
+def test_the_mark_of_a_removal_in_the_millisecond_of_an_erasure_is_erased(is_erasure_first) -> None:
+    key, time = erased_key("KA314"), from_ms(WALL_MS)
+    erasure = ev.Event(1, 1, time, ev.Setting(erasure_register(key), time, None))
+    removal = ev.Event(2, 1, time + 1, ev.Removal("KA314", None, causes=(CAME,)))
+    state = LotState()
+    for event in (erasure, removal) if is_erasure_first else (removal, erasure):
+        state.apply(event)
+    assert [mark[PLATE] for mark in state.stays.marks_of("KA314")] == [key]
+
+
+def test_a_repair_from_a_snapshot_that_precedes_an_erasure_does_not_bring_the_plate_back() -> None:
+    stage = Stage()
+    (a,) = stage.found("a")
+    a.track("KA314", CAME)
+    a.exit("KA314", LEFT)
+    a.ask(ListPlate(ListRow(1, "KA314")), Change)
+    state = a.node.state
+    sent, context = {dot_of(record): record for record in state.records()}, state.context.copy()
+    forget(a)
+    assert not state.drop_damaged(state.cut(), context, sent)
+    state.restore(sent.values(), frozenset())
+    assert "KA314" not in repr(state.records())
