@@ -93,6 +93,8 @@ class Cluster:
         self.boot_clocks = BootClocks(self)
         self.lost_replicas: dict[int, str] = {}
         """Replica ids that no process will use again -> their node's name."""
+        self.discovery_due_ms: dict[tuple[int, int], int] = {}
+        """(machine, other) -> when a late discovery reports the other machine to this one."""
         for index in range(options.nodes):
             machine = self._build(index)
             self.machines.append(machine)
@@ -211,7 +213,8 @@ class Cluster:
                 self._announce_address(machine, process, other)
             elif self.options.discovery_delay_ms:
                 later_ms = 1 + int(self._rng.expovariate(1 / self.options.discovery_delay_ms))
-                self.at(self.time_ms + later_ms, self._announce_address, machine, process, other)
+                due_ms = self.discovery_due_ms[machine.index, other.index] = self.time_ms + later_ms
+                self.at(due_ms, self._announce_address, machine, process, other)
         self.observe(machine, process, DiscoveryReady(has_peers=False))
 
     def _announce_address(self, machine: Machine, process: int, other: Machine) -> None:

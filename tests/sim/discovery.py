@@ -61,6 +61,23 @@ class DiscoveryChecker:
             or self._reachable_ms(newcomer, other) < HELLO_INTERVAL_MS
         )
 
+    def is_awaited(self) -> bool:
+        """Whether the cluster is in parts that only a pending report of discovery can connect."""
+        machines = self._cluster.machines
+        part = machines[:1]
+        for one in part:  # Breadth-first search: the list grows.
+            part += [it for it in machines if it not in part and not self._both_wait(one, it)]
+        return len(part) < len(machines)
+
+    def _both_wait(self, one: Machine, other: Machine) -> bool:
+        """Whether each machine lacks the address of the other, which discovery is yet to report."""
+        cluster = self._cluster
+        return not _are_connected(one, other) and all(
+            cluster.discovery_due_ms.get((this.index, that.index), 0) > cluster.time_ms
+            and not self._knows(this, that)
+            for this, that in ((one, other), (other, one))
+        )
+
     def check(self) -> None:
         """Check that all nodes that can discover each other have connected."""
         excuse = Excuse.LOST_HELLOS if self._cluster.options.loss else None

@@ -107,7 +107,7 @@ class OwnershipChecker:
         self._since_ms: dict[tuple[int, int], int] = {}
         """(machine, gate) -> when the machine began to serve the gate."""
         self._views = Views(cluster)
-        self._discovery = DiscoveryChecker(cluster)
+        self.discovery = DiscoveryChecker(cluster)
         self._stable_since: dict[SharedView, int] = {}
         """Since when each view has been shared and stable."""
         self._misowned: dict[tuple[SharedView, int], tuple[int, int]] = {}
@@ -261,7 +261,7 @@ class OwnershipChecker:
         cluster = self._cluster
         if cluster.options.loss > HEAVY_LOSS:
             return Excuse.HEAVY_LOSS
-        if self._discovery.may_miss(machine, owner):
+        if self.discovery.may_miss(machine, owner):
             return Excuse.UNDISCOVERED
         is_slow = cluster.checkers.commits.longest_ms(cluster.time_ms - 3_000) > SLOW_COMMIT_MS
         if gate in self._taken_over and (cluster.options.loss or is_slow):
@@ -408,7 +408,7 @@ class OwnershipChecker:
         misowned: dict[tuple[SharedView, int], tuple[int, int]] = {}
         for view, since_ms in self._stable_since.items():
             if cluster.time_ms - since_ms >= self._stable_ms:
-                self._discovery.record_view(view.members)
+                self.discovery.record_view(view.members)
             self.checked += 1
             for gate in range(1, view.gates + 1):
                 owners = [index for index in self._owners(gate) if index in view.members]
@@ -418,7 +418,7 @@ class OwnershipChecker:
                     misowned[view, gate] = len(owners), from_ms
                     self._check_misowned(view, gate, owners, since_ms, from_ms)
         self._misowned = misowned
-        self._discovery.check()
+        self.discovery.check()
         cluster.at(cluster.time_ms + CHECK_MS, self._check_views)
 
     def _check_misowned(

@@ -99,6 +99,8 @@ class Run:
             self._read_gates()
             cluster.run(cluster.time_ms + 1_000)
             self._restart_stopped()
+            if cluster.checkers.owners.discovery.is_awaited():  # The partition has not healed yet.
+                end_ms = cluster.time_ms + HEAL_MS_MAX
             if cluster.time_ms >= next_forget_ms:
                 self._forget_lost()
                 next_forget_ms += 6_000

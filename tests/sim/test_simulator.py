@@ -172,6 +172,27 @@ def test_nodes_that_know_an_address_but_do_not_connect_are_a_violation() -> None
         play_two_nodes_that_know_only_a_hub()
 
 
+@pytest.mark.parametrize("is_swapped", [False, True])
+def test_discovery_is_awaited_only_while_no_node_knows_the_address_of_another(is_swapped) -> None:
+    cluster = Run(calmed(replace(draw(0), nodes=2, discovered=((), (0,))))).cluster
+    discovery, machines = cluster.checkers.owners.discovery, cluster.machines
+    for machine in machines:
+        cluster.start(machine)
+    cluster.run(20_000)
+    for machine in machines:
+        cluster.kill(machine, keep=True, torn=False)
+    cluster.options = replace(cluster.options, discovered=((), ()), discovery_delay_ms=20_000)
+    if is_swapped:
+        cluster.swap_addresses(*machines)
+    with faults.PLANTS["addresses-of-members-forgotten"]():
+        for machine in machines:
+            cluster.start(machine)
+    cluster.run(20_100)
+    assert discovery.is_awaited() == is_swapped
+    cluster.run(min(cluster.discovery_due_ms.values()))
+    assert not discovery.is_awaited()
+
+
 def test_a_dot_with_two_payloads_is_a_violation() -> None:
     history = history_of(event(A, 1, 5, Join("a", False)))
     other = pack_event(event(A, 1, 6, Join("a", False)))
