@@ -178,8 +178,17 @@ class PastChecker:
         return self._oracle.pending(keepers, self._kept_ms())
 
     def _kept_ms(self) -> int:
-        """The start of the first quarter of which no line has expired at any node."""
-        oldest_ms = max([self._oldest_ms(), *self._expired_ms.values()])
+        """The start of the first quarter of which no line has expired at any node. A node neither
+        shows nor copies a line that has expired by its cluster time, although it deletes the line
+        only when that time is confirmed."""
+        cluster = self._cluster
+        hidden_ms = [
+            it.node._shared.clock.cluster_time_ms(it.clock.now(cluster.time_ms))
+            - it.settings.journal_ms
+            for it in cluster.machines
+            if it.node is not None and it.disk.keeps_lines
+        ]
+        oldest_ms = max([self._oldest_ms(), *self._expired_ms.values(), *hidden_ms])
         return (oldest_ms // QUARTER_MS + 1) * QUARTER_MS
 
     def _oldest_ms(self) -> int:
