@@ -149,6 +149,7 @@ class Checkers:
             self.journal.persist(machine, persist, is_joining)
             self.past.persist(machine, persist)
             self.on_persist(machine, persist)
+        self.past.asked(machine, effects.past)
         if notices:
             self.deaths.noticed(machine, notices)
 

@@ -18,10 +18,10 @@ from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import HybridTime
 from parkingd.protocol.api.event_types import QUARTER_MS
 from parkingd.protocol.clock.source.offsets import REPAIR_DELAY_MS
-from parkingd.protocol.effects import Persist
+from parkingd.protocol.effects import PastJob, Persist
 from parkingd.protocol.facts import PastDone
 from parkingd.protocol.lines import LineFilter, Occurrence
-from parkingd.protocol.past.values import ListChanges, ReadPast, Taken
+from parkingd.protocol.past.values import ListChanges, ReadPast, Taken, TakePage
 from tests.sim.clock import EPOCH_MS
 from tests.sim.history import Violation
 from tests.sim.past_oracle import PastOracle, StoredLine, stored_lines
@@ -74,6 +74,12 @@ class PastChecker:
             if batch.journal_before is not None and machine.disk.keeps_lines:
                 self._expired_ms[machine.index] = batch.journal_before
                 self._due_ms[machine.index] = min(batch.journal_before, self._oldest_ms())
+
+    def asked(self, machine: Machine, jobs: tuple[PastJob, ...]) -> None:
+        """Note the jobs that a node is about to give to its store."""
+        for _, query in jobs:
+            if isinstance(query, TakePage) and machine.disk.keeps_lines:
+                self._oracle.received(query)
 
     def published(self, machine: Machine, lines: tuple[Occurrence, ...]) -> None:
         """Note lines that are on this machine's disk."""

@@ -20,6 +20,7 @@ from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import REPLICA_MAX, Dot
 from parkingd.protocol.api.event_types import QUARTER_MS
 from parkingd.protocol.lines import COUNT, DENIAL_SUMMARY, LOCAL, MOVED, SECOND_PLATES, Occurrence
+from parkingd.protocol.past.values import TakePage
 from tests.sim.excuses import Excuse
 from tests.sim.history import Violation
 
@@ -96,6 +97,10 @@ class PastOracle:
         """(machine, disk generation) -> the lines that it has published."""
         self._unsummarized: Counter[tuple[int, int]] = Counter()
         """(machine, process) -> its denials over the limit that no line has counted yet."""
+        self._arrived: set[Identity] = set()
+        """The lines that a node with a disk has written, or has received before they expired."""
+        self._too_late: set[Identity] = set()
+        """The lines that a node with a disk has received after they expired."""
 
     def written(self, machine: Machine, lines: Iterable[Occurrence]) -> None:
         """Note lines that a node is about to store. After a crash a dot may name another event."""
@@ -105,10 +110,18 @@ class PastOracle:
                 line.replica == machine.replica or identity not in self._lines
             ):
                 self._lines[identity] = line
+            if identity is not None and machine.disk.keeps_lines:
+                self._arrived.add(identity)
             if line.type in DENIALS:
                 detail = dict(line.detail)
                 more = (LOCAL in detail) - detail.get(COUNT, 0)
                 self._unsummarized[machine.index, machine.process] += more
+
+    def received(self, page: TakePage) -> None:
+        """Note the lines that a node with a disk has received from another node."""
+        for line in (line for part in page.parts for line in part.lines):
+            if (identity := _identity_of(line)) is not None:
+                (self._too_late if line.at_ms < page.oldest_ms else self._arrived).add(identity)
 
     def published(self, machine: Machine, lines: Iterable[Occurrence]) -> None:
         """Note lines that are on this machine's disk."""
@@ -193,8 +206,15 @@ class PastOracle:
 
     def _check_expired(self, kept_ms: int, totals: dict[str, int]) -> None:
         options = self._cluster.options
-        expected = self._expected((k for k, it in self._lines.items() if it.at_ms < kept_ms), set())
-        is_apart = any(expected.values()) and not options.is_faultless
+        expired = [identity for identity, line in self._lines.items() if line.at_ms < kept_ms]
+        expected = self._expected(expired, set())
+        if options.is_faultless:
+            # Only the lines may be missing that have expired while no node with a disk had them.
+            lost = self._too_late - self._arrived
+            rest = self._expected((it for it in expired if it not in lost), set())
+            is_apart = totals == rest != expected
+        else:
+            is_apart = any(expected.values())
         excuse = Excuse.EXPIRED_APART if is_apart else self._clock_excuse
         with self._cluster.checkers.excuses.under(excuse):
             if totals != expected:
