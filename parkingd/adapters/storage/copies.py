@@ -4,7 +4,7 @@ A copy arrives with the verdict that its sender has given it. Judging it again c
 other work on it, so a node that fills its journal skips that if the line's quarter was empty and
 its own journal lacks the plate. A verdict that is wrong all the same differs from that of a node
 which has recorded the car, and is judged again when the two compare it. A pushed line has neither
-a verdict nor counts, and is always judged.
+a verdict nor counts, and is always judged. So is a denial, which only its own node may have.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ from parkingd.adapters.storage.shared_lines import (
     occurrence_of,
     renumbered,
 )
-from parkingd.protocol.api.event_types import QUARTER_MS
+from parkingd.protocol.api.event_types import DENIED, QUARTER_MS
 from parkingd.protocol.lines import LOCAL, Occurrence, without_plate
 from parkingd.protocol.past import merging
 from parkingd.protocol.past.values import QuarterCounts, Taken, TakePage
@@ -57,7 +57,7 @@ class _OwnPlates:
 
     def may_affect(self, line: Line) -> bool:
         """False if no own line depends on this copy, nor the copy on an own line."""
-        if self._buckets is None or line.type == "corrected":
+        if self._buckets is None or line.type in ("corrected", DENIED):
             return True
         return bool(self._buckets[crc32((line.plate or "").encode()) % _PLATE_BUCKETS])
 
@@ -121,7 +121,8 @@ class Copies:
         if new:
             first = shared_lines.last_copy(connection) + 1
             journal_table.insert_lines(connection, renumbered([theirs[it] for it in places], first))
-            self._counter.new_copies += renumbered(new, first)
+            new = renumbered(new, first)
+            self._counter.new_copies += new
             self._counter.touch([it.at_ms for it in new])
         may_affect = self._own_plates.may_affect
         changed += [it for it in new if it.at_ms // QUARTER_MS in filled or may_affect(it)]

@@ -140,6 +140,7 @@ class Counter:
             for plate, found in neighbours.items():
                 changes += verdicts.judge(plate, found, spans[plate][0], self.is_gone)
             self._put(changes)
+        self._put_twins(shared_lines.denials_of_requests(self._connection, lines))
         self.touch(it.at_ms for it in lines)
 
     def judge_finally(self, lines: Sequence[Line]) -> None:

@@ -49,7 +49,8 @@ PERIODS_REACHED: Final = 8
 
 UNINDEXED: Final = " "
 """Follows the JSON object in ``detail`` until a new own line is judged, and keeps the line out of
-the index on plates meanwhile. Otherwise each car would write one more page, at a random place."""
+the indexes on plates and denials meanwhile. Otherwise each car would write one more page, at a
+random place."""
 
 DUPLICATE: Final = "duplicate"
 """The detail key of a second line for one event, which a node writes if it applies the event again
@@ -72,6 +73,10 @@ _IS_JUDGED: Final = "detail GLOB '*}' AND event > 0 AND plate IS NOT NULL AND ("
     " OR ".join(f"+type = '{it}'" for it in JUDGED_TYPES) + ")"
 )
 """With ``IN``, SQLite would build a temporary table for every inserted row."""
+_IS_DENIAL: Final = (
+    f"""+type = '{DENIED}' AND detail GLOB '*}}' AND request IS NOT NULL"""
+    f""" AND NOT instr(detail, '"{LOCAL}":')"""
+)
 
 INDEXES: Final = (
     "CREATE INDEX IF NOT EXISTS journal_dot ON journal (replica, event, at_ms)"
@@ -79,6 +84,7 @@ INDEXES: Final = (
     f"CREATE INDEX IF NOT EXISTS journal_plate ON journal ({_PERIOD}, plate, {_AT})"
     f" WHERE {_IS_JUDGED}",
     f"CREATE INDEX IF NOT EXISTS journal_was ON journal ({_WAS}, {_AT}) WHERE type = 'corrected'",
+    f"CREATE INDEX IF NOT EXISTS journal_denial ON journal (request, at_ms) WHERE {_IS_DENIAL}",
 )
 
 _LINE: Final = (
@@ -158,6 +164,13 @@ _ARRIVALS: Final = f"""(seq > max(0, (SELECT max(seq) FROM journal) - {ARRIVALS_
 _RECENT_TWINS: Final = f"""{_ARRIVALS} AND request IN (SELECT request FROM journal
     WHERE {_ARRIVALS} GROUP BY request HAVING min(plate) < max(plate))"""
 
+_DENIALS_OF_REQUESTS: Final = f"""
+seq IN (WITH asked AS (SELECT request AS id, min(at_ms) AS first, max(at_ms) AS last FROM journal
+        WHERE seq IN (SELECT value FROM json_each(?)) GROUP BY request)
+    SELECT seq FROM asked CROSS JOIN journal INDEXED BY journal_denial WHERE request = id
+    AND at_ms BETWEEN first - {REPEAT_MS} AND last + {REPEAT_MS}
+    AND {_IS_DENIAL} AND NOT {IS_REPEAT})"""
+
 _new_line: Final = partial(tuple.__new__, Line)
 _new_occurrence: Final = partial(tuple.__new__, Occurrence)
 
@@ -206,6 +219,12 @@ def count_between(connection: sqlite3.Connection, since_ms: int, until_ms: int) 
 def recent_twins(connection: sqlite3.Connection) -> list[Line]:
     """Those of the newest own lines and copies whose request has several plates among them."""
     return select(connection, _RECENT_TWINS, last_copy(connection))
+
+
+def denials_of_requests(connection: sqlite3.Connection, lines: Iterable[Line]) -> list[Line]:
+    """The counted denials that may repeat one among these stored lines, or that it may repeat."""
+    seqs = [it.seq for it in lines if it.type == DENIED]
+    return select(connection, _DENIALS_OF_REQUESTS, json.dumps(seqs)) if seqs else []
 
 
 def versions_of(connection: sqlite3.Connection, lines: Iterable[Line]) -> list[Line]:

@@ -251,7 +251,8 @@ class Twins:
             first, first_place = firsts.get(request, (None, 0))
             if first is not None and _are_twins(first, line, place - first_place):
                 # The choice must agree with `judge`, or else outlast a repair of either time.
-                key = order if first.plate == line.plate else _original_order
+                is_judged = line.type != DENIED and first.plate == line.plate
+                key = order if is_judged else _original_order
                 line, later = sorted((first, line), key=key)
                 found.append(later)
             firsts[request] = line, place
@@ -268,7 +269,8 @@ def _original_order(line: Line) -> tuple[int, ...]:
 def _are_twins(one: Line, other: Line, lines_apart: int) -> bool:
     apart_ms = abs(one.at_ms - other.at_ms)
     if one.type == DENIED:
-        return apart_ms <= TWIN_MS
+        is_one_car = apart_ms <= TWIN_MS or one.plate == other.plate
+        return apart_ms < REPEAT_MS and (is_one_car or _are_similar(one.plate, other.plate))
     if one.replica == other.replica or apart_ms >= REPEAT_MS:
         return False
     # Only a verdict of `judge` changes when a time is repaired. It may count more lines between.

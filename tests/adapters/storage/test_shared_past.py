@@ -157,6 +157,51 @@ def test_a_passage_still_counts_once_after_the_wrong_time_is_repaired() -> None:
     assert totals(history) == totals(other) == [1, 0, 0]
 
 
+@pytest.mark.parametrize("origin", [1, 2])
+@pytest.mark.parametrize(
+    ("plate", "apart_ms", "denials"),
+    [
+        ("AB1234", 4 * QUARTER_MS, 1),
+        ("AB1234", -4 * QUARTER_MS, 1),
+        ("AB1284", 4 * QUARTER_MS, 1),
+        ("AB1234", DAY_MS, 2),
+        ("XY987", -1_000, 1),
+        ("XY987", 4 * QUARTER_MS, 2),
+    ],
+)
+def test_a_denied_request_counts_once_if_a_wrong_clock_has_stamped_its_retry(
+    origin: int, plate: str, apart_ms: int, denials: int
+) -> None:
+    history = history_of(line(DAY_MS, "denied", "AB1234", 1, 7))
+    write(history, *[line(DAY_MS + n, "member_suspect", None) for n in range(1_100)])
+    other = history if origin == 1 else History.in_memory()
+    write(other, line(DAY_MS + apart_ms, "denied", plate, origin, 7))
+    pull(history, other)
+    pull(other, history)
+    assert totals(history) == totals(other) == [0, 0, denials]
+    assert len(past_of(history, types=("denied",))) == denials
+
+
+def test_a_denial_counts_once_at_a_node_that_has_only_copies_of_both_lines() -> None:
+    history = History.in_memory()
+    for origin in (1, 2):
+        pull(history, history_of(line(origin * 4 * QUARTER_MS, "denied", "A", origin, 7)))
+    assert totals(history) == [0, 0, 1]
+
+
+def test_a_denial_still_counts_if_a_repair_moves_its_retry_before_it() -> None:
+    """One node compares the two lines before the repair, and the other after it."""
+    history = history_of(line(5_000, "denied", "A", 1, 7))
+    other = history_of(line(9_000, "denied", "A", 2, 7))
+    pull(history, other)
+    write(other, journal_moved=(MovedLines(1, 1, 2, -8_000),))
+    pull(other, history_of(line(5_000, "denied", "A", 1, 7)))
+    for _ in range(2):
+        pull(history, other)
+        pull(other, history)
+    assert totals(history) == totals(other) == [0, 0, 1]
+
+
 def test_a_retry_counts_once_if_a_repair_moves_it_before_the_first_record() -> None:
     """A copy makes the node count the quarter while its own lines have no verdicts yet."""
     history = history_of(line(5_000, "entered", "A", 1, 7), line(6_000, "entered", "A", 2, 7))
