@@ -63,7 +63,8 @@ class MovedLines(NamedTuple):
     Searches and counts use the corrected times. A line that was already published is always
     returned with its original time, because readers recognise a journal by its lines.
 
-    Lines for events of other nodes keep the times that those nodes assigned.
+    Lines for events of other nodes keep the times that those nodes assigned. So does the line of an
+    own event whose time an import or a client gave, as that event does.
     """
 
     first: int
@@ -71,11 +72,24 @@ class MovedLines(NamedTuple):
     replica: ReplicaId
     """The replica id under which the node recorded its own events during that period."""
     by_ms: int
+    since_ms: int = 0
+    """The wrong clock showed no time before this. An earlier event has its time from elsewhere,
+    unless it is restamped or `delayed`, or its line has been moved before."""
+    delayed: tuple[int, ...] = ()
+    """The seqs of own events that the wrong clock has dated back to a client's first attempt."""
 
     def has(self, line: Occurrence) -> bool:
         """Whether the correction applies to this line."""
-        is_own = line.event is None or line.replica == self.replica
-        return is_own and self.first <= line.seq <= self.last
+        if not self.first <= line.seq <= self.last:
+            return False
+        if line.event is None:
+            return True
+        return line.replica == self.replica and (
+            line.at_ms >= self.since_ms
+            or line.type == "redated"
+            or line.event in self.delayed
+            or MOVED in dict(line.detail)
+        )
 
     def moved(self, line: Occurrence) -> Occurrence:
         """The line with its corrected time, or the same object if the correction does not apply."""

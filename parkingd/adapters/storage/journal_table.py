@@ -236,10 +236,16 @@ def _detail_of(text: str) -> Detail | None:
     return tuple((name, tuple(each) if isinstance(each, list) else each) for name, each in found)
 
 
-def moved_condition(moved: MovedLines) -> tuple[str, tuple[int, ...]]:
+def moved_condition(moved: MovedLines) -> tuple[str, tuple[Value, ...]]:
     """`MovedLines.has` in SQL, and its parameters."""
-    parameters = moved.first, moved.last, signed(moved.replica)
-    return "seq BETWEEN ? AND ? AND (event IS NULL OR replica = ?)", parameters
+    is_by_clock = (
+        "+at_ms >= ? OR type = 'redated' OR +event IN (SELECT value FROM json_each(?))"
+        f""" OR instr(detail, '"{MOVED}":')"""
+    )
+    return (
+        f"seq BETWEEN ? AND ? AND (event IS NULL OR replica = ? AND ({is_by_clock}))",
+        (moved.first, moved.last, signed(moved.replica), moved.since_ms, json.dumps(moved.delayed)),
+    )
 
 
 def move_lines(connection: sqlite3.Connection, moved: MovedLines) -> None:

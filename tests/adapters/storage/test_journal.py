@@ -231,6 +231,17 @@ def test_lines_stamped_by_a_wrong_clock_get_corrected_times(node: Node) -> None:
     ]
 
 
+def test_a_line_from_before_a_wrong_clock_moves_only_if_that_clock_dated_it(node: Node) -> None:
+    lines = [line(seq, 5)._replace(event=seq, replica=7) for seq in range(1, 6)]
+    lines[1] = lines[1]._replace(at_ms=100)
+    lines[2] = lines[2]._replace(type="redated")
+    lines[3] = lines[3]._replace(detail=(("moved_ms", 1),))
+    moved = MovedLines(1, 5, 7, 1_000, since_ms=100, delayed=(5,))
+    node.commit(Persist(journal=tuple(lines), journal_moved=(moved,), token=1))
+    assert node.lines() == list(map(moved.moved, lines))
+    assert [each.at_ms for each in node.lines()] == [5, 1_100, 1_005, 1_005, 1_005]
+
+
 def test_a_line_that_arrives_expired_is_deleted_by_the_next_expiry(node: Node) -> None:
     node.commit(Persist(journal=(line(1), line(2, 5)), journal_before=WALL_MS, token=1))
     assert [each.seq for each in node.lines()] == [1]

@@ -45,6 +45,11 @@ SURE_MS: Final = 3_600_000
 half an hour for a time server keep wrong times. Double: a cluster of virtual machines that is
 halted two hours after its start gives its cars wrong times."""
 
+GIVEN_BEFORE_MS: Final = 60_000
+"""A journal line that predates its period by more than this has its time from an import or a
+client. Half: a withdrawal, which has the time of its entry, may keep a wrong time. Double: more
+given times move."""
+
 SLICE_MAX: Final = 500
 """The most events that one call restamps. They take about 20 ms."""
 
@@ -153,7 +158,11 @@ class Restamping:
             sources = wrong if period in offsets.moved else wrong & {period}
             if any(abs(then_ms - it.offset_ms) <= spread_ms for it in sources):
                 by_ms, offsets.moved[period] = offset_ms - then_ms, offset_ms
-                shared.journal.move(MovedLines(period.line, last_line, period.replica, by_ms))
+                since_ms = period.since_ms + period.offset_ms - GIVEN_BEFORE_MS
+                delayed = tuple(sorted(seq for of, seq in offsets.delayed if of == period.replica))
+                shared.journal.move(
+                    MovedLines(period.line, last_line, period.replica, by_ms, since_ms, delayed)
+                )
         offsets.save()
 
     def _differ(self, now_ms: int, then_ms: int) -> bool:

@@ -499,6 +499,40 @@ def test_journal_lines_that_a_wrong_clock_has_moved_return_when_it_is_corrected(
     assert moves == [HOUR_MS, -HOUR_MS]
 
 
+def repaired_times_ms(box: Box, type_: str) -> dict[str | None, int]:
+    """The times of the lines of this type after all corrections, by plate."""
+    lines = list(box.lines(type_))
+    for moved in (it for batch in box.batches for it in batch.journal_moved):
+        lines = list(map(moved.moved, lines))
+    return {line.plate: line.at_ms for line in lines}
+
+
+@pytest.mark.parametrize("skew_ms", [HOUR_MS, -HOUR_MS])
+def test_journal_lines_keep_the_times_that_an_import_or_a_client_gave(skew_ms: int) -> None:
+    stage = Stage()
+    _, b = wrong_from_boot(stage, skew_ms)
+    now_ms = wall_ms(stage)
+    came_ms = now_ms - 5 * HOUR_MS
+    b.ask(ImportRows((ImportRow(1, "KB1", 1, came_ms, REQUEST, came_ms + HOUR_MS),)), ImportResult)
+    b.ask(Track("KB2", 1, b"2" * 16, came_ms), Entry)
+    b.track("KB3")
+    b.skew_ms = 0
+    heal_and_sync(stage)
+    assert repaired_times_ms(b, "entered") == {"KB1": came_ms, "KB2": came_ms, "KB3": now_ms}
+    assert repaired_times_ms(b, "exited") == {"KB1": came_ms + HOUR_MS}
+
+
+def test_the_line_of_a_request_made_long_before_the_daemon_started_is_corrected() -> None:
+    stage = Stage()
+    came_ms, asked_ms = wall_ms(stage), stage.mono_ms
+    stage.pass_ms(90_000)
+    _, b = wrong_from_boot(stage, HOUR_MS)
+    b.ask(Track("KB1", 1, REQUEST, asked_ms=asked_ms), Entry)
+    b.skew_ms = 0
+    heal_and_sync(stage)
+    assert 0 <= repaired_times_ms(b, "entered")["KB1"] - came_ms <= LATE_MS
+
+
 def test_events_restamped_by_a_second_wrong_clock_are_corrected_after_a_restart() -> None:
     stage = Stage()
     _, b = wrong_from_boot(stage, HOUR_MS, boot="first")
