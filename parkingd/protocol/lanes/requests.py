@@ -56,6 +56,8 @@ class Reading(NamedTuple):
 class _Client:
     reading: Reading
     deadline_ms: int
+    was_recorded: bool
+    """This node had a record of the id when the request arrived."""
     is_decided: bool = False
     """The request was granted while its gate had a barrier."""
     is_retried_here: bool = False
@@ -92,7 +94,8 @@ class LaneRequests:
             passage = command.passage if isinstance(command, AskToEnter | RecordExit) else None
             read_ms = self.read_ms(command, arrived_ms, now)
             reading = Reading(command.gate, command.request, read_ms, passage)
-            self._clients[handle] = _Client(reading, deadline_ms)
+            was_recorded = self._recorded_ms(reading, is_known=False) is not None
+            self._clients[handle] = _Client(reading, deadline_ms, was_recorded)
 
     def unwatch(self, handle: int) -> None:
         """Forget a request whose reply does not pass `screen_replies`."""
@@ -179,9 +182,9 @@ class LaneRequests:
         outbox.replies = passed
 
     def _result_without_opening(self, client: _Client, now: Now) -> str:
-        """A node cannot know whether a member has pulsed for its own retry if it lacks the record,
-        or if a wrong clock may just have stamped it."""
-        at_ms = self._recorded_ms(client.reading, is_known=True)
+        """A node cannot know whether a member has pulsed for its own retry if it lacked the record
+        before, or if a wrong clock may just have stamped it."""
+        at_ms = self._recorded_ms(client.reading, is_known=True) if client.was_recorded else None
         may_be_new = at_ms is None or self._pulses.is_new_by_any_clock(at_ms, now)
         return PENDING if client.is_retried_here and may_be_new else SKIPPED
 

@@ -39,7 +39,7 @@ from tests.unit.protocol.lanes.relay import (
     barrier_of,
     lane,
 )
-from tests.unit.scripted import Stage
+from tests.unit.scripted import Box, Stage
 from tests.unit.watching import status
 
 EXIT = RecordExit("KAPI314", 1, OTHER_ID)
@@ -127,6 +127,29 @@ def test_a_node_that_hears_only_the_answer_to_its_own_retry_does_not_say_skipped
     handle = b.submit(CAR)
     stage.pass_ms(1_100)
     stage.deliver(stage.waiting(EnterAnswer)[-1])
+    assert [it.node for it in relay.commands] == [a.name]
+    assert barrier_of(b, handle) == "pending"
+
+
+def lane_whose_owner_keeps_a_wrong_time() -> tuple[Relay, list[Box]]:
+    """The owner hears no member, so it keeps the last agreed time after the clocks are set."""
+    relay, (a, b, c) = lane("a", "b", "c")
+    stage = relay.stage
+    a.skew_ms = b.skew_ms = c.skew_ms = -3_600_000
+    stage.pass_ms(10_000)
+    stage.partition_one_way(b, a)
+    stage.partition_one_way(c, a)
+    stage.pass_ms(3_000)
+    a.skew_ms = b.skew_ms = c.skew_ms = 0
+    return relay, [a, b, c]
+
+
+def test_a_node_that_gets_the_record_after_its_attempt_does_not_say_skipped() -> None:
+    relay, (a, b, _) = lane_whose_owner_keeps_a_wrong_time()
+    relay.stage.pass_ms(1_000)
+    handle = b.submit(CAR)
+    a.submit(CAR)
+    relay.stage.pass_ms(500)
     assert [it.node for it in relay.commands] == [a.name]
     assert barrier_of(b, handle) == "pending"
 
