@@ -13,7 +13,7 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 from typing import Final, NamedTuple, TypeAlias
 
-from parkingd.core.events.records import EFFECT_TIME
+from parkingd.core.events.records import EFFECT_ORIGIN, EFFECT_SEQ, EFFECT_TIME, RequestEffect
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api import reading_warnings as said
@@ -71,6 +71,8 @@ class LaneRequests:
         self._shared = shared
         self.has_barrier = relays.exists
         self._pulses = pulses
+        self._loaded = dict(shared.replica.durable_vector)
+        """The version vector of the events that were on disk at the start."""
         self._clients: dict[int, _Client] = {}
         """The requests without a decision, by handle."""
         self._decided: list[tuple[Reading, tuple[str, ...]]] = []
@@ -94,7 +96,7 @@ class LaneRequests:
             passage = command.passage if isinstance(command, AskToEnter | RecordExit) else None
             read_ms = self.read_ms(command, arrived_ms, now)
             reading = Reading(command.gate, command.request, read_ms, passage)
-            was_recorded = self._recorded_ms(reading, is_known=False) is not None
+            was_recorded = self._record_of(reading, is_known=False) is not None
             self._clients[handle] = _Client(reading, deadline_ms, was_recorded)
 
     def unwatch(self, handle: int) -> None:
@@ -145,19 +147,25 @@ class LaneRequests:
 
     def _first_effect_ms(self, reading: Reading, now: Now, *, is_known: bool) -> int | None:
         """When the request id took effect, by the monotonic clock. A time in the future is wrong,
-        and counts as equally far in the past."""
-        at_ms = self._recorded_ms(reading, is_known=is_known)
-        if at_ms is None:
+        and counts as equally far in the past. A record from before the machine booted is never
+        live, because the clock may have resumed where it stopped."""
+        effect = self._record_of(reading, is_known=is_known)
+        if effect is None:
             return None
-        return now.mono_ms - abs(self._shared.clock.cluster_time_ms(now) - at_ms)
+        shared, at_ms = self._shared, physical_ms(effect[EFFECT_TIME])
+        age_ms = abs(shared.clock.cluster_time_ms(now) - at_ms)
+        was_loaded = effect[EFFECT_SEQ] <= self._loaded.get(effect[EFFECT_ORIGIN], 0)
+        if was_loaded and at_ms <= shared.clock_offsets.recorded_ms:
+            age_ms = max(age_ms, LIVE_MS)
+        return now.mono_ms - age_ms
 
-    def _recorded_ms(self, reading: Reading, *, is_known: bool) -> int | None:
-        """The time of the id's record. ``is_known``: there is one, perhaps that of its passage."""
+    def _record_of(self, reading: Reading, *, is_known: bool) -> RequestEffect | None:
+        """The record of the id. ``is_known``: there is one, perhaps that of its passage."""
         stays = self._shared.replica.state.stays
         effect = stays.request_effect(reading.request)
         if effect is None and is_known and reading.passage is not None:
             effect = stays.request_effect(reading.passage.id)
-        return None if effect is None else physical_ms(effect[EFFECT_TIME])
+        return effect
 
     # --- responses -----------------------------------------------------------------------
 
@@ -184,7 +192,8 @@ class LaneRequests:
     def _result_without_opening(self, client: _Client, now: Now) -> str:
         """A node cannot know whether a member has pulsed for its own retry if it lacked the record
         before, or if a wrong clock may just have stamped it."""
-        at_ms = self._recorded_ms(client.reading, is_known=True) if client.was_recorded else None
+        effect = self._record_of(client.reading, is_known=True) if client.was_recorded else None
+        at_ms = None if effect is None else physical_ms(effect[EFFECT_TIME])
         may_be_new = at_ms is None or self._pulses.is_new_by_any_clock(at_ms, now)
         return PENDING if client.is_retried_here and may_be_new else SKIPPED
 

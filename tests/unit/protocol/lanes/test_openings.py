@@ -120,6 +120,35 @@ def test_an_old_id_opens_nothing_at_a_node_that_is_back_and_lacks_it(
     assert not a.lines("barrier_failed") + b.lines("barrier_failed")
 
 
+@pytest.mark.parametrize("command", [CAR, EXIT])
+@pytest.mark.parametrize("behind_ms", [60_000, 86_400_000])
+def test_an_id_from_before_a_reboot_opens_nothing_although_the_clock_missed_the_outage(
+    command: AskToEnter | RecordExit, behind_ms: int
+) -> None:
+    relay, (a,) = lane("a", boot="first")
+    a.submit(command)
+    a.stop()
+    relay.stage.pass_ms(60_000)
+    a.skew_ms, a.settings = -behind_ms, replace(a.settings, boot="second")
+    a.start()
+    relay.reset()
+    handle = a.submit(command)
+    relay.stage.pass_ms(6_000)
+    assert not relay.commands
+    assert barrier_of(a, handle) == "skipped"
+
+
+def test_a_live_id_opens_the_barrier_after_a_restart_of_the_daemon() -> None:
+    relay, (a,) = lane("a", boot="first")
+    relay.stalled["a"] = []
+    a.submit(CAR)
+    a.start()
+    relay.stalled.clear()
+    handle = a.submit(CAR)
+    relay.stage.pass_ms(6_000)
+    assert (barrier_of(a, handle), len(relay.commands)) == ("opened", 1)
+
+
 def test_a_node_that_hears_only_the_answer_to_its_own_retry_does_not_say_skipped() -> None:
     relay, (a, b) = lane("a", "b")
     stage = relay.stage
