@@ -300,9 +300,23 @@ class FinalChecker:
 
     def _cause(self, dot: Dot) -> bytes:
         """The request that first recorded this stay."""
+        dot = self._original(dot)
         body = self.history.events[dot].body
         assert isinstance(body, Enter | Correction)
         return self._cause(body.covers[0]) if self._is_replacement(dot) else body.cause or b""
+
+    def _original(self, dot: Dot) -> Dot:
+        """The restamped stay of which this entry is a copy, or else the dot itself. A copy from a
+        clone or a repair has the cause, the plate and the time, but no flag and no covers."""
+        _, _, time, body = self.history.events[dot]
+        if isinstance(body, Enter) and body.cause is not None and not body.covers:
+            for stay in self.history.by_cause[body.cause]:
+                other = stay.origin, stay.seq
+                if other == dot:
+                    break
+                if (stay.plate, stay.time) == (body.plate, time) and self._is_replacement(other):
+                    return other
+        return dot
 
     def _is_replacement(self, dot: Dot) -> bool:
         body = self.history.events[dot].body
