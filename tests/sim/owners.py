@@ -219,8 +219,10 @@ class OwnershipChecker:
         paused, or the restart is more recent than the suspicion timeout, which thinning extends.
         """
         assert machine.node is not None
+        assert target.node is not None
         known = machine.node._shared.members.get(target.name)
-        if known is not None and known.incarnation == target.incarnation:
+        # Two starts from cloned disks can have the same incarnation.
+        if known is not None and known.process == target.node._shared.process:
             # The claim predates this check by up to a turn, and maybe also the target's hello.
             known_ms = machine.clock.mono_ms(self._cluster.time_ms) - known.alive_since_ms
             return self._cluster.options.turns and known_ms <= max(TURNS_MS)
