@@ -98,6 +98,8 @@ class Member:
     root: bytes | None = None
     leaving: bool = False
     is_disk_failing: bool = False
+    is_commit_overdue: bool = False
+    """See `Heartbeat.is_commit_overdue`."""
     final_seq: int | None = None
     refutation: int = 0
     """The highest refutation number sent by this member, or by a member that suspects it."""

@@ -430,6 +430,7 @@ class Node:
             return  # Stale or duplicate.
         member.beat, member.head, member.leaving = beat.beat, beat.head, beat.leaving
         member.gates, member.is_disk_failing = beat.gates, beat.is_disk_failing
+        member.is_commit_overdue = beat.is_commit_overdue
         member.sample_clock(beat.wall_ms, now)
         member.is_clock_wrong = beat.is_clock_wrong
         if self._failure_detector.heartbeat(member, beat, now):

@@ -397,7 +397,7 @@ messages: dict[type, st.SearchStrategy[msg.Message]] = {
     msg.PastPush: every_field(msg.PastPush, nonces, up_to(4, shared_lines())),
     msg.PastAck: every_field(msg.PastAck, nonces),
     msg.Heartbeat: st.builds(
-        lambda *fields: msg.Heartbeat(*fields[:-3], *fields[-3], *fields[-2:]),
+        lambda *fields: msg.Heartbeat(*fields[:-4], *fields[-4], *fields[-3:]),
         numbers,
         numbers,
         walls,
@@ -417,6 +417,7 @@ messages: dict[type, st.SearchStrategy[msg.Message]] = {
         st.lists(every_field(msg.Sighting, names, incarnations, numbers, numbers), max_size=3).map(
             tuple
         ),
+        st.booleans(),
     ),
     msg.EnterAsk: every_field(
         msg.EnterAsk,

@@ -7,9 +7,10 @@ only a few members: see `heartbeat_thinning`.
 
 from __future__ import annotations
 
+from collections import deque
 from typing import Final
 
-from parkingd.core.time.ids import Now
+from parkingd.core.time.ids import Now, ReplicaId
 from parkingd.protocol.gates.claims import Claims
 from parkingd.protocol.gates.serving import Gates
 from parkingd.protocol.lifecycle.leaving import Leaving
@@ -24,6 +25,9 @@ NEWCOMER_MS: Final = 1_000
 learns which gates this node serves."""
 CLOCK_MOVED_MS: Final = 500
 """A wall clock step greater than this counts as an update."""
+COMMIT_OVERDUE_MS: Final = 1_000
+"""Members are told of events that have waited this long for the disk. Half: a slow memory card
+makes them restamp second readings. Double: a car can leave and return before they are told."""
 
 
 class HeartbeatSender:
@@ -51,6 +55,8 @@ class HeartbeatSender:
         """The wall clock minus the monotonic clock at that time."""
         self._repeats_left = 0
         """The number of upcoming heartbeats that are published regardless of their content."""
+        self._uncommitted: deque[tuple[ReplicaId, int, int]] = deque()
+        """The dots of own events that heartbeats found uncommitted, each with that time."""
 
     def tick(self, now: Now) -> None:
         """Send a heartbeat if one is due."""
@@ -78,6 +84,7 @@ class HeartbeatSender:
             failure_detector.calls if thinning.every > 1 else 0,
             shared.replica.failing,
             failure_detector.sightings.to_report(now),
+            self._is_commit_overdue(now),
         )
         if thinning.every == 1 or self._must_publish(beat, now):
             self._published, self._clock_ms = beat, now.wall_ms - now.mono_ms
@@ -86,6 +93,18 @@ class HeartbeatSender:
             for member in thinning.watchers:
                 shared.outbox.send(member.link, beat)
         failure_detector.beat_wanted = False
+
+    def _is_commit_overdue(self, now: Now) -> bool:
+        """Whether an own event has waited `COMMIT_OVERDUE_MS` for the disk."""
+        replica, waiting = self._shared.replica, self._uncommitted
+        if not waiting or waiting[-1][:2] != (replica.id, replica.own_seq):
+            waiting.append((replica.id, replica.own_seq, now.mono_ms))
+        while waiting:
+            origin, seq, since_ms = waiting[0]
+            if origin == replica.id and seq > replica.durable_seq:
+                return now.mono_ms - since_ms >= COMMIT_OVERDUE_MS
+            waiting.popleft()
+        return False
 
     def _must_publish(self, beat: Heartbeat, now: Now) -> bool:
         """Whether to publish this heartbeat: it has an update, or all members expect it."""
@@ -109,4 +128,4 @@ class HeartbeatSender:
 
 def _content_of(beat: Heartbeat) -> tuple[object, ...]:
     """The content of a heartbeat, without its number, its time and its sightings."""
-    return beat[1], beat[3:-1]
+    return beat[1], beat[3:-2], beat.is_commit_overdue

@@ -31,9 +31,11 @@ def _pack(message: Heartbeat, _: ReplicaId) -> Fields:
     ]
     flat = _flat(gates) if gates else gates
     fields = (beat, head, wall, refutation, leaving, suspicions, flat)
-    if message.every > 1 or message.is_disk_failing or message.sightings:
+    if message.every > 1 or any(message[12:]):
         later: Fields = (message.every, message.watchers, message.calls)
-        if message.sightings:
+        if message.is_commit_overdue:
+            later += (message.is_disk_failing, message.sightings, True)
+        elif message.sightings:
             later += (message.is_disk_failing, message.sightings)
         elif message.is_disk_failing:
             later += (True,)
@@ -61,6 +63,7 @@ def _unpack(fields: Fields, _: ReplicaId) -> Heartbeat:
         integer(fields[11], 0, SEQ_MAX, "calls") if len(fields) > 11 else 0,
         checks.boolean(fields[12], "disk") if len(fields) > 12 else False,
         _sightings(fields[13]) if len(fields) > 13 else (),
+        checks.boolean(fields[14], "commit") if len(fields) > 14 else False,
     )
 
 

@@ -239,6 +239,8 @@ class Heartbeat(NamedTuple):
     """The greatest number of a roll call that the sender has made or heard."""
     is_disk_failing: bool = False
     sightings: tuple[Sighting, ...] = ()
+    is_commit_overdue: bool = False
+    """The sender has events after ``head`` that have waited a second for its disk."""
 
 
 @frozen

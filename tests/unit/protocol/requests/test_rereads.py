@@ -477,6 +477,25 @@ def test_a_disputed_reading_that_is_read_again_leaves_one_stay(
     assert a.shown("KA1") == b.shown("KA1") == {last.dot}
 
 
+@pytest.mark.parametrize("outside_ms", [2_000, 7_000])
+@pytest.mark.parametrize("is_inside", [True, False])
+def test_a_second_reading_follows_a_passage_that_waits_for_the_disk_of_a_member(
+    stage: Stage, is_inside: bool, outside_ms: int
+) -> None:
+    a, b = stage.found("a", "b", gates=1)
+    read, between = (a.track, RecordExit) if is_inside else (a.exit, Track)
+    read("KA1")
+    stage.pass_ms(2_000)
+    b.commits = False
+    b.submit(between("KA1", 1, REQUEST), wait_ms=500)
+    stage.pass_ms(outside_ms)
+    read("KA1")
+    b.commits = True
+    b.persist()
+    stage.pass_ms(5_000)
+    assert len(a.shown("KA1")) == len(b.shown("KA1")) == is_inside
+
+
 def test_a_second_exit_ends_a_stay_that_a_forgotten_member_has_recorded(stage: Stage) -> None:
     a, b = stage.found("a", "b", gates=1)
     stage.partition("b")
