@@ -11,6 +11,7 @@ from enum import Enum
 from typing import Final
 
 from parkingd.core.lot.levels import FIRST_LEVEL
+from parkingd.core.time.hybrid import AHEAD_MS_MAX
 from parkingd.core.time.ids import Dot, Now, ReplicaId, is_later_replica_id
 from parkingd.protocol.wire.messages import Address, Route, Sender, Suspicion
 
@@ -151,6 +152,8 @@ class Member:
     _lower_offset_ms: int = 0
     _sampled_ms: int = 0
     _jumped_ms: int = 0
+    _corrected: tuple[int, int] | None = None
+    """When its clock was last set forward by more than `AHEAD_MS_MAX`, and the offset before."""
 
     @property
     def link(self) -> Address | Route:
@@ -200,6 +203,8 @@ class Member:
         if offset_ms >= self.clock_offset_ms:
             if offset_ms > self.clock_offset_ms + CLOCK_STEP_MS:
                 self._jumped_ms = now.mono_ms
+            if offset_ms > self.clock_offset_ms + AHEAD_MS_MAX:
+                self._corrected = now.mono_ms, self.clock_offset_ms
             self.clock_offset_ms, self._lower_since_ms = offset_ms, None
         elif self._lower_since_ms is None or abs(offset_ms - self._lower_offset_ms) > CLOCK_STEP_MS:
             self._lower_since_ms, self._lower_offset_ms = now.mono_ms, offset_ms
@@ -220,6 +225,10 @@ class Member:
         is_stale = resumed_ms is not None and self._sampled_ms - resumed_ms < BACKLOG_READ_MS
         lower_ms = () if self._lower_since_ms is None or is_stale else (self._lower_offset_ms,)
         return self.clock_offset_ms, *lower_ms
+
+    def corrected_offsets_ms(self, since_ms: int) -> tuple[int, ...]:
+        """The offset of a slow clock that has been corrected since this monotonic time, if any."""
+        return self._corrected[1:] if self._corrected and self._corrected[0] >= since_ms else ()
 
     def has_jumped_ahead(self, since_ms: int) -> bool:
         """Whether a sample since this monotonic time has shown a step forward of the clock."""

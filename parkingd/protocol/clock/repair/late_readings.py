@@ -37,7 +37,8 @@ class _Postponed(NamedTuple):
     """The cause of the reading's own stay; None: it was an exit."""
     time: HybridTime
     """The timestamp of the reading's event."""
-    read_ms: int
+    read_ms: int | None
+    """None: a client gave the time, so it does not change with this node's clock."""
     recorded_ms: int
 
 
@@ -77,15 +78,25 @@ class LateReadings:
             it for it in stays.stays_of(plate) if not earliest < time_of(it) <= latest
         )
 
-    def order(self, event: Event, doubtful: tuple[Stay | Mark, ...], now: Now) -> None:
-        """Order the event of a late reading against these records, as soon as that is possible."""
+    def order(
+        self,
+        event: Event,
+        doubtful: tuple[Stay | Mark, ...],
+        now: Now,
+        *,
+        is_time_given: bool = False,
+    ) -> None:
+        """Order the event of a late reading against these records, as soon as that is possible.
+        ``is_time_given``: it is an entry that a client has backdated."""
         if not doubtful:
             return
         entry = None
         if isinstance(event.body, Enter):
             entry = event.body.cause or dot_cause((event.origin, event.seq))
         read_ms = now.mono_ms - self._shared.event_time_ms(now) + hybrid.physical_ms(event.time)
-        reading = _Postponed(doubtful, entry, event.time, read_ms, now.mono_ms)
+        reading = _Postponed(
+            doubtful, entry, event.time, None if is_time_given else read_ms, now.mono_ms
+        )
         if self._are_times_final(now):
             self._decide(reading, now)
         else:
@@ -112,13 +123,16 @@ class LateReadings:
         """Whether every member has had time to restamp its records, and to send them here."""
         shared = self._shared
         jumped_ms = shared.clock_offsets.periods[-1].since_ms
-        since_ms = max(self._unsettled_ms, shared.resumed_ms or 0, jumped_ms)
+        found_ms = (member.alive_since_ms for member in shared.members.alive())
+        since_ms = max(self._unsettled_ms, shared.resumed_ms or 0, jumped_ms, *found_ms)
         return now.mono_ms - since_ms >= WAIT_MS and not self._is_unsettled(now)
 
     def _decide(self, reading: _Postponed, now: Now) -> None:
         shared, plate = self._shared, reading.doubtful[0][PLATE]
         stays, physical_ms = shared.replica.state.stays, shared.event_time_ms(now)
-        at = hybrid.from_ms(max(0, physical_ms - now.mono_ms + reading.read_ms))
+        at = reading.time
+        if reading.read_ms is not None:
+            at = hybrid.from_ms(max(0, physical_ms - now.mono_ms + reading.read_ms))
         latest = latest_plausible_time(shared, now)
         for mark in stays.marks_of(plate):
             if mark in reading.doubtful and time_of(mark) > latest:

@@ -42,7 +42,8 @@ from parkingd.protocol.car_events.entries import (
 from parkingd.protocol.car_events.idempotency import repeated
 from parkingd.protocol.car_events.plate_keys import key_of, names_a_car
 from parkingd.protocol.car_events.row_ids import has_own_time, row_request, successor_request
-from parkingd.protocol.clock.repair.slow_times import latest_slow_time
+from parkingd.protocol.clock.repair.late_readings import LateReadings
+from parkingd.protocol.clock.repair.slow_times import latest_slow_time, slow_stays
 from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.replication.exit_marks import exits_known_since_ms
 from parkingd.protocol.requests.changes.legacy_imports import LegacyImports
@@ -173,8 +174,9 @@ def _add_to_batch(new: NewCars, row: ImportRow, usual_ms: range, physical_ms: in
 class Importer:
     """Records imported rows at one node."""
 
-    def __init__(self, shared: NodeContext) -> None:
+    def __init__(self, shared: NodeContext, late_readings: LateReadings) -> None:
         self._shared = shared
+        self._late_readings = late_readings
         self._doubtful_ms = _NEVER_MS
         """Rows from this wall time on cannot be ordered against readings made since the machine
         booted, because the node's time is only an estimate and may be far behind."""
@@ -214,7 +216,7 @@ class Importer:
                 result.add(row, plate)
                 continue
             was_inside = bool(stays.visible(plate))
-            outcome = self._record(row, plate, physical_ms, known_since_ms)
+            outcome = self._record(row, plate, physical_ms, known_since_ms, now)
             result.add(row, outcome)
             if outcome is None and row.left_ms is None and was_inside:
                 result.entered_again.append(plate)
@@ -245,7 +247,7 @@ class Importer:
         return unreadable_key(row.request)
 
     def _record(
-        self, row: ImportRow, plate: str, physical_ms: int, known_since_ms: int
+        self, row: ImportRow, plate: str, physical_ms: int, known_since_ms: int, now: Now
     ) -> _Skipped | RowFailure | None:
         """Record one row. Returns None, or why the row was not recorded."""
         if row.left_ms is not None:
@@ -254,10 +256,10 @@ class Importer:
             return self._leave(row, plate, physical_ms, known_since_ms)
         if not 1 <= row.gate <= self._shared.replica.state.metadata.gates:
             return RowFailure(row.line, f"there is no gate {row.gate}")
-        return self._enter(row, plate, physical_ms, known_since_ms)
+        return self._enter(row, plate, physical_ms, known_since_ms, now)
 
     def _enter(
-        self, row: ImportRow, plate: str, physical_ms: int, known_since_ms: int
+        self, row: ImportRow, plate: str, physical_ms: int, known_since_ms: int, now: Now
     ) -> _Skipped | RowFailure | None:
         replica = self._shared.replica
         stays = replica.state.stays
@@ -284,6 +286,7 @@ class Importer:
             return _LEFT
         if row.since_ms is not None and row.since_ms < known_since_ms:
             return _TOO_OLD
+        spared = () if at is None else slow_stays(self._shared, plate, self._slow_until)
         event = mint_entry(
             replica,
             plate,
@@ -294,7 +297,9 @@ class Importer:
             at=at,
             since_ms=row.since_ms if at is None else None,
             flags=FLAG_IMPORTED,
+            spared=spared,
         )
+        self._late_readings.order(event, spared, now, is_time_given=True)
         if row.since_ms is not None and (is_doubtful or row.since_ms > physical_ms):
             replica.intended_times_ms[event.origin, event.seq] = row.since_ms
         return None
@@ -408,6 +413,7 @@ class Importer:
                 physical_ms=physical_ms,
                 at=at,
                 flags=FLAG_IMPORTED,
+                spared=slow_stays(self._shared, plate, self._slow_until),
             )
 
     # An import describes the past. So a row with a future timestamp means that this node's clock is

@@ -86,7 +86,7 @@ from parkingd.protocol.car_events.legs import is_withdrawn
 from parkingd.protocol.car_events.near_matches import counted_key
 from parkingd.protocol.car_events.plate_keys import key_of, names_a_car
 from parkingd.protocol.clock.repair.late_readings import LateReadings, latest_plausible_time
-from parkingd.protocol.clock.repair.slow_times import latest_slow_time
+from parkingd.protocol.clock.repair.slow_times import latest_slow_time, slow_stays
 from parkingd.protocol.node_context import NodeContext
 from parkingd.protocol.requests.changes.car_repairs import CarRepairs
 from parkingd.protocol.requests.changes.imports import Importer
@@ -123,7 +123,7 @@ class Recording:
         self._waiting_cars = waiting_cars
         self._shared = shared
         self._repairs = CarRepairs(shared, recounting)
-        self._importer = Importer(shared)
+        self._importer = Importer(shared, late_readings)
         self._rereads = rereads
         self._recounting = recounting
 
@@ -181,7 +181,7 @@ class Recording:
             latest=plausible,
             spared=doubtful,
         )
-        self._late_readings.order(event, doubtful, now)
+        self._late_readings.order(event, doubtful, now, is_time_given=command.time_ms is not None)
         self._note_time_source(command, event, physical_ms, at)
         warnings: tuple[str, ...] = (WARNING_MISSED_EXIT,) if inside else unread
         marks = () if at is None else replica.state.stays.marks_of(plate)
@@ -414,8 +414,11 @@ class Recording:
         self, command: Track | RecordExit, plate: str, at: HybridTime | None, now: Now
     ) -> tuple[Stay | Mark, ...]:
         """The records against which this reading cannot be ordered yet: see `late_readings`."""
-        is_late = at is not None and command.time_ms is None
-        return self._late_readings.doubtful_records(plate, now) if is_late else ()
+        if at is not None and command.time_ms is None:
+            return self._late_readings.doubtful_records(plate, now)
+        if at is not None and isinstance(command, Track):
+            return slow_stays(self._shared, plate, latest_slow_time(self._shared, now))
+        return ()
 
     def _note_time_source(
         self, command: Track | RecordExit, event: Event, physical_ms: int, at: HybridTime | None

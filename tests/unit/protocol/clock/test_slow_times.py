@@ -1,0 +1,75 @@
+"""A backdated reading ends no later visit that a slow clock has stamped."""
+
+from __future__ import annotations
+
+import pytest
+
+from parkingd.protocol.api.commands import Command, ImportRows, RecordExit, Track
+from parkingd.protocol.api.list_arguments import ImportRow
+from parkingd.protocol.car_events.row_ids import row_request
+from tests.sim.disk import Image
+from tests.unit.protocol.clock.test_restamping import HOUR_MS, REQUEST, since_ms, wall_ms
+from tests.unit.scripted import Box, Stage
+from tests.unit.watching import wait_until
+
+ENTRIES = ("track", "imported entry")
+READINGS = (*ENTRIES, "exit", "imported exit", "imported visit")
+
+
+def backdated(kind: str, time_ms: int) -> Command:
+    entry = row_request("KA1", 1, time_ms, time_ms, has_left=False)
+    rows = {
+        "imported entry": ImportRow(1, "KA1", 1, time_ms, entry, None),
+        "imported exit": ImportRow(1, "KA1", 1, None, REQUEST, time_ms),
+        "imported visit": ImportRow(1, "KA1", 1, time_ms - 20_000, REQUEST, time_ms),
+    }
+    if kind in rows:
+        return ImportRows((rows[kind],))
+    return (Track if kind == "track" else RecordExit)("KA1", 1, REQUEST, time_ms)
+
+
+def with_a_slow_stay(stage: Stage, *, was_member: bool) -> tuple[Box, Box, int]:
+    """Node a has just received a stay that the slow clock of b stamped 30 s ago. ``was_member``: it
+    has known b with a correct clock. Returns both nodes and the true time of the entry."""
+    a, *_ = stage.found(*("ab" if was_member else "a"), gates=1)
+    stage.pass_ms(60_000)
+    b = stage.boxes["b"] if was_member else stage.box("b", 2, gates=1)
+    stage.partition("b")
+    b.stop()
+    b.disk.restore(Image(replica=3), noticed=False)
+    b.skew_ms = -HOUR_MS
+    b.start(knows=["a"])
+    stage.pass_ms(6_000)
+    came_ms = wall_ms(stage)
+    b.track("KA1")
+    stage.pass_ms(30_000)
+    stage.heal()
+    wait_until(stage, lambda: bool(a.shown("KA1")))
+    return a, b, came_ms
+
+
+@pytest.mark.parametrize("kind", READINGS)
+@pytest.mark.parametrize("clock", ["just set back", "slow", "just corrected"])
+def test_a_backdated_reading_spares_the_later_stay_of_a_slow_clock(kind: str, clock: str) -> None:
+    stage = Stage()
+    a, b, came_ms = with_a_slow_stay(stage, was_member=clock == "just set back")
+    if clock == "just corrected":
+        b.skew_ms = 0
+        stage.pass_ms(500)
+    assert since_ms(a, "KA1") < came_ms - HOUR_MS // 2
+    a.submit(backdated(kind, came_ms - 30_000))
+    b.skew_ms = 0
+    stage.pass_ms(15_000)
+    assert len(a.shown("KA1")) == 1
+    assert abs(since_ms(a, "KA1") - came_ms) < 1_000
+
+
+@pytest.mark.parametrize("kind", ENTRIES)
+def test_a_backdated_entry_replaces_the_earlier_stay_of_a_slow_clock(kind: str) -> None:
+    stage = Stage()
+    a, b, came_ms = with_a_slow_stay(stage, was_member=False)
+    a.submit(backdated(kind, came_ms + 20_000))
+    b.skew_ms = 0
+    stage.pass_ms(15_000)
+    assert len(a.shown("KA1")) == 1
+    assert since_ms(a, "KA1") == came_ms + 20_000
