@@ -89,6 +89,8 @@ class Member:
     """See `Hello.process`."""
     is_clock_wrong: bool = False
     """The member does not trust its own wall clock."""
+    correction_s: int = 0
+    """See `Heartbeat.correction_s`."""
     state: MemberState = ALIVE
     beat: int = 0
     head: int = 0

@@ -432,7 +432,7 @@ class Node:
         member.gates, member.is_disk_failing = beat.gates, beat.is_disk_failing
         member.is_commit_overdue = beat.is_commit_overdue
         member.sample_clock(beat.wall_ms, now)
-        member.is_clock_wrong = beat.is_clock_wrong
+        member.is_clock_wrong, member.correction_s = beat.is_clock_wrong, beat.correction_s
         if self._failure_detector.heartbeat(member, beat, now):
             self._schedule.wake()
         self._fair_shares.heard(member)

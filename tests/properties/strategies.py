@@ -397,7 +397,7 @@ messages: dict[type, st.SearchStrategy[msg.Message]] = {
     msg.PastPush: every_field(msg.PastPush, nonces, up_to(4, shared_lines())),
     msg.PastAck: every_field(msg.PastAck, nonces),
     msg.Heartbeat: st.builds(
-        lambda *fields: msg.Heartbeat(*fields[:-4], *fields[-4], *fields[-3:]),
+        lambda *fields: msg.Heartbeat(*fields[:-5], *fields[-5], *fields[-4:]),
         numbers,
         numbers,
         walls,
@@ -418,6 +418,7 @@ messages: dict[type, st.SearchStrategy[msg.Message]] = {
             tuple
         ),
         st.booleans(),
+        st.just(0) | st.integers(-(2**38), 2**38),
     ),
     msg.EnterAsk: every_field(
         msg.EnterAsk,

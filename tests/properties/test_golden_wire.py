@@ -182,6 +182,9 @@ LATER: dict[str, msg.Message] = {
         4_001, 300, WALL_MS, sightings=(msg.Sighting("hoek", WALL_MS, 3_990, 120),)
     ),
     "message/Heartbeat/commit": msg.Heartbeat(4_001, 300, WALL_MS, is_commit_overdue=True),
+    "message/Heartbeat/correction": msg.Heartbeat(
+        4_001, 300, WALL_MS, is_clock_wrong=True, correction_s=-3_600
+    ),
     "message/EnterAsk/via": msg.EnterAsk(
         15, "AB12", 3, CAUSE, 4, "hoek", 4_900, None, WALL_MS, ("larry", "gary")
     ),

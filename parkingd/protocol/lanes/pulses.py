@@ -126,9 +126,15 @@ class Pulses:
         return resumed_ms - self._shared.paused_for_ms
 
     def is_new_by_any_clock(self, at_ms: int, now: Now) -> bool:
-        """Whether some node's clock, right or wrong, has just shown this time."""
+        """Whether some node's clock or a member's cluster time, right or wrong, has just shown this
+        time. A member may keep a cluster time that no clock shows any more."""
         members, resumed_ms = self._shared.members.all(), self._shared.resumed_ms
-        offsets_ms = (ms for it in members for ms in it.possible_offsets_ms(resumed_ms))
+        offsets_ms = (
+            ms + correction_ms
+            for it in members
+            for ms in it.possible_offsets_ms(resumed_ms)
+            for correction_ms in (0, it.correction_s * 1000)
+        )
         members_ms = (now.mono_ms + ms for ms in offsets_ms)
         return any(abs(clock_ms - at_ms) < LIVE_MS for clock_ms in (now.wall_ms, *members_ms))
 

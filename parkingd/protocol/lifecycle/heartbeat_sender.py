@@ -85,6 +85,7 @@ class HeartbeatSender:
             shared.replica.failing,
             failure_detector.sightings.to_report(now),
             self._is_commit_overdue(now),
+            round((shared.clock.cluster_time_ms(now) - now.wall_ms) / 1000),
         )
         if thinning.every == 1 or self._must_publish(beat, now):
             self._published, self._clock_ms = beat, now.wall_ms - now.mono_ms
@@ -128,4 +129,4 @@ class HeartbeatSender:
 
 def _content_of(beat: Heartbeat) -> tuple[object, ...]:
     """The content of a heartbeat, without its number, its time and its sightings."""
-    return beat[1], beat[3:-2], beat.is_commit_overdue
+    return beat[1], beat[3:13], beat[14:]

@@ -33,7 +33,9 @@ def _pack(message: Heartbeat, _: ReplicaId) -> Fields:
     fields = (beat, head, wall, refutation, leaving, suspicions, flat)
     if message.every > 1 or any(message[12:]):
         later: Fields = (message.every, message.watchers, message.calls)
-        if message.is_commit_overdue:
+        if message.correction_s:
+            later += message[12:]
+        elif message.is_commit_overdue:
             later += (message.is_disk_failing, message.sightings, True)
         elif message.sightings:
             later += (message.is_disk_failing, message.sightings)
@@ -64,7 +66,12 @@ def _unpack(fields: Fields, _: ReplicaId) -> Heartbeat:
         checks.boolean(fields[12], "disk") if len(fields) > 12 else False,
         _sightings(fields[13]) if len(fields) > 13 else (),
         checks.boolean(fields[14], "commit") if len(fields) > 14 else False,
+        _correction_s(fields[15]) if len(fields) > 15 else 0,
     )
+
+
+def _correction_s(value: object) -> int:
+    return checks.integer(value, -checks.WALL_MS_MAX, checks.WALL_MS_MAX, "correction")
 
 
 def _watchers(value: object) -> tuple[str, ...]:

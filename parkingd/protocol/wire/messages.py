@@ -241,6 +241,8 @@ class Heartbeat(NamedTuple):
     sightings: tuple[Sighting, ...] = ()
     is_commit_overdue: bool = False
     """The sender has events after ``head`` that have waited a second for its disk."""
+    correction_s: int = 0
+    """The sender's cluster time minus ``wall_ms``, in whole seconds."""
 
 
 @frozen

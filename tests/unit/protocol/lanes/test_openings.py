@@ -183,6 +183,14 @@ def test_a_node_that_gets_the_record_after_its_attempt_does_not_say_skipped() ->
     assert barrier_of(b, handle) == "pending"
 
 
+def test_a_node_does_not_object_to_an_id_that_is_new_by_the_cluster_time_of_a_member() -> None:
+    relay, (a, b, c) = lane_whose_owner_keeps_a_wrong_time()
+    relay.stage.pass_ms(1_000)
+    a.submit(EXIT)
+    b.receive(c.sender(c.route), Opening(1, OTHER_ID, c.now.wall_ms, 0))
+    assert not any(it.is_outdated for it in b.has_sent(Opening))
+
+
 def test_a_node_that_gets_only_the_record_of_a_slow_clock_does_not_say_skipped() -> None:
     relay, (a, b) = lane("a", "b")
     stage = relay.stage
