@@ -247,7 +247,7 @@ def _wire_requests(parts: Parts, readiness: Readiness, now: Now) -> None:
         may_know_requests=readiness.may_know_requests,
         may_lack_events=readiness.may_lack_events,
     )
-    parts.handovers = Handovers(shared, parts.intake.late_exits, readiness.may_mint_unprompted)
+    parts.handovers = Handovers(shared, parts.intake.late_exits, readiness.may_mint_unprompted, now)
     parts.delegation = Delegation(shared, parts.lanes.requests, now)
     parts.spelling_erasure = SpellingErasure(shared, readiness.may_mint_unprompted)
     parts.waits = Waits(

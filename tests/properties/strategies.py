@@ -365,6 +365,7 @@ messages: dict[type, st.SearchStrategy[msg.Message]] = {
         st.lists(st.binary(min_size=1, max_size=20), max_size=3).map(tuple),
         walls,
         times,
+        walls,
     ),
     msg.HandoverAck: every_field(msg.HandoverAck, nonces),
     msg.DeviceReport: every_field(

@@ -135,6 +135,7 @@ LATER: dict[str, msg.Message] = {
     "message/Heartbeat/every": msg.Heartbeat(
         4_001, 300, WALL_MS, 2, False, (), ((1, 4),), (), False, 10, ("hoek", "larry"), 7
     ),
+    "message/Handover/age": msg.Handover(16, LOT, b"records", (), WALL_MS, TIME, 40),
     "message/Refused/held": msg.forgotten_refusal(REPLICA, CONTEXT),
     "message/EnterAsk/wall": msg.EnterAsk(
         15, "mü-kr 1", 3, CAUSE, 4, "hoek", 4_900, FencingToken(6, OTHER, "gary"), WALL_MS

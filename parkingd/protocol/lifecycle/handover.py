@@ -56,13 +56,16 @@ class Handovers:
     """Sends this node's handover, and receives those of other nodes."""
 
     def __init__(
-        self, shared: NodeContext, late_exits: ExitQueue, may_mint: Callable[[Now], bool]
+        self, shared: NodeContext, late_exits: ExitQueue, may_mint: Callable[[Now], bool], now: Now
     ) -> None:
         self._shared = shared
         self._late_exits = late_exits
         self._may_mint = may_mint
         self._start_id, self._start_seq = shared.replica_id, shared.replica.own_seq
         self._started = shared.replica.state.clock.last
+        self._started_ms = now.mono_ms
+        self._inherited = dict(shared.replica.state.context.vector)
+        """By origin: the seq up to which the disk had all events when this process started."""
         self._defeat: Defeat | None = None
         self._unsent: list[Handover] = []
         """The messages that are not acknowledged yet; the last is in flight."""
@@ -98,6 +101,8 @@ class Handovers:
         elif defeat.held is not None:
             now_ms = shared.clock.cluster_time_ms(now)
             message = self._unsent[-1]._replace(now_ms=now_ms, started=self._started)
+            if message.age_ms:
+                message = message._replace(age_ms=now.mono_ms - self._started_ms)
             shared.outbox.send(defeat.refuser, message)
 
     def _messages(self, defeat: Defeat, now: Now) -> Iterator[Handover]:
@@ -128,12 +133,18 @@ class Handovers:
         events = [it for it in self._events(own, held) if is_new(it.origin, it.seq)]
         if shared.is_strong:
             records, events = [], list(self._late_exits.as_events(now))
-        for start in range(0, len(records), ITEMS_MAX):
-            packed = pack_records(records[start : start + ITEMS_MAX])
-            yield Handover(shared.next_nonce(), shared.lot, packed, ())
+        inherited = [it for it in records if self._is_inherited(*dot_of(it))]
+        newer = [it for it in records if not self._is_inherited(*dot_of(it))]
+        for part, age_ms in ((inherited, now.mono_ms - self._started_ms), (newer, 0)):
+            for start in range(0, len(part), ITEMS_MAX):
+                packed = pack_records(part[start : start + ITEMS_MAX])
+                yield Handover(shared.next_nonce(), shared.lot, packed, (), age_ms=age_ms)
         for start in range(0, len(events), ITEMS_MAX):
             metadata = pack_metadata(events[start : start + ITEMS_MAX])
             yield Handover(shared.next_nonce(), shared.lot, pack_records(()), metadata)
+
+    def _is_inherited(self, origin: ReplicaId, seq: int) -> bool:
+        return seq <= self._inherited.get(origin, 0)
 
     def _events(self, own: set[ReplicaId], held: CausalContext) -> Iterator[Event]:
         """The changes by an operator that leave no record: settings, and unlisted plates."""
@@ -178,7 +189,9 @@ class Handovers:
                 events = [it._replace(time=correct(it.time)) for it in events]
             if not shared.is_strong:
                 source = f"a second {sender.name} at {sender.link.host}"
-                record_again(shared, records, events, source, now, ahead_ms=ahead_ms)
+                record_again(
+                    shared, records, events, source, now, ahead_ms=ahead_ms, age_ms=handover.age_ms
+                )
             elif not self._late_exits.adopt(events, now):
                 return
             self._received = (sender, handover.nonce, shared.replica.covering_token)

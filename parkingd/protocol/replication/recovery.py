@@ -7,9 +7,10 @@ that is missing here is minted again with its time and its request id, so a car 
 its first record arrives later, and an exit that followed it still ends it.
 
 A future time is corrected by the error of the sender's clock, if that gives a recent time.
-Otherwise the record is minted with the current time, and an exit stays before a later visit of its
-car, as in `clock.repair.future_exits`. If the clock of this node turns out to be the wrong one, the
-record gets its own time back.
+Otherwise the record gets the latest time that it can have: the start of a sender that found it on
+its disk, or else the current time. An exit also stays before a later visit of its car, as in
+`clock.repair.future_exits`. If the clock of this node turns out to be the wrong one, the record
+gets its own time back.
 """
 
 from __future__ import annotations
@@ -80,10 +81,12 @@ def record_again(
     now: Now,
     *,
     ahead_ms: int = 0,
+    age_ms: int = 0,
 ) -> None:
     """Mint the records that are missing here, and the events that are not outdated here. The node
     must be allowed to mint. ``source`` names the node that had them, for the journal.
-    ``ahead_ms``: how far the clock of that node is ahead."""
+    ``ahead_ms``: how far the clock of that node is ahead. ``age_ms``: the records are at least this
+    old."""
     replica, state = shared.replica, shared.replica.state
     now_ms, count = shared.event_time_ms(now), 0
     known_since, latest = from_ms(exits_known_since_ms(shared, now)), latest_of(now_ms)
@@ -94,9 +97,11 @@ def record_again(
         if time <= latest:
             replica.mint_at(body, time)
         else:
-            at = _estimated_time(state, record, time - ahead_ms * from_ms(1), now_ms)
+            at = _estimated_time(state, record, time - ahead_ms * from_ms(1), now_ms, age_ms)
             made = replica.mint(body, now_ms) if at is None else replica.mint_at(body, at)
             replica.intended_times_ms[made.origin, made.seq] = physical_ms(time)
+            if at is not None:
+                shared.clock_offsets.note_delayed((made.origin, made.seq))
         count += 1
     for event in events:
         if (body := _body_of(state, event)) is not None:
@@ -140,12 +145,14 @@ def displaced(
 
 
 def _estimated_time(
-    state: LotState, record: Record, corrected: HybridTime, now_ms: int
+    state: LotState, record: Record, corrected: HybridTime, now_ms: int, age_ms: int
 ) -> HybridTime | None:
     """The time for a record from the future; None: now. ``corrected`` is its time without the
     error of the sender's clock, which need not be the clock that stamped it."""
     is_recent = max(0, now_ms - MARKS_MS) < physical_ms(corrected) <= now_ms
     times = [corrected] if is_recent else []
+    if 0 < age_ms < now_ms:  # A stay that the sender had beside a mark has followed that exit.
+        times.append(from_ms(now_ms - age_ms) - (len(record) == MARK_FIELDS))
     if (came := _next_visit(state, record, latest_of(now_ms))) is not None:
         times.append(came - 1)
     return min(times, default=None)

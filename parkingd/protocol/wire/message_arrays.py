@@ -161,6 +161,7 @@ LAYOUTS: Final[dict[int, Layout[messages.Message]]] = {
         messages.Handover, 4,
         nonce=NONCE, lot=LOT, records=checked(parts.chunk, lambda packed: (packed,)),
         events=checked(parts.packed_events), now_ms=WALL_MS, started=integer(0, checks.TIME_MAX),
+        age_ms=WALL_MS,
     ),
     22: layout(messages.HandoverAck, 1, nonce=NONCE),
     23: layout(

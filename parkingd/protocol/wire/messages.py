@@ -173,6 +173,8 @@ class Handover(NamedTuple):
     """The sender's cluster time. No member has corrected that clock."""
     started: int = 0
     """The sender's hybrid time at its start. Later times are from the clock of ``now_ms``."""
+    age_ms: int = 0
+    """The sender's uptime, if it found all of ``records`` on its disk at its start."""
 
 
 @frozen

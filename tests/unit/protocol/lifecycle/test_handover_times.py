@@ -2,20 +2,23 @@
 
 from __future__ import annotations
 
+import pytest
+
 from tests.unit.protocol.clock.test_restamping import since_ms, wall_ms
 from tests.unit.protocol.lifecycle.test_clones import HOUR_MS, clone_of, has_exited, inside, track
 from tests.unit.scripted import Box, Stage
 from tests.unit.watching import wait_until
 
 
-def only_on_a_clone(stage: Stage, skew_ms: int) -> tuple[Box, Box, int]:
-    """Node a records cars with this clock error, and is rolled back. Returns that node, its
-    unstarted clone, and the true time of the records."""
+def only_on_a_clone(stage: Stage, skew_ms: int, after_ms: int = 0) -> tuple[Box, Box, int]:
+    """Node a records cars with this clock error, ``after_ms`` after a backup, and is rolled back.
+    Returns that node, its unstarted clone, and the true time of the records."""
     a = stage.box("a", 1)
     a.skew_ms = skew_ms
     a.start()
     stage.pass_ms(5_000)
     backup = a.disk.snapshot()
+    stage.pass_ms(after_ms)
     track(a, "GONE1", "STAYS1")
     a.exit("BACK1")
     recorded_ms = wall_ms(stage)
@@ -55,6 +58,40 @@ def test_records_get_their_times_back_if_the_clock_of_the_receiver_was_the_wrong
     stage = Stage()
     a, clone, recorded_ms = only_on_a_clone(stage, 0)
     a.skew_ms = -400 * 24 * HOUR_MS
+    a.start()
+    stage.pass_ms(20_000)
+    clone.start(knows=["a"])
+    stage.pass_ms(5_000)
+    hand_over(stage, clone)
+    a.skew_ms = 0
+    stage.pass_ms(10_000)
+    assert abs(since_ms(a, "STAYS1") - recorded_ms) < 1_000
+
+
+@pytest.mark.parametrize("skew_ms", [0, -HOUR_MS])
+def test_a_future_record_from_the_disk_of_a_clone_precedes_its_start(skew_ms: int) -> None:
+    """The clone does not have the fast clock, so the true times are unknown."""
+    stage = Stage()
+    a, clone, _ = only_on_a_clone(stage, 24 * 3_650 * HOUR_MS)
+    a.skew_ms, clone.skew_ms = 0, skew_ms
+    a.start()
+    stage.pass_ms(20_000)
+    started_ms = wall_ms(stage)
+    clone.start(knows=["a"])
+    stage.pass_ms(5_000)
+    a.exit("GONE1")
+    track(a, "BACK1")
+    stage.pass_ms(3_000)
+    hand_over(stage, clone)
+    assert inside(a) == ["BACK1", "STAYS1"]
+    assert since_ms(a, "STAYS1") == started_ms
+
+
+def test_records_from_before_the_boot_of_a_slow_receiver_get_their_times_back() -> None:
+    stage = Stage()
+    a, clone, recorded_ms = only_on_a_clone(stage, 0, after_ms=120_000)
+    stage.pass_ms(60_000)
+    a.skew_ms = -HOUR_MS
     a.start()
     stage.pass_ms(20_000)
     clone.start(knows=["a"])
