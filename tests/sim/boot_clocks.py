@@ -50,9 +50,6 @@ class BootClocks:
         """By machine: (event of its process, wrongly stamped record that it covers, plate)."""
         self._stored_restamps: list[tuple[Dot, Dot, str]] = []
         """Those of ended processes that reached the disk, which may be lost later."""
-        self._recorded_as: dict[tuple[str, type, int], list[Dot]] = {}
-        """(plate, kind of event, time in ms) -> the first record, and its copies from a clone or a
-        repair. A copy of a future record counts with the time of that record."""
         self._reported: set[Dot] = set()
         """The events whose time came from a client, a list or a corrected stay."""
         self._distrusted: dict[str, Excuse] = {}
@@ -103,11 +100,8 @@ class BootClocks:
                 owner = index
         off_ms = physical_ms(event.time) - EPOCH_MS - self._cluster.time_ms
         assert machine.node is not None
-        intended_ms = machine.node._shared.replica.intended_times_ms.get(dot)
-        time_ms = physical_ms(event.time) if intended_ms is None else intended_ms
-        self._recorded_as.setdefault((plate, type(event.body), time_ms), []).append(dot)
         is_correction = isinstance(event.body, Correction)
-        if is_correction or intended_ms is not None:
+        if is_correction or dot in machine.node._shared.replica.intended_times_ms:
             self._reported.add(dot)
         inherited = [self._never_corrected[old] for old in covers if old in self._never_corrected]
         if is_correction and inherited:
@@ -134,7 +128,7 @@ class BootClocks:
         """Whether the event that replaced a wrongly stamped record of this plate was lost with the
         only disk that held it."""
         for restamp, old, of in self._stored_restamps:
-            if of == plate and not context.contains(*restamp) and self._has(context, old, plate):
+            if of == plate and context.contains(*old) and not context.contains(*restamp):
                 return True
         history = self._cluster.checkers.history
         causes = {
@@ -149,13 +143,6 @@ class BootClocks:
             if not context.contains(peer.origin, peer.seq)
         )
         return any(isinstance(it, Enter) and it.flags & FLAG_REDATED for it in lost)
-
-    def _has(self, context: CausalContext, dot: Dot, plate: str) -> bool:
-        """Whether this context has the record with this dot, or a recovered copy of it."""
-        dots = [dot]
-        if (event := self._cluster.checkers.history.events.get(dot)) is not None:
-            dots += self._recorded_as.get((plate, type(event.body), physical_ms(event.time)), ())
-        return any(context.contains(*it) for it in dots)
 
     def _is_off(self, time: HybridTime) -> bool:
         """Whether this time lies outside the true time span of the run so far."""
