@@ -127,6 +127,6 @@ class HeartbeatSender:
         return now_ms if self._failure_detector.beat_wanted else self._next_ms
 
 
-def _content_of(beat: Heartbeat) -> tuple[object, ...]:
+def _content_of(beat: Heartbeat) -> Heartbeat:
     """The content of a heartbeat, without its number, its time and its sightings."""
-    return beat[1], beat[3:13], beat[14:]
+    return beat._replace(beat=0, wall_ms=0, sightings=())

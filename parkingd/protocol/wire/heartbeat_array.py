@@ -24,6 +24,9 @@ from parkingd.protocol.wire import part_arrays as parts
 from parkingd.protocol.wire.layout import Fields, Layout
 from parkingd.protocol.wire.messages import Heartbeat, Sighting, Suspicion
 
+_RARE: Final = Heartbeat._fields.index("is_disk_failing")
+"""The fields from here on are written up to the last one that is set."""
+
 
 def _pack(message: Heartbeat, _: ReplicaId) -> Fields:
     beat, head, wall, refutation, leaving, suspicions, gates, contested, is_clock_wrong = message[
@@ -31,17 +34,12 @@ def _pack(message: Heartbeat, _: ReplicaId) -> Fields:
     ]
     flat = _flat(gates) if gates else gates
     fields = (beat, head, wall, refutation, leaving, suspicions, flat)
-    if message.every > 1 or any(message[12:]):
-        later: Fields = (message.every, message.watchers, message.calls)
-        if message.correction_s:
-            later += message[12:]
-        elif message.is_commit_overdue:
-            later += (message.is_disk_failing, message.sightings, True)
-        elif message.sightings:
-            later += (message.is_disk_failing, message.sightings)
-        elif message.is_disk_failing:
-            later += (True,)
-        return (*fields, _flat(contested), is_clock_wrong, *later)
+    rare: Fields = message[_RARE:]
+    if message.every > 1 or any(rare):
+        while rare and not rare[-1]:
+            rare = rare[:-1]
+        thinning = (message.every, message.watchers, message.calls)
+        return (*fields, _flat(contested), is_clock_wrong, *thinning, *rare)
     if is_clock_wrong:
         return (*fields, _flat(contested), True)
     return (*fields, _flat(contested)) if contested else fields
