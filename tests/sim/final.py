@@ -330,6 +330,8 @@ class FinalChecker:
         if len(dots) < 2 or not all(dots):
             return
         causes = self._visible_causes(node, twin.plate)
+        if not causes:
+            raise Violation("P4", f"{name} hides both cars {twin.plate}", twin.plate)
         # A request retried at another node has two dots, and either may cover the other car.
         firsts, seconds = (self._recorded_as(event.request) for event in twin.events[:2])
         if any(
