@@ -16,7 +16,7 @@ from zlib import crc32
 
 from parkingd.adapters.storage import journal_table, shared_lines
 from parkingd.adapters.storage.counter import STEP_LINES, Counter, Steps
-from parkingd.adapters.storage.counts_table import Quarters, first_kept
+from parkingd.adapters.storage.counts_table import Quarters, counted_seq, first_kept
 from parkingd.adapters.storage.shared_lines import (
     DENIAL_TYPES,
     DUPLICATE,
@@ -96,11 +96,23 @@ class Copies:
             if quarter >= first_kept(page.oldest_ms):
                 merged = merging.merged_counts(old.counts, counts, is_expired=is_expired)
                 quarters.put(quarter, old, old._replace(counts=merged))
+                if merged.is_closed and not is_expired:
+                    self._reopen_if_complete(quarter)
             yield from counter.pause(2)
         if parts:
             yield from counter.count_dirty()
         counter.new_copies.clear()
         return Taken(taken)
+
+    def _reopen_if_complete(self, quarter: int) -> None:
+        """Count a closed quarter from its lines again, if it has as many as its counts include. A
+        fast clock, here or at a member, closes quarters that have not expired."""
+        connection, old = self._connection, self._quarters.get(quarter)
+        held = shared_lines.count_in_quarter(connection, quarter, counted_seq(connection))
+        if held >= old.counts.lines:
+            counts = old.counts._replace(is_closed=False)
+            self._quarters.put(quarter, old, old._replace(counts=counts))
+            self._quarters.mark_dirty([quarter])
 
     def _take_lines(
         self, theirs: Sequence[Occurrence], oldest_ms: int, filled: Container[int]

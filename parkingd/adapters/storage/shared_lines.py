@@ -21,7 +21,7 @@ from typing import Final, TypeVar
 from parkingd.adapters.storage.columns import signed, unsigned
 from parkingd.adapters.storage.damage import decoding
 from parkingd.adapters.storage.statements import Value
-from parkingd.protocol.api.event_types import DENIED
+from parkingd.protocol.api.event_types import DENIED, QUARTER_MS
 from parkingd.protocol.lines import AFTER, DENIAL_SUMMARY, LOCAL, WAS, Occurrence
 from parkingd.protocol.past.released import CONFLICT, kept_verdicts
 from parkingd.protocol.past.values import Position
@@ -214,6 +214,15 @@ def count_between(connection: sqlite3.Connection, since_ms: int, until_ms: int) 
     """The number of lines of this period, shared or not."""
     sql = "SELECT count(*) FROM journal WHERE at_ms >= ? AND at_ms < ?"
     return int(connection.execute(sql, (since_ms, until_ms)).fetchone()[0])
+
+
+def count_in_quarter(connection: sqlite3.Connection, quarter: int, upto: int) -> int:
+    """The number of shared lines of this quarter: copies, and own lines up to this seq."""
+    where = f"at_ms >= ? AND at_ms < ? AND +seq <= ? AND {IS_SHARED}"
+    values = quarter * QUARTER_MS, (quarter + 1) * QUARTER_MS, upto
+    return int(
+        connection.execute(f"SELECT count(*) FROM journal WHERE {where}", values).fetchone()[0]
+    )
 
 
 def recent_twins(connection: sqlite3.Connection) -> list[Line]:

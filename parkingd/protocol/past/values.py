@@ -47,7 +47,7 @@ class QuarterCounts(NamedTuple):
     gates: tuple[tuple[int, ...], ...] = ()
     """Gate, entries, exits, denied, stays and their seconds; ascending by gate."""
     is_closed: bool = False
-    """Lines have been deleted, so the quarter cannot be counted again."""
+    """The counts include lines that this node lacks, so the quarter cannot be counted again."""
     anchor: Anchor | None = None
 
 

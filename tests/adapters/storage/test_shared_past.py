@@ -60,6 +60,12 @@ def history_of(*lines: Occurrence) -> History:
     return write(History.in_memory(), *lines)
 
 
+def push(history: History, pushed: Occurrence) -> History:
+    part = Part(pushed.at_ms // QUARTER_MS, QuarterCounts(), (pushed,), None)
+    history.run(TakePage((part,), 0, NOTHING_ERASED))
+    return history
+
+
 def totals(history: History) -> list[int]:
     """Entries, exits and denials."""
     return [sum(row[place] for row in all_counts(history).gates) for place in (2, 3, 4)]
@@ -347,6 +353,34 @@ def test_expired_lines_are_not_copied_but_their_counts_are() -> None:
     write(new, journal_before=MONDAY_MS + 3 * DAY_MS)
     assert past_of(new) == ()
     assert all_counts(new)[2:] == all_counts(old)[2:]
+
+
+def test_a_quarter_that_a_fast_clock_has_closed_is_counted_again_from_its_lines() -> None:
+    origin, one, other = history_of(line(0, "entered", "A")), history_of(), history_of()
+    for number, history in enumerate((one, other), 2):
+        pull(history, origin, oldest_ms=MONDAY_MS + DAY_MS)
+        pull(history, origin)
+        write(history, line(number, "denied", f"P{number}", number))
+    for _ in range(2):
+        pull(one, other)
+        pull(other, one)
+    assert totals(one) == totals(other) == [1, 0, 2]
+
+
+def test_a_pushed_line_counts_in_a_quarter_that_a_member_has_closed_too_early() -> None:
+    origin, fast, history = history_of(line(0, "entered", "A")), history_of(), history_of()
+    pull(fast, origin, oldest_ms=MONDAY_MS + DAY_MS)
+    pull(history, fast)
+    pull(history, origin)
+    assert totals(push(history, line(1, "denied", "B", 2)._replace(event=-1))) == [1, 0, 1]
+
+
+def test_a_quarter_stays_closed_while_the_node_lacks_some_of_its_lines() -> None:
+    first, second = line(0, "entered", "A"), line(1, "entered", "B")
+    history = history_of()
+    pull(history, history_of(first, second), oldest_ms=MONDAY_MS + DAY_MS)
+    pull(history, history_of(first))
+    assert totals(history) == [2, 0, 0]
 
 
 def test_a_denial_survives_a_disk_that_uses_its_seq_again() -> None:
