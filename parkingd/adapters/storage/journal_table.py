@@ -30,7 +30,7 @@ from parkingd.protocol.lines import (
     MovedLines,
     Occurrence,
 )
-from parkingd.protocol.past.merging import MOVES, NAMED_LATER
+from parkingd.protocol.past.merging import LAST_MOVES, LAST_MS, MOVES, NAMED_LATER
 from parkingd.protocol.past.verdicts import VERDICT, placeholder_name
 
 LINES_READ_MAX: Final = 10_000
@@ -39,7 +39,7 @@ LINES_READ_MAX: Final = 10_000
 LINES_EXPIRED_MAX: Final = 500
 """Lines deleted in one step: 5 ms."""
 
-INTERNAL_DETAILS: Final = (VERDICT, MOVES, NAMED_LATER, DUPLICATE)
+INTERNAL_DETAILS: Final = (VERDICT, MOVES, LAST_MS, LAST_MOVES, NAMED_LATER, DUPLICATE)
 """The detail keys that only the store uses."""
 
 META_JOURNAL_SEQ: Final = "journal_seq"
@@ -251,10 +251,13 @@ def moved_condition(moved: MovedLines) -> tuple[str, tuple[Value, ...]]:
 def move_lines(connection: sqlite3.Connection, moved: MovedLines) -> None:
     """Correct the times of lines, in the open transaction. Raises sqlite3.Error."""
     lines, parameters = moved_condition(moved)
+    at_ms = f"max(0, ifnull(json_extract(detail, '$.{LAST_MS}'), at_ms) + ?1)"
+    moves = f"json_extract(detail, '$.{LAST_MOVES}'), json_extract(detail, '$.{MOVES}'), 0"
     connection.execute(
-        "UPDATE journal SET at_ms = max(0, at_ms + ?1), detail = json_set(detail,"
-        f" '$.{MOVED}', ifnull(json_extract(detail, '$.{MOVED}'), 0) + max(0, at_ms + ?1) - at_ms,"
-        f" '$.{MOVES}', ifnull(json_extract(detail, '$.{MOVES}'), 0) + 1) WHERE {lines}",
+        f"UPDATE journal SET at_ms = {at_ms},"
+        f" detail = json_set(json_remove(detail, '$.{LAST_MS}', '$.{LAST_MOVES}'),"
+        f" '$.{MOVED}', ifnull(json_extract(detail, '$.{MOVED}'), 0) + {at_ms} - at_ms,"
+        f" '$.{MOVES}', coalesce({moves}) + 1) WHERE {lines}",
         (moved.by_ms, *parameters),
     )
 

@@ -15,6 +15,11 @@ from parkingd.protocol.past.verdicts import VERDICT, IsGone, Line, stored_verdic
 MOVES: Final = "moves"
 """The detail key for how often its origin has corrected the time of a line."""
 
+LAST_MS: Final = "last_ms"
+LAST_MOVES: Final = "last_moves"
+"""The detail keys for the time and the `MOVES` of an own line before it took a time that is no
+later correction. A repair is relative to the previous one, so it continues from these."""
+
 NAMED_LATER: Final = "named_later"
 """The detail key of a line that was written with the replica id in place of the member's name."""
 
@@ -70,6 +75,8 @@ def merged_line(own: Line, other: Line, is_gone: IsGone, oldest_ms: int) -> Line
         is other
     ):
         moved = {MOVED: own.integer(MOVED) + other.at_ms - own.at_ms, MOVES: other.integer(MOVES)}
+        if own.seq > 0 and other.integer(MOVES) <= own.integer(MOVES) and LAST_MS not in own.detail:
+            moved |= {LAST_MS: own.at_ms, LAST_MOVES: own.integer(MOVES)}
         line = line._replace(at_ms=other.at_ms, detail=line.detail | moved)
     if AFTER in other.detail and AFTER not in own.detail:  # Version 0.2.0 wrote the own line.
         line = line._replace(detail=line.detail | {AFTER: other.detail[AFTER]})

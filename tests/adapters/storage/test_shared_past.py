@@ -383,6 +383,31 @@ def test_a_quarter_stays_closed_while_the_node_lacks_some_of_its_lines() -> None
     assert totals(history) == [2, 0, 0]
 
 
+@pytest.mark.parametrize("by_ms", [DAY_MS, 2 * DAY_MS])
+def test_a_repair_continues_from_the_last_one_whose_time_had_expired(by_ms: int) -> None:
+    origin, stale, current = history_of(line(DAY_MS, "entered", "A")), history_of(), history_of()
+    pull(stale, origin)
+    write(origin, journal_moved=(MovedLines(1, 1, 1, -DAY_MS),))
+    pull(current, origin)
+    pull(origin, stale, oldest_ms=MONDAY_MS + QUARTER_MS)
+    assert past_of(origin) == past_of(stale)
+    write(origin, journal_moved=(MovedLines(1, 1, 1, by_ms),))
+    pull(origin, current)
+    pull(current, origin)
+    assert [it.at_ms - MONDAY_MS for it in past_of(origin) + past_of(current)] == [by_ms] * 2
+    assert own_lines(origin)[0].detail == (("moved_ms", by_ms - DAY_MS),)
+
+
+def test_a_repair_ignores_the_earlier_time_that_a_member_has_given_the_line() -> None:
+    """A member writes the line of an event from the future with the present time."""
+    entry = line(DAY_MS, "entered", "A")
+    origin = history_of(entry)
+    pull(origin, history_of(entry._replace(at_ms=MONDAY_MS + 5)))
+    for _ in range(2):
+        write(origin, journal_moved=(MovedLines(1, 1, 1, -DAY_MS // 2),))
+    assert [it.at_ms for it in past_of(origin)] == [MONDAY_MS]
+
+
 def test_a_denial_survives_a_disk_that_uses_its_seq_again() -> None:
     history = History.in_memory()
     for at_ms in (0, 5):
